@@ -11,7 +11,6 @@ import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { formatDuration, isTimeZone } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { parseSchedule } from '../../src/core/values/cron.ts'
 import {
   drillArguments,
   drillArgumentTexts,
@@ -21,16 +20,14 @@ import {
 import type { CheckCode } from '../../src/features/drills/check.ts'
 import { nameFaultTarget, shellCommands } from '../../src/features/drills/order.ts'
 import { describeChecks, describeFailure, planFields } from '../../src/features/drills/plan-card.ts'
-import { nextRunAfter } from '../../src/features/drills/schedules/schedule.ts'
+import { previewRuns } from '../../src/features/drills/schedules/schedule.ts'
 import { extractApprovedEffects } from '../../src/features/drills/schedules/schedule-approval.ts'
 import { formatRunTime, schedulesCard } from '../../src/features/drills/schedules/schedule-cards.ts'
 import drillSchedule from '../../workers/drills/drill-schedule.ts'
 
 const minuteMs = 60_000
-const previewedRunCount = 3
 const minutesByNotice = { '1m': 1, '10m': 10, '1h': 60, '4h': 240, '1d': 1440 }
 const minutesByWindow = { none: 0, '30m': 30, '1h': 60, '2h': 120, '4h': 240 }
-const minIntervalMs = 60 * minuteMs
 /** These checks may pass by the time of the first drill and are repeated before each one, so they are ignored here. */
 const transientChecks: readonly CheckCode[] = [
   'quorum',
@@ -203,16 +200,8 @@ function readTimes(
 ) {
   if (!isTimeZone(tz)) throw userError('no-zone', { given: tz, node, when })
 
-  const pattern = parseSchedule(when)
-  const next: number[] = []
-  while (pattern !== undefined && next.length < previewedRunCount) {
-    const at = nextRunAfter({ pattern, tz }, next.at(-1) ?? Date.now() + noticeMs)
-    if (at === undefined) break
-    next.push(at)
-  }
-
-  const [first, second] = next
-  if (pattern === undefined || first === undefined) throw userError('no-time', { given: when, node })
-  if (second !== undefined && second - first < minIntervalMs) throw userError('too-often', { given: when, node })
-  return { pattern, next }
+  const runs = previewRuns(when, tz, Date.now() + noticeMs)
+  if (!runs) throw userError('no-time', { given: when, node })
+  if (runs.isTooOften) throw userError('too-often', { given: when, node })
+  return runs
 }

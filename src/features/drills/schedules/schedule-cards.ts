@@ -123,14 +123,14 @@ export function schedulesCard(schedules: readonly DrillSchedule[], context: Rend
   return { title, state: 'info', text: texts.change, table: { columns, rows } }
 }
 
-function describeOutcome(outcome: RunOutcome, context: RenderContext): string {
+export function describeOutcome(outcome: RunOutcome, context: RenderContext): string {
   const { outcomes } = context.strings.ha.drill.schedule
   if (outcome.type === 'started') return interpolate(outcomes.started, { job: outcome.job.id })
   if (outcome.type === 'cancelled') return interpolate(outcomes.cancelled, { who: context.nameOf(outcome.by) })
   return interpolate(outcomes.skipped, { why: describeReasons(outcome.reasons, context) })
 }
 
-const describeReasons = (reasons: readonly SkipReason[], { strings }: Pick<RenderContext, 'strings'>): string =>
+export const describeReasons = (reasons: readonly SkipReason[], { strings }: Pick<RenderContext, 'strings'>): string =>
   reasons.map(({ code, about }) => interpolate(strings.ha.drill.schedule.why[code], { about })).join('; ')
 
 function buildApprovalFields(

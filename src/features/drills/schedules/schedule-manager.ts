@@ -1,5 +1,5 @@
 /**
- * Announces and starts recurring drills.
+ * Announces and starts recurring jobs: drills and restore tests.
  *
  * Every worker process checks the stored schedules every two seconds, and reserves one in Redis before it acts on it. A
  * run is announced, then decided (started, cancelled or skipped), then carried out. A temporary obstacle, such as a
@@ -15,6 +15,7 @@ import {
   findDueTask,
   isTooLate,
   type RunOutcome,
+  type Schedule,
   type ScheduledRun,
   type ScheduleTask,
   type SkipReason,
@@ -27,22 +28,22 @@ import type { ScheduleStore } from './schedule-store.ts'
  * What a schedule manager needs from the application. Each may be called several times for the same run: after a crash, and while
  * a run waits for its conditions.
  */
-export interface ScheduleActions {
+export interface ScheduleActions<S extends Schedule = DrillSchedule> {
   /** Announces a run in the channels of the cluster, with a button that cancels it. */
-  announce(schedule: DrillSchedule, at: number): Promise<void>
+  announce(schedule: S, at: number): Promise<void>
   /** Whether a run may start, by the audit trail, the rights of people and the state of the cluster. */
-  checkConditions(schedule: DrillSchedule, at: number): Promise<RunOutcome>
-  /** Queues the drill, at most once. Returns false if it was queued before a crash and its job no longer exists. */
-  start(schedule: DrillSchedule, at: number, outcome: RunOutcome & { type: 'started' }): Promise<boolean>
-  reportWaiting(schedule: DrillSchedule, at: number, reasons: readonly SkipReason[]): Promise<void>
-  reportOutcome(schedule: DrillSchedule, at: number, outcome: RunOutcome): Promise<void>
+  checkConditions(schedule: S, at: number): Promise<RunOutcome>
+  /** Queues the job, at most once. Returns false if it was queued before a crash and its job no longer exists. */
+  start(schedule: S, at: number, outcome: RunOutcome & { type: 'started' }): Promise<boolean>
+  reportWaiting(schedule: S, at: number, reasons: readonly SkipReason[]): Promise<void>
+  reportOutcome(schedule: S, at: number, outcome: RunOutcome): Promise<void>
   /** Says that the schedule has ended after its year. */
-  reportEnd(schedule: DrillSchedule): Promise<void>
+  reportEnd(schedule: S): Promise<void>
 }
 
-interface Options {
-  store: ScheduleStore
-  actions: ScheduleActions
+interface Options<S extends Schedule> {
+  store: ScheduleStore<S>
+  actions: ScheduleActions<S>
   /** The clusters that this worker knows. Schedules of other clusters are checked by other workers. */
   clusters: readonly string[]
   /** Milliseconds since 1970. */
@@ -52,12 +53,12 @@ interface Options {
 
 const checkIntervalMs = 2000
 
-export class ScheduleManager {
-  readonly #options: Options
+export class ScheduleManager<S extends Schedule = DrillSchedule> {
+  readonly #options: Options<S>
   readonly #stop = new AbortController()
   #done: Promise<void> | undefined
 
-  constructor(options: Options) {
+  constructor(options: Options<S>) {
     this.#options = options
   }
 
@@ -75,9 +76,7 @@ export class ScheduleManager {
     const { clusters, log } = this.#options
     while (!this.#stop.signal.aborted) {
       for (const cluster of clusters) {
-        await this.#checkCluster(cluster).catch((err) =>
-          log.error({ cluster, err }, 'drill schedules were not checked'),
-        )
+        await this.#checkCluster(cluster).catch((err) => log.error({ cluster, err }, 'schedules were not checked'))
       }
       await pause(checkIntervalMs, this.#stop.signal)
     }
@@ -92,12 +91,12 @@ export class ScheduleManager {
 
       // An error with one schedule must not stop the others. It is checked again when the reservation has expired.
       const { id } = schedule
-      await this.check(schedule).catch((err) => log.error({ schedule: id, err }, 'a drill schedule was not checked'))
+      await this.check(schedule).catch((err) => log.error({ schedule: id, err }, 'a schedule was not checked'))
     }
   }
 
   /** Does everything that is due for one schedule. A run that has to wait stays reserved, and is checked again later. */
-  async check(key: Pick<DrillSchedule, 'cluster' | 'id'>): Promise<void> {
+  async check(key: Pick<Schedule, 'cluster' | 'id'>): Promise<void> {
     const { store, now } = this.#options
     for (;;) {
       const schedule = await store.get(key)
@@ -109,7 +108,7 @@ export class ScheduleManager {
     }
   }
 
-  async #perform(task: ScheduleTask, schedule: DrillSchedule): Promise<'done' | 'waits'> {
+  async #perform(task: ScheduleTask, schedule: S): Promise<'done' | 'waits'> {
     const { actions, store, now } = this.#options
     switch (task.type) {
       case 'carry-out':
@@ -137,15 +136,15 @@ export class ScheduleManager {
   }
 
   /** What happens to a run that is due. The first reason against it decides. */
-  async #decideOutcome(schedule: DrillSchedule, run: ScheduledRun): Promise<RunOutcome> {
+  async #decideOutcome(schedule: S, run: ScheduledRun): Promise<RunOutcome> {
     if (schedule.removedBy !== undefined) return { type: 'cancelled', by: schedule.removedBy }
     if (isTooLate(schedule, run.at, this.#options.now())) return skipped('missed')
     if (!wasAnnouncedInTime(schedule, run)) return skipped('announced-late')
     return this.#options.actions.checkConditions(schedule, run.at)
   }
 
-  /** Starts the drill if that was decided, and tells people. */
-  async #carryOut(schedule: DrillSchedule, at: number, outcome: RunOutcome): Promise<void> {
+  /** Starts the job if that was decided, and tells people. */
+  async #carryOut(schedule: S, at: number, outcome: RunOutcome): Promise<void> {
     const { actions, store } = this.#options
     const hasFailed = outcome.type === 'started' && !(await actions.start(schedule, at, outcome))
     const result = hasFailed ? skipped('start-failed') : outcome

@@ -1,5 +1,5 @@
 /**
- * Stores the schedules of recurring drills in Redis, one signed record for each, with its newest runs.
+ * Stores the schedules of recurring jobs in Redis, one signed record for each, with its newest runs.
  *
  * A person who cancels a run races with the worker that starts it. Both write their outcome in an atomic update, and
  * the first one stands.
@@ -12,9 +12,17 @@ import type { Identity } from '../../../core/roles.ts'
 import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
-import { type DrillSchedule, nextOpenRun, type RunOutcome, type ScheduledRun } from './schedule.ts'
+import {
+  type DrillSchedule,
+  drillScheduleKind,
+  nextOpenRun,
+  type RunOutcome,
+  type Schedule,
+  type ScheduledRun,
+  type ScheduleKind,
+} from './schedule.ts'
 
-type ScheduleKey = Pick<DrillSchedule, 'cluster' | 'id'>
+type ScheduleKey = Pick<Schedule, 'cluster' | 'id'>
 
 /** So many runs of each schedule are remembered. */
 const maxRuns = 24
@@ -22,6 +30,8 @@ const maxRuns = 24
 const reserveForMs = 60_000
 
 interface Options {
+  /** @default drillScheduleKind */
+  kind?: ScheduleKind
   redis: Redis
   prefix: string
   recordCrypto: RecordCrypto
@@ -32,35 +42,38 @@ interface Options {
   now(): number
 }
 
-export class ScheduleStore {
+export class ScheduleStore<S extends Schedule = DrillSchedule> {
   readonly #options: Options
+  readonly #kind: ScheduleKind
 
   constructor(options: Options) {
     this.#options = options
+    this.#kind = options.kind ?? drillScheduleKind
   }
 
-  #key = (cluster: string) => `${this.#options.prefix}:drill-schedules:${cluster}`
+  #key = (cluster: string) => `${this.#options.prefix}:${this.#kind.name}-schedules:${cluster}`
   #reservationKey = ({ cluster, id }: ScheduleKey) => `${this.#key(cluster)}:reserved:${id}`
 
-  #schedules(cluster: string): SealedHash<DrillSchedule> {
+  #schedules(cluster: string): SealedHash<S> {
     const { redis, recordCrypto } = this.#options
     const key = this.#key(cluster)
-    return new SealedHash({ redis, recordCrypto, key, cluster, kind: 'drill-schedule', purpose: 'drill-schedule' })
+    const purpose = `${this.#kind.name}-schedule`
+    return new SealedHash({ redis, recordCrypto, key, cluster, kind: 'drill-schedule', purpose })
   }
 
   /** Adding the same schedule twice changes nothing. */
-  async add(schedule: DrillSchedule): Promise<void> {
+  async add(schedule: S): Promise<void> {
     await this.#schedules(schedule.cluster).update(schedule.id, (stored) => stored ?? schedule)
   }
 
-  get({ cluster, id }: ScheduleKey): Promise<DrillSchedule | undefined> {
+  get({ cluster, id }: ScheduleKey): Promise<S | undefined> {
     return this.#schedules(cluster).get(id)
   }
 
   /** All schedules of a cluster, by their next run; ended ones until a worker has deleted them. */
-  async list(cluster: string): Promise<DrillSchedule[]> {
+  async list(cluster: string): Promise<S[]> {
     const now = this.#options.now()
-    const next = (schedule: DrillSchedule) => nextOpenRun(schedule, now) ?? Number.POSITIVE_INFINITY
+    const next = (schedule: S) => nextOpenRun(schedule, now) ?? Number.POSITIVE_INFINITY
     return (await this.#schedules(cluster).values()).sort((a, b) => next(a) - next(b))
   }
 
@@ -101,7 +114,7 @@ export class ScheduleStore {
     const schedule = await this.get(key)
     if (!schedule || nextOpenRun(schedule, this.#options.now()) !== at) return 'too-late'
 
-    await this.#writeAudit('drill skip', key, by, `${key.id}@${at}`)
+    await this.#writeAudit(`${this.#kind.group} skip`, key, by, `${key.id}@${at}`)
     const outcome = await this.saveOutcome(key, at, { type: 'cancelled', by })
     // A run that waits is reserved. Its announcement must change at once.
     await this.release(key)
@@ -115,13 +128,13 @@ export class ScheduleStore {
     const schedule = await this.get(key)
     if (!schedule) return 'not-found'
 
-    await this.#writeAudit('drill unschedule', key, by, key.id)
+    await this.#writeAudit(`${this.#kind.group} unschedule`, key, by, key.id)
     await this.#update(key, (stored) => ({ ...stored, endsAt: this.#options.now(), removedBy: by }))
     await this.release(key)
     return 'ended'
   }
 
-  #update({ cluster, id }: ScheduleKey, change: (schedule: DrillSchedule) => DrillSchedule) {
+  #update({ cluster, id }: ScheduleKey, change: (schedule: S) => S) {
     return this.#schedules(cluster).update(id, (stored) => stored && change(stored))
   }
 

@@ -1,5 +1,6 @@
 /**
- * The schedule of a recurring drill (a node failure on purpose), and the pure rules for what is due at a given time.
+ * The schedule of a recurring job, and the pure rules for what is due at a given time. Drills (a node failure on
+ * purpose) and restore tests have such schedules.
  *
  * Nobody should be surprised by a drill. So a run starts only if it was announced in time for people to cancel it, and
  * a run that was missed, for example because no worker was running, is not made up for.
@@ -12,6 +13,7 @@ import type { Language } from '../../../core/language.ts'
 import type { Target } from '../../../core/message.ts'
 import type { OrderedJob } from '../../../core/order.ts'
 import type { Identity } from '../../../core/roles.ts'
+import { parseSchedule } from '../../../core/values/cron.ts'
 import { findNextCronTime } from '../../../engine/store/queues.ts'
 import { drillOrder } from '../order.ts'
 
@@ -32,24 +34,25 @@ const approvedEffects = z.object({
 })
 export type ApprovedEffects = z.output<typeof approvedEffects>
 
-/** A drill schedule as it is ordered. */
-export const newSchedule = z.object({
-  order: drillOrder,
+export const scheduleTimes = z.object({
   /** The times as they were typed: `every monday 03:00`. */
   when: z.string(),
   /** The same as a cron pattern, in the time zone `tz` (IANA name). */
   pattern: z.string(),
   tz: z.string(),
-  /** How long before each run it is announced. */
+  /** How long before each run it is announced. With 0, runs are not announced. */
   noticeMs: z.number(),
   /** How much later a run may still start if something is in its way. */
   withinMs: z.number(),
-  approved: approvedEffects,
 })
+type ScheduleTimes = z.output<typeof scheduleTimes>
+
+/** A drill schedule as it is ordered. */
+export const newSchedule = scheduleTimes.extend({ order: drillOrder, approved: approvedEffects })
 export type NewSchedule = z.output<typeof newSchedule>
 
-/** A drill that is run again and again, approved once for a year. Times are milliseconds since 1970. */
-export interface DrillSchedule extends NewSchedule {
+/** A job that is run again and again, approved once for a year. Times are milliseconds since 1970. */
+export interface Schedule extends ScheduleTimes {
   id: string
   cluster: string
   /** The job that created the schedule. The audit trail has its approval. */
@@ -69,13 +72,39 @@ export interface DrillSchedule extends NewSchedule {
   runs: ScheduledRun[]
 }
 
+export interface DrillSchedule extends Schedule, NewSchedule {}
+
+/** What tells one kind of schedule from another. Redis and the audit trail have these names, so they must not change. */
+export interface ScheduleKind {
+  /** Names its keys in Redis, the purpose of its signatures and the ids of its jobs. */
+  name: string
+  /** The command group, whose commands `schedule`, `skip` and `unschedule` the audit trail records. */
+  group: string
+}
+
+export const drillScheduleKind: ScheduleKind = { name: 'drill', group: 'drill' }
+
+/** After this time a schedule must be approved again. The audit trail goes back a little further. */
+const lifetimeMs = 365 * 24 * 3600_000
+
+/** Gives an ordered schedule the approvals of the job that saves it. */
+export function approveSchedule<Ordered extends ScheduleTimes>(
+  ordered: Ordered,
+  id: string,
+  job: OrderedJob & { createdAt: number },
+): Ordered & Schedule {
+  const { cluster, line, requester, approvedBy, approvedIn, target, language, createdAt } = job
+  const approval = { job: job.id, line, requester, approvedBy, approvedIn, createdAt, endsAt: createdAt + lifetimeMs }
+  return { ...ordered, ...approval, id, cluster, target, language, runs: [] }
+}
+
 export interface ScheduledRun {
   /** When it is due. */
   at: number
   announcedAt?: number
-  /** Decided once. It changes only if a drill that was decided to start could not be started. */
+  /** Decided once. It changes only if a job that was decided to start could not be started. */
   outcome?: RunOutcome
-  /** The drill was started if it had to be, and the channels know the outcome. */
+  /** The job was started if it had to be, and the channels know the outcome. */
   isDone?: true
 }
 
@@ -120,35 +149,57 @@ export const canWaitFor = (reasons: readonly SkipReason[]): boolean => reasons.e
 const graceMs = 5 * 60_000
 
 /** Whether a run can no longer start. */
-export const isTooLate = ({ withinMs }: DrillSchedule, at: number, now: number): boolean =>
-  now > at + withinMs + graceMs
+export const isTooLate = ({ withinMs }: Schedule, at: number, now: number): boolean => now > at + withinMs + graceMs
 
 /** A run may be announced up to this moment, so that people have at least half of the promised time to cancel it. */
-const announcementDeadline = ({ noticeMs }: DrillSchedule, at: number): number =>
+const announcementDeadline = ({ noticeMs }: Schedule, at: number): number =>
   at - noticeMs + Math.min(graceMs, noticeMs / 2)
 
-export const wasAnnouncedInTime = (schedule: DrillSchedule, { at, announcedAt }: ScheduledRun): boolean =>
-  announcedAt !== undefined && announcedAt <= announcementDeadline(schedule, at)
+export const wasAnnouncedInTime = (schedule: Schedule, { at, announcedAt }: ScheduledRun): boolean =>
+  schedule.noticeMs === 0 || (announcedAt !== undefined && announcedAt <= announcementDeadline(schedule, at))
 
 /** The first run after `after`. There is none if the schedule ends before it, or if the cron pattern is not valid. */
 export function nextRunAfter(
-  { pattern, tz, endsAt = Number.POSITIVE_INFINITY }: Pick<DrillSchedule, 'pattern' | 'tz'> & { endsAt?: number },
+  { pattern, tz, endsAt = Number.POSITIVE_INFINITY }: Pick<Schedule, 'pattern' | 'tz'> & { endsAt?: number },
   after: number,
 ): number | undefined {
   const at = findNextCronTime({ pattern, tz }, after)
   return at !== undefined && at < endsAt ? at : undefined
 }
 
+const previewedRunCount = 3
+const minIntervalMs = 3600_000
+
+/** The cron pattern of a typed time, and its next three runs. There is no result for a time that is not understood. */
+export function previewRuns(
+  when: string,
+  tz: string,
+  after: number,
+): { pattern: string; next: number[]; isTooOften: boolean } | undefined {
+  const pattern = parseSchedule(when)
+  if (pattern === undefined) return undefined
+
+  const next: number[] = []
+  while (next.length < previewedRunCount) {
+    const at = nextRunAfter({ pattern, tz }, next.at(-1) ?? after)
+    if (at === undefined) break
+    next.push(at)
+  }
+
+  const [first, second = Number.POSITIVE_INFINITY] = next
+  return first === undefined ? undefined : { pattern, next, isTooOften: second - first < minIntervalMs }
+}
+
 /** No run up to this time needs a decision: it has one, or it was due before the first announcement could be sent. */
-const decidedUntil = ({ createdAt, noticeMs, runs }: DrillSchedule): number =>
+const decidedUntil = ({ createdAt, noticeMs, runs }: Schedule): number =>
   Math.max(createdAt + noticeMs, ...runs.filter(({ outcome }) => outcome).map(({ at }) => at))
 
 /** The next run that is still open, perhaps one that is due and waits, unless the schedule has no more runs. */
-export const nextOpenRun = (schedule: DrillSchedule, now: number): number | undefined =>
+export const nextOpenRun = (schedule: Schedule, now: number): number | undefined =>
   nextRunAfter(schedule, Math.max(decidedUntil(schedule), now - schedule.withinMs - graceMs))
 
 /** The newest run that is due and open. Older ones were missed and are not made up for. */
-function findDueRun(schedule: DrillSchedule, now: number): ScheduledRun | undefined {
+function findDueRun(schedule: Schedule, now: number): ScheduledRun | undefined {
   let due: number | undefined
   let next = nextRunAfter(schedule, decidedUntil(schedule))
   while (next !== undefined && next <= now) {
@@ -160,7 +211,7 @@ function findDueRun(schedule: DrillSchedule, now: number): ScheduledRun | undefi
 
 /** One thing that a worker has to do for a schedule. */
 export type ScheduleTask =
-  /** Starts the drill if that was decided, and reports the outcome. */
+  /** Starts the job if that was decided, and reports the outcome. */
   | { type: 'carry-out'; at: number; outcome: RunOutcome }
   /** Decides whether a run starts. */
   | { type: 'decide'; run: ScheduledRun }
@@ -172,7 +223,7 @@ export type ScheduleTask =
  * What is due for a schedule now: the first task that applies. It follows only from the stored schedule and the time, so
  * after a crash the next worker continues where the last one stopped.
  */
-export function findDueTask(schedule: DrillSchedule, now: number): ScheduleTask | undefined {
+export function findDueTask(schedule: Schedule, now: number): ScheduleTask | undefined {
   const { runs, removedBy, endsAt, noticeMs } = schedule
   for (const { at, outcome, isDone } of runs) {
     if (outcome && !isDone) return { type: 'carry-out', at, outcome }
