@@ -84,12 +84,17 @@ async function extract(
     checkKeys(ctx, vmid, Object.fromEntries(devices))
 
     task.log(describeRestoreCommand(entry, volume.name))
-    const disks = listDisks(archived).filter(({ drive }) => !isCloudinit(drive))
+    const leftOut = listDisks(archived).filter(({ key }) => /\bbackup=(?:0|no|off|false)\b/.test(String(archived[key])))
+    const disks = listDisks(archived).filter(
+      ({ key, drive }) => !isCloudinit(drive) && !leftOut.some((disk) => disk.key === key),
+    )
     for (const [i, { key, drive }] of disks.entries()) {
       task.log(`DEV: dev_id=${i + 1} size: ${sizeOfDrive(drive)} devname: drive-${key}`)
     }
 
     const keys: ConfigKeys = { ...archived }
+    // Proxmox turns the line of such a disk into a comment (restore_update_config_line in QemuServer.pm).
+    for (const { key } of leftOut) delete keys[key]
     for (const disk of disks) keys[disk.key] = await createDisk(ctx, task, disk, createdVolids)
     if (volume.isCorrupt) {
       task.log('vma: restore failed - wrong vma extent header chechsum')
@@ -118,6 +123,8 @@ async function extract(
     editGuest(ctx, vmid, (guest) => {
       const restoredKeys = ctx.flag('unique') ? withNewIdentity(ctx, keys) : keys
       guest.keys = { ...restoredKeys, ...readConfigKeys(ctx) }
+      // This tag stands for what is on the disks, so new tags do not replace it.
+      if (hasNoBootTag(archived) && !hasNoBootTag(guest.keys)) guest.keys.tags = `${guest.keys.tags};no-boot`
       guest.pending = {}
       guest.snapshots = []
       delete guest.lock
@@ -134,6 +141,8 @@ async function extract(
     throw error
   }
 }
+
+const hasNoBootTag = ({ tags = '' }: ConfigKeys): boolean => String(tags).split(/[;, ]/).includes('no-boot')
 
 /** The line of the log that names the backup. No recording has the line for a backup server. */
 function describeRestoreCommand(entry: FoundVolume['entry'], name: string): string {
