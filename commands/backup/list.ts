@@ -8,6 +8,7 @@
 import { z } from 'zod'
 import { type Backup, backupId, vmidOf } from '../../src/cluster/backups/backups.ts'
 import { type OwnedBackups, readAllBackups, readGuestBackups } from '../../src/cluster/backups/ownership.ts'
+import { isTestCopy } from '../../src/cluster/backups/test-copy.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
@@ -16,11 +17,15 @@ import { answer, defineCommand, type Plan, type PlanContext } from '../../src/co
 import { UserError } from '../../src/core/errors.ts'
 import { readResources } from '../../src/core/guests/find.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'
-import { optionalField } from '../../src/core/message.ts'
+import { type Field, optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
+import { readTestFields } from '../../src/features/restore-tests/guest-fields.ts'
+import { findTestOfBackup } from '../../src/features/restore-tests/history.ts'
+import type { TestHistory } from '../../src/features/restore-tests/restore-tests.ts'
+import { datedResultCell, restoreTestTexts } from '../../src/features/restore-tests/texts.ts'
 import type { Guest, Resources } from '../../src/proxmox/port.ts'
 
 const maxRows = 100
@@ -116,6 +121,8 @@ interface Overview {
   guest?: Guest | undefined
   withoutBackup: Guest[]
   unchecked: Guest[]
+  histories: TestHistory[]
+  testFields: Field[]
 }
 
 async function readClusterOverview(context: Context, resources: Resources): Promise<Overview> {
@@ -123,7 +130,7 @@ async function readClusterOverview(context: Context, resources: Resources): Prom
   const intactBackups = list.backups.filter(({ isDamaged }) => !isDamaged)
 
   const backedUpVmids = new Set(intactBackups.map(({ vmid }) => vmid))
-  const guests = resources.guests.filter(({ template }) => !template)
+  const guests = resources.guests.filter((guest) => !guest.template && !isTestCopy(guest))
   const withoutBackup = guests.filter(({ vmid }) => !backedUpVmids.has(vmid))
 
   const count = guests.length - withoutBackup.length
@@ -135,6 +142,8 @@ async function readClusterOverview(context: Context, resources: Resources): Prom
     scope: 'cluster',
     withoutBackup,
     unchecked: list.unchecked,
+    histories: await context.services.restoreTests.store.histories(context.cluster),
+    testFields: [],
   }
 }
 
@@ -154,7 +163,10 @@ async function readGuestOverview(
   const title = newestIntact
     ? translate('ofGuest', { ...values, time: timestampMarkup(newestIntact.madeAt * 1000, caller) })
     : translate(backups.length > 0 ? 'onlyDamaged' : 'noneOfGuest', values)
-  return { title, list, rows: backups, scope: 'guest', guest, withoutBackup: [], unchecked: [] }
+
+  const histories = [await context.services.restoreTests.store.history(context.cluster, vmid)]
+  const testFields = await readTestFields(context, resources, list)
+  return { title, list, rows: backups, scope: 'guest', guest, withoutBackup: [], unchecked: [], histories, testFields }
 }
 
 function keepNewestOfEachVmid(newestFirst: readonly Backup[]): Backup[] {
@@ -177,6 +189,7 @@ function answerWith(context: Context, overview: Overview): Plan {
   const title = isIncomplete ? translate('partly', { title: overview.title }) : overview.title
 
   const fields = [
+    ...overview.testFields,
     ...optionalField(translate('without'), listNames(overview.withoutBackup, strings)),
     ...optionalField(translate('unchecked'), listNames(overview.unchecked, strings)),
     ...optionalField(translate('damaged'), listIds(list.backups.filter(({ isDamaged }) => isDamaged))),
@@ -194,10 +207,19 @@ function answerWith(context: Context, overview: Overview): Plan {
   const note = rows.length > maxRows ? `${translate('more', { count: maxRows })} ${nextStep}` : nextStep
 
   const { labels, guests: texts } = strings
-  const columns = ['VMID', texts.notes, translate('made'), labels.size, labels.storage, texts.backup]
+  const testColumn = restoreTestTexts[caller.language].test
+  const columns = ['VMID', texts.notes, translate('made'), labels.size, labels.storage, texts.backup, testColumn]
   const leadingColumns =
     overview.scope === 'cluster' ? ['VMID', texts.notes, translate('made')] : [translate('made'), labels.size]
-  const cells = rows.slice(0, maxRows).map((backup) => buildRow(context, backup))
+
+  // A column that says "not tested" in every row is not worth its place on a phone.
+  const testsByVmid = new Map(overview.histories.map(({ vmid, tests }) => [vmid, tests]))
+  const findTest = (backup: Backup) => findTestOfBackup(testsByVmid.get(backup.vmid) ?? [], backup)
+  if (rows.some(findTest)) leadingColumns.push(testColumn)
+
+  const cells = rows
+    .slice(0, maxRows)
+    .map((backup) => [...buildRow(context, backup), datedResultCell(findTest(backup), caller)])
   return answer({ title, text: note, fields, table: tableOf(columns, cells, leadingColumns) })
 }
 

@@ -2,7 +2,7 @@
  * Tests a backup by booting a temporary copy without network. The original is not touched.
  *
  * workers/backups/backup-verify.ts restores the copy, boots it, waits for its guest agent and deletes it again. The
- * copy runs next to the original, so its node must have enough free memory.
+ * copy runs next to the original, so its node must have enough free memory and space.
  *
  * A backup with bind mounts or host devices can be restored only by root@pam. That copy is not started, because it
  * would use the same directories and devices as the original.
@@ -17,13 +17,13 @@ import {
   storageField,
 } from '../../src/cluster/backups/restore-plan.ts'
 import { ChosenDay } from '../../src/cluster/guests/chosen-day.ts'
-import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
-import { freeMemoryOf, readNodesWithoutCaches } from '../../src/cluster/guests/free-memory.ts'
 import { guestCliName } from '../../src/cluster/guests/guest.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import { arg, MiB } from '../../src/core/values/args.ts'
+import { arg } from '../../src/core/values/args.ts'
+import { createTestOrder } from '../../src/features/restore-tests/plan-test.ts'
+import { requireRoom, roomErrors } from '../../src/features/restore-tests/room.ts'
 import backupVerify from '../../workers/backups/backup-verify.ts'
 
 const Args = z.object({
@@ -57,12 +57,7 @@ export default defineCommand({
         running: 'Verifying the backup of {guest}',
         click: 'Restore the backup with a new VMID, disconnect its network cards, start it, then stop and remove it',
       },
-      errors: {
-        'no-memory-for-copy': {
-          says: 'Node {node} has {free} of free memory, and the copy may use {need}.',
-          hint: 'backup verify {guest} node:NODE',
-        },
-      },
+      errors: roomErrors.en,
     },
     es: {
       summary: 'Probar un respaldo: restaurarlo sin red, arrancarlo y eliminar la copia',
@@ -81,12 +76,7 @@ export default defineCommand({
         click:
           'Restaura el respaldo con otro VMID, desconecta sus tarjetas de red, inícialo, y luego detenlo y elimínalo',
       },
-      errors: {
-        'no-memory-for-copy': {
-          says: 'El nodo {node} tiene {free} de memoria libre, y la copia puede usar {need}.',
-          hint: 'backup verify {guest} node:NODE',
-        },
-      },
+      errors: roomErrors.es,
     },
   },
   phrases: {
@@ -98,27 +88,19 @@ export default defineCommand({
     { input: 'backup verify web1', refuses: 'no-backup' },
   ],
   async plan(context) {
-    const { args, translate, services, caller, userError } = context
+    const { args, translate, services, caller } = context
     const strings = services.strings[caller.language]
     const plan = await planRestore(context, ChosenDay.read(context, Args))
-    const { resources, original, title, nameWith, fields, rootOnlyKeys } = plan
+    const { title, fields, rootOnlyKeys } = plan
 
     // A restore by token drops the lxc.* lines. The copy is then safe to start, so these lines alone do not need root.
     const usesRoot = args.root && rootOnlyKeys.some((key) => key !== lxcLinesKey)
     const { order, warnings } = usesRoot ? restoreCompletely(plan, strings) : restoreByToken(plan, strings)
     if (usesRoot) warnings.push(interpolate(strings.backups.notStarted, { keys: rootOnlyKeys.join(', ') }))
 
-    // A copy that root@pam restores is not started, so it needs no memory.
-    const nodes = await readNodesWithoutCaches(context.proxmox, resources)
-    const target = nodes.find(({ name }) => name === order.node)!
-    const freeBytes = freeMemoryOf(target)
-    const needBytes = original?.maxMemory ?? parseConfig(plan.archived).memoryMiB * MiB
-    const lacksMemory = target.maxMemory > 0 && freeBytes < needBytes
-    if (!usesRoot && lacksMemory) {
-      throw userError('no-memory-for-copy', { node: order.node, freeBytes, needBytes, guest: args.guest })
-    }
+    const payload = createTestOrder(plan, order, args.timeout)
+    await requireRoom(context.proxmox, order.node, payload.test.needed, args.guest)
 
-    const payload = { ...order, name: nameWith('verify'), original: title, timeoutSeconds: args.timeout }
     const bootSteps = usesRoot ? [] : ['set VMID --delete net0', 'start VMID', 'stop VMID']
     const steps = [...bootSteps, 'destroy VMID'].map((step) => `${guestCliName(order)} ${step}`)
     return planJob(backupVerify.job(payload), {

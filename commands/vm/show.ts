@@ -34,6 +34,8 @@ import { draw } from '../../src/features/charts/draw.ts'
 import { readMuteFields } from '../../src/features/incidents/mutes.ts'
 import { explainGuest, readGuestContext } from '../../src/features/incidents/verdicts/explain-guest.ts'
 import { toDataUrl } from '../../src/features/png/data-url.ts'
+import { readTestFields } from '../../src/features/restore-tests/guest-fields.ts'
+import { restoreTestTexts } from '../../src/features/restore-tests/texts.ts'
 import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
 
@@ -187,7 +189,10 @@ async function readDetails({ proxmox, services, cluster, caller }: Context, fact
     tryWithin(detailsTimeoutMs, () => proxmox.pendingChanges(guest)),
     tryWithin(chartTimeoutMs, drawChart),
   ])
-  return { addresses, backups, snapshots, pending, chart }
+  const testFields =
+    backups &&
+    (await tryWithin(detailsTimeoutMs, () => readTestFields({ proxmox, services, cluster, caller }, facts, backups)))
+  return { addresses, backups, testFields, snapshots, pending, chart }
 }
 
 /** Proxmox lists the configuration as it will be after the next reboot. */
@@ -252,6 +257,7 @@ function describeState(context: Context, facts: GuestFacts, details: Details): F
     ...optionalField(translate('lock'), config.lock),
     ...optionalField(strings.guests.address, isRunning && describeAddresses(context, guest, details)),
     { name: translate('lastBackup'), value: describeLastBackup(context, details) },
+    ...(details.testFields ?? optionalField(restoreTestTexts[caller.language].test, details.backups && unknown)),
     asDetail({ name: 'Snapshots', value: snapshotNames }),
     ...optionalField(strings.guests.expires, expiresAt && timestampMarkup(expiresAt * 1000, caller)),
     ...optionalField(translate('pending'), pendingLines?.join('\n') ?? unknown),

@@ -22,6 +22,7 @@ import type { Click, DispatchServices, TypedLine } from '../../src/orders/events
 import type { Entry } from '../../src/syntax/catalogue.ts'
 import { MemoryConversations } from '../commands/fixtures/memory-conversations.ts'
 import { MemoryOncall, memoryTeam } from '../commands/fixtures/memory-oncall.ts'
+import { MemoryRestoreTests } from '../features/restore-tests/memory-restore-tests.ts'
 import { MemoryCounters } from '../features/usage/memory-counters.ts'
 import { MemoryLog } from '../fixtures/memory-log.ts'
 
@@ -78,6 +79,7 @@ export function startDispatch() {
       get: (own, name) => own[name as keyof HealthStore] ?? touch,
     }),
     counters: new MemoryCounters(),
+    restoreTests: new MemoryRestoreTests(),
     student: undefined as never,
     entriesOf: undefined,
     refuseAmbiguousHost: () => {},

@@ -148,7 +148,7 @@ async function runToRefusal(site: Site, job: Enqueued, { meanwhile, atStep }: Gu
     site.writes.length = 0
   }
 
-  const { proxmox, drills, drains, power } = harness
+  const { proxmox, drills, drains, power, restoreTests } = harness
   const context: Partial<RunContext<unknown, WorkerStrings>> = {
     job: { ...job, attempt: 1, ordered: { node: job.node, at: job.since }, mayHaveActed: false },
     proxmox,
@@ -188,7 +188,7 @@ async function runToRefusal(site: Site, job: Enqueued, { meanwhile, atStep }: Gu
     readStopRequest: async () => undefined,
   }
   const run = ({ worker, payload }: JobRequest): Promise<Outcome> =>
-    worker.run({ ...context, drills, drains, power, payload } as never)
+    worker.run({ ...context, drills, drains, power, restoreTests, payload } as never)
 
   if (atStep === undefined) await changeOnce()
   try {

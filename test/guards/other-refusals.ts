@@ -5,6 +5,12 @@ const codes = (text: string): string[] => text.trim().split(/\s+/)
 /** These guard data or quorum, and another file of `npm test` triggers them. */
 export const guardsByQuickTest: Record<string, string[]> = {
   'test/cluster/nodes/ownership.test.ts': ['ambiguous-entry', 'root-other-host'],
+  'test/features/restore-tests/restore-tests.test.ts': [
+    'copy-size-unknown',
+    'no-memory-for-copy',
+    'no-space-for-copy',
+    'room-unknown',
+  ],
   'test/commands/read-backs.test.ts': ['update-votes-unread'],
   'test/commands/storage.test.ts': [
     'is-base',

@@ -17,6 +17,7 @@ import { JobRunner } from '../../src/engine/jobs/job-runner.ts'
 import { RedisTaskBoard } from '../../src/engine/jobs/task-board.ts'
 import type { ShutdownRecord } from '../../src/features/power/shutdown-record.ts'
 import type { UpsState } from '../../src/features/power/ups/outage.ts'
+import type { RestoreTestServices } from '../../src/features/restore-tests/restore-tests.ts'
 import { replan } from '../../src/orders/replan.ts'
 import { findJobRefusal } from '../../src/orders/rights.ts'
 import { OutcomeUnknown, PveError } from '../../src/proxmox/errors/errors.ts'
@@ -105,6 +106,8 @@ export async function startWorkerProcess(options: {
         drafts: planning.services.drafts,
         drains: planning.services.drains,
         power: planning.services.power,
+        // No scenario schedules a restore test.
+        restoreTests: planning.services.restoreTests as RestoreTestServices,
         expiries: new ExpiryStore({ ...runtime, redis: queueRedis }),
       },
       strings,

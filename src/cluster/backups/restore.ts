@@ -135,9 +135,11 @@ export async function withRestoreRights<Step extends string, Payload extends Res
  */
 export function restoreCopy(
   context: Context<'choose' | 'create', RestoreOrder & { vmid?: number | undefined; keepsMacs?: boolean | undefined }>,
+  moreTags: readonly string[] = [],
 ): Promise<GuestRef> {
   const { kind, name, keepsMacs } = context.payload
-  const copy = { [nameKey(kind)]: name, unique: !keepsMacs, onboot: false, protection: false, tags: 'restored' }
+  const tags = ['restored', ...moreTags].join(';')
+  const copy = { [nameKey(kind)]: name, unique: !keepsMacs, onboot: false, protection: false, tags }
   const params = { ...restoreParams(context.payload), ...copy }
   return withRestoreRights<'choose' | 'create', typeof context.payload>(context, 'create', (authorizedContext) =>
     createGuest(authorizedContext, { kind, action: 'restore', params }),

@@ -1,9 +1,11 @@
+import type { RestoreTest } from '../../../src/features/restore-tests/restore-tests.ts'
 import type { ProxmoxWriter } from '../../../src/proxmox/port.ts'
 import { Reply } from '../../../src/simulator/base/reply.ts'
 import { fillFileSystem } from '../../../src/simulator/model/file-systems.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { publishUpdates } from '../../../src/simulator/model/packages.ts'
 import type { DiskPool } from '../../../src/simulator/model/storages.ts'
+import type { MemoryRestoreTests } from '../restore-tests/memory-restore-tests.ts'
 import {
   addBackup,
   addBareVm,
@@ -67,6 +69,74 @@ function fillContainer(sim: SimCluster, vmid: number, usedShare: number) {
 const acme = (sim: SimCluster, days: number) => ({
   proxyCertificate: { notAfter: nowOf(sim) + days * day, acmeDomain: 'pve2.lab.test' },
 })
+
+type TestResult = Pick<RestoreTest, 'level' | 'reason'>
+
+/** Stores the results of a guest's restore tests, oldest first. */
+const plantTests =
+  (...results: TestResult[]): RestoreTestFault['plant'] =>
+  async (sim, _proxmox, { store }) => {
+    addSoundVm(sim, 100)
+    const subject = { vmid: 100, kind: 'qemu', name: 'app100', volid: 'old', backupAtSeconds: 0 } as const
+    for (const [i, result] of results.entries()) {
+      await store.saveTest('main', {
+        ...subject,
+        ...result,
+        id: `j-${i}`,
+        requester: 'web:ana',
+        atSeconds: nowOf(sim),
+        missingDisks: [],
+      })
+    }
+  }
+
+interface RestoreTestFault extends Omit<Fault, 'plant'> {
+  plant(sim: SimCluster, proxmox: ProxmoxWriter, restoreTests: MemoryRestoreTests): unknown
+}
+
+const silent: TestResult = { level: 'started', reason: 'agent-silent' }
+
+/** These lie in Quorum's own records. */
+export const restoreTestFaults: RestoreTestFault[] = [
+  {
+    kind: 'restore-test-failed',
+    says: /app100\) failed its restore test/,
+    fix: 'backup verify 100',
+    plant: plantTests({ level: 'failed', reason: 'restore-failed' }, { level: 'failed', reason: 'unfinished' }),
+  },
+  {
+    kind: 'restore-test-no-boot',
+    says: /showed no boot/,
+    fix: 'backup verify 100',
+    plant: plantTests({ level: 'booted' }, silent, silent),
+  },
+  {
+    kind: 'restore-test-no-start',
+    says: /did not start the copy/,
+    fix: 'backup verify 100',
+    plant: plantTests(silent, { level: 'restored', reason: 'shared-devices' }),
+  },
+  {
+    kind: 'restore-test-overdue',
+    says: /app100\) have had no restore test since/,
+    fix: 'backup verify 100',
+    async plant(sim, _proxmox, restoreTests) {
+      addBackup(sim, addSoundVm(sim, 100).vmid, 40 * day)
+      addSoundVm(sim, 101)
+      const times = { when: '', pattern: '0 3 * * 0', tz: 'UTC', noticeMs: 0, withinMs: 0 }
+      const schedule = await restoreTests.addSchedule('j-1', { ...times, filter: {}, timeoutSeconds: 5 })
+      schedule.createdAt -= 31 * day * 1000
+    },
+  },
+  {
+    kind: 'restore-test-copy-left',
+    says: /could not delete its copy 300 on pve2/,
+    plant(_sim, _proxmox, { store }) {
+      const order = { requester: 'web:ana', target: 'web:general', language: 'en', tz: 'UTC' } as const
+      return store.noteCopy('main', { vmid: 300, kind: 'qemu', node: 'pve2', upid: 'UPID', job: 'j-1', order })
+    },
+  },
+]
 
 /** One fault of each kind but those of Ceph, for a cluster that is otherwise healthy. */
 export const faults: Fault[] = [

@@ -11,7 +11,7 @@ import { untilAborted } from '../../../src/features/health/gate.ts'
 import { runChecks } from '../../../src/features/health/run-checks.ts'
 import { fillPool } from '../../../src/simulator/ceph/controls.ts'
 import { done, fieldOf } from '../../commands/fixtures/ha-harness.ts'
-import { addOnlinePool, faults } from './faults.ts'
+import { addOnlinePool, faults as clusterFaults, restoreTestFaults } from './faults.ts'
 import {
   addBackup,
   addBareVm,
@@ -34,10 +34,12 @@ const records = ['daily/health', 'operations/backupjob'].flatMap((file) =>
 )
 const recorded = (name: string) => records.find((record) => record.name === name).body.data
 
+const faults: typeof restoreTestFaults = [...clusterFaults, ...restoreTestFaults]
+
 describe('findings', () => {
   test.each(faults)('$kind is found, and nothing else', async ({ kind, says, fix, plant }) => {
     const { harness, services, sim, health, kinds, report } = await open()
-    await plant(sim, harness.proxmox)
+    await plant(sim, harness.proxmox, harness.restoreTests)
     const card = await health()
     expect(linesOf(card)).toEqual([expect.stringMatching(says)])
     expect(await kinds()).toEqual([kind])

@@ -8,6 +8,7 @@
 import type { TokenRights } from '../../../cluster/access/rights.ts'
 import type { Backup } from '../../../cluster/backups/backups.ts'
 import { readAllBackups } from '../../../cluster/backups/ownership.ts'
+import { isTestCopy } from '../../../cluster/backups/test-copy.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { storageLabel } from '../../../cluster/storage/volumes.ts'
 import { quote } from '../../../core/observed.ts'
@@ -66,8 +67,10 @@ export const backups: Check = {
       return canBackUpNow ? [{ ...backupFinding, fix: `backup run ${vmid}` }] : [backupFinding]
     }
 
+    // The copy of a restore test has no tag until it is restored.
+    const guests = resources.guests.filter((guest) => !guest.template && !isTestCopy(guest) && guest.lock !== 'create')
     return [
-      ...resources.guests.filter(({ template }) => !template).flatMap(checkGuest),
+      ...guests.flatMap(checkGuest),
       ...failures.ofJobs.map(({ node, upid, starttime, exit = '' }) =>
         finding(backupKinds.jobFailed, node, {
           node,

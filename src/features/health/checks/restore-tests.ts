@@ -1,7 +1,164 @@
-import type { Check } from '../check.ts'
+/**
+ * Health check: finds guests whose last restore test failed or got less far than an earlier one, scheduled tests that
+ * are overdue, and copies that a test has left behind.
+ *
+ * Only a guest that a schedule covers can be overdue. A cluster that has never tested a backup has no finding, and costs
+ * no request.
+ */
+import { readAllBackups } from '../../../cluster/backups/ownership.ts'
+import { guestTitle } from '../../../cluster/guests/guest.ts'
+import type { Guest } from '../../../proxmox/port.ts'
+import { nextRunAfter } from '../../drills/schedules/schedule.ts'
+import { isCovered, isFailure, isProof, readOwnTests } from '../../restore-tests/history.ts'
+import { levels, type RestoreTest, type TestHistory, type TestSchedule } from '../../restore-tests/restore-tests.ts'
+import { type Check, type CheckContext, daySeconds, defineFindingKind, type Finding, finding } from '../check.ts'
+
+/** A run tests only some guests, so each may wait this long for its turn. */
+const minOverdueDays = 30
+
+const failed = defineFindingKind({
+  id: 'restore-test-failed',
+  severity: 'warning',
+  en: { says: 'The backup of {guest} failed its restore test on {day}.', button: 'Test again' },
+  es: { says: 'El respaldo de {guest} falló su prueba de restauración el {day}.', button: 'Probar otra vez' },
+})
+
+const noLongerBoots = defineFindingKind({
+  id: 'restore-test-no-boot',
+  severity: 'warning',
+  en: { says: 'The last restore test of {guest} showed no boot. A backup last booted on {day}.', button: 'Test again' },
+  es: {
+    says: 'La última prueba de restauración de {guest} no mostró un arranque. Un respaldo arrancó por última vez el {day}.',
+    button: 'Probar otra vez',
+  },
+})
+
+const noLongerStarts = defineFindingKind({
+  id: 'restore-test-no-start',
+  severity: 'warning',
+  en: { says: 'The last restore test of {guest} did not start the copy, as that of {day} did.', button: 'Test again' },
+  es: {
+    says: 'La última prueba de restauración de {guest} no inició la copia, como sí lo hizo la del {day}.',
+    button: 'Probar otra vez',
+  },
+})
+
+const overdue = defineFindingKind({
+  id: 'restore-test-overdue',
+  severity: 'warning',
+  en: {
+    says: 'The backups of {guest} have had no restore test since {day}.',
+    saysOfMany: 'The restore tests of {count} guests are overdue: {names}.',
+    button: 'Test now',
+  },
+  es: {
+    says: 'Los respaldos de {guest} no tienen una prueba de restauración desde el {day}.',
+    saysOfMany: 'Las pruebas de restauración de {count} guests están atrasadas: {names}.',
+    button: 'Probar ahora',
+  },
+})
+
+const copyLeft = defineFindingKind({
+  id: 'restore-test-copy-left',
+  severity: 'warning',
+  en: {
+    says: 'A restore test could not delete its copy {vmid} on {node}.',
+    advice: 'Quorum tries again when the node is online. If the copy stays, see `vm show {vmid}`.',
+  },
+  es: {
+    says: 'Una prueba de restauración no pudo eliminar su copia {vmid} en {node}.',
+    advice: 'Quorum lo intenta otra vez cuando el nodo esté en línea. Si la copia sigue ahí, mira `vm show {vmid}`.',
+  },
+})
 
 export const restoreTests: Check = {
   id: 'restores',
   title: { en: 'Restore tests', es: 'Pruebas de restauración' },
-  kinds: [],
+  kinds: [failed, noLongerBoots, noLongerStarts, overdue, copyLeft],
+  async checkCluster(context) {
+    const { proxmox, services, cluster, resources } = context
+    const histories = await services.restoreTests.store.histories(cluster)
+    const testsByVmid = await readOwnTests(proxmox, resources, histories)
+
+    const ofResults = resources.guests.flatMap((guest) => judgeResults(guest, testsByVmid.get(guest.vmid) ?? []) ?? [])
+    const ofGuests = [...ofResults, ...(await findOverdue(context, testsByVmid, histories))]
+    return [
+      ...ofGuests.map((found) => ({ ...found, fix: `backup verify ${found.subject}` })),
+      ...(await findLeftCopies(context)),
+    ]
+  },
+}
+
+const describeGuest = (guest: Guest): { guest: string; name: string } => ({
+  guest: guestTitle(guest),
+  name: guest.name,
+})
+
+/** It compares with every earlier test, so that a second bad result does not end the finding. */
+function judgeResults(guest: Guest, [last, ...earlier]: readonly RestoreTest[]): Finding | undefined {
+  if (!last) return undefined
+  if (isFailure(last)) return finding(failed, guest.vmid, { ...describeGuest(guest), atSeconds: last.atSeconds })
+
+  const higher = earlier.filter(({ level }) => levels.indexOf(level) > levels.indexOf(last.level))
+  const best = higher.find(isProof) ?? higher[0]
+  if (!best) return undefined
+
+  const values = { ...describeGuest(guest), atSeconds: best.atSeconds }
+  return finding(isProof(best) ? noLongerBoots : noLongerStarts, guest.vmid, values)
+}
+
+/** Thirty days, or two intervals of a schedule that runs less often. */
+function computeOverdueSeconds(schedule: TestSchedule): number {
+  const first = nextRunAfter(schedule, schedule.createdAt) ?? 0
+  const second = nextRunAfter(schedule, first) ?? first
+  return Math.max(minOverdueDays * daySeconds, (2 * (second - first)) / 1000)
+}
+
+async function findOverdue(
+  context: CheckContext,
+  testsByVmid: ReadonlyMap<number, RestoreTest[]>,
+  histories: readonly TestHistory[],
+): Promise<Finding[]> {
+  const { services, cluster, resources, nowSeconds } = context
+  const schedules = (await services.restoreTests.schedules(cluster)).map((schedule) => ({
+    ...schedule,
+    overdueSeconds: computeOverdueSeconds(schedule),
+    ageSeconds: (Date.now() - schedule.createdAt) / 1000,
+  }))
+
+  const lateGuests = resources.guests.flatMap((guest) => {
+    const testedAtSeconds = testsByVmid.get(guest.vmid)?.[0]?.atSeconds
+    const untestedSeconds = nowSeconds - (testedAtSeconds ?? 0)
+    const schedule = schedules.find(
+      (candidate) =>
+        isCovered(guest, candidate) && Math.min(untestedSeconds, candidate.ageSeconds) > candidate.overdueSeconds,
+    )
+    return schedule ? [{ guest, schedule, testedAtSeconds }] : []
+  })
+  if (lateGuests.length === 0) return []
+
+  // A guest without a backup is a finding of another check, and one with only new backups has not waited long.
+  const { backups } = await readAllBackups(context, resources)
+  const oldestBackupByVmid = new Map(backups.map(({ vmid, madeAt }) => [vmid, madeAt]))
+  const skippedVmids = new Set(histories.filter(({ skip }) => skip).map(({ vmid }) => vmid))
+
+  return lateGuests.flatMap(({ guest, schedule, testedAtSeconds }) => {
+    const oldestAtSeconds = oldestBackupByVmid.get(guest.vmid)
+    if (oldestAtSeconds === undefined) return []
+
+    const atSeconds = testedAtSeconds ?? Math.round(nowSeconds - schedule.ageSeconds)
+    const hasHadItsTurn = testedAtSeconds !== undefined || skippedVmids.has(guest.vmid)
+    const isNew = !hasHadItsTurn && nowSeconds - oldestAtSeconds < schedule.overdueSeconds
+    return isNew ? [] : [finding(overdue, guest.vmid, { ...describeGuest(guest), atSeconds })]
+  })
+}
+
+async function findLeftCopies({ services, cluster }: CheckContext): Promise<Finding[]> {
+  const findings: Finding[] = []
+  for (const { vmid, node, job } of await services.restoreTests.store.copies(cluster)) {
+    const view = await services.jobs.get(job)
+    const isInUse = view !== undefined && view.endedAt === undefined
+    if (!isInUse) findings.push(finding(copyLeft, vmid, { vmid, node }))
+  }
+  return findings
 }

@@ -1,0 +1,117 @@
+/** The schedules of restore tests, and the last result of each guest that has had its turn. Problems come first. */
+import { z } from 'zod'
+import { answer, defineCommand, type PlanContext } from '../../../src/core/command.ts'
+import { readResources } from '../../../src/core/guests/find.ts'
+import { defineTexts, interpolate } from '../../../src/core/language.ts'
+import { commandButton, type Field } from '../../../src/core/message.ts'
+import { readPermissions } from '../../../src/core/permissions.ts'
+import { type Cell, tableOf } from '../../../src/core/table.ts'
+import { nextOpenRun } from '../../../src/features/drills/schedules/schedule.ts'
+import { describeOutcome, formatRunTime } from '../../../src/features/drills/schedules/schedule-cards.ts'
+import { isCovered, isProof, readOwnTests } from '../../../src/features/restore-tests/history.ts'
+import type { TestSchedule } from '../../../src/features/restore-tests/restore-tests.ts'
+import {
+  datedResultCell,
+  describeFilter,
+  describeLastProof,
+  restoreTestTexts,
+  skipCell,
+} from '../../../src/features/restore-tests/texts.ts'
+
+const maxRows = 50
+const toneOrder: Cell['tone'][] = ['bad', 'warning', 'off', 'good']
+
+const text = defineTexts({
+  en: {
+    summary: 'List the schedules of restore tests, and the last result of each guest',
+    args: {},
+    strings: {
+      title: 'Restore tests: {count} of {guestCount} guests booted in their last test',
+      noSchedule: 'None are scheduled. To start: `/pve backup test schedule all every sunday 03:00`',
+      lastRun: 'Last run: {outcome}',
+      more: 'Showing {count} guests. The file has all results.',
+      file: 'Export',
+    },
+  },
+  es: {
+    summary: 'Listar los programas de pruebas de restauración, y el último resultado de cada guest',
+    args: {},
+    strings: {
+      title: 'Pruebas de restauración: {count} de {guestCount} guests arrancaron en su última prueba',
+      noSchedule: 'No hay ninguna programada. Para empezar: `/pve backup test schedule todos cada domingo 03:00`',
+      lastRun: 'Última ejecución: {outcome}',
+      more: 'Se muestran {count} guests. El archivo tiene todos los resultados.',
+      file: 'Exportar',
+    },
+  },
+})
+
+export default defineCommand({
+  aliases: { es: ['listar'] },
+  role: 'viewer',
+  risk: 'reads',
+  permissions: [readPermissions.guests, readPermissions.nodes],
+  args: z.object({}),
+  text,
+  phrases: {
+    en: ['(|show) restore tests?', 'restore test (results|schedule)?', 'when were the backups last tested?'],
+    es: ['pruebas de restauración?', 'resultados de las pruebas de restauración?'],
+  },
+  examples: [{ input: 'backup test list', answers: true }],
+  async plan(context) {
+    const { proxmox, cluster, services, caller, translate, signal } = context
+    const [resources, histories, schedules] = await Promise.all([
+      readResources(proxmox, signal),
+      services.restoreTests.store.histories(cluster),
+      services.restoreTests.schedules(cluster),
+    ])
+    const testsByVmid = await readOwnTests(proxmox, resources, histories)
+    const skipByVmid = new Map(histories.map(({ vmid, skip }) => [vmid, skip]))
+    const guests = resources.guests.filter((guest) => isCovered(guest, { filter: {} }))
+
+    const rows = guests.flatMap(({ vmid, name }): [string, Cell, string][] => {
+      const tests = testsByVmid.get(vmid) ?? []
+      const skip = skipByVmid.get(vmid)
+      if (tests.length === 0 && !skip) return []
+
+      const result = skip ? skipCell(skip.code, caller.language) : datedResultCell(tests[0], caller)
+      return [[`${name} (${vmid})`, result, describeLastProof(tests, caller)]]
+    })
+    rows.sort(([, a], [, b]) => toneOrder.indexOf(a.tone) - toneOrder.indexOf(b.tone))
+
+    const count = [...testsByVmid.values()].filter(([last]) => last && isProof(last)).length
+    const notes: string[] = []
+    if (schedules.length === 0) notes.push(translate('noSchedule'))
+    if (rows.length > maxRows) notes.push(translate('more', { count: maxRows }))
+
+    const texts = restoreTestTexts[caller.language]
+    const card: Parameters<typeof answer>[0] = {
+      title: translate('title', { count, guestCount: guests.length }),
+      fields: schedules.map((schedule) => describeSchedule(context, schedule)),
+    }
+    if (notes.length > 0) card.text = notes.join(' ')
+    if (rows.length > 0) card.table = tableOf(['Guest', texts.result, texts.lastProof], rows.slice(0, maxRows))
+    if (histories.length > 0) card.actions = [commandButton('backup test export', translate('file'))]
+    return answer(card)
+  },
+})
+
+function describeSchedule(
+  { services, caller, translate }: PlanContext<unknown, typeof text.en>,
+  schedule: TestSchedule,
+): Field {
+  const strings = services.strings[caller.language]
+  const lines = [`${describeFilter(schedule, caller.language)}, ${schedule.when}`]
+
+  const next = nextOpenRun(schedule, Date.now())
+  if (next !== undefined) {
+    lines.push(interpolate(restoreTestTexts[caller.language].nextRun, { time: formatRunTime(schedule, next, caller) }))
+  }
+
+  const last = schedule.runs.find(({ outcome }) => outcome)?.outcome
+  if (last) {
+    const nameOf = (identity: string): string => services.access.nameOf(identity)
+    lines.push(translate('lastRun', { outcome: describeOutcome(last, { ...caller, strings, nameOf }) }))
+  }
+  return { name: `${strings.ha.drill.schedule.id} ${schedule.id}`, value: lines.join('\n') }
+}

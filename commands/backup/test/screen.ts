@@ -1,0 +1,83 @@
+/**
+ * The last screen of a guest's restore test, under the rights of `vm screen`: for operators within their pools, and only
+ * for the person who asks. It is an action instead of an answer, so that the audit trail has who looked.
+ */
+import { z } from 'zod'
+import { vmidOf } from '../../../src/cluster/backups/backups.ts'
+import { guestTitle } from '../../../src/cluster/guests/guest.ts'
+import { cellToField } from '../../../src/core/cards/marks.ts'
+import { defineCommand, planAction } from '../../../src/core/command.ts'
+import { readResources } from '../../../src/core/guests/find.ts'
+import { readPermissions } from '../../../src/core/permissions.ts'
+import { timestampMarkup } from '../../../src/core/time.ts'
+import { arg } from '../../../src/core/values/args.ts'
+import { toDataUrl } from '../../../src/features/png/data-url.ts'
+import { readOwnTests } from '../../../src/features/restore-tests/history.ts'
+import { screenRetentionDays } from '../../../src/features/restore-tests/store.ts'
+import { datedResultCell, restoreTestTexts } from '../../../src/features/restore-tests/texts.ts'
+
+export default defineCommand({
+  aliases: { es: ['pantalla'] },
+  role: 'operator',
+  risk: 'reads',
+  pools: ['guest'],
+  permissions: [readPermissions.guests, readPermissions.nodes],
+  args: z.object({ guest: arg.guest() }),
+  positionals: ['guest'],
+  text: {
+    en: {
+      summary: "See the last screen of a guest's restore test, in private",
+      args: { guest: 'Name or VMID; for a deleted guest its VMID' },
+      strings: { title: 'Last screen of the restore test of {guest}' },
+      errors: {
+        'no-test-screen': {
+          says: 'No restore test of {guest} has left a screen in the last {days} days.',
+          hint: 'backup verify {guest}',
+        },
+      },
+    },
+    es: {
+      summary: 'Ver en privado la última pantalla de la prueba de restauración de un guest',
+      args: { guest: 'Nombre o VMID; de un guest eliminado, su VMID' },
+      strings: { title: 'Última pantalla de la prueba de restauración de {guest}' },
+      errors: {
+        'no-test-screen': {
+          says: 'Ninguna prueba de restauración de {guest} dejó una pantalla en los últimos {days} días.',
+          hint: 'backup verify {guest}',
+        },
+      },
+    },
+  },
+  phrases: {
+    en: ['screen of the restore test of {guest}'],
+    es: ['pantalla de la prueba de restauración de {guest}'],
+  },
+  examples: [{ input: 'backup test screen app1', refuses: 'no-test-screen' }],
+  async plan({ args, proxmox, cluster, services, caller, translate, userError, signal }) {
+    const { store } = services.restoreTests
+    const resources = await readResources(proxmox, signal)
+    const vmid = vmidOf(resources, args.guest, cluster)
+    const [history, screen] = await Promise.all([store.history(cluster, vmid), store.screen(cluster, vmid)])
+
+    // An earlier guest with this VMID may have been in another pool.
+    const visibleTests = caller.pools ? (await readOwnTests(proxmox, resources, [history])).get(vmid) : history.tests
+    const test = visibleTests?.find(({ id }) => id === screen?.testId)
+    if (!screen || !test) throw userError('no-test-screen', { guest: args.guest, days: screenRetentionDays })
+
+    const title = translate('title', { guest: guestTitle(test) })
+    const fields = [
+      cellToField(restoreTestTexts[caller.language].result, datedResultCell(test, caller)),
+      {
+        name: services.strings[caller.language].guests.backup,
+        value: timestampMarkup(test.backupAtSeconds * 1000, caller),
+      },
+    ]
+    return planAction({
+      title,
+      fields: [],
+      explain: { shell: [], clicks: [] },
+      isPrivate: true,
+      act: async () => ({ title, state: 'info', fields, image: { alt: title, url: toDataUrl(screen.png) } }),
+    })
+  },
+})

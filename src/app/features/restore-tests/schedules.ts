@@ -1,0 +1,118 @@
+/**
+ * Starts the runs of scheduled restore tests, by the same rules as those of drills (../drills/scheduled-runs.ts).
+ *
+ * A test disturbs no guest, so a run is not announced. It has one card, in the channel where it was scheduled: that of
+ * its job, or one that says why it was skipped.
+ */
+import { readAllBackups } from '../../../cluster/backups/ownership.ts'
+import { toGuestId } from '../../../cluster/guests/guest-job.ts'
+import { CardStage } from '../../../core/cards/outbox.ts'
+import { pickClockNode } from '../../../core/evidence/node-liveness.ts'
+import { readResources } from '../../../core/guests/find.ts'
+import { interpolate } from '../../../core/language.ts'
+import type { Message } from '../../../core/message.ts'
+import { nextRunAfter } from '../../../features/drills/schedules/schedule.ts'
+import { describeReasons, formatRunTime } from '../../../features/drills/schedules/schedule-cards.ts'
+import { type ScheduleActions, ScheduleManager } from '../../../features/drills/schedules/schedule-manager.ts'
+import { ScheduleStore } from '../../../features/drills/schedules/schedule-store.ts'
+import { isCovered, sortByLongestUntested } from '../../../features/restore-tests/history.ts'
+import { type TestSchedule, testScheduleKind } from '../../../features/restore-tests/restore-tests.ts'
+import { restoreTestTexts } from '../../../features/restore-tests/texts.ts'
+import { openQuorumCheckedReaders } from '../../clusters.ts'
+import { type Runtime, strings } from '../../runtime.ts'
+import { openScheduledRuns, type PlannedRun } from '../drills/scheduled-runs.ts'
+import type { WorkerContext } from '../types.ts'
+
+const readTimeoutMs = 30_000
+/** This bounds the card and the requests of a run. The other guests come first in the next one. */
+const maxGuestsPerRun = 50
+
+export function openTestSchedules({
+  queueRedis: redis,
+  prefix,
+  recordCrypto,
+  audit,
+}: Runtime): ScheduleStore<TestSchedule> {
+  const note = async () => audit.file.add(new Date().toISOString(), await audit.log.head())
+  return new ScheduleStore({
+    kind: testScheduleKind,
+    redis,
+    prefix,
+    recordCrypto,
+    audit: audit.log.append,
+    note,
+    now: Date.now,
+  })
+}
+
+export function startTestSchedules({ runtime, config, jobs, services }: WorkerContext): ScheduleManager<TestSchedule> {
+  const views = openQuorumCheckedReaders(runtime)
+  const now = Date.now
+  const runs = openScheduledRuns(runtime, { kind: testScheduleKind, config, jobs, views, now, planRun })
+
+  const clusters = config.clusters.map(({ name }) => name)
+  const actions = { ...runs, ...postRuns(runtime) }
+  return new ScheduleManager({ store: openTestSchedules(runtime), actions, clusters, now, log: runtime.log }).start()
+
+  async function planRun(schedule: TestSchedule, at: number): Promise<PlannedRun> {
+    const { cluster, language, withinMs, timeoutSeconds } = schedule
+    const texts = restoreTestTexts[language]
+    const proxmox = views.get(cluster)
+    const signal = AbortSignal.timeout(readTimeoutMs)
+
+    const resources = await readResources(proxmox, signal)
+    const { backups, unread } = await readAllBackups({ proxmox, services, cluster, signal }, resources)
+    const backedUpVmids = new Set(backups.map(({ vmid }) => vmid))
+    const guests = resources.guests.filter((guest) => isCovered(guest, schedule) && backedUpVmids.has(guest.vmid))
+
+    if (guests.length === 0 && unread.length > 0)
+      return { reasons: [{ code: 'unreachable', about: unread.join(', ') }] }
+    if (guests.length === 0) return { reasons: [{ code: 'check', about: texts.noBackups }] }
+
+    const histories = await services.restoreTests.store.histories(cluster)
+    const queue = sortByLongestUntested(guests, histories).slice(0, maxGuestsPerRun).map(toGuestId)
+    return {
+      worker: 'restore-test-run',
+      payload: { queue, guestCount: guests.length, unread, windowEndsAtMs: at + withinMs, timeoutSeconds },
+      node: pickClockNode(resources),
+      title: texts.runTitle,
+      shows: [],
+    }
+  }
+}
+
+function postRuns({ outbox }: Runtime): Omit<ScheduleActions<TestSchedule>, 'checkConditions' | 'start'> {
+  const post = async (
+    { id, target, language }: TestSchedule,
+    name: string | number,
+    message: Message,
+  ): Promise<void> => {
+    await outbox.put({ key: `restore-test-${id}.${name}`, target, language, message, order: CardStage.final })
+  }
+
+  return {
+    announce: async () => {},
+    reportWaiting: async () => {},
+    async reportOutcome(schedule, at, outcome) {
+      if (outcome.type !== 'skipped') return
+
+      const { language } = schedule
+      const texts = restoreTestTexts[language]
+      const shared = strings[language].ha.drill.schedule
+      const next = nextRunAfter(schedule, Math.max(at, Date.now()))
+      const reason = interpolate(shared.reason, {
+        why: describeReasons(outcome.reasons, { strings: strings[language] }),
+      })
+      const nextRun = interpolate(texts.nextRun, { time: next ? formatRunTime(schedule, next, schedule) : shared.none })
+
+      const title = interpolate(texts.runSkipped, { time: formatRunTime(schedule, at, schedule) })
+      await post(schedule, at, { title, state: 'warning', text: `${reason} ${nextRun}` })
+    },
+    reportEnd(schedule) {
+      const { id, line, language } = schedule
+      const title = interpolate(restoreTestTexts[language].scheduleEnded, { id })
+      const text = interpolate(strings[language].ha.drill.schedule.endedText, { line })
+      return post(schedule, 'end', { title, state: 'warning', text })
+    },
+  }
+}

@@ -1,0 +1,119 @@
+/**
+ * Keeps the results of restore tests in Redis, with the last screen of each guest and the copies that may still exist.
+ *
+ * Only the job that holds the cluster's lock for restore tests writes here, so no update can overwrite another. A screen
+ * can show anything, so it is encrypted; the other records are only signed.
+ */
+import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
+import type { NotedCopy, RestoreTest, TestCopy, TestHistory } from './restore-tests.ts'
+
+const daySeconds = 86_400
+/** An audit looks back on one year, and takes place some weeks after its end. */
+export const retentionDays = 400
+export const maxTestsPerGuest = 60
+export const screenRetentionDays = 90
+
+const historyPurpose = 'restore-tests'
+const copyPurpose = 'restore-test-copies'
+const screenPurpose = 'restore-test-screen'
+type HashPurpose = typeof historyPurpose | typeof copyPurpose
+
+/** The commands of Redis that this store uses. */
+export interface StoreCommands {
+  hget(key: string, field: string): Promise<string | null>
+  hgetall(key: string): Promise<Record<string, string>>
+  hset(key: string, field: string, value: string): Promise<unknown>
+  hdel(key: string, field: string): Promise<unknown>
+  get(key: string): Promise<string | null>
+  setex(key: string, seconds: number, value: string): Promise<unknown>
+}
+
+export class RestoreTestStore {
+  readonly #redis: StoreCommands
+  readonly #prefix: string
+  readonly #recordCrypto: RecordCrypto
+
+  constructor(redis: StoreCommands, prefix: string, recordCrypto: RecordCrypto) {
+    this.#redis = redis
+    this.#prefix = prefix
+    this.#recordCrypto = recordCrypto
+  }
+
+  histories(cluster: string): Promise<TestHistory[]> {
+    return this.#list(historyPurpose, cluster)
+  }
+
+  async history(cluster: string, vmid: number): Promise<TestHistory> {
+    const stored = await this.#redis.hget(this.#key(historyPurpose, cluster), String(vmid))
+    return this.#recordCrypto.unwrap<TestHistory>(historyPurpose, `${cluster}/${vmid}`, stored) ?? { vmid, tests: [] }
+  }
+
+  /** Adds a test, or replaces its earlier state. */
+  async saveTest(cluster: string, test: RestoreTest): Promise<void> {
+    const { vmid, tests } = await this.history(cluster, test.vmid)
+    const newestFirst = [test, ...tests.filter(({ id }) => id !== test.id)]
+    await this.#save(historyPurpose, cluster, vmid, { vmid, tests: newestFirst.slice(0, maxTestsPerGuest) })
+  }
+
+  async saveSkip(cluster: string, vmid: number, skip: TestHistory['skip']): Promise<void> {
+    await this.#save(historyPurpose, cluster, vmid, { ...(await this.history(cluster, vmid)), skip })
+  }
+
+  /** Deletes the results of all guests that are older than `retentionDays`. */
+  async prune(cluster: string, nowSeconds: number): Promise<void> {
+    const isKept = ({ atSeconds }: { atSeconds: number }): boolean =>
+      nowSeconds - atSeconds < retentionDays * daySeconds
+
+    for (const history of await this.histories(cluster)) {
+      const { vmid, skip } = history
+      const tests = history.tests.filter(isKept)
+      const isEmpty = tests.length === 0 && !(skip && isKept(skip))
+      if (isEmpty) await this.#redis.hdel(this.#key(historyPurpose, cluster), String(vmid))
+      else if (tests.length < history.tests.length)
+        await this.#save(historyPurpose, cluster, vmid, { ...history, tests })
+    }
+  }
+
+  /** Replaces the screen of the test's guest. */
+  async saveScreen(cluster: string, { vmid, id }: Pick<RestoreTest, 'vmid' | 'id'>, png: Buffer): Promise<void> {
+    const text = JSON.stringify({ testId: id, base64: png.toString('base64') })
+    const encrypted = this.#recordCrypto.encrypt(screenPurpose, [cluster, vmid], text)
+    await this.#redis.setex(this.#screenKey(cluster, vmid), screenRetentionDays * daySeconds, encrypted)
+  }
+
+  async screen(cluster: string, vmid: number): Promise<{ testId: string; png: Buffer } | undefined> {
+    const encrypted = await this.#redis.get(this.#screenKey(cluster, vmid))
+    const text = this.#recordCrypto.decrypt(screenPurpose, [cluster, vmid], encrypted)
+    if (text === undefined) return undefined
+
+    const { testId, base64 } = JSON.parse(text) as { testId: string; base64: string }
+    return { testId, png: Buffer.from(base64, 'base64') }
+  }
+
+  copies(cluster: string): Promise<NotedCopy[]> {
+    return this.#list(copyPurpose, cluster)
+  }
+
+  noteCopy(cluster: string, copy: NotedCopy): Promise<void> {
+    return this.#save(copyPurpose, cluster, copy.upid, copy)
+  }
+
+  async forgetCopy(cluster: string, { upid }: TestCopy): Promise<void> {
+    await this.#redis.hdel(this.#key(copyPurpose, cluster), upid)
+  }
+
+  #key = (purpose: string, cluster: string): string => `${this.#prefix}:${purpose}:${cluster}`
+  #screenKey = (cluster: string, vmid: number): string => `${this.#key(screenPurpose, cluster)}:${vmid}`
+
+  async #list<T>(purpose: HashPurpose, cluster: string): Promise<T[]> {
+    const entries = Object.entries(await this.#redis.hgetall(this.#key(purpose, cluster)))
+    return entries.flatMap(
+      ([field, stored]) => this.#recordCrypto.unwrap<T>(purpose, `${cluster}/${field}`, stored) ?? [],
+    )
+  }
+
+  async #save(purpose: HashPurpose, cluster: string, field: string | number, record: object): Promise<void> {
+    const signed = this.#recordCrypto.wrap(purpose, `${cluster}/${field}`, record)
+    await this.#redis.hset(this.#key(purpose, cluster), String(field), signed)
+  }
+}

@@ -1,0 +1,293 @@
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { isTestCopy } from '../../../src/cluster/backups/test-copy.ts'
+import type { JobRequest, RunContext } from '../../../src/core/worker.ts'
+import { toCsvLines } from '../../../src/features/restore-tests/csv.ts'
+import { sortByLongestUntested } from '../../../src/features/restore-tests/history.ts'
+import type { RestoreTest } from '../../../src/features/restore-tests/restore-tests.ts'
+import { maxTestsPerGuest, retentionDays } from '../../../src/features/restore-tests/store.ts'
+import type { Guest } from '../../../src/proxmox/port.ts'
+import { PveFault } from '../../../src/simulator/base/fault.ts'
+import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
+import { done, fieldOf, runJob } from '../../commands/fixtures/ha-harness.ts'
+import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
+import { Site } from '../../guards/guard-case.ts'
+import { addBackup, day } from '../health/healthy-cluster.ts'
+import { MemoryRestoreTests } from './memory-restore-tests.ts'
+
+/** A cluster whose clock moves only while a job waits, with the VM 100 `web` and its backup. */
+async function open(keys: Record<string, string | number> = {}) {
+  const harness = await CommandHarness.open({ speed: 0 })
+  onTestFinished(() => harness.close())
+  const site = new Site(harness)
+
+  function addVm(vmid: number, name: string, more: object = {}) {
+    const disk = `Storage:vm-${vmid}-disk-0,size=1G`
+    const guest = addGuest(site.cluster, {
+      vmid,
+      name,
+      node: 'pve1',
+      state: 'stopped',
+      keys: { scsi0: disk, agent: '1', memory: 64, ...more },
+    })
+    return { guest, backup: backUp(vmid, 3600) }
+  }
+  function backUp(vmid: number, ageSeconds = 0) {
+    const backup = addBackup(site.cluster, vmid, ageSeconds)
+    backup.archived = { ...backup.archived }
+    return backup
+  }
+
+  const web = addVm(100, 'web', keys)
+  await site.wait(20)
+
+  const { store } = harness.restoreTests
+  const lastTest = async (vmid = 100) => (await store.history('main', vmid)).tests[0]
+  const listVmids = () => [...site.config.guests.keys()].sort()
+  const verify = (more = '') => done(harness, `backup verify web timeout:60 ${more}`)
+  const showTest = async () => (await harness.say('vm show 100')).fields?.find(({ name }) => name === 'Restore test')
+  return { harness, site, store, web, addVm, backUp, lastTest, listVmids, verify, showTest }
+}
+
+describe('a restore test', () => {
+  test('proves only the backup that booted, and keeps its times', async () => {
+    const { harness, backUp, lastTest, verify, showTest, web } = await open()
+
+    await verify()
+
+    expect(await lastTest()).toMatchObject({
+      level: 'booted',
+      backupAtSeconds: web.backup.ctime,
+      restoreSeconds: expect.any(Number),
+      bootSeconds: expect.any(Number),
+    })
+    expect(await showTest()).toMatchObject({ value: expect.stringMatching(/^booted/), tone: 'good' })
+
+    backUp(100)
+    expect((await showTest())?.value).toBe('not tested')
+    const list = await harness.say('backup list web')
+    expect(list.table?.rows.map((row) => row.at(-1))).toEqual(['not tested', expect.stringMatching(/^booted/)])
+    expect(fieldOf(list, 'Last proved')).toContain('backup of')
+  })
+
+  test('never shows a backup that does not boot as proved', async () => {
+    const { harness, site, backUp, lastTest, verify, showTest } = await open()
+    await verify()
+    site.setKeys({ tags: 'no-boot' })
+    backUp(100)
+
+    const { outcome } = await verify()
+
+    expect(outcome?.warnings).toHaveLength(1)
+    expect(await lastTest()).toMatchObject({ level: 'started', reason: 'agent-silent' })
+    expect(await showTest()).toMatchObject({ tone: 'warning' })
+    expect((await harness.say('backup list')).table?.rows[0]?.at(-1)).toMatch(/^started, the agent did not answer/)
+    expect((await harness.say('backup test list')).title).toContain(': 0 of')
+    expect((await harness.say('backup test export')).files?.[0]?.text.split('\n')[1]).toContain(
+      ',started,agent-silent,',
+    )
+    expect(JSON.stringify(await harness.say('health restores'))).toContain('showed no boot')
+  })
+
+  test('of a deleted guest says nothing about the next one with its VMID and name', async () => {
+    const { harness, site, addVm, backUp, verify } = await open()
+    await verify()
+    await harness.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: 100 })
+    await site.wait(7200)
+    addVm(100, 'web')
+    backUp(100)
+    await site.wait(20)
+
+    expect(JSON.stringify((await harness.say('vm show 100')).fields)).not.toMatch(/booted|backup of/)
+    expect((await harness.say('backup test list')).table).toBeUndefined()
+  })
+
+  test('names a disk that is not in the backup', async () => {
+    const { lastTest, verify, showTest } = await open({ scsi1: 'Storage:vm-100-disk-1,size=2G,backup=0' })
+
+    await verify()
+
+    expect(await lastTest()).toMatchObject({ level: 'booted', missingDisks: ['scsi1'] })
+    expect(await showTest()).toMatchObject({ value: expect.stringContaining('without scsi1'), tone: 'warning' })
+  })
+
+  test('starts the copy disconnected, unprotected and marked, and does not touch the original', async () => {
+    const { harness, site, verify, listVmids, web } = await open({
+      net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr0',
+      protection: 1,
+      onboot: 1,
+    })
+    const before = listVmids()
+    const { guestPower } = harness.proxmox
+    const started: Record<string, unknown>[] = []
+    harness.proxmox.guestPower = (guest, action) => {
+      if (action === 'start') started.push({ ...site.config.guests.get(guest.vmid)!.keys })
+      return guestPower(guest, action)
+    }
+
+    await verify()
+
+    expect(started).toMatchObject([{ net0: expect.stringContaining('link_down=1') }])
+    expect([Number(started[0]!.onboot ?? 0), Number(started[0]!.protection ?? 0)]).toEqual([0, 0])
+    expect(isTestCopy({ tags: String(started[0]!.tags).split(';') })).toBe(true)
+    expect(site.writes.filter((call) => call.includes('/100'))).toEqual([])
+    expect(listVmids()).toEqual(before)
+    expect(web.guest.keys.protection).toBe(1)
+  })
+
+  test('shares one lock with scheduled runs and clean-ups', () => {
+    const locks = ['backup-verify', 'restore-test-run', 'restore-test-cleanup'].map((name) =>
+      catalogue.worker(name)!.locks({}),
+    )
+    expect(locks).toEqual([['restore-test'], ['restore-test'], ['restore-test']])
+  })
+})
+
+describe('the screen', () => {
+  test('is stored encrypted, and shown only to an operator who asks', async () => {
+    const { harness, store, verify } = await open()
+
+    const { outcome } = await verify()
+
+    const base64 = (await store.screen('main', 100))!.png.toString('base64')
+    expect(JSON.stringify([harness.restoreTests.stored, outcome])).not.toContain(base64.slice(0, 40))
+    const line = outcome!.actions![0]!.line!
+    expect((await harness.say(line, 'viewer')).error?.code).toBe('not-allowed')
+    expect(await harness.say(line)).toMatchObject({
+      onlyTo: 'web:operator',
+      image: { url: expect.stringContaining(base64) },
+    })
+    expect(JSON.stringify(await harness.say('audit list', 'admin'))).toContain('backup test screen 100')
+  })
+
+  test('is missing without a failure if the token may not use the console', async () => {
+    const { site, lastTest, verify } = await open()
+    site.cluster.intercept = ({ path }, carryOut) => {
+      if (path.endsWith('/vncproxy')) throw new PveFault(403, 'Permission check failed (/vms/101, VM.Console)')
+      return carryOut()
+    }
+
+    const { outcome } = await verify()
+
+    expect(await lastTest()).toMatchObject({ level: 'booted', screen: 'screen-privilege' })
+    expect(outcome).toMatchObject({ warnings: [], actions: [] })
+    expect(fieldOf(outcome!, 'Screen')).toContain('VM.Console')
+  })
+})
+
+describe('nothing is restored', () => {
+  const storageStatus = /storage\/Storage\/status$/
+  const setNodes = (site: Site, change: object) =>
+    site.rewrite(/cluster\/resources$/, (rows: { type: string }[]) =>
+      rows.map((row) => (row.type === 'node' ? { ...row, ...change } : row)),
+    )
+
+  test.for<[string, string, (site: Site) => void]>([
+    [
+      'no-space-for-copy',
+      'the reserve of the storage',
+      (site) => site.rewrite(storageStatus, () => ({ active: 1, total: 100 * 2 ** 30, avail: 10.5 * 2 ** 30 })),
+    ],
+    ['room-unknown', 'a storage without figures', (site) => site.rewrite(storageStatus, () => ({ active: 1 }))],
+    [
+      'no-memory-for-copy',
+      'the reserve of the memory',
+      (site) => setNodes(site, { maxmem: 100 * 2 ** 30, mem: 95 * 2 ** 30 }),
+    ],
+    ['room-unknown', 'a node without figures', (site) => setNodes(site, { maxmem: 0, mem: 0 })],
+  ])('with %s after the plan: %s', async ([code, , change]) => {
+    const { harness, site, lastTest } = await open()
+    await harness.say('backup verify web')
+
+    change(site)
+
+    await expect(runJob(harness, harness.enqueued[0]!)).rejects.toMatchObject({ code })
+    expect((await harness.say('backup verify web')).error?.code).toBe(code)
+    expect([site.writes, await lastTest()]).toEqual([[], undefined])
+  })
+
+  test('if the size of a disk is unknown', async () => {
+    const { harness } = await open({ scsi1: 'Storage:vm-100-disk-1' })
+    expect((await harness.say('backup verify web')).error?.code).toBe('copy-size-unknown')
+  })
+})
+
+describe('a clean-up', () => {
+  const upid = 'UPID:pve1:00000001:00000001:00000001:qmrestore:300:quorum@pve!act:'
+  const payload = { vmid: 300, kind: 'qemu', node: 'pve1', upid, job: 'j-test' }
+
+  test.for<[string, Record<string, string>, boolean]>([
+    ['the copy', { description: 'Quorum job j-test' }, false],
+    ["another job's guest", { description: 'Quorum job j-other' }, true],
+    ['a namesake with the tag', { name: 'web-verify', tags: 'quorum-restore-test' }, true],
+    ['an empty VM of another restore', {}, true],
+  ])('of a VMID that has %s', async ([, keys, stays]) => {
+    const { harness, site, listVmids } = await open()
+    addGuest(site.cluster, { vmid: 300, name: 'any', node: 'pve1', state: 'stopped', keys: {} }).keys = keys
+
+    await runJob(harness, { id: 'j-2', worker: 'restore-test-cleanup', payload, node: 'pve1', since: 0 })
+
+    expect(listVmids().includes(300)).toBe(stays)
+  })
+})
+
+describe('a scheduled run', () => {
+  function run(harness: CommandHarness, vmids: number[], windowEndsAtMs = Number.MAX_SAFE_INTEGER) {
+    const queue = vmids.map((vmid) => ({ vmid, kind: 'qemu', name: 'vm' }))
+    const payload = { queue, guestCount: queue.length, unread: [], windowEndsAtMs, timeoutSeconds: 60 }
+    const job = { id: 'j-run', worker: 'restore-test-run', payload, node: 'pve1', since: 0 }
+    const runChild: RunContext<unknown, never>['runChild'] = ({ n }, child: JobRequest) =>
+      runJob(harness, { ...job, id: `j-run.00${n}`, worker: 'backup-verify', payload: child.payload })
+    return runJob(harness, job, undefined, { runChild })
+  }
+
+  test('goes on after a guest that fails or does not fit, and puts both behind the untested', async () => {
+    const { harness, site, store, addVm, lastTest, listVmids } = await open()
+    addVm(110, 'broken').backup.isCorrupt = true
+    addVm(111, 'huge').backup.archived!.scsi0 = 'Storage:vm-111-disk-0,size=90T'
+    await site.wait(20)
+    const before = listVmids()
+
+    const { table } = await run(harness, [110, 111, 100])
+
+    expect(table?.rows.map((row) => row[1])).toEqual(['the restore failed', 'skipped: too little space', 'booted'])
+    expect(await lastTest(110)).toMatchObject({ level: 'failed', reason: 'restore-failed' })
+    expect([listVmids(), await store.copies('main')]).toEqual([before, []])
+
+    const guests = [100, 110, 111, 112].map((vmid) => ({ vmid }) as Guest)
+    expect(sortByLongestUntested(guests, await store.histories('main'))[0]?.vmid).toBe(112)
+  })
+
+  test('begins no test after its window', async () => {
+    const { harness, site } = await open()
+    expect((await run(harness, [100], 0)).warnings).toEqual(['noTime'])
+    expect(site.writes).toEqual([])
+  })
+})
+
+describe('the results', () => {
+  const subject = { vmid: 100, kind: 'qemu', name: 'web', volid: 'nas:backup/x', backupAtSeconds: 0 } as const
+  const result: RestoreTest = {
+    ...subject,
+    id: 'j-1',
+    requester: 'web:ana',
+    atSeconds: 0,
+    level: 'booted',
+    missingDisks: [],
+  }
+
+  test('have no formula in their file', () => {
+    const [, row] = toCsvLines('main', [{ ...result, name: '=1+1', requester: 'web:a;@SUM(1)\n"b' }])
+    expect(row).toContain(",'=1+1,")
+    expect(row).toContain(`,"web:a;'@SUM(1) ""b",`)
+  })
+
+  test('are limited in number and age, and belong to one cluster', async () => {
+    const { store } = new MemoryRestoreTests()
+    for (let i = 0; i <= maxTestsPerGuest; i++) await store.saveTest('main', { ...result, id: `j-${i}` })
+    expect((await store.history('main', 100)).tests).toHaveLength(maxTestsPerGuest)
+    expect(await store.histories('other')).toEqual([])
+
+    await store.prune('main', retentionDays * day)
+    expect(await store.histories('main')).toEqual([])
+  })
+})
