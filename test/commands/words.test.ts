@@ -115,6 +115,8 @@ const rooms: Record<string, string[]> = {
     'src/cluster/nodes/membership/joined-node',
     'src/cluster/nodes/membership/start-join',
   ],
+  'commands/backup/verify': filesBelow('src/features/restore-tests'),
+  'workers/backups/backup-verify': filesBelow('src/features/restore-tests'),
   'commands/status': ['src/features/health/status-lines', 'src/features/health/status-texts'],
   'commands/vm/screen': filesBelow('src/features/screen'),
   'commands/vm/key': [...filesBelow('src/features/screen'), 'src/syntax/parse'],

@@ -183,7 +183,7 @@ describe.concurrent('restoring', () => {
   })
 
   test.for([
-    [521, 'Restore a copy', 300],
+    [521, 'Restore a copy', 120],
     [522, 'Wait for its guest agent', 1],
   ] as const)('a cancelled verify of VM %i removes its copy: %s', async ([vmid, step, sizeGiB]) => {
     const channel = new Channel(chat)

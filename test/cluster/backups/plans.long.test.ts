@@ -23,7 +23,7 @@ async function replaceVm(vmid: number, name: string) {
 
 describe('which backup counts', () => {
   test('the newest sound one: not one that is unfinished or failed its verification', async () => {
-    const ids = (await harness.say('backup list ledger')).table!.rows.map((row) => row.at(-1))
+    const ids = (await harness.say('backup list ledger')).table!.rows.map((row) => row[5])
     expect(ids).toHaveLength(2)
     const plan = await harness.say('backup restore ledger --explain')
     expect(JSON.stringify(plan)).toContain(`qmrestore pbs:backup/vm/325/${ids[1]}`)
@@ -33,7 +33,7 @@ describe('which backup counts', () => {
 
   test('a part of an id must match only one backup', async () => {
     expect((await harness.say('backup restore ledger 2')).error?.code).toBe('ambiguous-backup')
-    const day = (await harness.say('backup list ledger')).table!.rows[1]!.at(-1)!.slice(0, 10)
+    const day = (await harness.say('backup list ledger')).table!.rows[1]![5]!.slice(0, 10)
     expect((await harness.say(`backup restore ledger ${day}`)).state).toBe('queued')
   })
 

@@ -100,6 +100,16 @@ test('a schedule runs through the real bot and worker, and a copy that was left 
   expect((await channel.cards()).filter(({ threadId }) => !threadId)).toHaveLength(2)
   expect(describeCluster(cluster)).toBe(before)
   expect(fieldOf(await channel.type('backup test list'), `Schedule ${schedule!.id}`)).toContain('Last run: started')
+
+  // Another run is cancelled while it waits for an agent.
+  await schedules.delete(schedule!)
+  const slow = { id: 'slow', filter: { vmids: '201' }, timeoutSeconds: 600 }
+  await schedules.add({ ...schedule!, ...slow, createdAt: schedule!.createdAt - day * 1000 })
+  const waiting = await channel.card(({ progress }) => progress?.label === 'Wait for its guest agent')
+  await chat.click('operator', waiting.id, 'cancel')
+  const cancelled = await channel.card((message) => fieldOf(message, 'Left on the cluster') !== undefined)
+  expect(fieldOf(cancelled.message, 'Left on the cluster')).toMatch(/^nothing/i)
+  expect(describeCluster(cluster)).toBe(before)
   await channel.done('backup test unschedule')
 
   // Both the job and its own clean-up are refused.

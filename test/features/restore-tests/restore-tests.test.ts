@@ -134,6 +134,21 @@ describe('a restore test', () => {
     expect(web.guest.keys.protection).toBe(1)
   })
 
+  test('that an earlier release has begun ends with its stored steps, and without a result', async () => {
+    const { harness, listVmids, lastTest } = await open()
+    const before = listVmids()
+    await harness.say('backup verify web')
+    const job = harness.enqueued[0]!
+    const stored: Record<string, unknown> = { boot: { result: 'restored and booted', warnings: [] }, stop: true }
+    const runStep = (step: unknown, work: () => Promise<unknown>) => stored[String(step)] ?? work()
+
+    const payload = { ...(job.payload as object), test: undefined }
+    const outcome = await runJob(harness, { ...job, payload }, undefined, { runStep } as never)
+
+    expect(outcome.values?.result).toBe('restored and booted')
+    expect([listVmids(), await lastTest()]).toEqual([before, undefined])
+  })
+
   test('shares one lock with scheduled runs and clean-ups', () => {
     const locks = ['backup-verify', 'restore-test-run', 'restore-test-cleanup'].map((name) =>
       catalogue.worker(name)!.locks({}),
