@@ -27,13 +27,14 @@ import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker, type RunContext, type TaskEnd, wholeJobId } from '../../src/core/worker.ts'
 import { cleanUpCopy, deleteCopy, deletePermissions, noteCopy } from '../../src/features/restore-tests/copy.ts'
+import { isFailure } from '../../src/features/restore-tests/history.ts'
 import { TestOrder } from '../../src/features/restore-tests/plan-test.ts'
 import { type RestoreTest, restoreTestLock, type TestCopy } from '../../src/features/restore-tests/restore-tests.ts'
 import { requireRoom, roomErrors } from '../../src/features/restore-tests/room.ts'
 import { describeMissingScreen, saveScreen, screenButton } from '../../src/features/restore-tests/screen.ts'
 import { describeTimes, restoreTestTexts } from '../../src/features/restore-tests/texts.ts'
 import { PveError } from '../../src/proxmox/errors/errors.ts'
-import type { GuestRef } from '../../src/proxmox/port.ts'
+import type { GuestRef, Proxmox } from '../../src/proxmox/port.ts'
 
 const pollIntervalMs = 2000
 /** A VM without an agent runs this long, so that its picture shows more than the firmware. */
@@ -172,15 +173,26 @@ async function beginTest({ payload, proxmox, job, restoreTests }: Context): Prom
 }
 
 async function updateTest(
-  { job, restoreTests }: Context,
+  { payload, proxmox, job, restoreTests }: Context,
   test: RestoreTest | undefined,
   changes: Partial<RestoreTest>,
 ): Promise<RestoreTest | undefined> {
   if (!test) return undefined
 
-  const updated = { ...test, ...changes }
+  let updated = { ...test, ...changes }
+  // A restart of the node ends the restore and stops the copy, which is not the backup's fault.
+  if (isFailure(updated) && (await hasRestartedSince(proxmox, payload.node, test.atSeconds))) {
+    updated = { ...updated, reason: 'unfinished', error: 'node-restarted' }
+  }
+
   await restoreTests.store.saveTest(job.cluster, updated)
   return updated
+}
+
+async function hasRestartedSince(proxmox: Proxmox, node: string, atSeconds: number): Promise<boolean> {
+  const [{ nodes }, nowSeconds] = await Promise.all([proxmox.resources(), proxmox.nodeTime(node)])
+  const uptimeSeconds = nodes.find(({ name }) => name === node)?.uptime ?? 0
+  return uptimeSeconds < nowSeconds - atSeconds
 }
 
 /** Waits for a task, and stores its failure as the result. A refused request or a lost task says nothing about the backup. */

@@ -69,7 +69,7 @@ const text = defineTexts({
       stop: 'Detenerla',
       delete: 'Eliminar la copia',
     },
-    done: 'Pruebas de restauración: arrancaron {booted} de {count} respaldos',
+    done: 'Pruebas de restauración: {booted} de {count} respaldos con arranque',
     strings: {
       unproved: 'Respaldos sin comprobar: {count}',
       noTime: 'La ventana terminó antes de la primera prueba.',

@@ -37,9 +37,9 @@ const text = defineTexts({
     summary: 'Listar los programas de pruebas de restauración, y el último resultado de cada guest',
     args: {},
     strings: {
-      title: 'Pruebas de restauración: {count} de {guestCount} guests arrancaron en su última prueba',
+      title: 'Pruebas de restauración: {count} de {guestCount} guests con arranque en su última prueba',
       noSchedule: 'No hay ninguna programada. Para empezar: `/pve backup test schedule todos cada domingo 03:00`',
-      lastRun: 'Última ejecución: {outcome}',
+      lastRun: 'Último intento: {outcome}',
       more: 'Se muestran {count} guests. El archivo tiene todos los resultados.',
       file: 'Exportar',
     },

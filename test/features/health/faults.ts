@@ -117,6 +117,12 @@ export const restoreTestFaults: RestoreTestFault[] = [
     plant: plantTests(silent, { level: 'restored', reason: 'shared-devices' }),
   },
   {
+    kind: 'restore-test-unproved',
+    says: /No backup of VM 100 .* is proved/,
+    fix: 'backup verify 100',
+    plant: plantTests(silent),
+  },
+  {
     kind: 'restore-test-overdue',
     says: /app100\) have had no restore test since/,
     fix: 'backup verify 100',

@@ -7,6 +7,7 @@ import type { RestoreTest } from '../../../src/features/restore-tests/restore-te
 import { maxTestsPerGuest, retentionDays } from '../../../src/features/restore-tests/store.ts'
 import type { Guest } from '../../../src/proxmox/port.ts'
 import { PveFault } from '../../../src/simulator/base/fault.ts'
+import { powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { done, fieldOf, runJob } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
@@ -147,6 +148,26 @@ describe('a restore test', () => {
 
     expect(outcome.values?.result).toBe('restored and booted')
     expect([listVmids(), await lastTest()]).toEqual([before, undefined])
+  })
+
+  test('does not blame the backup for a restart of its node', async () => {
+    const { harness, site, lastTest, listVmids } = await open()
+    const before = listVmids()
+    await harness.say('backup verify web timeout:10')
+    async function runStep(step: unknown, work: () => Promise<unknown>) {
+      if (step === 'boot') {
+        await site.powerOff(1)
+        await site.wait(600)
+        powerOn(site.cluster, site.node(1))
+        await site.wait(180)
+      }
+      return work()
+    }
+
+    await runJob(harness, harness.enqueued[0]!, undefined, { runStep } as never)
+
+    expect(await lastTest()).toMatchObject({ level: 'restored', reason: 'unfinished', error: 'node-restarted' })
+    expect(listVmids()).toEqual(before)
   })
 
   test('shares one lock with scheduled runs and clean-ups', () => {

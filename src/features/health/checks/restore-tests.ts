@@ -43,6 +43,17 @@ const noLongerStarts = defineFindingKind({
   },
 })
 
+/** The agent may never have been installed, so this is only a notice. */
+const neverBooted = defineFindingKind({
+  id: 'restore-test-unproved',
+  severity: 'notice',
+  en: { says: 'No backup of {guest} is proved: its agent did not answer in the test of {day}.', button: 'Test again' },
+  es: {
+    says: 'Ningún respaldo de {guest} está comprobado: su agente no respondió en la prueba del {day}.',
+    button: 'Probar otra vez',
+  },
+})
+
 const overdue = defineFindingKind({
   id: 'restore-test-overdue',
   severity: 'warning',
@@ -74,7 +85,7 @@ const copyLeft = defineFindingKind({
 export const restoreTests: Check = {
   id: 'restores',
   title: { en: 'Restore tests', es: 'Pruebas de restauración' },
-  kinds: [failed, noLongerBoots, noLongerStarts, overdue, copyLeft],
+  kinds: [failed, noLongerBoots, noLongerStarts, neverBooted, overdue, copyLeft],
   async checkCluster(context) {
     const { proxmox, services, cluster, resources } = context
     const histories = await services.restoreTests.store.histories(cluster)
@@ -97,11 +108,13 @@ const describeGuest = (guest: Guest): { guest: string; name: string } => ({
 /** It compares with every earlier test, so that a second bad result does not end the finding. */
 function judgeResults(guest: Guest, [last, ...earlier]: readonly RestoreTest[]): Finding | undefined {
   if (!last) return undefined
-  if (isFailure(last)) return finding(failed, guest.vmid, { ...describeGuest(guest), atSeconds: last.atSeconds })
+
+  const ofLast = { ...describeGuest(guest), atSeconds: last.atSeconds }
+  if (isFailure(last)) return finding(failed, guest.vmid, ofLast)
 
   const higher = earlier.filter(({ level }) => levels.indexOf(level) > levels.indexOf(last.level))
   const best = higher.find(isProof) ?? higher[0]
-  if (!best) return undefined
+  if (!best) return last.reason === 'agent-silent' ? finding(neverBooted, guest.vmid, ofLast) : undefined
 
   const values = { ...describeGuest(guest), atSeconds: best.atSeconds }
   return finding(isProof(best) ? noLongerBoots : noLongerStarts, guest.vmid, values)
