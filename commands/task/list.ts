@@ -9,7 +9,7 @@ import { arg } from '../../src/core/values/args.ts'
 import type { TaskFilter } from '../../src/proxmox/calls/task.ts'
 import {
   findTaskVmid,
-  readTasksWithoutConsoles,
+  readTasksWithoutScreenshots,
   shownTaskId,
   taskResult,
   taskTitle,
@@ -40,7 +40,7 @@ export default defineCommand({
       args: {
         guest: 'Only those of this guest',
         node: 'Only those on this node',
-        type: 'Only this type, such as vzdump; consoles only with vncproxy',
+        type: 'Only this type, such as vzdump; vncproxy also shows vm screen',
         failed: 'Only those with errors or warnings',
         running: 'Only those that are running',
         limit: 'How many to show',
@@ -66,7 +66,7 @@ export default defineCommand({
       args: {
         guest: 'Solo las de este guest',
         node: 'Solo las de este nodo',
-        type: 'Solo este tipo, como vzdump; las consolas, solo con vncproxy',
+        type: 'Solo este tipo, como vzdump; vncproxy muestra también vm screen',
         failed: 'Solo las que tienen errores o advertencias',
         running: 'Solo las que están en curso',
         limit: 'Cuántas mostrar',
@@ -122,7 +122,7 @@ export default defineCommand({
     if (args.failed) filter.source = 'archive'
     if (args.running) filter.source = 'active'
 
-    const { tasks, unreadNodes } = await readTasksWithoutConsoles(proxmox, nodes, { ...filter, errors: args.failed })
+    const { tasks, unreadNodes } = await readTasksWithoutScreenshots(proxmox, nodes, { ...filter, errors: args.failed })
     const listed = tasks.slice(0, args.limit)
 
     const countTasks = (tone: Tone): number => listed.filter((task) => taskTone(task) === tone).length

@@ -19,7 +19,7 @@ import {
   findTask,
   findTaskVmid,
   isTaskId,
-  readTasksWithoutConsoles,
+  readTasksWithoutScreenshots,
   shownTaskId,
   taskError,
   taskErrors,
@@ -151,7 +151,7 @@ async function chooseTask(proxmox: Proxmox, resources: Resources, typed: string 
 }
 
 async function findNewestTask(proxmox: Proxmox, { nodes }: Resources, filter: TaskFilter): Promise<Task> {
-  const [newest] = (await readTasksWithoutConsoles(proxmox, nodes, filter)).tasks
+  const [newest] = (await readTasksWithoutScreenshots(proxmox, nodes, filter)).tasks
   if (!newest) throw taskError('no-tasks')
   return newest
 }

@@ -74,11 +74,14 @@ export async function readTasks(
   }
 }
 
+/** People open consoles with a login, so one that was opened with an API token is taken for a picture of a screen. */
+const isScreenshot = (task: Task): boolean => isConsoleTask(task) && task.tokenid !== undefined
+
 /**
- * Like `readTasks`, but without consoles unless the filter names their type. Proxmox cannot leave out a type, so a node
+ * Like `readTasks`, but without pictures of screens unless the filter names their type. Proxmox cannot leave out a type, so a node
  * whose page they have helped to fill is asked once more, for its whole history.
  */
-export async function readTasksWithoutConsoles(
+export async function readTasksWithoutScreenshots(
   proxmox: Proxmox,
   nodes: readonly Node[],
   filter: Filter,
@@ -88,13 +91,13 @@ export async function readTasksWithoutConsoles(
 
   const crowdedNodes = nodes.filter(({ name }) => {
     const page = first.tasks.filter(({ node }) => node === name)
-    return page.length >= (filter.limit ?? defaultPageLength) && page.some(isConsoleTask)
+    return page.length >= (filter.limit ?? defaultPageLength) && page.some(isScreenshot)
   })
   const second = await readTasks(proxmox, crowdedNodes, { ...filter, limit: maxHistoryTasks })
 
   const tasksByUpid = new Map([...first.tasks, ...second.tasks].map((task) => [task.upid, task]))
   return {
-    tasks: [...tasksByUpid.values()].filter((task) => !isConsoleTask(task)).sort((a, b) => b.starttime - a.starttime),
+    tasks: [...tasksByUpid.values()].filter((task) => !isScreenshot(task)).sort((a, b) => b.starttime - a.starttime),
     unreadNodes: [...first.unreadNodes, ...second.unreadNodes],
   }
 }

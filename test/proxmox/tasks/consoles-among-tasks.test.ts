@@ -15,7 +15,7 @@ beforeAll(async () => {
   const pve1 = cluster.nodes[0]!
   startTask(cluster, pve1, { type: 'qmstop', id: '100', user: 'ana@pve' }, () => {})
   await cluster.clock.advance(5)
-  const vncproxy = { type: 'vncproxy', id: '100', user: 'root@pam' }
+  const vncproxy = { type: 'vncproxy', id: '100', user: 'quorum@pve!act' }
   for (let i = 0; i < 200; i++)
     startTask(cluster, pve1, vncproxy, () => Promise.reject(new Error('Failed to run vncproxy.')))
   startTask(cluster, pve1, vncproxy, (task) => task.sleep(3600))
@@ -39,4 +39,11 @@ test.each(['why spare', 'status', 'recap', 'task list', 'task list failed:true',
 test('`task list` reaches behind the consoles, and shows them when asked for their type', async () => {
   expect(await say('task list')).toContain('qmstop 100')
   expect(await say('task list type:vncproxy')).toContain('Failed to run vncproxy.')
+})
+
+test('`task list` still shows the console of a person', async () => {
+  const { cluster } = harness.sim
+  startTask(cluster, cluster.nodes[0]!, { type: 'vncproxy', id: '100', user: 'luis@pve' }, () => {})
+  await cluster.clock.advance(5)
+  expect(await say('task list')).toContain('luis@pve')
 })
