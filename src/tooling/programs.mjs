@@ -50,6 +50,17 @@ const programs = {
       brew: ['nut'],
     },
   },
+  qemu: {
+    names: ['qemu-system-x86_64'],
+    otherwise: "QEMU, against whose VNC server a VM's screen is tested",
+    packages: {
+      'apt-get': ['qemu-system-x86'],
+      dnf: ['qemu-system-x86-core'],
+      apk: ['qemu-system-x86_64'],
+      pacman: ['qemu-system-x86'],
+      brew: ['qemu'],
+    },
+  },
 }
 
 const managers = {

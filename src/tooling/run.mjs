@@ -20,7 +20,7 @@ const commands = {
   test: { needs: ['redis'], run: [...vitest, '--project', '!long'] },
   'test:long': {
     needs: ['redis', 'chromium'],
-    optional: ['buildah', 'ntfy', 'nut'],
+    optional: ['buildah', 'ntfy', 'nut', 'qemu'],
     run: [...vitest, '--project', 'long'],
   },
   bench: { needs: ['redis'], run: ['dist/test/bench/run.js'] },
@@ -29,7 +29,7 @@ const commands = {
 }
 
 /** For `npm test -- FILE` with a file of `test:long`. */
-const testAnyFile = { needs: ['redis', 'chromium'], optional: ['ntfy', 'nut'], run: vitest }
+const testAnyFile = { needs: ['redis', 'chromium'], optional: ['ntfy', 'nut', 'qemu'], run: vitest }
 
 async function main([name = '', ...args]) {
   checkPlatform()

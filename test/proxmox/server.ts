@@ -52,8 +52,14 @@ export async function createAuthority(): Promise<Authority> {
   return { ca: made.cert, key: made.private }
 }
 
+interface NodeOptions {
+  ip?: string
+  handler?: Handler
+  onUpgrade?: (request: IncomingMessage, socket: Duplex, head: Buffer) => void
+}
+
 /** A node that answers `{"data":null}` until told otherwise. `ip` is the one its certificate is for. */
-export async function startNode(authority: Authority, o: { ip?: string; handler?: Handler } = {}): Promise<TestNode> {
+export async function startNode(authority: Authority, o: NodeOptions = {}): Promise<TestNode> {
   const made = await generate([{ name: 'commonName', value: 'pve1' }], {
     keyType: 'ec',
     algorithm: 'sha256',
@@ -80,6 +86,7 @@ export async function startNode(authority: Authority, o: { ip?: string; handler?
     sockets.add(socket)
     socket.on('error', () => {}).on('close', () => sockets.delete(socket))
   })
+  if (o.onUpgrade) server.on('upgrade', o.onUpgrade)
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
