@@ -20,6 +20,8 @@ export const rowsPerTurn = 50
 const signature = Buffer.from('89504e470d0a1a0a', 'hex')
 const bitsPerSample = 8
 const colorTypes = { rgb: 2, indexed: 3 }
+/** zlib returns to the event loop for each chunk of output, which by default is only 16 KiB. */
+const outputChunkBytes = 256 * 1024
 
 /** @param level zlib's, from 1 (fastest) to 9 (smallest) */
 export async function writePng({ width, height, rows, palette }: PngContent, level: number): Promise<Buffer> {
@@ -34,9 +36,6 @@ export async function writePng({ width, height, rows, palette }: PngContent, lev
   parts.push(...toChunk('IEND', Buffer.alloc(0)))
   return Buffer.concat(parts)
 }
-
-/** zlib returns to the event loop for each chunk of output, and its default of 16 KiB makes a photo slow. */
-const outputChunkBytes = 256 * 1024
 
 function toChunk(type: string, data: Buffer): Buffer[] {
   return [toUint32(data.length), Buffer.from(type), data, toUint32(crc32(data, crc32(type)))]
