@@ -17,7 +17,7 @@ interface Bitmap {
 type Rgb = [red: number, green: number, blue: number]
 
 const maxColors = 256
-const compressionLevel = 9
+const smallestOutput = { level: 9 }
 
 /** A shade on a smoothed edge that is this near to a colour of the palette looks the same. */
 const sameColorDistance = 20
@@ -28,7 +28,7 @@ export async function encodeWithPalette(bitmap: Bitmap, flatColors: readonly str
   const rows = await toIndexedRows(bitmap, palette)
   return writePng(
     { width: bitmap.width, height: bitmap.height, rows, palette: Buffer.from(palette.flat()) },
-    compressionLevel,
+    smallestOutput,
   )
 }
 

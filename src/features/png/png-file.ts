@@ -3,7 +3,7 @@
  * enough: the header (IHDR), the palette if there is one (PLTE), the deflated rows (IDAT) and the end (IEND).
  */
 import { promisify } from 'node:util'
-import { crc32, deflate } from 'node:zlib'
+import { crc32, deflate, type ZlibOptions } from 'node:zlib'
 
 interface PngContent {
   width: number
@@ -23,8 +23,10 @@ const colorTypes = { rgb: 2, indexed: 3 }
 /** zlib returns to the event loop for each chunk of output, which by default is only 16 KiB. */
 const outputChunkBytes = 256 * 1024
 
-/** @param level zlib's, from 1 (fastest) to 9 (smallest) */
-export async function writePng({ width, height, rows, palette }: PngContent, level: number): Promise<Buffer> {
+export async function writePng(
+  { width, height, rows, palette }: PngContent,
+  compression: ZlibOptions,
+): Promise<Buffer> {
   const header = Buffer.alloc(13)
   header.writeUInt32BE(width, 0)
   header.writeUInt32BE(height, 4)
@@ -32,7 +34,7 @@ export async function writePng({ width, height, rows, palette }: PngContent, lev
 
   const parts = [signature, ...toChunk('IHDR', header)]
   if (palette) parts.push(...toChunk('PLTE', palette))
-  parts.push(...toChunk('IDAT', await promisify(deflate)(rows, { level, chunkSize: outputChunkBytes })))
+  parts.push(...toChunk('IDAT', await promisify(deflate)(rows, { ...compression, chunkSize: outputChunkBytes })))
   parts.push(...toChunk('IEND', Buffer.alloc(0)))
   return Buffer.concat(parts)
 }
