@@ -1,9 +1,11 @@
 /** The client against the real QEMU. A stand-in for the node passes the WebSocket and the keys on, as Proxmox does. */
+
 import { createHash } from 'node:crypto'
 import { connect } from 'node:net'
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { createWebSocketStream } from 'ws'
 import { encodePng } from '../../../src/features/png/encode-png.ts'
+import { keys, toQemuName } from '../../../src/features/screen/keys.ts'
 import { RfbReader } from '../../../src/proxmox/calls/rfb.ts'
 import type { Screen } from '../../../src/proxmox/port.ts'
 import { json } from '../server.ts'
@@ -109,9 +111,7 @@ test('a password that was replaced is refused', async () => {
 })
 
 test('QEMU knows the names of the keys that Quorum offers', async () => {
-  const functionKeys = Array.from({ length: 12 }, (_, index) => `f${index + 1}`)
-  const keys = 'ret esc spc tab backspace up down left right shift y n ctrl-c ctrl-alt-f1 ctrl-alt-f2 ctrl-alt-delete'
-  for (const key of [...functionKeys, ...keys.split(' ')]) await proxy.pve.sendKey(guest, key)
+  for (const key of keys) await proxy.pve.sendKey(guest, toQemuName(key))
 
   await expect(proxy.pve.sendKey(guest, 'enter')).rejects.toMatchObject({ status: 400 })
 })
