@@ -7,7 +7,7 @@ import { isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.t
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { screenErrors } from '../../src/features/screen/errors.ts'
-import { keys, normalizeKey, toQemuName } from '../../src/features/screen/keys.ts'
+import { functionKeys, keys, normalizeKey, toQemuName } from '../../src/features/screen/keys.ts'
 import { listConsoleClicks, readVmWithScreen, visitAndShow } from '../../src/features/screen/screen-card.ts'
 
 export default defineCommand({
@@ -30,7 +30,7 @@ export default defineCommand({
       errors: {
         ...screenErrors.en,
         'bad-argument': {
-          says: 'Quorum presses only these keys, so that no password goes through a chat: {options}.',
+          says: 'The key must be {wants}. There are no letters, so that no password goes through a chat.',
           hint: 'To type anything else, open the console: `vm console GUEST`',
         },
         'key-paused': {
@@ -56,7 +56,7 @@ export default defineCommand({
       errors: {
         ...screenErrors.es,
         'bad-argument': {
-          says: 'Quorum solo presiona estas teclas, para que ninguna contraseña pase por un chat: {options}.',
+          says: 'La tecla debe ser {wants}. No hay letras, para que ninguna contraseña pase por un chat.',
           hint: 'Para escribir otra cosa, abre la consola: `vm console GUEST`',
         },
         'key-paused': {
@@ -78,6 +78,8 @@ export default defineCommand({
       ['(press|send|hit) enter (on|to) {guest}', 'key:enter'],
       ['(press|send|hit) (esc|escape) (on|to) {guest}', 'key:esc'],
       ['(press|send) ctrl alt (del|delete) (on|to) {guest}', 'key:ctrl-alt-delete'],
+      ['(press|send) (ctrl-alt-del|ctrl-alt-delete|ctrl+alt+del) (on|to) {guest}', 'key:ctrl-alt-delete'],
+      ...functionKeys.map((key) => [`press ${key} on {guest}`, `key:${key}`] as const),
       ['wake the screen of {guest}', 'key:shift'],
     ],
     es: [
@@ -85,6 +87,8 @@ export default defineCommand({
       ['(presionar|pulsar|enviar) (enter|intro) (en|a) {guest}', 'key:enter'],
       ['(presionar|pulsar|enviar) (esc|escape) (en|a) {guest}', 'key:esc'],
       ['(presionar|pulsar|enviar) ctrl alt supr (en|a) {guest}', 'key:ctrl-alt-delete'],
+      ['(presionar|enviar) (ctrl-alt-supr|ctrl+alt+supr) (en|a) {guest}', 'key:ctrl-alt-delete'],
+      ...functionKeys.map((key) => [`(presionar|pulsar) ${key} en {guest}`, `key:${key}`] as const),
       ['despertar la pantalla de {guest}', 'key:shift'],
     ],
   },

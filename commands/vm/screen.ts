@@ -28,7 +28,8 @@ export default defineCommand({
   permissions: [readPermissions.guests, readPermissions.nodes],
   args: z.object({ guest: arg.guest(), publish: arg.word().optional() }),
   positionals: ['guest'],
-  mainArguments: [],
+  // Only the button Share knows the id of a picture, so a form does not ask for it.
+  dependentArguments: () => ({ required: [], hidden: ['publish'] }),
   text: {
     en: {
       summary: "See a picture of a VM's screen, in private",
@@ -58,7 +59,11 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['(|show|see|take a) (screen|screenshot) of {guest}', 'what is on the screen of {guest}?', 'did {guest} boot?'],
+    en: [
+      '(|show|see|take a) (screen|screenshot|picture) of {guest}',
+      'what is on the screen of {guest}?',
+      'did {guest} boot?',
+    ],
     es: [
       '(|ver|mostrar) la pantalla de {guest}',
       '(captura|pantallazo) de {guest}',

@@ -1,7 +1,7 @@
 /**
  * The keys that `vm key` can press. There are no letters or digits, so that nobody types a password through a chat.
  */
-const functionKeys = ['f1', 'f2', 'f3', 'f4', 'f5', 'f6', 'f7', 'f8', 'f9', 'f10', 'f11', 'f12'] as const
+export const functionKeys = ['f1', 'f2', 'f3', 'f4', 'f5', 'f6', 'f7', 'f8', 'f9', 'f10', 'f11', 'f12'] as const
 
 /** Discord offers at most 25 choices. */
 export const keys = [

@@ -24,7 +24,6 @@ type Context = CommonPlanContext<{ guest: string }>
 export const screenTexts = defineTexts({
   en: {
     title: 'Screen of {guest}',
-    size: 'Size',
     sent: 'Sent {key} to {guest}',
     perhapsSent: 'It is unknown whether {key} reached {guest}',
     lookFirst: 'Quorum does not send a key twice. Look at the screen before you press it again.',
@@ -41,7 +40,6 @@ export const screenTexts = defineTexts({
   },
   es: {
     title: 'Pantalla de {guest}',
-    size: 'Tamaño',
     sent: 'Se envió {key} a {guest}',
     perhapsSent: 'No se sabe si {key} llegó a {guest}',
     lookFirst: 'Quorum no envía una tecla dos veces. Mira la pantalla antes de presionarla de nuevo.',
@@ -128,7 +126,6 @@ export async function visitAndShow(
   const card: Message = {
     title,
     state: warnings.length > 0 ? 'warning' : 'info',
-    fields: [{ name: translate('size'), value: `${picture.width} × ${picture.height}`, weight: 'detail' }],
     image: { alt: translate('title', { guest }), url: referenceTo(picture.id) },
     actions,
   }
