@@ -31,6 +31,7 @@ const Args = z.object({
   timeout: arg.seconds({ min: 5, max: 1800 }).prefault('300'),
   root: arg.boolean().prefault('true'),
   day: arg.day().optional(),
+  anyway: arg.boolean().optional(),
 })
 
 export default defineCommand({
@@ -51,10 +52,12 @@ export default defineCommand({
         timeout: 'Seconds to wait for the guest agent',
         root: 'Use root@pam if the backup has bind mounts or devices',
         day: 'The newest backup of that day: yesterday, monday, 3d or 2026-12-24',
+        anyway: 'true: restore it even if its disks at full size would not fit',
       },
       strings: {
         title: 'Verify the backup of {guest}',
         running: 'Verifying the backup of {guest}',
+        spaceIgnored: 'Free space is not checked. If the copy fills its storage, the guests on it freeze.',
         click: 'Restore the backup with a new VMID, disconnect its network cards, start it, then stop and remove it',
       },
       errors: roomErrors.en,
@@ -69,10 +72,13 @@ export default defineCommand({
         timeout: 'Segundos que se espera al guest agent',
         root: 'Usar root@pam si el respaldo tiene bind mounts o dispositivos',
         day: 'El respaldo más reciente de ese día: ayer, lunes, 3d o 2026-12-24',
+        anyway: 'true: restaurar aunque sus discos a tamaño completo no quepan',
       },
       strings: {
         title: 'Verificar el respaldo de {guest}',
         running: 'Verificando el respaldo de {guest}',
+        spaceIgnored:
+          'No se comprueba el espacio libre. Si la copia llena su almacenamiento, se congelan los guests que lo usan.',
         click:
           'Restaura el respaldo con otro VMID, desconecta sus tarjetas de red, inícialo, y luego detenlo y elimínalo',
       },
@@ -97,8 +103,9 @@ export default defineCommand({
     const usesRoot = args.root && rootOnlyKeys.some((key) => key !== lxcLinesKey)
     const { order, warnings } = usesRoot ? restoreCompletely(plan, strings) : restoreByToken(plan, strings)
     if (usesRoot) warnings.push(interpolate(strings.backups.notStarted, { keys: rootOnlyKeys.join(', ') }))
+    if (args.anyway) warnings.push(translate('spaceIgnored'))
 
-    const payload = createTestOrder(plan, order, args.timeout)
+    const payload = createTestOrder(plan, order, { timeoutSeconds: args.timeout, isSpaceIgnored: args.anyway })
     await requireRoom(context.proxmox, order.node, payload.test.needed, args.guest)
 
     const bootSteps = usesRoot ? [] : ['set VMID --delete net0', 'start VMID', 'stop VMID']
@@ -107,6 +114,7 @@ export default defineCommand({
       title: translate('title', { guest: title }),
       running: translate('running', { guest: title }),
       node: order.node,
+      ...(args.anyway && { risk: 'endangers' }),
       fields: [...fields, ...storageField(order, plan, strings)],
       warnings: [...plan.warnings, ...warnings],
       explain: { shell: [restoreLine(payload, undefined, { unique: true }), ...steps], clicks: [translate('click')] },

@@ -8,7 +8,7 @@ const wordsOf = (lists: Record<string, string>): SpanishWords =>
   new Map(Object.entries(lists).map(([english, spanish]) => [english, spanish.split(' ')]))
 
 /** The folders between a group and a command: `ha grupo crear`. */
-export const spanishMiddleWords = wordsOf({ device: 'dispositivo', disk: 'disco', group: 'grupo' })
+export const spanishMiddleWords = wordsOf({ device: 'dispositivo', disk: 'disco', group: 'grupo', test: 'prueba' })
 
 /** A key has one meaning in all commands. Terms that Spanish speakers use in English, such as `pool`, have no entry. */
 export const spanishKeys = wordsOf({

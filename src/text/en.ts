@@ -291,7 +291,7 @@ export const en = {
         'maintenance-window': 'Maintenance windows: `oncall maintenance`',
         'oncall-swap': 'On-call swaps: `oncall who`',
         page: 'Pages to colleagues, which may not have arrived: `page`',
-        'drill-schedule': 'Scheduled drills: `drill schedule`',
+        'drill-schedule': 'Scheduled drills or restore tests: `drill schedule`, `backup test list`',
         'drill-report': 'Drill reports: `drill history`',
         expiry: 'Expiry reminders for VMs, containers and snapshots: set the dates again with `vm keep`',
         drain: 'Drained nodes: `node list`',

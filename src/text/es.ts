@@ -287,7 +287,7 @@ export const es = defineTranslation(en, {
         'maintenance-window': 'Ventanas de mantenimiento: `oncall maintenance`',
         'oncall-swap': 'Cambios de guardia: `oncall who`',
         page: 'Avisos a colegas, que quizá no llegaron: `page`',
-        'drill-schedule': 'Simulacros programados: `drill schedule`',
+        'drill-schedule': 'Simulacros o pruebas de restauración programados: `drill schedule`, `backup test list`',
         'drill-report': 'Informes de simulacros: `drill history`',
         expiry: 'Avisos de vencimiento de VMs, contenedores y snapshots: vuelve a fijar las fechas con `vm keep`',
         drain: 'Nodos vaciados: `node list`',

@@ -11,10 +11,10 @@ import { readResources } from '../../../src/core/guests/find.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { timestampMarkup } from '../../../src/core/time.ts'
 import { arg } from '../../../src/core/values/args.ts'
-import { toDataUrl } from '../../../src/features/png/data-url.ts'
 import { readOwnTests } from '../../../src/features/restore-tests/history.ts'
 import { screenRetentionDays } from '../../../src/features/restore-tests/store.ts'
 import { datedResultCell, restoreTestTexts } from '../../../src/features/restore-tests/texts.ts'
+import { toPrivateImage } from '../../../src/features/screen/screen-card.ts'
 
 export default defineCommand({
   aliases: { es: ['pantalla'] },
@@ -77,7 +77,10 @@ export default defineCommand({
       fields: [],
       explain: { shell: [], clicks: [] },
       isPrivate: true,
-      act: async () => ({ title, state: 'info', fields, image: { alt: title, url: toDataUrl(screen.png) } }),
+      async act() {
+        const picture = { png: screen.png, alt: title, takenAtMs: test.atSeconds * 1000 }
+        return { title, state: 'info', fields, image: await toPrivateImage({ services, caller }, picture) }
+      },
     })
   },
 })

@@ -189,6 +189,20 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   'drill-asked': { schema: z.literal(true) },
   'drill-seen-to': { schema: text },
 
+  // Restore tests.
+  'restore-tests': defineRecord({ vmid: number, tests: listOf({ id: text, level: text }) }),
+  'restore-test-copies': defineRecord({ vmid: number, node: text, upid: text, job: text, order: object }),
+  'restore-test-schedule': defineRecord({
+    id: text,
+    cluster: text,
+    pattern: text,
+    tz: text,
+    filter: object,
+    approvedBy: z.array(text),
+    endsAt: number,
+    runs: listOf({ at: number }),
+  }),
+
   // Guests and nodes.
   expiry: defineRecord({ vmid: number, dueAt: number, next: text, order: z.object({ cluster: text, target: text }) }),
   drain: defineRecord({ guests: listOf({ sid: text, name: text }) }),

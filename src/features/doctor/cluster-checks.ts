@@ -207,7 +207,10 @@ export function readTokenCheck(report: TokenReport, translate: Translate): Check
 /** Screens are optional, so both on and off pass. The bot faces the chat, and its token must not be able to type into a VM. */
 export function screenChecks(read: TokenReport, act: TokenReport, translate: Translate): CheckResult[] {
   const what = translate('screens')
-  if (isRead(read) && hasConsolePrivilege(read.permissions)) {
+
+  // One token for everything is a choice that gives the bot far more than a console.
+  const isSharedWithBot = isRead(read) && isRead(act) && read.token === act.token
+  if (isRead(read) && !isSharedWithBot && hasConsolePrivilege(read.permissions)) {
     return [result('warn', what, translate('screensOnBot', { token: read.token }), translate('screensOnBotFix'))]
   }
 
@@ -217,7 +220,6 @@ export function screenChecks(read: TokenReport, act: TokenReport, translate: Tra
   const { token } = act
   if (hasConsolePrivilege(act.permissions)) return [result('pass', what, translate('screensOn', { token }))]
 
-  const isSharedWithBot = isRead(read) && read.token === token
   const lines = isSharedWithBot ? [] : describeConsoleGrantTo(token).split('\n')
   return [result('pass', what, translate('screensOff', { token }), ...lines)]
 }

@@ -32,11 +32,11 @@ export type TestOrder = z.output<typeof TestOrder>
 export function createTestOrder(
   plan: RestorePlan,
   order: RestoreMethod['order'],
-  timeoutSeconds: number,
+  { timeoutSeconds, isSpaceIgnored = false }: { timeoutSeconds: number; isSpaceIgnored?: boolean | undefined },
 ): TestOrder & { test: NonNullable<TestOrder['test']> } {
   const { backup, original, archived, current } = plan
   const config = Object.keys(archived).length > 0 ? archived : current
-  const { disks, hostPaths } = parseConfig(config)
+  const { disks, hostPaths, memoryMiB } = parseConfig(config)
 
   const subject: TestSubject = {
     vmid: backup.vmid,
@@ -46,16 +46,20 @@ export function createTestOrder(
     backupAtSeconds: backup.madeAt,
     missingDisks: [...disks, ...hostPaths].filter(({ isBackedUp }) => !isBackedUp).map(({ key }) => key),
   }
-  const test = { subject, needed: measureCopy(plan, order, config) }
+
+  // A copy that root@pam restores is not started, so it needs no memory.
+  const memoryBytes = order.rootOnlyKeys ? 0 : memoryMiB * MiB
+  const bytesByStorage = isSpaceIgnored ? {} : measureDisks(plan, order, config)
+  const test = { subject, needed: { bytesByStorage, memoryBytes } }
   return { ...order, name: plan.nameWith('verify'), original: plan.title, timeoutSeconds, test }
 }
 
-function measureCopy(
+function measureDisks(
   { placement, backup }: RestorePlan,
   order: RestoreMethod['order'],
   config: GuestConfig,
-): RoomNeeded {
-  const { disks, memoryMiB } = parseConfig(config)
+): RoomNeeded['bytesByStorage'] {
+  const { disks } = parseConfig(config)
   // A VM comes back without the disks that were left out. A container gets them as empty volumes.
   const restoredDisks = (order.mounts ? placement.disks : disks).filter(
     (disk) => disk.isBackedUp || order.kind === 'lxc',
@@ -71,9 +75,7 @@ function measureCopy(
     const storage = order.mounts ? disk.storage : placement.storage
     bytesByStorage[storage] = (bytesByStorage[storage] ?? 0) + (disk.bytes ?? 0)
   }
-
-  // A copy that root@pam restores is not started, so it needs no memory.
-  return { bytesByStorage, memoryBytes: order.rootOnlyKeys ? 0 : memoryMiB * MiB }
+  return bytesByStorage
 }
 
 /**
@@ -99,5 +101,5 @@ export async function planScheduledTest(
   if (backup.kind === 'qemu' && rootOnlyKeys.length > 0) {
     throw new UserError('restore-needs-root', { keys: rootOnlyKeys.join(', '), vmid, id: backupId(backup) })
   }
-  return createTestOrder(plan, restoreByToken(plan, services.strings[language]).order, timeoutSeconds)
+  return createTestOrder(plan, restoreByToken(plan, services.strings[language]).order, { timeoutSeconds })
 }

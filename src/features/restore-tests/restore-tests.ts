@@ -85,7 +85,7 @@ export interface NotedCopy extends TestCopy {
 }
 
 export const NewTestSchedule = scheduleTimes.extend({
-  /** Without a filter, all guests. It is applied anew for each run. */
+  /** Without a filter, all guests. It is applied again for each run. */
   filter: z.object({ vmids: z.string().optional(), pool: z.string().optional(), tag: z.string().optional() }),
   /** How long a guest agent may take to answer. */
   timeoutSeconds: z.int(),

@@ -32,7 +32,7 @@ export const roomErrors = defineTexts({
     },
     'no-space-for-copy': {
       says: 'Storage {storage} has {free} free, and the copy needs {need}, including a reserve.',
-      hint: 'backup verify {guest} storage:STORAGE',
+      hint: '`backup verify {guest} storage:STORAGE`. If its disks are thin and mostly empty, add `anyway:true`',
     },
     'room-unknown': {
       says: 'It is unknown whether the copy fits: the free space or memory of {place} cannot be read.',
@@ -50,7 +50,7 @@ export const roomErrors = defineTexts({
     },
     'no-space-for-copy': {
       says: 'El almacenamiento {storage} tiene {free} libres, y la copia necesita {need}, con una reserva.',
-      hint: 'backup verify {guest} storage:STORAGE',
+      hint: '`backup verify {guest} storage:STORAGE`. Si sus discos son thin y están casi vacíos, agrega `anyway:true`',
     },
     'room-unknown': {
       says: 'No se sabe si la copia cabe: no se puede leer el espacio o la memoria libre de {place}.',

@@ -4,6 +4,7 @@
  * Both plan an action, not an answer. Plans are also made to preview a sentence, and must take no picture, whereas an
  * action runs once, after the audit trail has recorded who asked.
  */
+
 import { describeStatus } from '../../cluster/guests/describe-guest.ts'
 import { type GuestFacts, guestTitle, readGuest } from '../../cluster/guests/guest.ts'
 import type { CommonPlanContext } from '../../core/command.ts'
@@ -14,6 +15,7 @@ import { createTranslate, defineTexts } from '../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../core/message.ts'
 import { referenceTo } from '../../engine/messaging/private-pictures.ts'
 import { toMessageError } from '../../syntax/error-message.ts'
+import { toDataUrl } from '../png/data-url.ts'
 import type { ConsoleFailure, ConsoleResult } from './console-visit.ts'
 import { screenError, screenErrors } from './errors.ts'
 import type { Key } from './keys.ts'
@@ -150,4 +152,18 @@ function describeCondition(
 
   const status = describeStatus(state.status, services.strings[caller.language])
   return { warning: translate('notWorking', { vmid, status }), button: commandButton(`why ${vmid}`, translate('why')) }
+}
+
+/** The image of a private card, for a picture that was taken earlier. */
+export async function toPrivateImage(
+  { services, caller }: Pick<Context, 'services' | 'caller'>,
+  { png, alt, takenAtMs }: { png: Buffer; alt: string; takenAtMs: number },
+): Promise<NonNullable<Message['image']>> {
+  const id = await services.screens.pictures.save({
+    url: toDataUrl(png),
+    owner: caller.identity,
+    subject: alt,
+    takenAtMs,
+  })
+  return { alt, url: referenceTo(id) }
 }

@@ -188,10 +188,9 @@ describe('the screen', () => {
     expect(JSON.stringify([harness.restoreTests.stored, outcome])).not.toContain(base64.slice(0, 40))
     const line = outcome!.actions![0]!.line!
     expect((await harness.say(line, 'viewer')).error?.code).toBe('not-allowed')
-    expect(await harness.say(line)).toMatchObject({
-      onlyTo: 'web:operator',
-      image: { url: expect.stringContaining(base64) },
-    })
+    const { onlyTo, image } = await harness.say(line)
+    const picture = await harness.services.screens.pictures.find(image!.url.replace('picture:', ''))
+    expect([onlyTo, picture?.url]).toEqual(['web:operator', expect.stringContaining(base64)])
     expect(JSON.stringify(await harness.say('audit list', 'admin'))).toContain('backup test screen 100')
   })
 
@@ -239,6 +238,16 @@ describe('nothing is restored', () => {
     await expect(runJob(harness, harness.enqueued[0]!)).rejects.toMatchObject({ code })
     expect((await harness.say('backup verify web')).error?.code).toBe(code)
     expect([site.writes, await lastTest()]).toEqual([[], undefined])
+  })
+
+  test('without room for the disks, unless a person insists and confirms', async () => {
+    const { harness, site } = await open()
+    site.rewrite(storageStatus, () => ({ active: 1, total: 100 * 2 ** 30, avail: 10.5 * 2 ** 30 }))
+
+    const question = await harness.say('backup verify web anyway:true')
+    expect([question.state, harness.enqueued]).toEqual(['waiting', []])
+    await harness.click(question.key, 'confirm')
+    expect((await runJob(harness, harness.enqueued[0]!)).values).toMatchObject({ result: 'booted' })
   })
 
   test('if the size of a disk is unknown', async () => {
