@@ -11,7 +11,7 @@ import { vmidOfSid } from '../src/cluster/guests/ha-state.ts'
 import { describeUnread } from '../src/cluster/guests/prediction.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
-import type { GuestCondition } from '../src/core/evidence/guest-condition.ts'
+import type { SignalledCondition } from '../src/core/evidence/guest-condition.ts'
 import { interpolate } from '../src/core/language.ts'
 import { commandButton, type Field, optionalField, type Tone } from '../src/core/message.ts'
 import { observe } from '../src/core/observed.ts'
@@ -54,6 +54,9 @@ export default defineCommand({
         frozen: 'Frozen by an I/O error',
         nothing: 'No node or guest is known to have failed.',
         broken: 'Listed as running, but not working',
+        silent: 'Listed as running, but their probe fails',
+        agentSilent: 'Their guest agent does not answer',
+        agentSilentCount: '{count} VMs with a silent guest agent',
         paused: 'Paused',
         pausedCount: '{count} guests paused',
         unfamiliar: 'In a state that Quorum does not know',
@@ -84,6 +87,9 @@ export default defineCommand({
         frozen: 'Congelados por un error de E/S',
         nothing: 'No se conoce ninguna falla de un nodo o guest.',
         broken: 'Figuran en ejecución, pero no funcionan',
+        silent: 'Figuran en ejecución, pero su sonda falla',
+        agentSilent: 'Su agente QEMU no responde',
+        agentSilentCount: 'agente QEMU sin respuesta en {count} VM',
         paused: 'En pausa',
         pausedCount: '{count} guests en pausa',
         unfamiliar: 'En un estado que Quorum no conoce',
@@ -113,8 +119,9 @@ export default defineCommand({
   examples: [{ input: 'down', answers: true }],
   async plan({ proxmox, cluster, caller, translate, services, signal }) {
     const context = createRenderContext(services.strings, services.access, caller)
+    const signals = await services.signals?.read(cluster)
     const [{ nodes, guests, isQuorate }, incidents, outage, tasks] = await Promise.all([
-      readCluster(proxmox, { isWanted: () => true, timeoutMs, signal }),
+      readCluster(proxmox, { isWanted: () => true, signals, timeoutMs, signal }),
       services.incidents.list({ cluster, live: true, limit: 50 }),
       proxmox
         .resources({ signal })
@@ -123,11 +130,9 @@ export default defineCommand({
     ])
 
     const offline = nodes.filter(({ answers }) => !answers).map(({ name }) => name)
-    const { running, failed, frozen, broken, paused, busy, unfamiliar, unknown, stopped } = groupGuests(
-      guests,
-      incidents,
-    )
-    const down = [...frozen, ...broken, ...failed]
+    const { running, failed, frozen, broken, silent, agentSilent, paused, busy, unfamiliar, unknown, stopped } =
+      groupGuests(guests, incidents)
+    const down = [...frozen, ...broken, ...silent, ...failed]
     const unknownCount = unknown.length + unfamiliar.length
     const downSids = new Set(down.map(({ guest }) => guest))
     const faults = incidents.flatMap(activeFaultsOf).filter(({ fault }) => downSids.has(fault.guest))
@@ -152,6 +157,7 @@ export default defineCommand({
     if (down.length > 0) problems.push(translate('failedCount', { count: down.length }))
     if (outage) problems.push(outage.summary)
     if (unknownCount > 0) problems.push(translate('unknownCount', { count: unknownCount }))
+    if (agentSilent.length > 0) problems.push(translate('agentSilentCount', { count: agentSilent.length }))
     if (paused.length > 0) problems.push(translate('pausedCount', { count: paused.length }))
     if (!tasks.isKnown) problems.push(translate('tasksUnknown'))
     if (problems.length === 0 && incidents.length > 0)
@@ -165,10 +171,12 @@ export default defineCommand({
         ...tonedField(translate('failed'), listGuests(failed), 'bad'),
         ...tonedField(translate('frozen'), listGuests(frozen), 'bad'),
         ...tonedField(translate('broken'), listGuests(broken, locateWithStatus), 'bad'),
+        ...tonedField(translate('silent'), listGuests(silent), 'bad'),
         ...optionalField(context.strings.labels.storage, outage && describeOutage(outage)),
         ...optionalField(translate('cause'), describeNamedCauses(faults, context)),
         ...tonedField(translate('unknown'), listGuests(unknown), 'unknown'),
         ...tonedField(translate('unfamiliar'), listGuests(unfamiliar, locateWithStatus), 'unknown'),
+        ...tonedField(translate('agentSilent'), listGuests(agentSilent), 'warning'),
         ...tonedField(translate('paused'), listGuests(paused), 'warning'),
         ...tonedField(translate('busy'), listGuests(busy), 'busy'),
         ...optionalField(
@@ -180,7 +188,9 @@ export default defineCommand({
       ],
       actions: [
         ...offline.map((name) => commandButton(`why ${name}`, translate('why', { name }))),
-        ...down.map(({ guest, name }) => commandButton(`why ${vmidOfSid(guest)}`, translate('why', { name }))),
+        ...[...down, ...agentSilent].map(({ guest, name }) =>
+          commandButton(`why ${vmidOfSid(guest)}`, translate('why', { name })),
+        ),
         ...paused.map(({ guest, name }) =>
           commandButton(`vm resume ${vmidOfSid(guest)}`, translate('resume', { name })),
         ),
@@ -200,6 +210,9 @@ const tonedField = (name: string, value: string, tone: Tone): Field[] => (value 
 
 const groupByCondition = {
   works: 'running',
+  answers: 'running',
+  silent: 'silent',
+  'agent-silent': 'agentSilent',
   stopped: 'stopped',
   paused: 'paused',
   frozen: 'frozen',
@@ -210,9 +223,9 @@ const groupByCondition = {
   busy: 'busy',
   unfamiliar: 'unfamiliar',
   unknown: 'unknown',
-} as const satisfies Record<GuestCondition, string>
+} as const satisfies Record<SignalledCondition, string>
 
-type Groups = Record<(typeof groupByCondition)[GuestCondition] | 'failed', ObservedGuest[]>
+type Groups = Record<(typeof groupByCondition)[SignalledCondition] | 'failed', ObservedGuest[]>
 
 function groupGuests(guests: readonly ObservedGuest[], incidents: readonly Incident[]): Groups {
   const ranBefore = new Map(incidents.flatMap(guestsStillDown).map((affected) => [affected.guest, affected]))
@@ -222,6 +235,8 @@ function groupGuests(guests: readonly ObservedGuest[], incidents: readonly Incid
     failed: [],
     frozen: [],
     broken: [],
+    silent: [],
+    agentSilent: [],
     paused: [],
     busy: [],
     unfamiliar: [],

@@ -112,7 +112,7 @@ export default defineCommand({
     const liveJobs = jobs.isKnown ? jobs.value : []
     const otherLines: Line[] = [
       ...owedStartLines(shutdown, liveJobs, caller, texts),
-      ...troubleLines(guests, downNodes, texts),
+      ...troubleLines(guests, downNodes, texts, await services.signals?.read(cluster)),
       haSummary,
       storage,
       ...ceph.map((line) => ({ ...line, problem: `Ceph: ${line.value.split(' · ')[0]}` })),

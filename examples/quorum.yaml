@@ -160,10 +160,16 @@ power:
   pve2: { mac: bc:24:11:01:02:04, webhook: ${PVE2_POWER_WEBHOOK} }
   # pve3: { redfish: { url: https://10.0.1.3, user: quorum, password: "${PVE3_BMC_PASSWORD}", tls: { fingerprints: ["AB:CD:…"] } } }   # or ca: FILE
 
-# What a guest's users would notice, measured in drills. If several clusters have the VMID, write "main/vm:100".
+# What a guest's users would notice: watched all the time, and measured in drills. If several clusters have the VMID, write "main/vm:100".
 probes:
   "vm:100": { tcp: 10.0.0.50:3389 }
   "ct:101": { http: http://10.0.0.51/health }
+
+# Workers report a guest that runs but no longer answers. docs/guide/oncall.md
+watch:
+  agents: on                                # ask the guest agents of VMs, on Proxmox VE 9
+  probes: on                                # off: only drills use the probes
+  except: []                                # guests that are not asked: ["vm:100", "main/ct:101"]
 
 drills:
   provenWithin: 90d                         # a guest without a passed drill in this time is overdue

@@ -125,6 +125,9 @@ function* checkNames(file: ConfigValue, role: ProcessRole): Iterable<Finding> {
   for (const entry of [...file.all('power.*'), ...file.all('probes.*')]) {
     clusters.push(new ConfigValue(parseKey(entry).cluster, entry.path))
   }
+  for (const guest of file.all('watch.except.*')) {
+    clusters.push(new ConfigValue(parseEntryKey(guest.text ?? '').cluster, guest.path))
+  }
   // The lab brings clusters of its own.
   if (role !== 'lab') yield* findUnlisted(clusters, 'cluster', file.all('clusters.*.name'), 'clusters')
 

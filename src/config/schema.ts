@@ -154,6 +154,12 @@ const oncall = map({
 
 const probe = map({ tcp: tcpAddress.optional(), http: url.optional() })
 
+const guestKey = matching(
+  /^(?:[^/\s]+\/)?(?:vm|ct):[1-9]\d{2,8}$/,
+  'a guest, with or without its cluster',
+  'Write "vm:NUMBER", "ct:NUMBER" or "CLUSTER/vm:NUMBER", in quotes.',
+)
+
 /** Numbers of students. All their clusters run in one process. */
 export const classSizes = { usual: 30, largest: 60 }
 
@@ -244,6 +250,11 @@ export function fileSchema(role: ProcessRole, folder: string) {
     http: http.prefault({}),
     power: named(power, '{ pve1: { mac: … } }').prefault({}),
     probes: named(probe, '{ "vm:100": { tcp: 10.0.0.50:3389 } }').prefault({}),
+    watch: map({
+      agents: oneOf('on', 'off').prefault('on'),
+      probes: oneOf('on', 'off').prefault('on'),
+      except: list(guestKey, '["vm:100", "test/ct:101"]', 0).prefault([]),
+    }).prefault({}),
     drills: map({
       provenWithin: days(1, 3650).prefault('90d'),
       remind: oneOf('weekly', 'off').prefault('off'),

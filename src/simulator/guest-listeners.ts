@@ -53,7 +53,7 @@ export class GuestListeners {
   }
 
   #update(listener: Listener): void {
-    const isUp = this.#isUp(listener.vmid)
+    const isUp = isServiceUp(this.#sim, listener.vmid)
     if (isUp === listener.isOpen) return
 
     listener.isOpen = isUp
@@ -65,18 +65,6 @@ export class GuestListeners {
     }
   }
 
-  #isUp(vmid: number): boolean {
-    const { nodes, clock } = this.#sim
-    return nodes.some((node) => {
-      const process = node.processes.get(vmid)
-      const isNodeReachable = isRunning(node) && node.network === 'up'
-      if (!isNodeReachable || process?.qmpstatus !== 'running') return false
-
-      const hasBooted = getSystemState(process, clock.now(), BOOT_SECONDS) === 'up'
-      return hasBooted && !isBlockedByStorage({ sim: this.#sim, node }, process)
-    })
-  }
-
   close(): void {
     clearInterval(this.#timer)
     for (const { server } of this.#all.values()) {
@@ -85,4 +73,16 @@ export class GuestListeners {
     }
     this.#all.clear()
   }
+}
+
+/** Whether a service inside the guest would answer now. */
+export function isServiceUp(sim: SimCluster, vmid: number): boolean {
+  return sim.nodes.some((node) => {
+    const process = node.processes.get(vmid)
+    const isNodeReachable = isRunning(node) && node.network === 'up'
+    if (!isNodeReachable || process?.qmpstatus !== 'running') return false
+
+    const hasBooted = getSystemState(process, sim.clock.now(), BOOT_SECONDS) === 'up'
+    return hasBooted && !isBlockedByStorage({ sim, node }, process)
+  })
 }

@@ -4,6 +4,9 @@
  * Proxmox calls every VM with a QEMU process `running`. QEMU may have halted it, which shows as another word such as
  * `internal-error`. Or QEMU hangs while it opens a disk: then every list says `running`, and only the start task or the storage
  * tells the truth. So a guest works only if its word is `running` and nothing else that was read speaks against it.
+ *
+ * That says only that its process has started. Whether the system inside answers is known from its guest agent or a probe
+ * (src/features/watch/signals/). A caller that has such a `signal` gets a finer verdict in place of `works`.
  */
 import type { Liveness } from './node-liveness.ts'
 import { hasSucceeded } from './task-exit.ts'
@@ -26,6 +29,14 @@ export type GuestCondition =
   /** Its word is not in the list below. A card shows that word. */
   | 'unfamiliar'
   | 'unknown'
+
+/** `silent`: its probe fails. `agent-silent`: its guest agent does not answer, and no probe shows more. */
+export type Silence = 'silent' | 'agent-silent'
+export type GuestSignal = Silence | 'answers'
+export type SignalledCondition = GuestCondition | GuestSignal
+
+export const isSilence = (condition: SignalledCondition | undefined): condition is Silence =>
+  condition === 'silent' || condition === 'agent-silent'
 
 /** The words of Proxmox, and QEMU's `RunState`, which pvestatd passes on. */
 const conditionByStatus: ReadonlyMap<string, GuestCondition> = new Map([
@@ -65,7 +76,10 @@ export interface GuestFacts {
   isStorageUnavailable?: boolean | undefined
 }
 
-export function judgeGuest({ status, nodeLiveness, openStart, isStorageUnavailable }: GuestFacts): GuestCondition {
+export function judgeGuest(guest: GuestFacts & { signal: GuestSignal | undefined }): SignalledCondition
+export function judgeGuest(guest: GuestFacts): GuestCondition
+export function judgeGuest(guest: GuestFacts & { signal?: GuestSignal | undefined }): SignalledCondition {
+  const { status, nodeLiveness, openStart, isStorageUnavailable, signal } = guest
   if (nodeLiveness === 'powered-off') return 'stopped'
   if (nodeLiveness === 'not-in-cluster' || nodeLiveness === 'unknown') return 'unknown'
 
@@ -74,7 +88,7 @@ export function judgeGuest({ status, nodeLiveness, openStart, isStorageUnavailab
 
   if (isStorageUnavailable) return 'storage-unavailable'
   if (openStart === 'running') return 'starting'
-  return openStart === 'failed' ? 'start-failed' : 'works'
+  return openStart === 'failed' ? 'start-failed' : (signal ?? 'works')
 }
 
 export const isWorking = (guest: GuestFacts): boolean => judgeGuest(guest) === 'works'

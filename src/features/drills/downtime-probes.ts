@@ -65,7 +65,14 @@ export async function startProbes(
       for (const [sid, isAnswering] of Object.entries(answers)) {
         const probeSeconds = Math.round(sumUnansweredSeconds(sid, timedSamples))
         if (!isAnswering) measured[sid] = { ...measured[sid], probeSilent: true }
-        else if (isFirstAttempt) measured[sid] = { ...measured[sid], probeSeconds }
+        else if (isFirstAttempt) {
+          measured[sid] = { ...measured[sid], probeSeconds }
+
+          const { upAt = Number.POSITIVE_INFINITY } = measured[sid]
+          const sinceStart = timedSamples.filter(({ at }) => at > upAt)
+          if (sinceStart.some(({ answers }) => answers[sid])) measured[sid].signal = 'answers'
+          else if (sinceStart.length > 0) measured[sid].signal = 'silent'
+        }
       }
       return { ...measurements, guests: measured }
     },

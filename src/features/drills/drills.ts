@@ -1,8 +1,10 @@
 /**
  * The services of drills. A drill breaks a node on purpose, measures how its guests recover, and puts everything back.
  */
+
 import type { PowerControl, PowerReader } from '../../cluster/nodes/power-device.ts'
 import type { Identity } from '../../core/roles.ts'
+import type { ClusterSignals } from '../watch/signals/signals.ts'
 import type { DrillReport } from './report/report.ts'
 import type { Picture } from './report/report-picture.ts'
 import type { DrillSchedule, NewSchedule } from './schedules/schedule.ts'
@@ -93,6 +95,9 @@ export interface DrillServices extends Drills, PowerReader {
 
   /** Asks the probes of these guests once. Guests without a probe are not in the answer. */
   probe(sids: readonly string[]): Promise<Record<string, boolean>>
+
+  /** Whether guests answer, as the watcher has last saved it. */
+  readSignals?(cluster: string): Promise<ClusterSignals | undefined>
 
   saveReport(report: DrillReport): Promise<void>
 

@@ -1,10 +1,12 @@
 /**
- * Tests from outside whether a service of a guest answers, so that a drill can measure the downtime that users notice.
+ * Tests from outside whether a service of a guest answers, so that a drill can measure the downtime that users notice,
+ * and the watcher can report a guest that hangs.
  *
  * A probe is a TCP port or a URL, configured for a guest in quorum.yaml. It must not become a way to reach Quorum's own
  * machine, so loopback and link-local addresses are refused, also when a host name resolves to one. Only the lab, whose
  * simulated guests listen on this machine, may use them.
  */
+
 import { lookup } from 'node:dns'
 import { request as http } from 'node:http'
 import { request as https } from 'node:https'
@@ -13,6 +15,7 @@ import { type ClusterScope, findEntry, onlyCluster, toAmbiguityError } from '../
 import { isLinkLocal, isLoopback } from '../../config/address.ts'
 import { listEntries } from '../../config/entry-keys.ts'
 import { bestEffort } from '../../core/observed.ts'
+import type { SignalOutcome } from '../watch/signals/signals.ts'
 import type { DrillServices } from './drills.ts'
 
 /** Where a service of a guest answers: a TCP port, or a URL. */
@@ -21,12 +24,20 @@ export interface ProbeAddress {
   http?: string | undefined
 }
 
+type IsAllowed = (ip: string) => boolean
+
+export interface Probes extends Pick<DrillServices, 'probe'> {
+  refuseAmbiguousProbes(sids: readonly string[]): Promise<void>
+  /** For the watcher, which waits longer than a drill, and must tell a service that is down from a probe that cannot be used. */
+  watchProbe(sid: string): Promise<SignalOutcome>
+}
+
 /** Asks the probes of the configuration. The lab has one for each guest that runs, at a port of this machine. */
 export function openProbes(
   configured: Readonly<Record<string, ProbeAddress>>,
   labControl: string | undefined,
   scope: { cluster: string; read(): Promise<ClusterScope> },
-): Pick<DrillServices, 'probe'> & { refuseAmbiguousProbes(sids: readonly string[]): Promise<void> } {
+): Probes {
   const entries = listEntries(configured)
 
   // The other clusters are read at most once, and only for an entry that names no cluster.
@@ -60,6 +71,14 @@ export function openProbes(
         if (result.kind === 'ambiguous') throw toAmbiguityError(result.ambiguity)
       }
     },
+    async watchProbe(sid) {
+      if ((await lookUp(sid)).kind === 'ambiguous') return 'ambiguous'
+
+      // The ports of a lab change when it is reset.
+      labAddresses.delete(sid)
+      const address = await findAddress(sid)
+      return address ? askProbe(address, isAllowed, watchTimeoutMs) : 'probe-error'
+    },
     async probe(sids) {
       const answers = sids.map(async (sid) => {
         const address = await findAddress(sid)
@@ -82,57 +101,82 @@ async function fetchLabAddress(control: string, sid: string): Promise<ProbeAddre
   return response?.ok ? ((await response.json()) as ProbeAddress) : undefined
 }
 
-const timeoutMs = 1000
+/** A drill asks four times a second, and wants to see even a short gap. */
+const drillTimeoutMs = 1000
+/** A busy service may be slow without being down. */
+const watchTimeoutMs = 10_000
+
+/** Whether a probe answers within a drill's short time. Whatever else happens counts as no answer. */
+export const probe = async (address: ProbeAddress, isAllowed: IsAllowed): Promise<boolean> =>
+  (await askProbe(address, isAllowed, drillTimeoutMs)) === 'answer'
 
 /**
  * Whether a TCP port accepts a connection, or a URL answers with a status below 500. Redirects are not followed. `isAllowed`
  * is asked about every address that a name resolves to; if it refuses one, nothing is connected.
  */
-export async function probe(address: ProbeAddress, isAllowed: (ip: string) => boolean): Promise<boolean> {
+export async function askProbe(address: ProbeAddress, isAllowed: IsAllowed, timeoutMs: number): Promise<SignalOutcome> {
   const url = address.http === undefined ? undefined : new URL(address.http)
   const host = address.tcp?.host ?? url?.hostname.replace(/^\[|\]$/g, '') ?? ''
   // Node looks up names only, not addresses.
-  if (isIP(host) !== 0 && !isAllowed(host)) return false
+  if (isIP(host) !== 0 && !isAllowed(host)) return 'forbidden-address'
 
-  if (address.tcp) return probeTcp(address.tcp, lookupAllowed(isAllowed))
-  return url !== undefined && probeHttp(url, lookupAllowed(isAllowed))
+  const options = { lookup: lookupAllowed(isAllowed), timeoutMs }
+  if (address.tcp) return probeTcp(address.tcp, options)
+  return url === undefined ? 'probe-error' : probeHttp(url, options)
 }
 
-function probeTcp(address: { host: string; port: number }, lookup: LookupFunction): Promise<boolean> {
+interface ConnectOptions {
+  lookup: LookupFunction
+  timeoutMs: number
+}
+
+function probeTcp(address: { host: string; port: number }, options: ConnectOptions): Promise<SignalOutcome> {
   return new Promise((resolve) => {
-    const socket = connect({ ...address, timeout: timeoutMs, lookup })
-    const end = (isAnswered: boolean) => {
+    const socket = connect({ ...address, timeout: options.timeoutMs, lookup: options.lookup })
+    const end = (outcome: SignalOutcome): void => {
       socket.destroy()
-      resolve(isAnswered)
+      resolve(outcome)
     }
-    socket.once('connect', () => end(true))
-    socket.once('error', () => end(false))
-    socket.once('timeout', () => end(false))
+    socket.once('connect', () => end('answer'))
+    socket.once('error', (error) => end(classifyError(error)))
+    socket.once('timeout', () => end('miss'))
   })
 }
 
-function probeHttp(url: URL, lookup: LookupFunction): Promise<boolean> {
+function probeHttp(url: URL, { lookup, timeoutMs }: ConnectOptions): Promise<SignalOutcome> {
   return new Promise((resolve) => {
     const send = url.protocol === 'https:' ? https : http
     const signal = AbortSignal.timeout(timeoutMs)
     const request = send(url, { lookup, signal, agent: false, headers: { connection: 'close' } })
     request.once('response', (response) => {
       response.destroy()
-      resolve((response.statusCode ?? 500) < 500)
+      resolve((response.statusCode ?? 500) < 500 ? 'answer' : 'miss')
     })
-    request.once('error', () => resolve(false))
+    request.once('error', (error) => resolve(classifyError(error)))
     request.end()
   })
 }
 
+class ForbiddenAddress extends Error {}
+
+const noAnswerCode = /^(?:E(?:CONNREFUSED|CONNRESET|PIPE|TIMEDOUT|HOSTUNREACH|HOSTDOWN|NETUNREACH)|ABORT_ERR)$/
+const certificateCode = /CERT|SIGNATURE|ISSUER/
+
+/** Only a connection that fails is a miss. A name that does not resolve, for example, says nothing about the guest. */
+function classifyError(error: NodeJS.ErrnoException): SignalOutcome {
+  if (error instanceof ForbiddenAddress) return 'forbidden-address'
+  if (noAnswerCode.test(error.code ?? '')) return 'miss'
+  return certificateCode.test(error.code ?? '') ? 'certificate' : 'probe-error'
+}
+
 /** Checks the address in the same look-up that the connection uses, so that it cannot change in between. */
 const lookupAllowed =
-  (isAllowed: (ip: string) => boolean): LookupFunction =>
+  (isAllowed: IsAllowed): LookupFunction =>
   (name, options, done) =>
     lookup(name, { ...options, all: true }, (error, result) => {
       if (error) return done(error, [])
       const refused = result.find(({ address }) => !isAllowed(address))
-      if (refused) return done(new Error(`${name} is ${refused.address}, which is not allowed`), [])
+      if (refused) return done(new ForbiddenAddress(`${name} is ${refused.address}, which is not allowed`), [])
       const [first] = result
       if (options.all) return done(null, result)
       done(null, first!.address, first!.family)

@@ -125,7 +125,7 @@ export const drillEn = {
     aborted: 'aborted by {about}',
     timeout: 'it took too long',
   },
-  /** The title of a report: `Drill passed: node pve1 shut down, web1 recovered in 73 s`. */
+  /** The title of a report: `Drill passed: node pve1 shut down, web1 started in 73 s`. */
   titles: { passed: 'Drill passed', failed: 'Drill failed', stopped: 'Drill stopped' },
   /** For what stands below a title that has told the result. */
   headings: { report: 'Drill report: {subject}', timeline: 'Timeline: {subject}' },
@@ -138,9 +138,12 @@ export const drillEn = {
     storage: 'node {node} lost storage {storage}',
   } as const satisfies Record<DrillKind, string>,
   details: {
-    recovered: '{name} recovered in {time}',
-    containerRecovered: '{name} recovered in {time}',
-    manyRecovered: '{count} guests recovered, the slowest in {time}',
+    started: ['{name} started in {time}', '{count} guests started, the slowest in {time}'],
+    answers: [
+      '{name} started in {time} and answers again',
+      '{count} guests answer again, the slowest started in {time}',
+    ],
+    silent: ['{name} started in {time} but has not answered', '{count} guests started, but not all have answered'],
     noDowntime: 'no downtime',
     hung: 'no answer for {time}',
     stillOffline: 'still offline',
@@ -185,6 +188,7 @@ export const drillEn = {
     none: 'none',
     noAnswer: 'no answer for {time}',
     unmeasured: 'unknown, because it has no probe',
+    stillSilent: 'no answer since its start',
     probeSilent: 'its probe did not answer before the drill either',
     held: 'Storage cut off for',
     stopped: 'Stopped',
@@ -398,9 +402,15 @@ export const drillEs = defineTranslation(drillEn, {
     storage: 'nodo {node} sin el almacenamiento {storage}',
   },
   details: {
-    recovered: '{name} recuperada en {time}',
-    containerRecovered: '{name} recuperado en {time}',
-    manyRecovered: '{count} guests recuperados, el más lento en {time}',
+    started: ['{name} se inició en {time}', '{count} guests se iniciaron, el más lento en {time}'],
+    answers: [
+      '{name} se inició en {time} y responde otra vez',
+      '{count} guests responden otra vez, el más lento se inició en {time}',
+    ],
+    silent: [
+      '{name} se inició en {time} pero no ha respondido',
+      '{count} guests se iniciaron, pero no todos han respondido',
+    ],
     noDowntime: 'sin caída',
     hung: 'sin respuesta por {time}',
     stillOffline: 'sigue fuera de línea',
@@ -445,6 +455,7 @@ export const drillEs = defineTranslation(drillEn, {
     none: 'ninguno',
     noAnswer: 'sin respuesta por {time}',
     unmeasured: 'desconocida, porque no tiene sonda',
+    stillSilent: 'sin respuesta desde su inicio',
     probeSilent: 'su sonda tampoco respondía antes del simulacro',
     held: 'Almacenamiento cortado por',
     stopped: 'Detenido',

@@ -6,14 +6,18 @@
  * something that could not be checked. A card is green only without active findings and with nothing unknown. Chat
  * platforms limit a message's size, so what does not fit is attached as a file.
  */
+
 import { describeTokenFault, tokenTexts } from '../../cluster/access/token-faults.ts'
 import { asDetail } from '../../core/cards/marks.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
 import { commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
 import { timestampMarkup, timestampsAsText } from '../../core/time.ts'
+import { describeSignalCoverage, isCurrent } from '../watch/signals/describe.ts'
+import type { ClusterSignals } from '../watch/signals/signals.ts'
 import type { Check } from './check.ts'
 import { findingId } from './check.ts'
 import { fileSystems } from './checks/file-systems.ts'
+import { findSilentGuests, silentGuests } from './checks/silent-guests.ts'
 import { toTokenFinding } from './checks/tokens.ts'
 import { checks } from './checks.ts'
 import { describeFileSystemCoverage, listGaps } from './file-systems/coverage.ts'
@@ -45,6 +49,8 @@ export interface Summary {
   /** Not all guests are read in each check. One that was never read has `readAtMs` 0. */
   guestReadings: Reading[]
   fileSystemReadings: FileSystemReadings
+  /** Which guests are watched for answers. It is absent where no worker asks them, and on the cards of other checks. */
+  signals?: ClusterSignals | undefined
 }
 
 /** Slack shows no more. */
@@ -55,11 +61,16 @@ const maxLinesInFile = 1000
 const maxSubjectListLength = 1500
 
 export async function summarize(health: HealthStore, cluster: string, report: Report): Promise<Summary> {
-  const [snoozes, { faults }] = await Promise.all([health.snoozes(cluster), health.tokens(cluster)])
+  const [snoozes, { faults }, signals] = await Promise.all([
+    health.snoozes(cluster),
+    health.tokens(cluster),
+    health.signals?.(cluster),
+  ])
 
   // Tokens are tested far more often than a report is made, so their faults are not stored in it.
   const ofTokens = { ...neverRead, readAtMs: report.checkedAtMs, findings: faults.map(toTokenFinding) }
-  const findings = listFindings({ ...report, ofChecks: { ...report.ofChecks, ofTokens } })
+  const ofSignals = { ...ofTokens, findings: findSilentGuests(signals, cluster) }
+  const findings = listFindings({ ...report, ofChecks: { ...report.ofChecks, ofTokens, ofSignals } })
   const nowMs = health.now()
 
   return {
@@ -71,6 +82,7 @@ export async function summarize(health: HealthStore, cluster: string, report: Re
     unknowns: listReadings(report).flatMap(({ unknowns }) => unknowns),
     guestReadings: Object.values(report.ofGuests),
     fileSystemReadings: report.ofFileSystems ?? {},
+    signals,
   }
 }
 
@@ -148,6 +160,7 @@ export function healthCard(summary: Summary, locale: Locale): Message {
   const sentences = [
     ...describeCoverage(summary, locale),
     ...describeFileSystemCoverage(summary.fileSystemReadings, checkedAtMs, locale),
+    ...(summary.signals ? describeSignalCoverage(summary.signals, locale) : []),
   ]
 
   // What does not fit on the card is attached as a file.
@@ -173,6 +186,7 @@ export function checkCard(fullSummary: Summary, check: Check, locale: Locale): M
     unknowns: fullSummary.unknowns.filter((unknown) => [check.id, 'visibility'].includes(unknown.check)),
     guestReadings: check.checkGuests ? fullSummary.guestReadings : [],
     fileSystemReadings: check === fileSystems ? fullSummary.fileSystemReadings : {},
+    signals: check === silentGuests ? fullSummary.signals : undefined,
   }
 
   const title = interpolate(strings.titleOfCheck, {
@@ -182,6 +196,10 @@ export function checkCard(fullSummary: Summary, check: Check, locale: Locale): M
   })
   const card = { ...healthCard(summary, locale), title }
   card.fields = [...card.fields!, ...buildGapFields(summary, locale)]
+  if (check === silentGuests) {
+    card.text ??= describeSignalCoverage(summary.signals, locale).join(' ')
+    if (card.state === 'ok' && !isEveryGuestWatched(summary.signals)) card.state = 'info'
+  }
   if (summary.active.length === 0) return card
 
   const subjects = summary.active.map(({ finding }) => finding.subject).join(',')
@@ -193,6 +211,9 @@ export function checkCard(fullSummary: Summary, check: Check, locale: Locale): M
   ]
   return { ...card, actions: [...card.actions!.slice(0, maxButtons - buttons.length), ...buttons] }
 }
+
+const isEveryGuestWatched = (signals: ClusterSignals | undefined): boolean =>
+  isCurrent(signals) && Object.keys(signals.coverage.unwatchedCounts).length === 0
 
 /** Names the guests whose file systems are unknown, with what to do about it. */
 function buildGapFields({ fileSystemReadings }: Summary, locale: Locale): Field[] {

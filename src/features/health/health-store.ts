@@ -5,6 +5,7 @@
  * All records are signed with Quorum's key. A brief is stored twice, as a record and as a BullMQ job scheduler, and the
  * two writes are ordered so that a crash between them leaves only a scheduler, which posts nothing.
  */
+
 import type { TokenFault } from '../../cluster/access/token-faults.ts'
 import type { Locale } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'
@@ -12,6 +13,8 @@ import type { Identity } from '../../core/roles.ts'
 import type { Installation } from '../../engine/messaging/remote-answers.ts'
 import { openQueue, type Queue } from '../../engine/store/queues.ts'
 import { SealedHash } from '../../engine/store/sealed-hash.ts'
+import { openSignalStore } from '../watch/signals/signal-store.ts'
+import type { ClusterSignals } from '../watch/signals/signals.ts'
 import type { UnwatchedPeriod } from '../watch/unwatched.ts'
 import type { Report, Snoozes } from './report.ts'
 
@@ -54,6 +57,8 @@ export interface HealthStore {
   saveTokens(cluster: string, state: TokenState): Promise<void>
   /** The latest times in which Quorum did not watch the cluster, oldest first. */
   unwatched(cluster: string): Promise<UnwatchedPeriod[]>
+  /** Whether guests answer, as the watcher has last saved it. */
+  signals?(cluster: string): Promise<ClusterSignals | undefined>
   snoozes(cluster: string): Promise<Snoozes>
   changeSnoozes(cluster: string, change: (current: Snoozes) => Snoozes): Promise<void>
   briefs(): Promise<Brief[]>
@@ -89,6 +94,10 @@ export class RedisHealthStore implements HealthStore {
       kind: 'brief',
       purpose: 'health-brief',
     })
+  }
+
+  signals(cluster: string): Promise<ClusterSignals | undefined> {
+    return openSignalStore(this.#installation).read(cluster)
   }
 
   now(): number {

@@ -6,14 +6,16 @@
  * `Observed`, which means known or unknown with a reason, so that their failed request shows as "unknown" and not as
  * "fine". The texts belong to the command and arrive through `translate`.
  */
+
 import { describeCondition } from '../../cluster/guests/describe-guest.ts'
+import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { describeUnread } from '../../cluster/guests/prediction.ts'
 import { isTroubled } from '../../cluster/guests/troubles.ts'
 import { listGuestsWithGap, listHaFaults } from '../../cluster/ha/describe-protection.ts'
 import { describeQuorum } from '../../cluster/ha/prediction/outlook.ts'
 import { computeQuorum, type Voters } from '../../cluster/hosts/quorum.ts'
 import { nearlyFullPercent } from '../../core/cards/marks.ts'
-import { isWorking, judgeGuest } from '../../core/evidence/guest-condition.ts'
+import { isSilence, isWorking, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { judgeHa } from '../../core/evidence/ha-protection.ts'
 import { hasLeftCluster, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { shortJobId } from '../../core/job-id.ts'
@@ -32,6 +34,7 @@ import type { RenderContext } from '../incidents/cards/incident-lines.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import { isPowerJob } from '../power/planned-outage.ts'
 import type { ShutdownRecord } from '../power/shutdown-record.ts'
+import { type ClusterSignals, findVerdict } from '../watch/signals/signals.ts'
 import type { statusTexts } from './status-texts.ts'
 
 const maxNodesInTitle = 3
@@ -84,13 +87,16 @@ const runningHaStates = ['started', 'fence', 'recovery']
 const troubles = {
   frozen: { state: 'failed', inTitle: 'frozenGuests' },
   broken: { state: 'failed', inTitle: 'brokenGuests' },
+  silent: { state: 'failed', inTitle: 'silentGuests' },
+  'agent-silent': { state: 'warning', inTitle: 'silentAgents' },
   unfamiliar: { state: 'warning', inTitle: 'unfamiliarGuests' },
   paused: { state: 'warning', inTitle: 'pausedGuests' },
   stopped: { state: 'warning', inTitle: 'stoppedGuests' },
 } as const
 
-function findTrouble(guest: Guest): keyof typeof troubles | 'none' {
-  const condition = judgeGuest(guest)
+function findTrouble(guest: Guest, signals: ClusterSignals | undefined): keyof typeof troubles | 'none' {
+  const condition = judgeGuest({ ...guest, signal: findVerdict(signals, sidOf(guest), guest.uptime)?.signal })
+  if (isSilence(condition)) return condition
   if (condition === 'stopped' && runningHaStates.includes(guest.haState ?? '')) return condition
   if (!isTroubled(guest)) return 'none'
   return condition === 'frozen' || condition === 'paused' || condition === 'unfamiliar' ? condition : 'broken'
@@ -101,12 +107,13 @@ export function troubleLines(
   guests: readonly Guest[],
   downNodes: ReadonlySet<string>,
   { translate, strings }: Texts,
+  signals?: ClusterSignals,
 ): Line[] {
-  const troubled = guests.filter((guest) => findTrouble(guest) !== 'none' && !downNodes.has(guest.node))
+  const troubled = guests.filter((guest) => findTrouble(guest, signals) !== 'none' && !downNodes.has(guest.node))
 
   return (Object.keys(troubles) as (keyof typeof troubles)[]).flatMap((trouble) => {
     const { state, inTitle } = troubles[trouble]
-    const group = troubled.filter((guest) => findTrouble(guest) === trouble)
+    const group = troubled.filter((guest) => findTrouble(guest, signals) === trouble)
     if (group.length === 0) return []
 
     const showsCondition = trouble === 'broken' || trouble === 'unfamiliar'

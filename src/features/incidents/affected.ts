@@ -8,7 +8,7 @@
  * becomes `running`, with its downtime, when it has started there.
  */
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
-import type { GuestCondition } from '../../core/evidence/guest-condition.ts'
+import type { GuestSignal, SignalledCondition } from '../../core/evidence/guest-condition.ts'
 import { quote } from '../../core/observed.ts'
 import { isFaultEvent } from './faults/guest-fault.ts'
 import type { AffectedGuest, Incident, Trouble } from './incidents.ts'
@@ -22,7 +22,9 @@ export interface ObservedGuest {
   /** Whether it works. This is unknown while its node does not answer, and while it starts or is held for a moment. */
   running: boolean | undefined
   /** The result of `judgeGuest`, from which `running` follows. Absent if the cluster could not be read. */
-  condition?: GuestCondition
+  condition?: SignalledCondition
+  /** What its guest agent or probe shows, if it has a process that works. */
+  signal?: GuestSignal | undefined
   /** A task is migrating this VM. */
   isMigrating?: boolean
   /** Seconds since it was started. */
@@ -56,6 +58,7 @@ export const isStoppedByHa = ({ haState = '' }: ObservedGuest): boolean => stopp
 /** Why a guest does not work although it has a process. */
 export function findTrouble({ running, condition = 'stopped', listedStatus = '' }: ObservedGuest): Trouble | undefined {
   if (running !== false || condition === 'stopped') return undefined
+  if (condition === 'silent') return { kind: 'silent' }
   return condition === 'start-failed' ? { kind: 'hung' } : { kind: 'state', status: quote(listedStatus) }
 }
 
@@ -84,7 +87,7 @@ export function addGuests(
 
 /** The guest is no longer seen running. A downtime that has begun earlier goes on. */
 export function markDown(guest: AffectedGuest, since: string): AffectedGuest {
-  const unconfirmed = { ...guest, stopped: undefined, isSeenStopped: undefined, trouble: undefined }
+  const unconfirmed = { ...guest, signal: undefined, stopped: undefined, isSeenStopped: undefined, trouble: undefined }
   return guest.state === 'down' ? unconfirmed : { ...unconfirmed, state: 'down', downSince: since }
 }
 
@@ -215,6 +218,7 @@ function applyStart(
 
 function toState(observed: ObservedGuest | undefined): AffectedGuest['state'] {
   if (observed?.running === undefined || observed.condition === 'start-failed') return 'down'
+  if (observed.condition === 'silent') return 'down'
   return observed.running ? 'running' : 'off'
 }
 

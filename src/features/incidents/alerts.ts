@@ -5,11 +5,13 @@
  * whenever that number rises. For example, a warning that turns critical alerts again even if it was acknowledged. A
  * node that drops out again a minute after its return does not alert the person who has acknowledged its loss.
  */
+
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { clockSlackMs } from '../../core/time.ts'
 import { isWorse } from '../watch/severity.ts'
 import { isHarmless } from './effects.ts'
-import { beginsFault, isAmongFaults, isDeath } from './faults/guest-fault.ts'
+import { beginsFault, isAmongFaults } from './faults/guest-fault.ts'
+import { dependsOnGuest } from './faults/urgency.ts'
 import type { Incident, Problem } from './incidents.ts'
 import { isPowerCut, isUrgentPowerEvent } from './power-cut.ts'
 import { appendToTimeline, msBetween } from './timeline.ts'
@@ -42,8 +44,8 @@ export function mustAlert(incident: Incident, event: ClusterEvent, problem: Prob
   // A person who knows of a failed node expects that its copies of the data are missing.
   if (event.kind === 'ceph.degraded' && node !== undefined) return false
 
-  // Whether a guest that died is worth an alert is known only with its diagnosis.
-  if (isDeath(event) && event.severity !== 'critical' && state !== 'resolved') return false
+  // Whether a guest that died or is silent is worth an alert is known only with its diagnosis.
+  if (dependsOnGuest(event) && event.severity !== 'critical' && state !== 'resolved') return false
 
   switch (state) {
     case 'open':

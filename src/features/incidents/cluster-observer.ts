@@ -131,8 +131,9 @@ function distrustLostNodes(reading: ClusterReading, incidents: readonly Incident
 /** Adds what Proxmox no longer shows after a failure. A guest of which nothing is known may have been running. */
 function addHistory(observed: ObservedGuest, known: KnownGuest | undefined): ObservedGuest {
   const wasStopped = observed.stopRequestedAt !== undefined && observed.haState === undefined
-  // A VM that is paused, frozen or halted on a node that answers did not get so through this failure.
-  if (wasStopped || findTrouble(observed)?.kind === 'state') return { ...observed, ranBefore: false }
+  // A guest that is paused, frozen, halted or silent on a node that answers did not get so through this failure.
+  if (wasStopped || findTrouble(observed)?.kind === 'state' || observed.condition === 'silent')
+    return { ...observed, ranBefore: false }
 
   if (observed.listedStatus === 'unknown') {
     return { ...observed, name: known?.name ?? observed.name, ranBefore: known?.isRunning ?? true }

@@ -25,6 +25,7 @@ interface Effect {
 }
 
 const guestFaults = ['died {guest}', 'frozen {guest}', 'halted {guest}']
+const silences = ['silent {guest}', 'agent-silent {guest}']
 
 const effects: Readonly<Record<EventKind, Effect>> = {
   'quorum.lost': { subject: 'quorum', begins: 'quorum' },
@@ -51,21 +52,26 @@ const effects: Readonly<Record<EventKind, Effect>> = {
   'guest.died': {
     subject: 'died {guest}',
     begins: 'died {guest}',
-    ends: ['frozen {guest}', 'halted {guest}'],
+    ends: ['frozen {guest}', 'halted {guest}', ...silences],
   },
   'guest.io-error': {
     subject: 'frozen {guest}',
     begins: 'frozen {guest}',
-    ends: ['died {guest}', 'halted {guest}'],
+    ends: ['died {guest}', 'halted {guest}', ...silences],
   },
   'guest.halted': {
     subject: 'halted {guest}',
     begins: 'halted {guest}',
-    ends: ['died {guest}', 'frozen {guest}'],
+    ends: ['died {guest}', 'frozen {guest}', ...silences],
   },
+  'guest.silent': { subject: 'silent {guest}', begins: 'silent {guest}', ends: ['agent-silent {guest}'] },
+  'guest.agent-silent': { subject: 'silent {guest}', begins: 'agent-silent {guest}' },
+  'guest.answers': { subject: 'fault {guest}', ends: silences },
   'guest.back': { subject: 'fault {guest}', ends: guestFaults },
-  'guest.off': { subject: 'fault {guest}', ends: guestFaults },
-  'guest.deleted': { subject: 'fault {guest}', ends: guestFaults },
+  'guest.off': { subject: 'fault {guest}', ends: [...guestFaults, ...silences] },
+  'guest.deleted': { subject: 'fault {guest}', ends: [...guestFaults, ...silences] },
+  'probes.silent': { subject: 'probes', begins: 'probes' },
+  'probes.back': { subject: 'probes', ends: ['probes'] },
   'master.changed': { subject: 'master', ends: ['master'] },
   'master.dead': { subject: 'master', begins: 'master' },
   'master.back': { subject: 'master', ends: ['master'] },

@@ -83,7 +83,8 @@ function followGuest(recorded: AffectedGuest, observed: ObservedGuest, incident:
 
   const guest = { ...recorded, node: observed.node, haState: observed.haState }
   const runsWhileFrozen = observed.running === true && observed.haState === 'freeze'
-  if (isSettled(observed) || runsWhileFrozen) return followRunning(guest, observed, incident, at)
+  if (isSettled(observed) || runsWhileFrozen)
+    return { ...followRunning(guest, observed, incident, at), signal: observed.signal }
 
   const isStoppedByPerson = observed.haState === undefined && (observed.stopRequestedAt ?? 0) > sinceMs
   if (guest.state === 'off' || isStoppedByHa(observed) || isStoppedByPerson) return markOff(guest)

@@ -6,8 +6,10 @@
  * which appears as the card's thread. HA is Proxmox's high availability, which restarts guests of a failed node on
  * another one.
  */
+
 import type { Verdict } from '../../cluster/nodes/logs/verdict.ts'
 import type { ClusterEvent, Severity } from '../../core/cluster-events.ts'
+import type { GuestSignal } from '../../core/evidence/guest-condition.ts'
 import type { Target } from '../../core/message.ts'
 import type { Reason } from '../../core/observed.ts'
 import type { Identity } from '../../core/roles.ts'
@@ -67,8 +69,8 @@ export interface TimelineEntry {
 /** Why a node was away. `backAtSeconds`: the return that it explains, on Proxmox's clock. */
 export type IncidentVerdict = Verdict & { backAtSeconds: number }
 
-/** `hung`: its start failed and left a process. `unlisted`: it has left the list, and no task has deleted it. */
-export type Trouble = { kind: 'hung' | 'unlisted' } | { kind: 'state'; status: string }
+/** `hung`: its start failed and left a process. `silent`: its probe fails. `unlisted`: it has left the list, and no task has deleted it. */
+export type Trouble = { kind: 'hung' | 'silent' | 'unlisted' } | { kind: 'state'; status: string }
 
 /** A guest that ran before the incident, and its state now. */
 export interface AffectedGuest {
@@ -93,6 +95,8 @@ export interface AffectedGuest {
   isDeleted?: true | undefined
   /** Why it counts as down although it is neither stopped nor on a node that does not answer. */
   trouble?: Trouble | undefined
+  /** What its guest agent or probe has shown since its process started. */
+  signal?: GuestSignal | undefined
   /** Its node answers and shows it as stopped. */
   isSeenStopped?: true | undefined
   /** It has stayed stopped for so long that Proxmox will not start it at boot any more. */

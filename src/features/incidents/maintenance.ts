@@ -5,6 +5,7 @@
  * a guest covers its own failures, but not the loss of its node. One unexplained problem is enough for
  * the incident to notify people as usual.
  */
+import type { Expectation } from '../../core/expected.ts'
 import { guestsStillDown } from './affected.ts'
 import { type Incident, isActive } from './incidents.ts'
 import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
@@ -18,13 +19,15 @@ const expectedKinds = new Set([
   'guest.frozen',
   'guest.recovered',
   'guest.died',
+  'guest.silent',
+  'guest.agent-silent',
   'lrm.dead',
   'storage.lost',
   'quorum.margin',
 ])
 
 /** The keys of the problems that muting a guest silences. Its failed backups and replications still alert. */
-const guestProblemPattern = /^(?:died|frozen|halted|guest|task) (\S+)/
+const guestProblemPattern = /^(?:died|frozen|halted|silent|agent-silent|guest|task) (\S+)/
 
 export const listOpenWindows = (
   windows: readonly OncallMaintenanceWindow[],
@@ -39,6 +42,24 @@ export const listNodeWindows = (
   cluster: string,
   at: number,
 ): OncallMaintenanceWindow[] => listOpenWindows(windows, cluster, at).filter(({ guest }) => guest === undefined)
+
+/** Whether a window, or a job that is running, covers a guest or its node, so that the guest need not answer now. */
+export function isGuestAnnounced(
+  { cluster, sid, node, firstSeenAtMs }: { cluster: string; sid: string; node: string; firstSeenAtMs: number },
+  windows: readonly OncallMaintenanceWindow[],
+  runningJobs: readonly Pick<Expectation, 'changes'>[],
+  at: number,
+): boolean {
+  // A mute from before the guest was first seen may be that of an earlier guest, which its incident finds out.
+  const isInWindow = listOpenWindows(windows, cluster, at).some(({ guest, node: windowNode = node }) =>
+    guest ? guest.sid === sid && (guest.seenAtSeconds + 1) * 1000 >= firstSeenAtMs : windowNode === node,
+  )
+  const changes = runningJobs.flatMap((job) => job.changes)
+  return (
+    isInWindow ||
+    changes.some(({ wholeCluster, nodes, guests }) => wholeCluster || nodes?.includes(node) || guests?.includes(sid))
+  )
+}
 
 /** What a window is for, as cards name it. */
 export const nameWindowSubject = ({ guest, node, cluster }: OncallMaintenanceWindow): string =>

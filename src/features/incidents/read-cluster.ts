@@ -8,6 +8,7 @@
  * Without quorum (a majority of votes), the nodes may be split into partitions that do not see each other, such as pve1
  * and pve2 on one side and pve3 and pve4 on the other. Each partition is then found and asked separately.
  */
+
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import {
   type GuestCondition,
@@ -23,6 +24,7 @@ import { bestEffort, type Observed, observe, type Reason } from '../../core/obse
 import { PveError } from '../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { ClusterStatus, Guest, Proxmox, Task } from '../../proxmox/port.ts'
+import { type ClusterSignals, findVerdict } from '../watch/signals/signals.ts'
 import { findDeletedGuests } from '../watch/stop-reasons.ts'
 import type { ObservedGuest } from './affected.ts'
 import type { NodeReach } from './incidents.ts'
@@ -45,6 +47,8 @@ export interface ReadingOptions {
   isWanted(guest: string): boolean
   /** Also asks whether the token may see all guests. */
   checksVisibility?: boolean
+  /** Whether guests answer. Without it, a guest works once its process has started. */
+  signals?: ClusterSignals | undefined
   /** For each request. */
   timeoutMs: number
   signal: AbortSignal
@@ -53,7 +57,7 @@ export interface ReadingOptions {
 /** Sends at most two requests for guests to each node. Throws if no node answers. */
 export async function readCluster(
   proxmox: Proxmox,
-  { isWanted, checksVisibility, ...options }: ReadingOptions,
+  { isWanted, checksVisibility, signals, ...options }: ReadingOptions,
 ): Promise<ClusterReading> {
   const partitions = await findPartitions(proxmox, options)
   const mainPartition = partitions[0]!
@@ -89,14 +93,18 @@ export async function readCluster(
   const toObservedGuest = (guest: Guest): ObservedGuest => {
     const row = runningByVmid.get(guest.vmid) ?? rowsByNodeAndVmid.get(`${guest.node} ${guest.vmid}`)
     const { node } = row ?? guest
-    const condition = (row && conditions.get(row)) ?? 'unknown'
+    const ofProcess = (row && conditions.get(row)) ?? 'unknown'
+    const signal = ofProcess === 'works' ? findVerdict(signals, sidOf(guest), row?.uptime)?.signal : undefined
+    const condition = signal ? judgeGuest({ status: 'running', signal }) : ofProcess
     return {
       guest: sidOf(guest),
       name: row?.name || guest.name,
       node,
       haState: guest.haState,
       condition,
-      running: undecidedConditions.has(condition) ? undefined : condition === 'works',
+      signal,
+      // An agent can stop on its own, so only a probe shows that a guest is down.
+      running: undecidedConditions.has(ofProcess) ? undefined : ofProcess === 'works' && condition !== 'silent',
       isMigrating: migrating.has(guest.vmid),
       uptime: row?.uptime,
       listedStatus: guest.status,

@@ -16,7 +16,7 @@ export const incidentsEn = {
     'node.fenced': 'Node {node} is fenced: HA may restart its guests on other nodes',
     'node.removed': 'Node {node} was removed from cluster {cluster}',
     'guest.recovered': ['HA restarts {guest} on {to}', 'HA restarts {count} guests on other nodes'],
-    'guest.running': ['{guest} recovered on {node}', '{count} guests recovered'],
+    'guest.running': ['{guest} started on {node}', '{count} guests started'],
     'guest.moved': ['{guest} migrated from {from} to {to}', '{count} guests migrated'],
     'guest.move-failed': ['{guest} could not migrate and stays on {from}', '{count} guests could not migrate'],
     'guest.error': ['{guest} is in HA state "error"', '{count} guests are in HA state "error"'],
@@ -82,6 +82,11 @@ export const incidentsEn = {
   },
   /** What happens next by itself, and what to do, by the kind of event that began the incident. */
   advice: {
+    'probes.silent': {
+      next: 'Proxmox lists their guests as running. No further probe opens an incident until one answers again.',
+      action:
+        "Check the network, firewall and VPN between Quorum's workers and the guests. If they work, check the guests' own network.",
+    },
     'quorum.lost': {
       next: 'Until quorum is back, nothing can be started or changed, and HA recovers nothing.',
       action: 'Power on the nodes that are offline, or repair the network between them. `quorum` shows which.',
@@ -269,6 +274,7 @@ export const incidentsEn = {
   affected: ['{guests} is affected.', '{guests} are affected.'],
   notRunning: ['{guests} is not running.', '{guests} are not running.'],
   troubles: {
+    silent: ['{guests} has started, but its probe fails.', '{guests} have started, but their probes fail.'],
     hung: [
       '{guests} has not booted: its start failed, although Proxmox lists it as running.',
       '{guests} have not booted: their starts failed, although Proxmox lists them as running.',
@@ -286,8 +292,16 @@ export const incidentsEn = {
   hiddenGuests: 'Guests that are hidden from Quorum may be down: {reason}',
   askWhy: '`why {vmid}` shows what holds up {guest}.',
   checkToken: 'Check with `doctor` that the token may see all guests. If it may, resolve the incident.',
-  runningNow: ['{guests} runs on {node}.', '{guests} run on {node}.'],
-  runningAfter: '{guests} runs on {node} (downtime {down}).',
+  /** `{place}`: `pve2`, or for a single guest `pve2 (downtime 2 min)`. */
+  runningNow: {
+    running: ['{guests} runs on {place}.', '{guests} run on {place}.'],
+    started: ['{guests} has started on {place}.', '{guests} have started on {place}.'],
+    answers: ['{guests} answers again on {place}.', '{guests} answer again on {place}.'],
+    agentSilent: [
+      '{guests} has started on {place}, but its guest agent does not answer.',
+      '{guests} have started on {place}, but their guest agents do not answer.',
+    ],
+  },
   /** `{guests}`: `web1 (downtime 2 min)`. */
   withDowntime: '{guest} (downtime {down})',
   startsAtBoot: [
@@ -297,6 +311,11 @@ export const incidentsEn = {
   failingBack: 'HA may move guests back to {node} within 2 minutes.',
   waitForBoot: 'Wait a minute: this card then offers to start what is still stopped.',
   outcome: {
+    answers: ['{guests} answers again.', '{guests} answer again.'],
+    agentSilent: [
+      '{guests} has started, but its guest agent does not answer.',
+      '{guests} have started, but their guest agents do not answer.',
+    ],
     running: ['{guests} is running.', '{guests} are running.'],
     stopped: ['{guests} was stopped on request.', '{guests} were stopped on request.'],
     deleted: ['{guests} was deleted.', '{guests} were deleted.'],
@@ -340,7 +359,7 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     'node.fenced': 'El nodo {node} quedó aislado (fencing): HA puede reiniciar sus guests en otros nodos',
     'node.removed': 'Se quitó el nodo {node} del clúster {cluster}',
     'guest.recovered': ['HA reinicia {guest} en {to}', 'HA reinicia {count} guests en otros nodos'],
-    'guest.running': ['{guest} se recuperó en {node}', 'Se recuperaron {count} guests'],
+    'guest.running': ['{guest} se inició en {node}', 'Se iniciaron {count} guests'],
     'guest.moved': ['{guest} migró de {from} a {to}', 'Migraron {count} guests'],
     'guest.move-failed': ['{guest} no pudo migrar y se queda en {from}', '{count} guests no pudieron migrar'],
     'guest.error': ['{guest} está en el estado «error» de HA', '{count} guests están en el estado «error» de HA'],
@@ -412,6 +431,11 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     times: '{line}, {count} veces',
   },
   advice: {
+    'probes.silent': {
+      next: 'Proxmox indica que sus guests están en ejecución. Ninguna sonda abre otro incidente hasta que alguna vuelva a responder.',
+      action:
+        'Revisa la red, el firewall y la VPN entre los workers de Quorum y los guests. Si funcionan, revisa la red de los guests.',
+    },
     'quorum.lost': {
       next: 'Hasta que vuelva el quórum no se puede iniciar ni cambiar nada, y HA no recupera nada.',
       action: 'Enciende los nodos que están fuera de línea, o repara la red entre ellos. `quorum` muestra cuáles son.',
@@ -598,6 +622,7 @@ export const incidentsEs = defineTranslation(incidentsEn, {
   affected: ['Afecta a {guests}.', 'Afecta a {guests}.'],
   notRunning: ['{guests} no funciona.', '{guests} no funcionan.'],
   troubles: {
+    silent: ['{guests} se inició, pero su sonda falla.', '{guests} se iniciaron, pero sus sondas fallan.'],
     hung: [
       '{guests} no arrancó: su inicio falló, aunque Proxmox indica que está en ejecución.',
       '{guests} no arrancaron: su inicio falló, aunque Proxmox indica que están en ejecución.',
@@ -618,8 +643,15 @@ export const incidentsEs = defineTranslation(incidentsEn, {
   hiddenGuests: 'Puede haber guests caídos que están ocultos para Quorum: {reason}',
   askWhy: '`why {vmid}` muestra qué pasa con {guest}.',
   checkToken: 'Comprueba con `doctor` que el token puede ver todos los guests. Si es así, resuelve el incidente.',
-  runningNow: ['{guests} funciona en {node}.', '{guests} funcionan en {node}.'],
-  runningAfter: '{guests} funciona en {node} (caída de {down}).',
+  runningNow: {
+    running: ['{guests} funciona en {place}.', '{guests} funcionan en {place}.'],
+    started: ['{guests} se inició en {place}.', '{guests} se iniciaron en {place}.'],
+    answers: ['{guests} responde otra vez en {place}.', '{guests} responden otra vez en {place}.'],
+    agentSilent: [
+      '{guests} se inició en {place}, pero su agente QEMU no responde.',
+      '{guests} se iniciaron en {place}, pero sus agentes QEMU no responden.',
+    ],
+  },
   withDowntime: '{guest} (caída de {down})',
   startsAtBoot: [
     '{guests} no tiene HA. Inicia ahora solo si tiene activado el inicio con el nodo.',
@@ -628,6 +660,11 @@ export const incidentsEs = defineTranslation(incidentsEn, {
   failingBack: 'HA puede devolver guests a {node} en menos de 2 minutos.',
   waitForBoot: 'Espera un minuto: esta tarjeta ofrecerá iniciar lo que siga detenido.',
   outcome: {
+    answers: ['{guests} responde otra vez.', '{guests} responden otra vez.'],
+    agentSilent: [
+      '{guests} se inició, pero su agente QEMU no responde.',
+      '{guests} se iniciaron, pero sus agentes QEMU no responden.',
+    ],
     running: ['{guests} está en ejecución.', '{guests} están en ejecución.'],
     stopped: ['{guests} se detuvo a propósito.', '{guests} se detuvieron a propósito.'],
     deleted: ['Se eliminó {guests}.', 'Se eliminaron {guests}.'],

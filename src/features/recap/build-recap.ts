@@ -6,10 +6,14 @@
  * that is listed as failed is left out of the changes, and so is a resolved incident that says no more than that list.
  * Proxmox reuses VMIDs, so a recap of one guest covers only the time in which it had its VMID.
  */
-import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
+
+import { sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
+import { isSilence, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
+import { activeFaultsOf } from '../incidents/faults/guest-fault.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import { isPowerCut } from '../incidents/power-cut.ts'
+import { findVerdict } from '../watch/signals/signals.ts'
 import { endOfTaskMs, findFailedBackups, isEndedBackup } from './failed-backups.ts'
 import { GuestHistory } from './guest-history.ts'
 import { findOrderedChanges } from './ordered-changes.ts'
@@ -51,14 +55,26 @@ export function buildRecap(sources: Sources, typedSubject?: string): Recap {
     nowMs,
     openIncidents: incidents.filter(({ state }) => state !== 'resolved'),
     pastIncidents: pastIncidents.filter((incident) => !isCoveredByBackupSection(incident, failedUpids)),
+    silentGuests: listSilentGuests(sources, subject),
     changes: changes.filter(
       (change) => change.endMs >= sinceMs && !isFailedBackup(change) && isChangeAbout(change, subject),
     ),
-    failedBackups: failures.filter((failure) => isBackupAbout(failure, subject)),
+    failedBackups: failures.filter((failure) => isAbout(failure, subject)),
     routineBackupCount: subject.kind === 'cluster' ? routineBackups.length : 0,
     gaps: listGaps(sources, subject, failures),
     nameGuest: (vmid, atMs) => history.nameOf(vmid, atMs) ?? `guest ${vmid}`,
   }
+}
+
+function listSilentGuests({ resources, incidents, signals, nowMs }: Sources, subject: Subject): string[] {
+  const open = incidents.filter(({ state }) => state !== 'resolved')
+  const reported = new Set(open.flatMap(activeFaultsOf).map(({ fault }) => fault.guest))
+
+  const silent = resources.guests.filter((guest) => {
+    const signal = findVerdict(signals, sidOf(guest), guest.uptime)?.signal
+    return signal !== undefined && isSilence(judgeGuest({ ...guest, signal })) && !reported.has(sidOf(guest))
+  })
+  return silent.filter(({ vmid, node }) => isAbout({ vmid, node, atMs: nowMs }, subject)).map(({ name }) => name)
 }
 
 function findSubject(
@@ -124,7 +140,7 @@ function isChangeAbout({ atMs, vmids, nodes, deed, order }: Change, subject: Sub
   return deed.kind === 'command' && titleWords.includes(subject.name)
 }
 
-function isBackupAbout({ vmid, node, atMs }: FailedBackup, subject: Subject): boolean {
+function isAbout({ vmid, node, atMs }: Pick<FailedBackup, 'vmid' | 'node' | 'atMs'>, subject: Subject): boolean {
   if (subject.kind === 'cluster') return true
   if (subject.kind === 'node') return node === subject.node
   return vmid === subject.vmid && hadVmidAt(subject, atMs)

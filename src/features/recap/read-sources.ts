@@ -6,6 +6,7 @@
  * Each source has limits: Proxmox drops old tasks, an offline node gives none, and lists are capped. Whatever may be
  * missing is returned as a `Gap`, so that the recap does not take missing data for a quiet night.
  */
+
 import type { AuditRecord } from '../../core/audit.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -13,6 +14,7 @@ import type { Services } from '../../core/services.ts'
 import type { Node, Proxmox, Resources, Task } from '../../proxmox/port.ts'
 import { readTasks } from '../../proxmox/tasks/task-history.ts'
 import type { Incident } from '../incidents/incidents.ts'
+import type { ClusterSignals } from '../watch/signals/signals.ts'
 import { type BackupLogs, readBackupLogs } from './failed-backups.ts'
 import type { Gap } from './recap.ts'
 
@@ -30,12 +32,13 @@ export interface Sources {
   incidents: Incident[]
   backupLogs: BackupLogs
   ownTokens: string[]
+  signals?: ClusterSignals | undefined
   gaps: Gap[]
 }
 
 export interface RecapContext {
   proxmox: Proxmox
-  services: Pick<Services, 'trail' | 'incidents' | 'ownTokens' | 'health' | 'oncall'>
+  services: Pick<Services, 'trail' | 'incidents' | 'ownTokens' | 'health' | 'oncall' | 'signals'>
   cluster: string
 }
 
@@ -114,6 +117,7 @@ export async function readSources(context: RecapContext, present: ClusterNow, si
     incidents: incidents.filter((incident) => incident.cluster === cluster).reverse(),
     backupLogs: history.backupLogs,
     ownTokens: tokens.all,
+    signals: await services.signals?.read(cluster),
     gaps,
   }
 }

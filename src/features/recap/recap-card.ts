@@ -9,7 +9,7 @@ import { asDetail } from '../../core/cards/marks.ts'
 import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
 import { timestampMarkup, timestampsAsText } from '../../core/time.ts'
-import { joinSentences } from '../incidents/cards/guest-sentences.ts'
+import { joinSentences, listNames } from '../incidents/cards/guest-sentences.ts'
 import { plural, type RenderContext } from '../incidents/cards/incident-lines.ts'
 import type { Change, Recap } from './recap.ts'
 import {
@@ -45,7 +45,7 @@ interface Section {
 
 export function recapCard(recap: Recap, context: RenderContext, options: CardOptions = {}): Message {
   const strings = texts[context.language]
-  const { subject, cluster, sinceMs, gaps } = recap
+  const { subject, cluster, sinceMs, gaps, silentGuests = [] } = recap
 
   const sections = listSections(recap, context, options.hasFile ? maxLinesInFile : maxLinesOnCard)
   const shown = shorten(sections, maxTextLength - (options.opening?.length ?? 0), context)
@@ -54,6 +54,8 @@ export function recapCard(recap: Recap, context: RenderContext, options: CardOpt
   const paragraphs = shown.map((section) => writeSection(section, context))
   if (sections.length === 0) paragraphs.push(gaps.length === 0 ? strings.quiet : strings.nothingFound)
   else if (recap.openIncidents.length === 0) paragraphs.unshift(strings.nothingOpen)
+  if (silentGuests.length > 0)
+    paragraphs.unshift(interpolate(strings.silent, { guests: listNames(silentGuests, context) }))
   if (options.opening !== undefined) paragraphs.unshift(options.opening)
 
   const fullRecapCommand = `${writeRecapLine(recap, writeSince(sinceMs))} all:true`
@@ -89,6 +91,7 @@ export function sumUp(recap: Recap, { language }: RenderContext): string {
   const { counts } = texts[language]
   const parts = [
     [counts.open, recap.openIncidents.length],
+    [counts.silent, recap.silentGuests?.length ?? 0],
     [counts.incidents, recap.pastIncidents.length],
     [counts.changes, recap.changes.length],
     [counts.backups, recap.failedBackups.length],
@@ -101,9 +104,9 @@ export function sumUp(recap: Recap, { language }: RenderContext): string {
   return recap.gaps.length === 0 ? counts.quiet : counts.nothingFound
 }
 
-function chooseState({ openIncidents, failedBackups, gaps }: Recap): State {
+function chooseState({ openIncidents, failedBackups, gaps, silentGuests = [] }: Recap): State {
   const lacksBackup = failedBackups.some(({ laterSuccess }) => typeof laterSuccess !== 'number')
-  if (openIncidents.length > 0 || lacksBackup) return 'warning'
+  if (openIncidents.length > 0 || silentGuests.length > 0 || lacksBackup) return 'warning'
   return gaps.length > 0 ? 'stale' : 'info'
 }
 

@@ -114,6 +114,8 @@ export interface Recap {
   /** Each list begins with the oldest. */
   openIncidents: Incident[]
   pastIncidents: Incident[]
+  /** The names of the guests that do not answer now and have no open incident about that, because somebody resolved it. */
+  silentGuests?: string[]
   changes: Change[]
   failedBackups: FailedBackup[]
   /** Backups that succeeded and were not ordered through Quorum. */

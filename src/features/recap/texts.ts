@@ -4,6 +4,7 @@ const en = {
   title: '{subject} since {since}: {verdict}',
   counts: {
     open: ['1 incident still open', '{count} incidents still open'],
+    silent: ['1 guest does not answer', '{count} guests do not answer'],
     incidents: ['1 incident resolved', '{count} incidents resolved'],
     changes: ['1 change', '{count} changes'],
     backups: ['1 failed backup', '{count} failed backups'],
@@ -19,6 +20,7 @@ const en = {
   },
   quiet: 'No incident, change or failed backup is recorded.',
   nothingFound: 'What could be read has no incident, change or failed backup.',
+  silent: 'Still no answer from: {guests}. See `down`.',
   nothingOpen: 'No incident is open.',
   earlier: '… and {count} earlier',
   leftOut: 'For all of it: `{line}`',
@@ -135,6 +137,7 @@ export const texts = defineTexts({
     title: '{subject} desde el {since}: {verdict}',
     counts: {
       open: ['1 incidente abierto', '{count} incidentes abiertos'],
+      silent: ['1 guest no responde', '{count} guests no responden'],
       incidents: ['1 incidente resuelto', '{count} incidentes resueltos'],
       changes: ['1 cambio', '{count} cambios'],
       backups: ['1 respaldo fallido', '{count} respaldos fallidos'],
@@ -150,6 +153,7 @@ export const texts = defineTexts({
     },
     quiet: 'No hay registro de incidentes, cambios ni respaldos fallidos.',
     nothingFound: 'En lo que se pudo leer no hay incidentes, cambios ni respaldos fallidos.',
+    silent: 'Sigue sin haber respuesta de: {guests}. Mira `down`.',
     nothingOpen: 'No hay incidentes abiertos.',
     earlier: '… y {count} más, antes',
     leftOut: 'Para verlo todo: `{line}`',

@@ -7,6 +7,7 @@
  * each node. When a node fails, the manager fences it (waits until it must have reset itself) and then recovers its
  * guests on other nodes. So a guest on a new node is a recovery or a migration, depending on the old node's state.
  */
+
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { compareCeph } from './ceph/compare.ts'
 import { EventCollector } from './event-collector.ts'
@@ -19,6 +20,7 @@ import { rememberOpenStarts } from './open-starts.ts'
 import { reportRecoveredGuests } from './recovery.ts'
 import { compareStartTimes } from './restarts.ts'
 import { compareServices, keepServices } from './services.ts'
+import { compareSilence } from './signals/compare.ts'
 import { type ClusterSnapshot, isQuorate } from './snapshot.ts'
 import { newState, stateVersion, type WatchState } from './state.ts'
 import { compareStorages } from './storages.ts'
@@ -46,7 +48,7 @@ export interface Comparison {
  * 3. Nodes: online according to corosync and the HA manager; fencing and maintenance.
  * 4. Guests under HA: state and node. Uses step 3 to tell a recovery after a failure from a migration.
  * 5. What needs the result of step 4: crashed guests, downtime of recovered guests, guests that are stuck.
- * 6. LRMs, guests that died or froze, the inventory of guests, failed tasks, storages, votes, replication jobs and Ceph.
+ * 6. LRMs, guests that died or froze, the inventory of guests, silent guests, failed tasks, storages, votes, replication jobs and Ceph.
  *
  * The first snapshot of a cluster is the starting point. Of what it shows, these are reported: no quorum, offline nodes, guests
  * that HA has given up or finds no node for, frozen VMs and problems of Ceph.
@@ -122,6 +124,7 @@ function compareCluster(next: WatchState, rawSnapshot: ClusterSnapshot, collecto
 
   next.faults = compareGuestFaults(next, snapshot, collector)
   next.inventory = updateInventory(next, snapshot)
+  next.silence = compareSilence(next, snapshot, collector)
   next.tasks = compareTasks(next, snapshot, serviceChanges.services, collector)
   next.storages = compareStorages(next, snapshot, collector)
   next.votes = compareVotes(next, snapshot, collector)

@@ -2,6 +2,7 @@
  * The watcher's input: the answers of Proxmox to one poll. Each node answers with its own view, so a snapshot also
  * shows which node answered and whether that node had quorum (a majority of the cluster's votes).
  */
+
 import type {
   Guest,
   HaEntry,
@@ -15,6 +16,7 @@ import type {
 } from '../../proxmox/port.ts'
 import type { BackupResult } from './backup-results.ts'
 import type { CephSnapshot } from './ceph/poller.ts'
+import type { SignalReport } from './signals/compare.ts'
 
 /** What Proxmox answered in one poll. A part that was not requested, or not answered, is absent: it means "unknown". */
 export interface ClusterSnapshot {
@@ -55,6 +57,8 @@ export interface ClusterSnapshot {
   /** The replication jobs of one node. */
   replication?: { node: string; jobs: readonly ReplicationJob[] }
   ceph?: CephSnapshot
+  /** Whether guests answer. It comes with `resources`, from the signal monitor. */
+  signals?: SignalReport | undefined
   /** Why Proxmox refused to answer. Absent when nodes answered, or none could be reached. */
   refusal?: 'token-refused' | 'token-forbidden' | 'certificate-refused'
   /** The id of the token that asked. */

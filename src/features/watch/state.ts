@@ -9,6 +9,7 @@
  *
  * HA is Proxmox's high availability, an LRM its agent on a node, and pvestatd the daemon that reports a node's guests.
  */
+import type { Silence } from '../../core/evidence/guest-condition.ts'
 import type { Task } from '../../proxmox/port.ts'
 import type { CephProblemState } from './ceph/compare.ts'
 import { emptyTable, type Table } from './copy-on-write.ts'
@@ -42,6 +43,8 @@ export interface WatchState {
   inventory?: Table<KnownGuest>
   /** Guests that have stopped or frozen. Absent until a list of guests has been read. */
   faults?: FaultsState | undefined
+  /** Guests that run and do not answer. Absent until one was reported. */
+  silence?: SilenceState | undefined
   /** The start tasks that still run or have failed, as the last list of tasks had them. */
   openStarts?: readonly Task[] | undefined
   /** By `storage/node`. */
@@ -209,6 +212,19 @@ export interface PendingStop {
   isLockedByBackup?: true | undefined
   /** A list of tasks that reaches back to `notBeforeMs` has been read. */
   isCovered?: true
+}
+
+export interface SilenceState {
+  /** The guests whose silence was reported and has not ended, by `vm:100`. */
+  guests: Readonly<Record<string, SilentGuest>>
+  /** It was reported that all probes fail together. */
+  areProbesSilent?: true | undefined
+}
+
+export interface SilentGuest {
+  silence: Silence
+  node: string
+  name: string
 }
 
 export interface StorageState {

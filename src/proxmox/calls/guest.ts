@@ -5,6 +5,7 @@
  * A write that uses `startTask` returns the id of a Proxmox task, which can still fail afterwards. For example,
  * starting a VM that already runs is accepted, and its task then ends with an error.
  */
+import { z } from 'zod'
 import { PveError } from '../errors/errors.ts'
 import type { CallOptions } from '../http/call-options.ts'
 import type { Params } from '../http/params.ts'
@@ -24,6 +25,8 @@ import type { GuestRef } from '../replies/resources.ts'
 import { NextIdReply } from '../replies/resources.ts'
 import { UpidReply } from '../replies/task.ts'
 import { type Api, type Client, guestAt, parseWritten, send, startTask } from './api.ts'
+
+const AgentInfoReply = z.object({ result: z.object({}) })
 
 const containerAt = (api: Api, { node, vmid }: GuestRef) => api.nodes.$(node).lxc.$(vmid)
 
@@ -57,6 +60,12 @@ export const guestReads = ({ api, read }: Client) => ({
     guest.kind === 'lxc'
       ? read(ContainerAddressesReply, containerAt(api(options), guest).interfaces.$get())
       : read(AgentAddressesReply, guestAt(api(options), guest).agent['network-get-interfaces'].$get()),
+  /**
+   * Resolves if the guest agent of a VM answers, and otherwise fails after 3 s. It asks for `info`, because `ping` is a POST and
+   * would count as a change. Before Proxmox VE 9 this needs `VM.Monitor`.
+   */
+  pingAgent: (guest: GuestRef, options?: CallOptions) =>
+    read(AgentInfoReply, guestAt(api(options), guest).agent.info.$get()),
   /** The lowest free VMID, or whether the given one is free. It is not reserved. */
   async nextId(vmid?: number, options?: CallOptions): Promise<{ vmid: number; free: boolean }> {
     try {

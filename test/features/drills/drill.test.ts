@@ -232,7 +232,7 @@ const report: DrillReport = {
 test('a report in both languages, as Markdown, and as what a picture of it shows', () => {
   const reader = { strings: strings.es, language: 'es', tz: 'UTC' } as const
   expect(reportCard(report, reader)).toMatchObject({
-    title: 'Simulacro superado: nodo pve1 apagado, Win|11 recuperada en 70 s',
+    title: 'Simulacro superado: nodo pve1 apagado, Win|11 se inició en 70 s',
     state: 'ok',
   })
   expect(reportMarkdown(report, { ...reader, strings: strings.en, language: 'en' })).toContain(

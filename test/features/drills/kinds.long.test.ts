@@ -76,7 +76,7 @@ test('a node that is shut down: its guest restarts on the predicted node, fails 
   expect(message, JSON.stringify(message)).toMatchObject({ state: 'ok' })
   const report = await world.answerTo(
     'drill report',
-    ({ title }) => /^Drill passed: node pve1 shut down, Win11 recovered in /.test(title),
+    ({ title }) => /^Drill passed: node pve1 shut down, Win11 started in /.test(title),
     'viewer',
   )
   const row = (name: string) => report.table!.rows.find(([guest]) => guest?.startsWith(name))!

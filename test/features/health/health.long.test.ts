@@ -6,6 +6,7 @@ import type { JobView } from '../../../src/core/worker.ts'
 import { maxBackupAgeDays } from '../../../src/features/health/backup-age.ts'
 import { parseBriefTime } from '../../../src/features/health/brief-time.ts'
 import { healthCard, summarize } from '../../../src/features/health/cards.ts'
+import { silentGuests } from '../../../src/features/health/checks/silent-guests.ts'
 import { kindsById } from '../../../src/features/health/checks.ts'
 import { untilAborted } from '../../../src/features/health/gate.ts'
 import { runChecks } from '../../../src/features/health/run-checks.ts'
@@ -47,10 +48,9 @@ describe('findings', () => {
   })
 
   test('every kind has a planted fault', () => {
-    // The faults of tokens are planted in tokens.long.test.ts.
-    expect([...faults.map(({ kind }) => kind), 'ceph-warning', 'ceph-critical', 'token-failing'].sort()).toEqual(
-      [...kindsById.keys()].sort(),
-    )
+    // The faults of tokens are planted in tokens.long.test.ts, and silent guests in ../watch/signals.test.ts.
+    const elsewhere = ['ceph-warning', 'ceph-critical', 'token-failing', ...silentGuests.kinds.map(({ id }) => id)]
+    expect([...faults.map(({ kind }) => kind), ...elsewhere].sort()).toEqual([...kindsById.keys()].sort())
   })
 
   test('a Ceph pool that fills up is a warning, then critical', async () => {

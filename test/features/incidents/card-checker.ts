@@ -63,7 +63,7 @@ export class CardChecker {
   *#checkOpen({ text = '' }: Message) {
     const recent = this.#since(this.#lab.now() - lagMs)
     for (const sentence of text.split('. ')) {
-      const node = / runs? on (pve\d)/.exec(sentence)?.[1]
+      const node = / (?:runs?|started) on (pve\d)/.exec(sentence)?.[1]
       for (const { name, start } of this.#namedIn(sentence)) {
         const places = recent.map(({ running }) => running.get(name))
         if (start === 'never') yield `${name} never ran`

@@ -108,7 +108,7 @@ async function readIncident(chat: Chat, channel: string): Promise<string[]> {
 
 /** Seconds, from `VM 100 (Win11) recovered on pve2; downtime 2 min 56 s (± 2 s)`. */
 function readDowntime(title: string): { seconds: number; uncertainty: number } {
-  const pattern = /^VM 100 \(Win11\) recovered on pve2; downtime (?:(\d+) min ?)?(?:(\d+) s)? \(± (\d+) s\)$/
+  const pattern = /^VM 100 \(Win11\) started on pve2; downtime (?:(\d+) min ?)?(?:(\d+) s)? \(± (\d+) s\)$/
   const [, minutes = 0, seconds = 0, uncertainty] = pattern.exec(title) ?? []
   expect(uncertainty, title).toBeDefined()
   return { seconds: Number(minutes) * 60 + Number(seconds), uncertainty: Number(uncertainty) }
@@ -160,7 +160,7 @@ test('a node loses its network: the cards are the same, whether or not bot and w
   await clock.advance(40)
   await killed.start()
   await lineAbout('guest.recovered')
-  const recovered = await line('the recovery', ({ title }) => / recovered on /.test(title))
+  const recovered = await line('the recovery', ({ title }) => / started on /.test(title))
   const [one, other] = recovered.map(({ message }) => readDowntime(message.title))
   const difference = Math.abs(one!.seconds - other!.seconds)
   expect(difference).toBeLessThanOrEqual(one!.uncertainty + other!.uncertainty)

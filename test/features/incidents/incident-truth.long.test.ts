@@ -38,7 +38,7 @@ test('the incident of a failed node stays open until every guest runs again, als
   expect(await card()).toMatchObject({
     title: 'Node pve1 offline: 1 VM affected, 1 recovered',
     text: expect.stringMatching(
-      /^db1 is down or unreachable since .*\. web1 runs on pve[23] \(downtime \d min( \d+ s)?\)\.$/,
+      /^db1 is down or unreachable since .*\. web1 has started on pve[23] \(downtime \d min( \d+ s)?\)\.$/,
     ),
   })
 

@@ -161,7 +161,7 @@ test('the line for a recovered guest has no `event`, since the contract has no s
   await installation.report(...failover, running(win11))
   await updater.processEvents()
   const [alone] = await lines()
-  expect(alone).toMatchObject({ title: 'VM 100 (Win11) recovered on pve2; downtime 2 min 4 s (± 2 s)', state: 'ok' })
+  expect(alone).toMatchObject({ title: 'VM 100 (Win11) started on pve2; downtime 2 min 4 s (± 2 s)', state: 'ok' })
   expect(alone).not.toHaveProperty('event')
   await installation.report(running(win12))
   await updater.processEvents()

@@ -1,6 +1,6 @@
 /** A week in which guests stop and start for every ordinary reason. The watcher polls around each piece of work. */
 import { expect, test } from 'vitest'
-import { crashGuest } from '../../../src/simulator/faults/guest-faults.ts'
+import { crashGuest, hangGuest } from '../../../src/simulator/faults/guest-faults.ts'
 import { OrdinarySite, vmids } from './ordinary-site.ts'
 import { nightlyBackup, ordinaryWork, type Work } from './ordinary-work.ts'
 
@@ -52,7 +52,7 @@ async function passDay(site: OrdinarySite, day: Day, beginsAt: number): Promise<
   return falseAlarms
 }
 
-test('seven ordinary days open no incident, and a crash on the eighth does', async () => {
+test('seven ordinary days open no incident, and a crash and a hang on the eighth do', async () => {
   const site = await OrdinarySite.start()
   const weekBeginsAt = site.sim.clock.now()
 
@@ -70,4 +70,8 @@ test('seven ordinary days open no incident, and a crash on the eighth does', asy
 
   expect(site.lab.incidents).toHaveLength(1)
   expect(site.lab.events.at(-1)).toMatchObject({ kind: 'guest.died', guest: `vm:${vmids.vm}` })
+
+  hangGuest(site.sim, vmids.haVm)
+  await site.watch(300)
+  expect(site.lab.events.at(-1)).toMatchObject({ kind: 'guest.agent-silent', guest: `vm:${vmids.haVm}` })
 })

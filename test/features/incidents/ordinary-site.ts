@@ -27,6 +27,9 @@ export const vmids = {
 /** More than the 25 tasks that a node lists. They are on pve3. */
 export const desktops = Array.from({ length: 28 }, (_, index) => 200 + index)
 
+/** The other VMs have only their agents. */
+const probed = [vmids.vm, vmids.container, vmids.haContainer]
+
 /** The watcher reports a death after 30 s, and the restart of an HA guest after 20 s. The lists are 16 s late. */
 const settleSeconds = 60
 
@@ -36,7 +39,7 @@ export class OrdinarySite {
   stallSeconds = 0
 
   static async start(): Promise<OrdinarySite> {
-    const site = new OrdinarySite(await OutageLab.start({ nodeCount: 3, guests: [] }))
+    const site = new OrdinarySite(await OutageLab.start({ nodeCount: 3, guests: [], probed }))
     addGuests(site.sim)
     await site.ha('PUT', vmids.stoppedHaVm, { state: 'stopped' })
     await site.watch(180)
@@ -152,7 +155,8 @@ function addGuests(sim: SimCluster): void {
     const stem = state === 'template' ? 'base' : 'vm'
     const format = diskKey === 'scsi0' ? 'qcow2' : 'raw'
     const keys = { [diskKey]: `nas:${vmid}/${stem}-${vmid}-disk-0.${format},size=${size}`, onboot: 1 }
-    addGuest(sim, { vmid, name: `guest${vmid}`, node, state, keys })
+    const agent = diskKey === 'scsi0' ? { agent: '1' } : {}
+    addGuest(sim, { vmid, name: `guest${vmid}`, node, state, keys: { ...keys, ...agent } })
   }
 
   // To read 30 GiB takes about a minute, which is longer than the watcher waits for a stopped guest.

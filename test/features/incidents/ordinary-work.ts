@@ -1,5 +1,7 @@
 /** What people and schedules do with guests on an ordinary day. Each piece of work leaves the same guests running. */
+
 import { rebootFromInside, shutDownFromInside } from '../../../src/simulator/faults/guest-faults.ts'
+import { bootAgain } from '../../../src/simulator/model/guest-system.ts'
 import { nodeByName } from '../../../src/simulator/model/model.ts'
 import { startTask } from '../../../src/simulator/system/tasks.ts'
 import { desktops, type OrdinarySite, vmids } from './ordinary-site.ts'
@@ -36,6 +38,10 @@ const power: Record<string, Work> = {
   },
   async 'reboot guests without HA from inside'(site) {
     for (const vmid of [vm, container]) rebootFromInside(site.sim, vmid)
+  },
+  async 'reboot VMs from inside that take 100 s to come back'(site) {
+    for (const vmid of [vm, haVm]) bootAgain(site.lab.runningOn(vmid)!.processes.get(vmid)!, site.sim.clock.now() + 100)
+    await site.watch(180)
   },
   // If HA looks during the four seconds in which the container is off, it starts the container itself. Tasks and lists then show
   // exactly what they show after a crash, and the watcher warns. That is a known limit, so this reboot falls between two rounds.

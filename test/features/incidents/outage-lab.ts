@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { withPlainTimes } from '../../../src/chat/web/plain-times.ts'
+import { vmidOfSid } from '../../../src/cluster/guests/ha-state.ts'
 import { StartBlockerCache } from '../../../src/cluster/ha/prediction/start-blocker-cache.ts'
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import type { Language } from '../../../src/core/language.ts'
@@ -9,14 +10,20 @@ import { incidentCard } from '../../../src/features/incidents/cards/incident-car
 import type { CommittedEvents, IncidentStore } from '../../../src/features/incidents/incident-store.ts'
 import { IncidentUpdater } from '../../../src/features/incidents/incident-updater.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
+import { isGuestAnnounced } from '../../../src/features/incidents/maintenance.ts'
+import type { OncallMaintenanceWindow } from '../../../src/features/incidents/oncall/oncall.ts'
 import { readCluster } from '../../../src/features/incidents/read-cluster.ts'
 import { ClusterPoller } from '../../../src/features/watch/cluster-poller.ts'
 import { type Comparison, compareSnapshot } from '../../../src/features/watch/compare.ts'
+import { SignalMonitor } from '../../../src/features/watch/signals/monitor.ts'
+import { turnMs } from '../../../src/features/watch/signals/schedule.ts'
+import type { ClusterSignals, SignalOutcome } from '../../../src/features/watch/signals/signals.ts'
 import type { Proxmox } from '../../../src/proxmox/port.ts'
 import { createClock } from '../../../src/simulator/base/clock.ts'
 import { createRandom } from '../../../src/simulator/base/random.ts'
 import { runHa } from '../../../src/simulator/daemons/daemons.ts'
 import { cutNetwork, cutPower, healNetwork, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { isServiceUp } from '../../../src/simulator/guest-listeners.ts'
 import type { Method } from '../../../src/simulator/model/intercept.ts'
 import { isRunning, nodeByName, RELEASES, type SimCluster } from '../../../src/simulator/model/model.ts'
 import { formCluster, makeHost, writeHostsFiles } from '../../../src/simulator/system/hosts.ts'
@@ -40,6 +47,8 @@ interface Options {
   reachesCutNodes?: boolean
   /** How far Quorum's clock is behind that of the cluster. */
   clockLagSeconds?: number
+  /** Guests are asked whether they answer: VMs through their agents, and these also by a probe. */
+  probed?: readonly number[]
 }
 
 const faults = { cutPower, powerOn, cutNetwork, healNetwork }
@@ -62,7 +71,13 @@ export class OutageLab {
   readonly #clockLagMs: number
   #cursor = 0
   #watched: Comparison | undefined
-  #worker: { poller: ClusterPoller; updater: IncidentUpdater }
+  #worker: { poller: ClusterPoller; updater: IncidentUpdater; monitor: SignalMonitor | undefined }
+  readonly #probed: readonly number[] | undefined
+  #storedSignals: string | undefined
+  /** What every probe gives instead of the truth. */
+  probeOutcome: SignalOutcome | undefined
+  windows: OncallMaintenanceWindow[] = []
+  excluded: string[] = []
   afterPoll = () => {}
   manualPowerNodes: string[] = []
 
@@ -80,7 +95,8 @@ export class OutageLab {
     return lab
   }
 
-  private constructor({ nodeCount, pollSeconds = 2, reachesCutNodes = false, clockLagSeconds = 0 }: Options) {
+  private constructor({ nodeCount, pollSeconds = 2, reachesCutNodes = false, clockLagSeconds = 0, probed }: Options) {
+    this.#probed = probed
     this.#clockLagMs = clockLagSeconds * 1000
     this.sim = createCluster(nodeCount)
     this.#pollMs = pollSeconds * 1000
@@ -100,10 +116,12 @@ export class OutageLab {
 
   async pass(seconds: number) {
     for (let leftMs = seconds * 1000; leftMs > 0; leftMs -= this.#pollMs) {
-      await this.sim.clock.advance(this.#pollMs / 1000)
+      await this.#waitForPoll()
       const state = this.#watched?.state
       const time = { at: this.now(), watchedMs: this.now() + this.#clockLagMs - beganMs, gapMs: this.#pollMs }
-      this.#watched = compareSnapshot('main', state, await this.#worker.poller.poll(state, time))
+      const snapshot = await this.#worker.poller.poll(state, time)
+      const signals = this.#worker.monitor?.observe(snapshot, state)
+      this.#watched = compareSnapshot('main', state, { ...snapshot, signals })
       this.events.push(...this.#watched.events)
       await this.#worker.updater.processEvents()
       await this.#worker.updater.refresh()
@@ -111,6 +129,22 @@ export class OutageLab {
       await nextTurn()
       this.afterPoll()
     }
+  }
+
+  async #waitForPoll() {
+    const { monitor } = this.#worker
+    if (!monitor) return this.sim.clock.advance(this.#pollMs / 1000)
+
+    for (let leftMs = this.#pollMs; leftMs > 0; leftMs -= turnMs) {
+      await monitor.takeTurn()
+      await nextTurn()
+      await this.sim.clock.advance(turnMs / 1000)
+    }
+  }
+
+  /** As a command reads them. */
+  get signals(): ClusterSignals | undefined {
+    return this.#storedSignals ? { ...JSON.parse(this.#storedSignals), nowMs: this.now() } : undefined
   }
 
   apply(fault: Fault, ...nodes: string[]) {
@@ -172,7 +206,7 @@ export class OutageLab {
       expectations: async () => [],
       showExpected: async () => {},
       windows: async () => [],
-      readCluster: (options) => readCluster(this.proxmox, options),
+      readCluster: (options) => readCluster(this.proxmox, { ...options, signals: this.signals }),
       startBlockers: this.#startBlockers,
       power: { refresh: async () => {}, listManualNodes: async () => this.manualPowerNodes },
       audit: async () => {},
@@ -185,7 +219,34 @@ export class OutageLab {
         },
       },
     })
-    return { updater, poller: new ClusterPoller({ proxmox: this.proxmox, onError: () => {} }) }
+    const poller = new ClusterPoller({ proxmox: this.proxmox, onError: () => {} })
+    return { updater, poller, monitor: this.#probed && this.#createMonitor(this.#probed) }
+  }
+
+  #createMonitor(probed: readonly number[]) {
+    return new SignalMonitor({
+      cluster: 'main',
+      proxmox: this.proxmox,
+      store: {
+        read: async () => this.signals,
+        save: async (_, signals) => {
+          this.#storedSignals = JSON.stringify(signals)
+        },
+      },
+      pollMs: this.#pollMs,
+      clock: { now: this.now, steady: this.now },
+      isSimulated: true,
+      asksAgents: true,
+      probes: {
+        has: (sid) => probed.includes(vmidOfSid(sid)),
+        ask: async (sid) => this.probeOutcome ?? (isServiceUp(this.sim, vmidOfSid(sid)) ? 'answer' : 'miss'),
+      },
+      isExcluded: (sid) => this.excluded.includes(sid),
+      isAnnounced: async (guest) => isGuestAnnounced({ ...guest, cluster: 'main' }, this.windows, [], this.now()),
+      onError: (error) => {
+        throw error
+      },
+    })
   }
 }
 

@@ -37,7 +37,7 @@ describe('a loss of quorum', () => {
     lab.apply('powerOn', 'pve2', 'pve3')
     await lab.pass(300)
     expect(lab.incidents).toMatchObject([{ state: 'open', alerts: 1 }])
-    expect(lab.card().text).toMatch(/^db is not running\. web runs on pve1 \(downtime (9|10|11) min/)
+    expect(lab.card().text).toMatch(/^db is not running\. web has started on pve1 \(downtime (9|10|11) min/)
     expect(buttons(lab.card())).toEqual(['Start db'])
 
     await lab.startGuest(101)
@@ -195,7 +195,7 @@ describe('while the HA service of a node restarts', () => {
     lab.afterPoll = () => texts.add(lab.card().text)
     await restartHaService(lab)
     expect([...texts]).toEqual([text])
-    expect(text).toMatch(/^web runs on/)
+    expect(text).toMatch(/^web has started on/)
   })
 })
 

@@ -8,6 +8,7 @@
  * A drill's job can repeat a call after a crash. So the id of a schedule and the keys of cards are derived from the
  * job, and a second call finds the same schedule or edits the same card.
  */
+
 import { createScope } from '../../../cluster/nodes/ownership.ts'
 import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
@@ -27,6 +28,7 @@ import type { ClusterSnapshot } from '../../../features/watch/snapshot.ts'
 import { nameOnlyCluster, scopeOfNodes } from '../../cluster-entries.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 import { openIncidents } from '../incidents/incidents.ts'
+import { openSignals } from '../watch/signals.ts'
 import { openEventLog } from '../watch/watch.ts'
 
 export function openDrillSchedules(
@@ -79,6 +81,7 @@ export function openDrills(
     polling:
       labControl === undefined ? { intervalMs: 1050, hasRealClock: true } : { intervalMs: 150, hasRealClock: false },
 
+    readSignals: openSignals(runtime).read,
     list: (cluster) => reports.list(cluster),
     saveReport: (report) => reports.save(report),
     markHandled: (id, by) => reports.markHandled(id, by),

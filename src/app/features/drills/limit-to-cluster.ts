@@ -16,7 +16,7 @@ import type { Runtime } from '../../runtime.ts'
 
 const otherClusterTimeoutMs = 3000
 
-async function readScopeOfGuests(clients: Clusters, cluster: string): Promise<ClusterScope> {
+export async function readScopeOfGuests(clients: Clusters, cluster: string): Promise<ClusterScope> {
   const sidsByCluster = new Map<string, string[]>()
   const readSids = async (other: string): Promise<void> => {
     const resources = await observe(clients.get(other).resources({ timeoutMs: otherClusterTimeoutMs }))

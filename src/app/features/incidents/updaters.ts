@@ -6,6 +6,7 @@
  * the whole cluster ends, and a `VerdictPoster` says why a node went down. A cluster with a UPS also gets the loop that
  * reports power cuts.
  */
+
 import { StartBlockerCache } from '../../../cluster/ha/prediction/start-blocker-cache.ts'
 import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
@@ -27,6 +28,7 @@ import { openOncall } from '../oncall/oncall.ts'
 import { openPower } from '../power/power.ts'
 import { startOutageReporter } from '../power/ups.ts'
 import { countLoopError } from '../watch/loop-health.ts'
+import { openSignals } from '../watch/signals.ts'
 import { openEventLog } from '../watch/watch.ts'
 import { openIncidents } from './incidents.ts'
 
@@ -43,6 +45,7 @@ export function startIncidentUpdaters(
   const makeId = (value: unknown) => recordCrypto.name(value)
   const wakeAddresses = new WakeAddresses(runtime.queueRedis, runtime.prefix)
   const power = openPower(runtime)
+  const signals = openSignals(runtime)
 
   return config.clusters.flatMap(({ name: cluster, pollMs, ups }) => {
     const events = openEventLog(runtime, cluster)
@@ -70,7 +73,7 @@ export function startIncidentUpdaters(
       endMutesOfReplacedGuests: (applied) =>
         endMutesOfReplacedGuests(applied, { oncall, proxmox: clusters.get(cluster), cluster }),
       audit: runtime.audit.log.append,
-      readCluster: read,
+      readCluster: async (options) => read({ ...options, signals: await signals.read(cluster) }),
       diagnose: (faults, signal) => diagnoseFaults(clusters.get(cluster), faults, signal),
       startBlockers: new StartBlockerCache(clusters.get(cluster)),
       power: {

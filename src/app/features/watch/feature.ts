@@ -4,13 +4,25 @@
  * Workers run the watchers. The bot checks that they do, and serves the webhook for Proxmox's own notifications, which wakes
  * the watcher before its next poll is due.
  */
+
 import { proxmoxHook } from '../../../chat/http/hooks.ts'
+import type { SignalStore } from '../../../features/watch/signals/signal-store.ts'
 import { openIncidents } from '../incidents/incidents.ts'
 import type { Feature, RunningInBot } from '../types.ts'
 import { monitorLoops } from './monitor-loops.ts'
+import { openSignals } from './signals.ts'
 import { openEventLog, readWatchMetrics, startWatchers } from './watch.ts'
 
+declare module '../../../core/services.ts' {
+  interface Services {
+    /** Whether guests answer. Without it, nothing is known of that. */
+    signals?: SignalStore
+  }
+}
+
 export const watchFeature = {
+  services: ({ runtime }) => ({ signals: openSignals(runtime) }),
+
   startInBot({ runtime, services, lab, isStoreWritable }) {
     // An HTTP request must fail at once while Redis does not answer.
     const failingFast = { ...runtime, queueRedis: runtime.requestRedis }
@@ -31,5 +43,5 @@ export const watchFeature = {
     return running
   },
 
-  startInWorker: ({ runtime, config, readers }) => startWatchers(runtime, config, readers),
+  startInWorker: startWatchers,
 } satisfies Feature

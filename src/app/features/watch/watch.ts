@@ -5,18 +5,21 @@
  * `EventLog` in Redis, from which incidents are made. Because the state is stored, another worker continues the
  * comparison after a crash.
  */
-import type { Config } from '../../../config.ts'
+
 import { steadyNow } from '../../../core/time.ts'
 import { openCounterStore, withCounterReadings } from '../../../features/usage/counters.ts'
 import { ClusterPoller } from '../../../features/watch/cluster-poller.ts'
 import { compareSnapshot } from '../../../features/watch/compare.ts'
 import { EventLog } from '../../../features/watch/event-log.ts'
+import type { SignalMonitor } from '../../../features/watch/signals/monitor.ts'
 import type { WatchState } from '../../../features/watch/state.ts'
 import type { UnwatchedPeriod } from '../../../features/watch/unwatched.ts'
 import { Watcher } from '../../../features/watch/watcher.ts'
-import type { Clusters, Proxmox } from '../../../proxmox/port.ts'
+import type { Proxmox } from '../../../proxmox/port.ts'
 import type { Runtime } from '../../runtime.ts'
+import type { Running, WorkerContext } from '../types.ts'
 import { countLoopError } from './loop-health.ts'
+import { startSignalMonitor } from './signals.ts'
 import { reportUnwatched } from './unwatched.ts'
 
 type Connections = Pick<Runtime, 'queueRedis' | 'subscriber' | 'prefix' | 'recordCrypto'>
@@ -43,6 +46,8 @@ export function createWatcher(parts: {
   onUnwatched?: ((period: UnwatchedPeriod) => Promise<void>) | undefined
   /** The id of the client's token, for the advice when Proxmox refuses it. */
   token?: string | undefined
+  /** It gets each snapshot, and adds whether guests answer. */
+  signals?: Pick<SignalMonitor, 'observe'> | undefined
 }): Watcher {
   const { cluster, clusterTime, clock, warn } = parts
   const withClockSkew = (state: WatchState | undefined) =>
@@ -64,11 +69,11 @@ export function createWatcher(parts: {
 
   return new Watcher({
     ...parts,
-    poll: async (state, time) => ({
-      ...(await poller.poll(state, time)),
-      simulatedGapMs: measureSimulatedGap(),
-      token: parts.token,
-    }),
+    async poll(state, time) {
+      const snapshot = await poller.poll(state, time)
+      const signals = parts.signals?.observe(snapshot, state)
+      return { ...snapshot, signals, simulatedGapMs: measureSimulatedGap(), token: parts.token }
+    },
     compare: (state, snapshot, earlierEvents) =>
       compareSnapshot(cluster, withClockSkew(state), snapshot, earlierEvents),
     onError(error) {
@@ -79,8 +84,10 @@ export function createWatcher(parts: {
   })
 }
 
-/** Starts a watcher for each cluster. */
-export function startWatchers(runtime: Runtime, config: Config, clusters: Clusters) {
+/** Starts a watcher and a signal monitor for each cluster. */
+export function startWatchers(context: WorkerContext): Running {
+  const { runtime, config, readers: clusters } = context
+  const stopping = new AbortController()
   const watchers = config.clusters.map(({ name, pollMs, tokens }) =>
     createWatcher({
       cluster: name,
@@ -91,6 +98,7 @@ export function startWatchers(runtime: Runtime, config: Config, clusters: Cluste
       clock: { now: Date.now, steady: () => performance.now() },
       clusterTime: runtime.labTime,
       token: tokens.read?.id,
+      signals: startSignalMonitor(context, { name, pollMs }, stopping.signal),
       // A simulated cluster stands still while its lab is stopped, so nothing is missed there.
       onUnwatched: runtime.labTime ? undefined : (period) => reportUnwatched(runtime, name, period),
       warn: (about, text) => runtime.log.warn(about, text),
@@ -100,7 +108,7 @@ export function startWatchers(runtime: Runtime, config: Config, clusters: Cluste
   )
 
   for (const watcher of watchers) watcher.start()
-  return { close: () => Promise.all(watchers.map((watcher) => watcher.stop())) }
+  return { abort: () => stopping.abort(), close: () => Promise.all(watchers.map((watcher) => watcher.stop())) }
 }
 
 /** `top` needs an earlier reading of the guests' counters, and the watcher has the list anyway. */

@@ -3,13 +3,15 @@
  * JSON.
  *
  * The report compares the prediction for each guest with what happened. Its headline is the longest downtime among the
- * guests that HA recovered, as in "Drill passed: node pve1 shut down, web1 recovered in 73 s". Guests outside HA count
+ * guests that HA recovered, as in "Drill passed: node pve1 shut down, web1 started in 73 s". Guests outside HA count
  * only if there are no others, because their downtime depends on when the node returns. Up to five earlier drills of
  * the same kind are listed for comparison.
  */
+
 import { describeTarget } from '../../../cluster/guests/prediction.ts'
 import type { DrillKind } from '../../../cluster/ha/prediction/impact.ts'
 import { asDetail } from '../../../core/cards/marks.ts'
+import { isSilence } from '../../../core/evidence/guest-condition.ts'
 import { shortJobId } from '../../../core/job-id.ts'
 import { interpolate } from '../../../core/language.ts'
 import { type AttachedFile, type Field, type Message, optionalField } from '../../../core/message.ts'
@@ -17,7 +19,7 @@ import { known } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { formatDay, formatDuration, timestampMarkup, timestampsAsText } from '../../../core/time.ts'
 import type { Outcome } from '../../../core/worker.ts'
-import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
+import { plural, type RenderContext } from '../../incidents/cards/incident-lines.ts'
 import { isMoving } from '../downtime.ts'
 import { nameFaultTarget } from '../order.ts'
 import type { DrillGuest, DrillReport } from './report.ts'
@@ -110,7 +112,7 @@ const describeSubject = (report: DrillReport, strings: Strings): string =>
 export const reportHeading = (part: 'report' | 'timeline', report: DrillReport, strings: Strings): string =>
   interpolate(strings.ha.drill.headings[part], { subject: describeSubject(report, strings) })
 
-/** `Drill passed: node pve1 shut down, web1 recovered in 73 s`. */
+/** `Drill passed: node pve1 shut down, web1 started in 73 s and answers again`. */
 function buildTitle(report: DrillReport, strings: Strings): string {
   const { titles, faults } = strings.ha.drill
   const kind = report.kind as DrillKind
@@ -136,13 +138,13 @@ function describeTitleDetail(report: DrillReport, strings: Strings): string {
   }
   if (longest.downSeconds === 0) return texts.noDowntime
 
-  const count = listRecoveredGuests(report).length
-  const time = formatDowntime(longest.downSeconds)
-  if (count > 1) return interpolate(texts.manyRecovered, { count, time })
-  return interpolate(longest.sid.startsWith('ct:') ? texts.containerRecovered : texts.recovered, {
-    name: longest.name,
-    time,
-  })
+  const recovered = listRecoveredGuests(report)
+  const count = recovered.length
+  const values = { count, name: longest.name, time: formatDowntime(longest.downSeconds) }
+  if (recovered.some(({ signal }) => isSilence(signal))) return interpolate(plural(texts.silent, count), values)
+
+  const doAllAnswer = recovered.every(({ signal }) => signal === 'answers')
+  return interpolate(plural(doAllAnswer ? texts.answers : texts.started, count), values)
 }
 
 const describeStoppedAgain = ({ stoppedAgain = [] }: DrillReport, strings: Strings): Field[] =>
@@ -248,6 +250,7 @@ function describeDowntime(guest: Omit<DrillGuest, 'sid' | 'name'>, strings: Stri
   }
   if (probeSeconds !== undefined) parts.push(interpolate(labels.noAnswer, { time: formatDowntime(probeSeconds) }))
   if (probeSilent) parts.push(labels.probeSilent)
+  if (isSilence(guest.signal)) parts.push(labels.stillSilent)
 
   const hasNoProbe = probeSeconds === undefined && !probeSilent
   if (predicted.outcome === 'stalls' && hasNoProbe) parts.push(labels.unmeasured)

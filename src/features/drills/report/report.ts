@@ -7,9 +7,12 @@
  * The report is saved under the job's id and is the result of a step, so a crash leaves one report. Posting is repeated
  * after a crash, which edits the same messages.
  */
+
 import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
+import type { GuestSignal } from '../../../core/evidence/guest-condition.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Identity } from '../../../core/roles.ts'
+import { type ClusterSignals, findVerdict } from '../../watch/signals/signals.ts'
 import { judgeGuest } from '../downtime.ts'
 import type { Measurements, StopReason } from '../job/measure.ts'
 import type { Drill } from '../job/prepare.ts'
@@ -44,6 +47,8 @@ export interface DrillGuest {
   probeSeconds?: number
   /** Its probe did not answer before the drill either. */
   probeSilent?: true
+  /** What its probe or guest agent has shown since it started again. Without it, only the start was seen. */
+  signal?: GuestSignal
   /** Where it ran at the end. */
   end?: string | undefined
   /**
@@ -110,6 +115,8 @@ export async function reportDrill(drill: Drill, result: DrillResult): Promise<Dr
     if (!isAsBefore) await pollUntil(hasIncident, { intervalMs: 250, timeoutMs: incidentWindowMs })
 
     const newReport = buildReport(drill, result, await drills.incidentsOf(job.cluster, job.id))
+    const signals = await drills.readSignals?.(job.cluster)
+    newReport.guests = newReport.guests.map((guest) => addWatchedSignal(guest, signals))
     await drills.saveReport(newReport)
     await drills.postEvent({ kind: 'drill.ended', node: payload.node, drill: job.id, at: verification.at })
     return newReport
@@ -117,6 +124,14 @@ export async function reportDrill(drill: Drill, result: DrillResult): Promise<Dr
 
   await postReport({ postInThread, strings, job, drills }, report, await drills.list(job.cluster))
   return report
+}
+
+/** A guest without a probe of the drill may still have answered the watcher since its start. */
+function addWatchedSignal(guest: DrillGuest, signals: ClusterSignals | undefined): DrillGuest {
+  if (guest.signal || guest.upAt === undefined || !signals) return guest
+
+  const signal = findVerdict(signals, guest.sid, signals.nowMs / 1000 - guest.upAt)?.signal
+  return signal ? { ...guest, signal } : guest
 }
 
 /** Posts a report in the thread of its card: as a card, as Markdown, as JSON and as a picture. */

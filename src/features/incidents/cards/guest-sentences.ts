@@ -87,27 +87,35 @@ function describeUnreachable(guests: readonly AffectedGuest[], incident: Inciden
 
 export const isKnownStopped = ({ isSeenStopped, stopped }: AffectedGuest): boolean => Boolean(isSeenStopped ?? stopped)
 
-/** One sentence for each node that guests run on now: `web1 runs on pve2 (downtime 2 min 56 s).` */
+const sightings = ['answers', 'started', 'running', 'agentSilent'] as const
+
+/** What was seen of a guest that has a process. After a downtime, only an answer shows more than that it has started. */
+export function findSighting({ signal, downSeconds }: AffectedGuest): (typeof sightings)[number] {
+  if (signal === 'agent-silent') return 'agentSilent'
+  if (downSeconds === undefined) return 'running'
+  return signal === 'answers' ? 'answers' : 'started'
+}
+
+/** One sentence for each node and sighting: `web1 has started on pve2 (downtime 2 min 56 s).` */
 function describeRunning(incident: Incident, context: RenderContext): string[] {
-  const { mayHang, runningNow, runningAfter, withDowntime } = context.strings.incidents
+  const { mayHang, runningNow, withDowntime } = context.strings.incidents
   const running = incident.affected.filter(({ state, node }) => state === 'running' && node !== undefined)
   if (cephOutageOf(incident)) return [formatGuestSentence(mayHang, running, context)]
 
-  const nodes = [...new Set(running.map(({ node }) => node!))].sort()
-  const nameWithDowntime = (guest: AffectedGuest): string => {
-    if (guest.downSeconds === undefined) return getGuestName(guest)
-    return interpolate(withDowntime, { guest: getGuestName(guest), down: formatDowntime(guest, incident) })
+  const addDowntime = (text: string, guest: AffectedGuest): string => {
+    if (guest.downSeconds === undefined) return text
+    return interpolate(withDowntime, { guest: text, down: formatDowntime(guest, incident) })
+  }
+  const describe = (node: string, sighting: (typeof sightings)[number]): string => {
+    const guests = running.filter((guest) => guest.node === node && findSighting(guest) === sighting)
+    const [first, second] = guests
+    if (!first) return ''
+
+    const names = guests.map((guest) => (second ? addDowntime(getGuestName(guest), guest) : getGuestName(guest)))
+    const place = second ? node : addDowntime(node, first)
+    return interpolate(plural(runningNow[sighting], guests.length), { guests: listNames(names, context), place })
   }
 
-  return nodes.map((node) => {
-    const guests = running.filter((guest) => guest.node === node)
-    const first = guests[0]!
-    if (guests.length === 1 && first.downSeconds !== undefined) {
-      return interpolate(runningAfter, { guests: getGuestName(first), node, down: formatDowntime(first, incident) })
-    }
-    return interpolate(plural(runningNow, guests.length), {
-      guests: listNames(guests.map(nameWithDowntime), context),
-      node,
-    })
-  })
+  const nodes = [...new Set(running.map(({ node }) => node!))].sort()
+  return nodes.flatMap((node) => sightings.map((sighting) => describe(node, sighting)))
 }

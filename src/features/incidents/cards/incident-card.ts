@@ -21,7 +21,7 @@ import { type AffectedGuest, type Incident, type IncidentEvent, isActive, mainEv
 import { cephOutageOf, followsGuests, hasProblem, isOutage, newestEvent } from '../outage.ts'
 import { addPowerCut, buildOncallField, isPowerCut } from '../power-cut.ts'
 import { describeFailedBackups, failedBackupsOf } from './failed-backups.ts'
-import { formatGuestSentence, getGuestName, joinSentences, listNames } from './guest-sentences.ts'
+import { findSighting, formatGuestSentence, getGuestName, joinSentences, listNames } from './guest-sentences.ts'
 import {
   causeText,
   eventText,
@@ -258,11 +258,14 @@ function describeOutcome(incident: Incident, context: RenderContext): string {
   if (down.length > 0) return interpolate(leftDown, { guests: listNames(down.map(getGuestName), context) })
   if (!followsGuests(incident)) return ''
 
-  const running = affected.filter(({ state }) => state === 'running')
+  const listSighted = (...sightings: ReturnType<typeof findSighting>[]): AffectedGuest[] =>
+    affected.filter((guest) => guest.state === 'running' && sightings.includes(findSighting(guest)))
   const stopped = affected.filter(({ state, isDeleted }) => state === 'off' && !isDeleted)
   const deleted = affected.filter(({ isDeleted }) => isDeleted)
   return joinSentences([
-    formatGuestSentence(outcome.running, running, context),
+    formatGuestSentence(outcome.answers, listSighted('answers'), context),
+    formatGuestSentence(outcome.running, listSighted('started', 'running'), context),
+    formatGuestSentence(outcome.agentSilent, listSighted('agentSilent'), context),
     formatGuestSentence(outcome.stopped, stopped, context),
     formatGuestSentence(outcome.deleted, deleted, context),
   ])

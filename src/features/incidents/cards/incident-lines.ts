@@ -116,7 +116,7 @@ export const causeText = (event: IncidentEvent | undefined, { strings }: RenderC
   (strings.incidents.causes as Record<string, string>)[event?.cause ?? '']
 
 const endsProblem = ({ kind }: IncidentEvent) =>
-  kind.startsWith('ceph.') || /\.(back|running|seen|armed|error-cleared|off)$/.test(kind)
+  kind.startsWith('ceph.') || /\.(back|answers|running|seen|armed|error-cleared|off)$/.test(kind)
 
 function chooseLineState(event: IncidentEvent): State {
   if (event.severity === 'info') return endsProblem(event) ? 'ok' : 'info'

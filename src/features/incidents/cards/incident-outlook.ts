@@ -6,6 +6,7 @@
  * which means waiting until it must be off, and restarts its HA guests elsewhere. Other guests stay down until the node
  * is back. Without quorum (a majority of votes) HA recovers nothing, and nodes that run HA guests reset themselves.
  */
+
 import { describeTokenRepair } from '../../../cluster/access/token-faults.ts'
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { isManagedState, type OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
@@ -16,11 +17,12 @@ import { guestsStillDown } from '../affected.ts'
 import { cephOutlook, isCephIncident, withCeph } from '../ceph-card.ts'
 import { faultIncidentOutlook, isFaultIncident } from '../faults/fault-card.ts'
 import { type AffectedGuest, type Incident, mainEvent } from '../incidents.ts'
-import { findResetNodes, hasProblem, isOutage, newestEvent } from '../outage.ts'
+import { findResetNodes, followsGuests, hasProblem, isOutage, newestEvent } from '../outage.ts'
 import { readPowerCutCard } from '../power-cut.ts'
 import { failedBackupsOf } from './failed-backups.ts'
 import {
   describeGuests,
+  findSighting,
   formatGuestSentence,
   getGuestName,
   isKnownStopped,
@@ -28,6 +30,7 @@ import {
   listNames,
 } from './guest-sentences.ts'
 import { getEventTemplateValues, plural, type RenderContext } from './incident-lines.ts'
+import { listScreenCommands } from './screen-buttons.ts'
 
 const fencingWaitSeconds = 60
 
@@ -48,8 +51,23 @@ export function describeIncidentOutlook(incident: Incident, context: RenderConte
   if (powerCut) return { broken: powerCut.text, next: '', action: '', commands: [] }
   if (isCephIncident(incident)) return cephOutlook(incident, context)
   if (isFaultIncident(incident)) return faultIncidentOutlook(incident, context)
-  if (isOutage(incident)) return describeOutage(incident, context)
 
+  const outlook = isOutage(incident) ? describeOutage(incident, context) : describeFailure(incident, context)
+  const screens = listScreenCommands(listGuestsToLookAt(incident), context.language)
+  return { ...outlook, commands: [...outlook.commands, ...screens] }
+}
+
+/** The guests with a process, except those that an outage has not touched or that are known to answer. */
+function listGuestsToLookAt(incident: Incident): AffectedGuest[] {
+  if (incident.staleSince !== undefined || hasProblem(incident, 'unseen')) return []
+
+  const troubled = guestsStillDown(incident).filter(({ trouble }) => trouble && trouble.kind !== 'unlisted')
+  const isInDoubt = (guest: AffectedGuest): boolean =>
+    !followsGuests(incident) || ['started', 'agentSilent'].includes(findSighting(guest))
+  return [...troubled, ...incident.affected.filter((guest) => guest.state === 'running' && isInDoubt(guest))]
+}
+
+function describeFailure(incident: Incident, context: RenderContext): IncidentOutlook {
   // A node that was removed from the cluster cannot be powered on.
   const isRemoved = incident.timeline.some(({ event }) => event?.kind === 'node.removed')
   const isNodeLost = mainEvent(incident)?.kind === 'node.lost' && !isRemoved

@@ -2,7 +2,7 @@
  * Looks for the cause of guests that have died or frozen.
  *
  * For a death it reads the node's system log, and whether the guest is set to start at boot, which decides if somebody
- * is paged. For a VM that QEMU has frozen after an I/O error, it checks the storages of its disks. It only reads, so it
+ * is paged, as it does for a guest whose probe fails. For a VM that QEMU has frozen after an I/O error, it checks the storages of its disks. It only reads, so it
  * can be repeated, and what cannot be read in time becomes a cause such as `log-unread` instead of an error.
  */
 import { type LogSource, readNodeLog } from '../../../cluster/nodes/logs/read-log.ts'
@@ -42,6 +42,8 @@ export async function diagnoseFaults(
   stopSignal.throwIfAborted()
 
   const diagnose = (problem: FaultProblem, config: GuestConfig | undefined): Diagnosis => {
+    const { silence } = problem.fault
+    if (silence) return { cause: silence.cause, onboot: silence.isManagedByHa ? 'ha' : readOnboot(config) }
     if (isDeath(problem)) return { cause: deathCauses.get(problem.key)!, onboot: readOnboot(config) }
     return { cause: config ? findFreezeCause(config, problem.node!, storages) : { code: 'storages-unread' } }
   }

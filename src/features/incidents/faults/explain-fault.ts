@@ -1,20 +1,30 @@
 /**
- * The answer of the `why` command for a guest that has died or frozen.
+ * The answer of the `why` command for a guest that has died, is frozen or does not answer.
  *
  * A stopped guest counts as dead only if an open incident says so, and the cause comes from that incident. A VM with
  * the status `io-error` was frozen by QEMU after a failed disk access; its cause is looked up afresh.
  */
+
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import type { Answer } from '../../../core/command.ts'
 import { commandButton } from '../../../core/message.ts'
 import { observe } from '../../../core/observed.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Guest, Proxmox, StorageOnNode } from '../../../proxmox/port.ts'
+import type { SignalVerdict } from '../../watch/signals/signals.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
 import type { Incident } from '../incidents.ts'
 import { describeCauses, describeFaults, faultOutlook, faultTitle } from './fault-card.ts'
 import { findFreezeCause } from './freeze-cause.ts'
-import { activeFaultsOf, type FaultProblem, type FreezeCause, isDeath, isFreeze } from './guest-fault.ts'
+import {
+  activeFaultsOf,
+  type FaultProblem,
+  type FreezeCause,
+  isDeath,
+  isFreeze,
+  type SilenceCause,
+  toProbeCause,
+} from './guest-fault.ts'
 import { faultTexts } from './texts.ts'
 
 interface GuestFacts {
@@ -54,6 +64,23 @@ export async function explainFault(
   const problem = { key: sid, kind: 'guest.io-error', at: recorded?.at ?? '', node: guest.node, fault }
   const text = `${faultTexts[context.language].frozenNow} ${describeCauses([problem], context)}`
   return describeFault(problem, text, incident, context)
+}
+
+/** The answer for a running guest whose probe or agent is silent. It needs no incident, which somebody may have resolved. */
+export function explainSilence(
+  guest: Guest,
+  { signal, atMs, agent }: SignalVerdict,
+  incidents: readonly Incident[],
+  context: RenderContext,
+): Answer {
+  const sid = sidOf(guest)
+  const cause: SilenceCause = signal === 'silent' ? toProbeCause(agent) : { code: 'agent' }
+  const fault = { guest: sid, name: guest.name, diagnosis: { cause } }
+  const problem = { key: sid, kind: `guest.${signal}`, at: new Date(atMs).toISOString(), node: guest.node, fault }
+
+  const incident = incidents.find((open) => activeFaultsOf(open).some((active) => active.fault.guest === sid))
+  const card = describeFault(problem, describeFaults([problem], { timeline: [] }, context), incident, context)
+  return signal === 'silent' ? card : { ...card, state: 'warning' }
 }
 
 function describeFault(

@@ -2,11 +2,13 @@
  * Writes the texts and buttons for guests with a "fault", for the chat card of their incident and for the `why`
  * command.
  *
- * There are three kinds: a guest died (it stopped without a request), a VM froze (QEMU paused it after an I/O error),
- * or it halted (it is in another state in which it does not run). The cause is added by a later diagnosis, so it may
+ * There are four kinds: a guest died (it stopped without a request), a VM froze (QEMU paused it after an I/O error),
+ * it halted (it is in another state in which it does not run), or a guest is silent (it runs and does not answer).
+ * The cause is added by a later diagnosis, so it may
  * still be missing. Guests with the same cause share a sentence, so a full storage that freezes twenty VMs is named
  * once.
  */
+
 import { percentOf } from '../../../core/cards/marks.ts'
 import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import { commandButton, lineOfAction } from '../../../core/message.ts'
@@ -15,6 +17,7 @@ import { formatSize } from '../../../core/values/args.ts'
 import { formatGuestSentence, getGuestName, joinSentences, listNames } from '../cards/guest-sentences.ts'
 import { guestTitle, plural, type RenderContext } from '../cards/incident-lines.ts'
 import type { IncidentOutlook } from '../cards/incident-outlook.ts'
+import { listScreenCommands } from '../cards/screen-buttons.ts'
 import type { Incident } from '../incidents.ts'
 import { msBetween } from '../timeline.ts'
 import {
@@ -22,13 +25,15 @@ import {
   type FaultCause,
   type FaultProblem,
   faultsOf,
+  isAgentSilent,
   isDeath,
   isFreeze,
   isHalt,
+  isSilent,
 } from './guest-fault.ts'
 import { faultTexts } from './texts.ts'
 import { describeMoment, formatSpan } from './time-ranges.ts'
-import { escalationSeverity } from './urgency.ts'
+import { dependsOnGuest, escalationSeverity } from './urgency.ts'
 
 const maxCauses = 3
 const maxButtons = 4
@@ -44,7 +49,7 @@ const keepNewestPerGuest = (faults: readonly FaultProblem[]): FaultProblem[] => 
 
 const listGuests = (faults: readonly FaultProblem[]) => faults.map(({ fault }) => fault)
 
-const getCause = ({ fault }: FaultProblem): FaultCause | undefined => fault.diagnosis?.cause
+const getCause = ({ fault }: FaultProblem): FaultCause | undefined => fault.diagnosis?.cause ?? fault.silence?.cause
 
 export function faultIncidentTitle(incident: Incident, context: RenderContext): string {
   if (incident.state !== 'resolved') return faultTitle(activeFaultsOf(incident), context)
@@ -54,6 +59,8 @@ export function faultIncidentTitle(incident: Incident, context: RenderContext): 
   let line = faultTitle(faults, context)
   if (faults.every(isFreeze)) line = formatFaultTitle(titles.wasFrozen, faults)
   if (faults.every(isHalt)) line = formatFaultTitle(titles.wasHalted, faults)
+  if (faults.every(isSilent)) line = formatFaultTitle(titles.wasSilent, faults)
+  if (faults.every(isAgentSilent)) line = formatFaultTitle(titles.agentWasSilent, faults)
   return interpolate(context.strings.incidents.resolvedTitle, { line })
 }
 
@@ -66,6 +73,10 @@ const formatFaultTitle = (texts: readonly Template<'count' | 'guest'>[], faults:
 /** `VM 100 (web1) stopped, cause unknown`. A cause is named only if it holds for all guests. */
 export function faultTitle(faults: readonly FaultProblem[], { language }: RenderContext): string {
   const { titles, shortCauses } = faultTexts[language]
+  if (faults.length > 0 && faults.every(isSilent)) {
+    return formatFaultTitle(faults.every(isAgentSilent) ? titles.agentSilent : titles.silent, faults)
+  }
+
   let title = formatFaultTitle(titles.died, faults)
   if (faults.every(isHalt)) title = formatFaultTitle(titles.halted, faults)
   if (faults.every(isFreeze)) title = formatFaultTitle(titles.frozen, faults)
@@ -145,12 +156,17 @@ export function faultIncidentOutlook(incident: Incident, context: RenderContext)
 }
 
 /** Which guests are frozen or stopped, since when, and why. */
-export function describeFaults(faults: readonly FaultProblem[], incident: Incident, context: RenderContext): string {
+export function describeFaults(
+  faults: readonly FaultProblem[],
+  incident: Pick<Incident, 'timeline'>,
+  context: RenderContext,
+): string {
   const texts = faultTexts[context.language]
   return joinSentences([
     describeSince(texts.frozenSince, faults.filter(isFreeze), incident, context),
     describeSince(texts.haltedSince, faults.filter(isHalt), incident, context),
     describeSince(texts.stoppedSince, faults.filter(isDeath), incident, context),
+    describeSince(texts.silentSince, faults.filter(isSilent), incident, context),
     describeCauses(faults, context),
   ])
 }
@@ -161,6 +177,7 @@ export function faultOutlook(faults: readonly FaultProblem[], context: RenderCon
     next: joinSentences([
       formatGuestSentence(texts.staysFrozen, listGuests(faults.filter(isFreeze)), context),
       faults.some(isHalt) && texts.staysHalted,
+      faults.some(isSilent) && texts.staysSilent,
       formatGuestSentence(texts.staysStopped, listGuests(faults.filter(isDeath)), context),
     ]),
     action: describeActions(faults, context),
@@ -171,7 +188,7 @@ export function faultOutlook(faults: readonly FaultProblem[], context: RenderCon
 function describeSince(
   texts: readonly Template<'guests' | 'nodes' | 'since'>[],
   faults: readonly FaultProblem[],
-  incident: Incident,
+  incident: Pick<Incident, 'timeline'>,
   context: RenderContext,
 ): string {
   if (faults.length === 0) return ''
@@ -185,14 +202,17 @@ function describeSince(
 
 /** Says why a warning pages the person on call, or why it does not. */
 function describeUrgency(incident: Incident, context: RenderContext): string {
-  if (incident.severity !== 'warning' || incident.kind !== 'guest.died') return ''
+  if (incident.severity !== 'warning' || !dependsOnGuest(incident)) return ''
 
-  const { onboot } = faultTexts[context.language]
+  const { onboot, agentWakesNobody } = faultTexts[context.language]
+  if (activeFaultsOf(incident).every(isAgentSilent)) return agentWakesNobody
+
   const guests = listGuests(activeFaultsOf(incident))
   const withOnboot = (value: keyof typeof onboot) => guests.filter(({ diagnosis }) => diagnosis?.onboot === value)
   if (escalationSeverity(incident) === 'critical') {
     return (
       formatGuestSentence(onboot.yes, withOnboot('yes'), context) ||
+      formatGuestSentence(onboot.ha, withOnboot('ha'), context) ||
       formatGuestSentence(onboot.unknown, withOnboot('unknown'), context)
     )
   }
@@ -206,6 +226,10 @@ const actionsByCause: Partial<Record<FaultCause['code'], AdviceKey>> = {
   'memory-limit': 'raiseLimit',
   halted: 'stopAndStart',
   'odd-state': 'checkConsole',
+  probe: 'lookAndReset',
+  'probe-and-agent': 'lookAndReset',
+  'only-probe': 'checkService',
+  agent: 'checkAgent',
   segfault: 'start',
   abort: 'start',
   'init-crash': 'start',
@@ -235,13 +259,23 @@ function listCommands(
   { strings, language }: RenderContext,
 ): IncidentOutlook['commands'] {
   const texts = faultTexts[language]
-  const commands = faults.slice(0, maxButtons).map((problem) => {
+  const toRemedy = (problem: FaultProblem): IncidentOutlook['commands'][number] => {
     const [type, vmid] = problem.fault.guest.split(':')
     const guest = getGuestName(problem.fault)
+    if (isSilent(problem)) {
+      const verb = type === 'vm' ? 'reset' : 'reboot'
+      return { line: `${type} ${verb} ${vmid}`, label: interpolate(texts[verb], { guest }) }
+    }
     if (isHalt(problem)) return { line: `why ${vmid}`, label: interpolate(texts.examine, { guest }) }
     if (isFreeze(problem)) return { line: `vm resume ${vmid}`, label: interpolate(texts.resume, { guest }) }
     return { line: `${type} start ${vmid}`, label: interpolate(strings.incidents.start, { guest }) }
-  })
+  }
+
+  // A look at the screen comes before a reset, and after a remedy that does no harm.
+  const shown = faults.slice(0, maxButtons)
+  const screens = listScreenCommands(listGuests(shown.filter((problem) => !isDeath(problem))), language)
+  const remedies = shown.map(toRemedy)
+  const commands = shown.some(isSilent) ? [...screens, ...remedies] : [...remedies, ...screens]
 
   const storage = faults.map(getTemplateValues).find((values) => values.storage !== undefined)?.storage
   if (storage === undefined) return commands
@@ -269,17 +303,21 @@ export function describeFaultOutcome(incident: Incident, context: RenderContext)
   const listEndedBy = (kind: string) => ended.filter(({ fault }) => lastKinds.get(fault.guest) === kind)
 
   const running = listEndedBy('guest.back')
-  const times = running
+  const answering = listEndedBy('guest.answers')
+  // A guest whose agent was silent may have worked all the time.
+  const wereDown = [...running, ...answering.filter((problem) => !isAgentSilent(problem))]
+  const times = wereDown
     .slice(0, maxDowntimes)
     .map(
       ({ fault, at, over }) =>
         `${getGuestName(fault)} ${formatSpan(msBetween(at, over!) / 1000, { at, over }, incident)}`,
     )
-  if (running.length > times.length) times.push(interpolate(moreGuests, { count: running.length - times.length }))
+  if (wereDown.length > times.length) times.push(interpolate(moreGuests, { count: wereDown.length - times.length }))
 
   return joinSentences([
     formatGuestSentence([leftDown, leftDown], listGuests(activeFaultsOf(incident)), context),
     formatGuestSentence(outcome.running, listGuests(running), context),
+    formatGuestSentence(outcome.answers, listGuests(answering), context),
     formatGuestSentence(stopped, listGuests(listEndedBy('guest.off')), context),
     formatGuestSentence(outcome.deleted, listGuests(listEndedBy('guest.deleted')), context),
     times.length > 0 && interpolate(downtimes, { guests: times.join(', ') }),

@@ -2,8 +2,8 @@
  * The model of a "fault": something that happens to one guest while its node works.
  *
  * A guest has died if it stopped although nobody asked for it. A VM is frozen if QEMU has paused it after an I/O error,
- * and halted if it stays in another state in which it does not run. A halt has its cause from the start; the others get
- * a `diagnosis` later.
+ * and halted if it stays in another state in which it does not run. A guest is silent if it runs and its probe, or only its
+ * guest agent, no longer answers. A halt and a silent agent have their cause from the start; the others get a `diagnosis` later.
  */
 import type { ClusterEvent } from '../../../core/cluster-events.ts'
 import { judgeGuest } from '../../../core/evidence/guest-condition.ts'
@@ -15,6 +15,8 @@ export interface GuestFault {
   name?: string | undefined
   /** Milliseconds on Proxmox's clock: the earliest time at which a guest can have died. */
   notBeforeMs?: number | undefined
+  /** Of a guest whose probe fails: what else was known of it then. */
+  silence?: { cause: SilenceCause; isManagedByHa: boolean } | undefined
   /** Milliseconds on the clock of incidents: when a worker began to look for the cause. */
   claimedAtMs?: number | undefined
   /** Absent until the cause has been looked for. */
@@ -23,11 +25,14 @@ export interface GuestFault {
 
 export interface Diagnosis {
   cause: FaultCause
-  /** Whether a guest that died is set to start at boot. */
-  onboot?: 'yes' | 'no' | 'unknown'
+  /** Whether a guest that died or is silent is set to start at boot. `ha`: HA keeps it running, whatever that option says. */
+  onboot?: 'yes' | 'no' | 'unknown' | 'ha'
 }
 
-export type FaultCause = DeathCause | FreezeCause | HaltCause
+export type FaultCause = DeathCause | FreezeCause | HaltCause | SilenceCause
+
+/** Which signals are silent. With `only-probe` the agent answers, and with `probe` nothing is known of it. */
+export type SilenceCause = { code: 'probe' | 'only-probe' | 'probe-and-agent' | 'agent' }
 
 /** `status` is QEMU's word for the state of the VM. */
 type HaltCause = { code: 'halted' | 'odd-state'; status: string }
@@ -45,10 +50,10 @@ export type FreezeCause =
 export type FaultProblem = Problem & { fault: GuestFault }
 
 export const beginsFault = ({ kind }: { kind: string }): boolean =>
-  isDeath({ kind }) || isFreeze({ kind }) || isHalt({ kind })
+  isDeath({ kind }) || isFreeze({ kind }) || isHalt({ kind }) || isSilent({ kind })
 
 export const endsFault = ({ kind }: { kind: string }): boolean =>
-  kind === 'guest.back' || kind === 'guest.off' || kind === 'guest.deleted'
+  kind === 'guest.back' || kind === 'guest.answers' || kind === 'guest.off' || kind === 'guest.deleted'
 
 export const isFaultEvent = (event: { kind: string }): boolean => beginsFault(event) || endsFault(event)
 
@@ -57,6 +62,18 @@ export const isDeath = ({ kind }: { kind: string }): boolean => kind === 'guest.
 export const isFreeze = ({ kind }: { kind: string }): boolean => kind === 'guest.io-error'
 
 export const isHalt = ({ kind }: { kind: string }): boolean => kind === 'guest.halted'
+
+export const isProbeSilent = ({ kind }: { kind: string }): boolean => kind === 'guest.silent'
+
+export const isAgentSilent = ({ kind }: { kind: string }): boolean => kind === 'guest.agent-silent'
+
+export const isSilent = (event: { kind: string }): boolean => isProbeSilent(event) || isAgentSilent(event)
+
+/** @param agent the state of the guest's agent while its probe fails */
+export function toProbeCause(agent: unknown): SilenceCause {
+  if (agent === 'answers') return { code: 'only-probe' }
+  return { code: agent === 'silent' || agent === 'missing' ? 'probe-and-agent' : 'probe' }
+}
 
 export const faultsOf = ({ problems }: Pick<Incident, 'problems'>): FaultProblem[] =>
   problems.filter((problem): problem is FaultProblem => problem.fault !== undefined)
@@ -74,6 +91,11 @@ export function readFault({ kind, guest, values = {} }: ClusterEvent): GuestFaul
     return { guest, name, diagnosis: { cause: { code, status } } }
   }
 
+  if (isAgentSilent({ kind })) return { guest, name, diagnosis: { cause: { code: 'agent' } } }
+  if (isProbeSilent({ kind })) {
+    return { guest, name, silence: { cause: toProbeCause(values.agent), isManagedByHa: values.isManagedByHa === 1 } }
+  }
+
   const notBeforeMs = typeof values.notBeforeMs === 'number' ? values.notBeforeMs : undefined
   return { guest, name, notBeforeMs }
 }
@@ -82,12 +104,15 @@ export function readFault({ kind, guest, values = {} }: ClusterEvent): GuestFaul
 const dieTogetherMs = 60_000
 /** A VM on a full storage freezes only when it writes to a new block, so they follow each other more slowly. */
 const freezeTogetherMs = 5 * 60_000
+/** Guests are asked in turns, so those that hang at once are noticed one after the other. */
+const silentTogetherMs = 2 * 60_000
 
 /** Whether the event is one more of the faults that the incident has had lately. */
 export function isAmongFaults(incident: Incident, event: Pick<ClusterEvent, 'kind' | 'at'>): boolean {
   const newest = incident.problems.findLast(({ kind }) => kind === event.kind)
   if (!newest) return false
 
-  const windowMs = isFreeze(event) ? freezeTogetherMs : dieTogetherMs
+  let windowMs = isFreeze(event) ? freezeTogetherMs : dieTogetherMs
+  if (isSilent(event)) windowMs = silentTogetherMs
   return Math.abs(Date.parse(event.at) - Date.parse(newest.at)) <= windowMs
 }

@@ -1,13 +1,18 @@
 import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
-/** What cards say of guests that died or froze. With two texts, the first is for one guest and the second for several. */
+/** What cards say of guests that died, froze or do not answer. With two texts, the first is for one guest and the second for several. */
 const en = {
   lines: {
     'guest.died': ['{guest} stopped on {node}, and no task explains it', '{count} guests stopped without a task'],
     'guest.io-error': ['{guest} is frozen on {node} by an I/O error', '{count} VMs are frozen by I/O errors'],
     'guest.halted': ['{guest} on {node} is in the state "{status}"', '{count} guests are not running normally'],
+    'guest.silent': ['{guest} on {node} does not answer its probe', '{count} guests do not answer their probes'],
+    'guest.agent-silent': ['The guest agent of {guest} does not answer', 'The agents of {count} VMs do not answer'],
+    'guest.answers': ['{guest} answers again on {node}', '{count} guests answer again'],
+    'probes.silent': "All {count} probes fail at once: Quorum's own network may be at fault",
+    'probes.back': 'Probes answer again',
     'guest.back': ['{guest} runs again on {node}', '{count} guests run again'],
-    'guest.off': ['{guest} was stopped, so it is no longer frozen', '{count} frozen VMs were stopped'],
+    'guest.off': ['{guest} was stopped', '{count} guests were stopped'],
     'guest.deleted': ['{guest} was deleted', '{count} guests were deleted'],
   },
   titles: {
@@ -16,6 +21,10 @@ const en = {
     halted: ['{guest} is not running normally', '{count} guests are not running normally'],
     wasHalted: ['{guest} was not running normally', '{count} guests were not running normally'],
     wasFrozen: ['{guest} was frozen by an I/O error', '{count} VMs were frozen by I/O errors'],
+    silent: ['{guest} does not answer', '{count} guests do not answer'],
+    agentSilent: ['The guest agent of {guest} does not answer', 'The guest agents of {count} VMs do not answer'],
+    wasSilent: ['{guest} did not answer', '{count} guests did not answer'],
+    agentWasSilent: ['the guest agent of {guest} did not answer', 'the guest agents of {count} VMs did not answer'],
     unknown: '{title}, cause unknown',
     known: '{title}: {cause}',
   },
@@ -43,6 +52,10 @@ const en = {
     '{guests} on {nodes} has been in this state at least since {since}.',
     '{guests} on {nodes} have been in this state at least since {since}.',
   ],
+  silentSince: [
+    '{guests} on {nodes} has not answered at least since {since}, although Proxmox lists it as running.',
+    '{guests} on {nodes} have not answered at least since {since}, although Proxmox lists them as running.',
+  ],
   frozenNow: 'QEMU paused it because a disk failed to write or read.',
   causeOf: '{guests}: {cause}',
   causes: {
@@ -60,10 +73,16 @@ const en = {
     'storage-unavailable': 'Likely cause: storage {storage} is unavailable on {node}.',
     halted: 'QEMU reports "{status}": the process is there, but executes nothing.',
     'odd-state': 'Proxmox keeps reporting "{status}", which Quorum does not know as a working state.',
+    probe: 'The probe fails.',
+    'probe-and-agent': 'Neither the probe nor the guest agent answers, so the system may hang.',
+    'only-probe': 'The probe fails but the guest agent answers, so the service or its network is the likely cause.',
+    agent: 'The guest agent does not answer. The system may hang, or only the agent has stopped.',
     'storages-fine': 'The cause is unknown: the storages of the disks are available and not full.',
     'storages-unread': 'The cause is unknown: the storages of the disks could not be checked.',
   },
   staysStopped: ['HA does not manage it, so nothing starts it.', 'HA does not manage them, so nothing starts them.'],
+  staysSilent: 'HA does not notice this, and Quorum resets nothing by itself.',
+  agentWakesNobody: 'An agent can stop on its own, so nobody is paged.',
   staysHalted: 'HA does not notice this, and restarts nothing.',
   staysFrozen: [
     'It stays frozen until somebody resumes it. HA does not notice this.',
@@ -78,10 +97,14 @@ const en = {
       'Whether {guests} starts at boot is unknown, so this counts as urgent.',
       'Whether {guests} start at boot is unknown, so this counts as urgent.',
     ],
+    ha: ['HA manages {guests}, so this is urgent.', 'HA manages {guests}, so this is urgent.'],
     no: ['It is not set to start at boot, so nobody is paged.', 'None is set to start at boot, so nobody is paged.'],
   },
   actions: {
     start: 'Start {guests}.',
+    lookAndReset: 'Look at the screen or console of {guests}. If the system hangs, reset it.',
+    checkService: 'Check the service and the network of {guests}.',
+    checkAgent: 'Look at the screen of {guests}. If the system works, start its guest agent; if it hangs, reset it.',
     stopAndStart: 'Stop and then start {guests}. `node log {node}` may show the cause.',
     checkConsole: 'Check the console of {guests}. If nothing responds, a stop and a start may help.',
     startOrResolve: 'Start {guests}. If the stop was meant, resolve the incident.',
@@ -91,6 +114,8 @@ const en = {
     restoreStorage: 'First bring {storage} back, then resume {guests}.',
     checkStorage: 'Check the storages of the disks and make room if one is full, then resume {guests}.',
   },
+  reset: 'Reset {guest}',
+  reboot: 'Reboot {guest}',
   resume: 'Resume {guest}',
   examine: 'Examine {guest}',
   showStorage: 'Show {storage}',
@@ -111,8 +136,13 @@ const es = defineTranslation(en, {
       '{count} VM están congeladas por errores de E/S',
     ],
     'guest.halted': ['{guest} está en el estado «{status}» en {node}', '{count} guests no funcionan con normalidad'],
+    'guest.silent': ['{guest} no responde a su sonda en {node}', '{count} guests no responden a sus sondas'],
+    'guest.agent-silent': ['El agente QEMU de {guest} no responde', 'Los agentes QEMU de {count} VM no responden'],
+    'guest.answers': ['{guest} responde otra vez en {node}', '{count} guests responden otra vez'],
+    'probes.silent': 'Las {count} sondas fallan a la vez: puede ser la red del propio Quorum',
+    'probes.back': 'Las sondas responden otra vez',
     'guest.back': ['{guest} funciona otra vez en {node}', '{count} guests funcionan otra vez'],
-    'guest.off': ['{guest} se detuvo, así que ya no está congelada', 'Se detuvieron {count} VM congeladas'],
+    'guest.off': ['Se detuvo {guest}', 'Se detuvieron {count} guests'],
     'guest.deleted': ['Se eliminó {guest}', 'Se eliminaron {count} guests'],
   },
   titles: {
@@ -121,6 +151,10 @@ const es = defineTranslation(en, {
     halted: ['{guest} no funciona con normalidad', '{count} guests no funcionan con normalidad'],
     wasHalted: ['{guest} no funcionaba con normalidad', '{count} guests no funcionaban con normalidad'],
     wasFrozen: ['{guest} estuvo congelada por un error de E/S', '{count} VM estuvieron congeladas por errores de E/S'],
+    silent: ['{guest} no responde', '{count} guests no responden'],
+    agentSilent: ['El agente QEMU de {guest} no responde', 'Los agentes QEMU de {count} VM no responden'],
+    wasSilent: ['{guest} no respondía', '{count} guests no respondían'],
+    agentWasSilent: ['el agente QEMU de {guest} no respondía', 'los agentes QEMU de {count} VM no respondían'],
     unknown: '{title}, causa desconocida',
     known: '{title}: {cause}',
   },
@@ -147,6 +181,10 @@ const es = defineTranslation(en, {
     '{guests} está así en {nodes} al menos desde {since}.',
     '{guests} están así en {nodes} al menos desde {since}.',
   ],
+  silentSince: [
+    '{guests} no responde en {nodes} al menos desde {since}, aunque Proxmox indica que está en ejecución.',
+    '{guests} no responden en {nodes} al menos desde {since}, aunque Proxmox indica que están en ejecución.',
+  ],
   frozenNow: 'QEMU la pausó porque un disco no pudo escribir o leer.',
   causeOf: '{guests}: {cause}',
   causes: {
@@ -165,6 +203,10 @@ const es = defineTranslation(en, {
     'storage-unavailable': 'Causa probable: el almacenamiento {storage} no está disponible en {node}.',
     halted: 'QEMU informa «{status}»: el proceso existe, pero no ejecuta nada.',
     'odd-state': 'Proxmox sigue informando «{status}», que Quorum no conoce como un estado de funcionamiento.',
+    probe: 'La sonda falla.',
+    'probe-and-agent': 'No responden ni la sonda ni el agente QEMU, así que el sistema puede estar colgado.',
+    'only-probe': 'La sonda falla pero el agente QEMU responde, así que la causa probable es el servicio o su red.',
+    agent: 'El agente QEMU no responde. Puede que el sistema esté colgado, o que solo se haya detenido el agente.',
     'storages-fine': 'La causa es desconocida: los almacenamientos de los discos están disponibles y no están llenos.',
     'storages-unread': 'La causa es desconocida: no se pudieron comprobar los almacenamientos de los discos.',
   },
@@ -172,6 +214,8 @@ const es = defineTranslation(en, {
     'No tiene HA, así que no se iniciará por su cuenta.',
     'No tienen HA, así que no se iniciarán por su cuenta.',
   ],
+  staysSilent: 'HA no lo nota, y Quorum no resetea nada por su cuenta.',
+  agentWakesNobody: 'Un agente puede detenerse solo, así que no se avisa a la guardia.',
   staysHalted: 'HA no lo nota y no reinicia nada.',
   staysFrozen: [
     'Seguirá congelada hasta que alguien la reanude. HA no lo nota.',
@@ -186,6 +230,7 @@ const es = defineTranslation(en, {
       'No se sabe si {guests} se inicia con su nodo (onboot), así que cuenta como urgente.',
       'No se sabe si {guests} se inician con su nodo (onboot), así que cuenta como urgente.',
     ],
+    ha: ['{guests} tiene HA, así que es urgente.', '{guests} tienen HA, así que es urgente.'],
     no: [
       'No se inicia con su nodo (onboot), así que no se avisa a la guardia.',
       'Ninguno se inicia con su nodo (onboot), así que no se avisa a la guardia.',
@@ -193,6 +238,10 @@ const es = defineTranslation(en, {
   },
   actions: {
     start: 'Inicia {guests}.',
+    lookAndReset: 'Mira la pantalla o la consola de {guests}. Si el sistema está colgado, resetéalo.',
+    checkService: 'Revisa el servicio y la red de {guests}.',
+    checkAgent:
+      'Mira la pantalla de {guests}. Si el sistema funciona, inicia su agente QEMU; si está colgado, resetéalo.',
     stopAndStart: 'Detén y después inicia {guests}. `node log {node}` puede mostrar la causa.',
     checkConsole: 'Revisa la consola de {guests}. Si nada responde, puede servir detener e iniciar.',
     startOrResolve: 'Inicia {guests}. Si la detención fue a propósito, resuelve el incidente.',
@@ -204,6 +253,8 @@ const es = defineTranslation(en, {
     checkStorage:
       'Revisa los almacenamientos de los discos, libera espacio si alguno está lleno y después reanuda {guests}.',
   },
+  reset: 'Resetear {guest}',
+  reboot: 'Reiniciar {guest}',
   resume: 'Reanudar {guest}',
   examine: 'Revisar {guest}',
   showStorage: 'Ver {storage}',

@@ -3,8 +3,9 @@
  *
  * Proxmox spreads that over its high-availability (HA) status, the guest's tasks, its node and its storages.
  * `findReasons` turns these facts into reasons, of which the first is the main text. Three cases take precedence: a
- * guest that has died or frozen, a node that does not answer, and an outage of Ceph, the distributed storage.
+ * guest that has died, is frozen or is silent, a node that does not answer, and an outage of Ceph, the distributed storage.
  */
+
 import { describeOutage, findCephOutage } from '../../../cluster/ceph/storage-outages.ts'
 import { describeCondition } from '../../../cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
@@ -26,14 +27,17 @@ import { findReasons } from '../../../cluster/ha/why/why.ts'
 import { readWhyFacts, type WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
 import type { Who } from '../../../core/audit.ts'
 import type { Answer } from '../../../core/command.ts'
-import { type GuestCondition, isWorking, judgeGuest } from '../../../core/evidence/guest-condition.ts'
+import { type GuestCondition, isSilence, isWorking, judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import { findGuest } from '../../../core/guests/find.ts'
 import { defineTexts, interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import { commandButton, type Field, type State } from '../../../core/message.ts'
 import { bestEffort, observe, type Reason } from '../../../core/observed.ts'
 import type { Guest } from '../../../proxmox/port.ts'
+import { describeAnswers } from '../../watch/signals/describe.ts'
+import { findVerdict } from '../../watch/signals/signals.ts'
 import { createRenderContext, type RenderContext } from '../cards/incident-lines.ts'
-import { explainFault } from '../faults/explain-fault.ts'
+import { listScreenCommands } from '../cards/screen-buttons.ts'
+import { explainFault, explainSilence } from '../faults/explain-fault.ts'
 import type { Incident } from '../incidents.ts'
 import { readMuteFields } from '../mutes.ts'
 import { findStartRestrictions, outlookCluster, outlookGuest, outlookNode } from '../outlook-facts.ts'
@@ -153,7 +157,21 @@ async function explainSubject(context: Context, clusterFacts: ClusterFacts, subj
     const who = await findRequester(lastTask.upid ?? '', context)
     if (who) facts.lastTask = { ...lastTask, user: who.person ?? renderContext.nameOf(who.identity) }
   }
-  return describeGuest(clusterFacts, subject, facts, renderContext)
+  const card = describeGuest(clusterFacts, subject, facts, renderContext)
+  if (!subject.guest || status === undefined || ['stopped', 'no-answer', 'unknown'].includes(status)) return card
+
+  const guest = { ...subject.guest, status: status as Guest['status'] }
+  const signals = await services.signals?.read(context.cluster)
+  const verdict = findVerdict(signals, subject.sid, guest.uptime)
+  // A failure that Proxmox shows, such as a lost disk, is the cause of the silence and comes first.
+  if (verdict && card.state !== 'failed' && isSilence(judgeGuest({ ...guest, signal: verdict.signal }))) {
+    return explainSilence(guest, verdict, clusterFacts.incidents, renderContext)
+  }
+
+  const screens = listScreenCommands([{ guest: subject.sid }], caller.language)
+  const actions = [...(card.actions ?? []), ...screens.map(({ line, label }) => commandButton(line, label))]
+  const fields = [...(card.fields ?? []), ...describeAnswers(signals, guest, caller)]
+  return actions.length === 0 ? { ...card, fields } : { ...card, fields, actions }
 }
 
 const maxAuditEntries = 2000

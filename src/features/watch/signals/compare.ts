@@ -1,0 +1,120 @@
+/**
+ * Turns the verdicts of the signal monitor into events, as a step of the watcher's comparison.
+ *
+ * What has been reported is part of the watcher's state, so a crash neither repeats nor loses an event. A silence ends with
+ * an answer, or when somebody stops or deletes the guest. It never ends because nothing is known any more.
+ */
+import { judgeGuest, type Silence } from '../../../core/evidence/guest-condition.ts'
+import { getCachedSid } from '../cached-sid.ts'
+import { Draft, emptyTable, TableDraft } from '../copy-on-write.ts'
+import type { EventCollector } from '../event-collector.ts'
+import type { ClusterSnapshot, ListedGuest } from '../snapshot.ts'
+import type { KnownGuest, SilenceState, SilentGuest, WatchedGuest, WatchState } from '../state.ts'
+import { findDeletedGuests } from '../stop-reasons.ts'
+import type { ProbeOutage, SignalVerdict } from './signals.ts'
+
+export interface SignalReport {
+  /** By `vm:100`, for the guests that are silent or were reported as such. */
+  verdicts: Record<string, SignalVerdict>
+  probes: ProbeOutage | 'answer' | 'unknown'
+}
+
+interface Context {
+  reported: Draft<SilentGuest>
+  faults: TableDraft<WatchedGuest>
+  collector: EventCollector
+}
+
+const noSilence: SilenceState = { guests: {} }
+
+/** @param state has the faults of this snapshot */
+export function compareSilence(
+  state: WatchState,
+  { signals, resources, tasks = [] }: ClusterSnapshot,
+  collector: EventCollector,
+): SilenceState | undefined {
+  if (!state.faults) return state.silence
+
+  const before = state.silence ?? noSilence
+  const verdicts = signals?.verdicts ?? {}
+  const reported = new Draft(before.guests)
+  const context: Context = { reported, faults: new TableDraft(state.faults.guests), collector }
+
+  const sids = new Set([...Object.keys(before.guests), ...Object.keys(verdicts)])
+  if (resources && sids.size > 0) {
+    const rows = resources.guests.filter((row) => sids.has(getCachedSid(row)))
+    for (const row of rows.filter(({ node }) => state.nodes[node]?.isOnline)) {
+      compareGuest(row, verdicts[getCachedSid(row)], context)
+    }
+  }
+
+  for (const sid of sids.size > 0 ? findDeletedGuests(tasks) : []) {
+    // The list of tasks may still have the deletion of an earlier guest with this VMID.
+    const isListed = new TableDraft<KnownGuest>(state.inventory ?? emptyTable).get(sid) !== undefined
+    if (!isListed) reportEnd('guest.deleted', sid, context)
+  }
+
+  const areProbesSilent = compareProbes(before, signals?.probes ?? 'unknown', collector)
+  const isUnchanged = reported.value === before.guests && areProbesSilent === before.areProbesSilent
+  return isUnchanged ? state.silence : { guests: reported.value, areProbesSilent }
+}
+
+function compareGuest(row: ListedGuest, verdict: SignalVerdict | undefined, context: Context): void {
+  const sid = getCachedSid(row)
+  const fault = context.faults.get(sid)
+  // The event of a guest that died, froze or halted has ended its silence.
+  if (fault?.reported) {
+    context.reported.delete(sid)
+    return
+  }
+
+  const condition = judgeGuest({ ...row, signal: verdict?.signal })
+  if (condition === 'answers') reportEnd('guest.answers', sid, context, row.node)
+  if (condition === 'silent' || condition === 'agent-silent') reportSilence(row, condition, verdict!, context)
+
+  const isStoppedOnPurpose = condition === 'stopped' && !fault?.stop && !row.lock && !isWantedByHa(row)
+  if (isStoppedOnPurpose) reportEnd('guest.off', sid, context, row.node)
+}
+
+const isWantedByHa = ({ haState }: ListedGuest): boolean =>
+  haState !== undefined && !['stopped', 'request_stop', 'disabled', 'ignored'].includes(haState)
+
+function reportSilence(row: ListedGuest, silence: Silence, { atMs, agent }: SignalVerdict, context: Context): void {
+  const sid = getCachedSid(row)
+  const earlier = context.reported.get(sid)?.silence
+  if (earlier === silence || earlier === 'silent') return
+
+  const { node, name = sid } = row
+  const values = { name, agent, isManagedByHa: Number(isWantedByHa(row)) }
+  context.collector.report(`guest.${silence}`, sid, { guest: sid, node, values }, atMs)
+  context.reported.set(sid, { silence, node, name })
+}
+
+function reportEnd(
+  kind: 'guest.answers' | 'guest.off' | 'guest.deleted',
+  sid: string,
+  { reported, collector }: Context,
+  node?: string,
+): void {
+  const guest = reported.get(sid)
+  if (!guest) return
+
+  const values = { name: guest.name, silence: guest.silence }
+  collector.report(kind, sid, { guest: sid, node: node ?? guest.node, values })
+  reported.delete(sid)
+}
+
+function compareProbes(
+  { areProbesSilent }: SilenceState,
+  probes: SignalReport['probes'],
+  collector: EventCollector,
+): true | undefined {
+  if (probes === 'unknown') return areProbesSilent
+  if (probes === 'answer') {
+    if (areProbesSilent) collector.report('probes.back', '', {})
+    return undefined
+  }
+
+  if (!areProbesSilent) collector.report('probes.silent', '', { values: { count: probes.count } }, probes.sinceMs)
+  return true
+}

@@ -1,0 +1,94 @@
+/** Says in a card's words whether a guest answers, and which guests are watched at all. */
+import { sidOf } from '../../../cluster/guests/ha-state.ts'
+import { judgeGuest } from '../../../core/evidence/guest-condition.ts'
+import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
+import type { Field } from '../../../core/message.ts'
+import { formatDuration, timestampMarkup } from '../../../core/time.ts'
+import type { Guest } from '../../../proxmox/port.ts'
+import { type ClusterSignals, findVerdict, staleAfterMs, type UnwatchedReason } from './signals.ts'
+
+const texts = defineTexts({
+  en: {
+    name: 'Answers',
+    answers: { probe: 'yes, to its probe at {time}', agent: 'yes, through its guest agent at {time}' },
+    silent: { probe: 'no: its probe has failed since {time}', agent: 'no answer from its guest agent since {time}' },
+    withoutAgent: '{answers}; its guest agent does not',
+    notAsked: 'No worker has asked the guests lately, so it is unknown whether they answer.',
+    coverage: 'Running guests watched for answers: {watchedCount} of {count}.',
+    by: { probe: 'By probe: {count}, every minute.', agent: 'By guest agent: {count}, about every {time}.' },
+    unwatched: 'Not watched: {reasons}.',
+    reasons: {
+      excluded: '{count} left out in quorum.yaml',
+      'no-signal': '{count} without an agent or probe that has ever answered',
+      'not-asked': '{count} not asked yet',
+      'old-proxmox': '{count} on Proxmox VE before 9, which need a probe',
+      privilege: '{count} for which the token lacks VM.GuestAgent.Audit',
+      unread: '{count} whose agent or probe could not be asked',
+    },
+  },
+  es: {
+    name: 'Responde',
+    answers: { probe: 'sí, a su sonda ({time})', agent: 'sí, por su agente QEMU ({time})' },
+    silent: { probe: 'no: su sonda falla desde {time}', agent: 'su agente QEMU no responde desde {time}' },
+    withoutAgent: '{answers}; su agente QEMU no',
+    notAsked: 'Ningún worker consultó a los guests últimamente, así que no se sabe si responden.',
+    coverage: 'Guests en ejecución cuya respuesta se vigila: {watchedCount} de {count}.',
+    by: { probe: 'Por sonda: {count}, cada minuto.', agent: 'Por agente QEMU: {count}, más o menos cada {time}.' },
+    unwatched: 'Sin vigilar: {reasons}.',
+    reasons: {
+      excluded: '{count} por exclusión en quorum.yaml',
+      'no-signal': '{count} sin un agente o una sonda que haya respondido alguna vez',
+      'not-asked': '{count} aún sin consultar',
+      'old-proxmox': '{count} en Proxmox VE anterior a 9, donde hace falta una sonda',
+      privilege: '{count} porque al token le falta VM.GuestAgent.Audit',
+      unread: '{count} cuyo agente o sonda no se pudo consultar',
+    },
+  },
+})
+
+/** The field "Answers" of a running guest, if there is a current reading. Its tone is `good` unless the guest is silent. */
+export function describeAnswers(
+  signals: ClusterSignals | undefined,
+  guest: Pick<Guest, 'kind' | 'vmid' | 'status' | 'uptime'>,
+  locale: Locale,
+): Field[] {
+  const verdict = findVerdict(signals, sidOf(guest), guest.uptime)
+  if (!verdict) return []
+
+  const { name, answers, silent, withoutAgent } = texts[locale.language]
+  const time = timestampMarkup(verdict.atMs, locale)
+  const condition = judgeGuest({ ...guest, signal: verdict.signal })
+  if (condition === 'silent' || condition === 'agent-silent') {
+    return [
+      { name, value: interpolate(silent[verdict.by], { time }), tone: condition === 'silent' ? 'bad' : 'warning' },
+    ]
+  }
+  if (condition !== 'answers') return []
+
+  const answer = interpolate(answers[verdict.by], { time })
+  const value = verdict.agent === 'silent' ? interpolate(withoutAgent, { answers: answer }) : answer
+  return [{ name, value, tone: 'good' }]
+}
+
+export const isCurrent = (signals: ClusterSignals | undefined): signals is ClusterSignals =>
+  signals !== undefined && signals.nowMs - signals.savedAtMs <= staleAfterMs
+
+/** Sentences on how many guests are watched by which signal and how often, and why the others are not. */
+export function describeSignalCoverage(signals: ClusterSignals | undefined, { language }: Locale): string[] {
+  const strings = texts[language]
+  if (!isCurrent(signals)) return [strings.notAsked]
+
+  const { runningCount, watchedCounts, unwatchedCounts, agentRoundMs } = signals.coverage
+  if (runningCount === 0) return []
+
+  const unwatched = Object.entries(unwatchedCounts) as [UnwatchedReason, number][]
+  const watchedCount = unwatched.reduce((rest, [, count]) => rest - count, runningCount)
+  const reasons = unwatched.map(([reason, count]) => interpolate(strings.reasons[reason], { count })).join('; ')
+  const time = formatDuration(agentRoundMs / 1000)
+
+  const sentences = [interpolate(strings.coverage, { watchedCount, count: runningCount })]
+  if (watchedCounts.probe > 0) sentences.push(interpolate(strings.by.probe, { count: watchedCounts.probe }))
+  if (watchedCounts.agent > 0) sentences.push(interpolate(strings.by.agent, { count: watchedCounts.agent, time }))
+  if (reasons !== '') sentences.push(interpolate(strings.unwatched, { reasons }))
+  return sentences
+}
