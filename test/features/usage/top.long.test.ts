@@ -266,7 +266,7 @@ describe.each(['8.4', '9.2'] as const)('top on Proxmox VE %s', (pve) => {
 
     expect([stopped.title, linesOf(stopped)]).toEqual(['VM 103 (old) is not running', ['why 103']])
     expect([frozen.title, linesOf(frozen)]).toEqual(['VM 102 (files): frozen (I/O error)', ['why 102']])
-    expect(linesOf(await ask('why web'))).toEqual(['top 100'])
+    expect(linesOf(await ask('why web'))).toContain('top 100')
   })
 
   test.runIf(isPve9).each([

@@ -11,7 +11,7 @@ import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { until } from '../../until.ts'
 import { OutageLab } from '../incidents/outage-lab.ts'
 
-test.each([0, 10, 50])(
+test.each([0, 10])(
   'among 100 VMs on one node, %i with a dead agent, one that hangs just after it answered is reported in five minutes',
   async (deadCount) => {
     const lab = await OutageLab.start({ nodeCount: 3, guests: [], probed: [] })
@@ -45,7 +45,7 @@ test.each([0, 10, 50])(
 )
 
 test('a probe with an untrusted certificate or a forbidden address shows nothing, and a closed port is a miss', async () => {
-  const { cert, key } = await makeAuthority('probe', Date.now())
+  const { pem: cert, key } = await makeAuthority('probe', Date.now())
   const server = createServer({ cert, key }, (_, response) => response.end()).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo

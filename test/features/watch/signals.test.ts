@@ -17,7 +17,7 @@ const reportSeconds = 240
 
 /** VM 100 and VM 101 run on pve1 with an agent. */
 async function startLab(probed: number[], prepare: (lab: OutageLab) => void = () => {}): Promise<OutageLab> {
-  const lab = await OutageLab.start({ nodeCount: 3, guests: [], probed })
+  const lab = await OutageLab.start({ nodeCount: 3, guests: [], probed, pollSeconds: 6 })
   for (const vmid of [100, 101]) {
     addGuest(lab.sim, { vmid, name: `app${vmid}`, node: 'pve1', state: 'running', keys: { agent: '1' } })
   }
@@ -112,7 +112,7 @@ describe('a guest that hangs', () => {
 
 describe('nothing is reported', () => {
   const excuses: Record<string, (lab: OutageLab) => unknown> = {
-    'with a lock': (lab) => Object.assign(lab.configOf(100).keys, { lock: 'backup' }),
+    'with a lock': (lab) => Object.assign(lab.configOf(100), { lock: 'backup' }),
     'with a task': ({ sim }) =>
       void startTask(sim, sim.nodes[0]!, { type: 'qmmove', id: '100', user: 'root@pam' }, (task) => task.sleep(900)),
     'that is paused': (lab) => lab.call('POST', `${path}/status/suspend`),
@@ -213,7 +213,7 @@ test("probes that all fail together are one card about Quorum's own network", as
 })
 
 test('after a failover, a guest with an agent answers again, and one without has only started', async () => {
-  const lab = await OutageLab.start({ nodeCount: 3, guests: [], probed: [] })
+  const lab = await OutageLab.start({ nodeCount: 3, guests: [], probed: [], pollSeconds: 6 })
   addGuest(lab.sim, { vmid: 100, name: 'web', node: 'pve1', state: 'ha', keys: { agent: '1' } })
   addGuest(lab.sim, { vmid: 101, name: 'db', node: 'pve1', state: 'ha', keys: {} })
   await lab.pass(90)

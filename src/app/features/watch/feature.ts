@@ -10,7 +10,7 @@ import type { SignalStore } from '../../../features/watch/signals/signal-store.t
 import { openIncidents } from '../incidents/incidents.ts'
 import type { Feature, RunningInBot } from '../types.ts'
 import { monitorLoops } from './monitor-loops.ts'
-import { openSignals } from './signals.ts'
+import { openSignals, startSignalMonitor } from './signals.ts'
 import { openEventLog, readWatchMetrics, startWatchers } from './watch.ts'
 
 declare module '../../../core/services.ts' {
@@ -43,5 +43,12 @@ export const watchFeature = {
     return running
   },
 
-  startInWorker: startWatchers,
+  startInWorker(context) {
+    const { runtime, config, readers } = context
+    const stopping = new AbortController()
+    const monitors = new Map(
+      config.clusters.map((cluster) => [cluster.name, startSignalMonitor(context, cluster, stopping.signal)]),
+    )
+    return { ...startWatchers(runtime, config, readers, monitors), abort: () => stopping.abort() }
+  },
 } satisfies Feature

@@ -6,6 +6,7 @@
  * comparison after a crash.
  */
 
+import type { Config } from '../../../config.ts'
 import { steadyNow } from '../../../core/time.ts'
 import { openCounterStore, withCounterReadings } from '../../../features/usage/counters.ts'
 import { ClusterPoller } from '../../../features/watch/cluster-poller.ts'
@@ -15,11 +16,9 @@ import type { SignalMonitor } from '../../../features/watch/signals/monitor.ts'
 import type { WatchState } from '../../../features/watch/state.ts'
 import type { UnwatchedPeriod } from '../../../features/watch/unwatched.ts'
 import { Watcher } from '../../../features/watch/watcher.ts'
-import type { Proxmox } from '../../../proxmox/port.ts'
+import type { Clusters, Proxmox } from '../../../proxmox/port.ts'
 import type { Runtime } from '../../runtime.ts'
-import type { Running, WorkerContext } from '../types.ts'
 import { countLoopError } from './loop-health.ts'
-import { startSignalMonitor } from './signals.ts'
 import { reportUnwatched } from './unwatched.ts'
 
 type Connections = Pick<Runtime, 'queueRedis' | 'subscriber' | 'prefix' | 'recordCrypto'>
@@ -84,10 +83,13 @@ export function createWatcher(parts: {
   })
 }
 
-/** Starts a watcher and a signal monitor for each cluster. */
-export function startWatchers(context: WorkerContext): Running {
-  const { runtime, config, readers: clusters } = context
-  const stopping = new AbortController()
+/** Starts a watcher for each cluster. `monitors` has the signal monitors of those clusters that have one. */
+export function startWatchers(
+  runtime: Runtime,
+  config: Config,
+  clusters: Clusters,
+  monitors?: ReadonlyMap<string, SignalMonitor | undefined>,
+) {
   const watchers = config.clusters.map(({ name, pollMs, tokens }) =>
     createWatcher({
       cluster: name,
@@ -98,7 +100,7 @@ export function startWatchers(context: WorkerContext): Running {
       clock: { now: Date.now, steady: () => performance.now() },
       clusterTime: runtime.labTime,
       token: tokens.read?.id,
-      signals: startSignalMonitor(context, { name, pollMs }, stopping.signal),
+      signals: monitors?.get(name),
       // A simulated cluster stands still while its lab is stopped, so nothing is missed there.
       onUnwatched: runtime.labTime ? undefined : (period) => reportUnwatched(runtime, name, period),
       warn: (about, text) => runtime.log.warn(about, text),
@@ -108,7 +110,7 @@ export function startWatchers(context: WorkerContext): Running {
   )
 
   for (const watcher of watchers) watcher.start()
-  return { abort: () => stopping.abort(), close: () => Promise.all(watchers.map((watcher) => watcher.stop())) }
+  return { close: () => Promise.all(watchers.map((watcher) => watcher.stop())) }
 }
 
 /** `top` needs an earlier reading of the guests' counters, and the watcher has the list anyway. */

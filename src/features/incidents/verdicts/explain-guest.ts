@@ -32,6 +32,7 @@ import { findGuest } from '../../../core/guests/find.ts'
 import { defineTexts, interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import { commandButton, type Field, type State } from '../../../core/message.ts'
 import { bestEffort, observe, type Reason } from '../../../core/observed.ts'
+import { isRoleAtLeast } from '../../../core/roles.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import { describeAnswers } from '../../watch/signals/describe.ts'
 import { findVerdict } from '../../watch/signals/signals.ts'
@@ -168,7 +169,8 @@ async function explainSubject(context: Context, clusterFacts: ClusterFacts, subj
     return explainSilence(guest, verdict, clusterFacts.incidents, renderContext)
   }
 
-  const screens = listScreenCommands([{ guest: subject.sid }], caller.language)
+  const maySeeScreen = isRoleAtLeast(caller.role, 'operator')
+  const screens = maySeeScreen ? listScreenCommands([{ guest: subject.sid }], caller.language) : []
   const actions = [...(card.actions ?? []), ...screens.map(({ line, label }) => commandButton(line, label))]
   const fields = [...(card.fields ?? []), ...describeAnswers(signals, guest, caller)]
   return actions.length === 0 ? { ...card, fields } : { ...card, fields, actions }

@@ -230,27 +230,29 @@ export class SignalMonitor {
   async #recordMiss(roster: Roster, member: Member, kind: SignalKind, askedAtMs: number): Promise<void> {
     const { signals } = member
     const state = judgeSignal(signals[kind], 0)
-    const isOpen = state !== 'unproven' && state !== 'silent'
-    const counts = isOpen && !(await this.#isMissExcused(roster, member, kind))
+    const mayCount = state !== 'unproven' && state !== 'silent' && !(await this.#isMissExcused(roster, member, kind))
     const { count: earlierCount = 0, sinceMs = askedAtMs } = signals[kind]?.misses ?? {}
-    const isLast = counts && earlierCount + 1 === missesUntilSilent
+    const isLast = mayCount && earlierCount + 1 === missesUntilSilent
 
     if (isLast && (await this.#isAnotherGuest(member, kind))) {
       Object.assign(signals, { probe: undefined, agent: undefined, firstSeenAtMs: this.#now() })
       return
     }
 
+    // Probes fail side by side, so another one may have found the outage during the waits above.
+    const isCutOff = kind === 'probe' && this.#probeOutage !== undefined
     signals[kind] = { ...signals[kind], readAtMs: this.#now(), gap: undefined }
-    if (counts) signals[kind].misses = { count: earlierCount + 1, sinceMs }
-    else forgetPendingMisses(signals, [kind])
+    if (!mayCount || isCutOff) return forgetPendingMisses(signals, [kind])
+
+    signals[kind].misses = { count: earlierCount + 1, sinceMs }
     if (isLast && kind === 'probe') this.#checkProbeOutage(roster, sinceMs)
   }
 
   async #isMissExcused(roster: Roster, member: Member, kind: SignalKind): Promise<boolean> {
+    if (roster.isMissExpected(member, kind, this.#now())) return true
+
     const { sid, row, signals } = member
-    const isAnnounced = await this.#options.isAnnounced({ sid, node: row.node, firstSeenAtMs: signals.firstSeenAtMs })
-    const isCutOff = kind === 'probe' && this.#probeOutage !== undefined
-    return isAnnounced || isCutOff || roster.isMissExpected(member, kind, this.#now())
+    return this.#options.isAnnounced({ sid, node: row.node, firstSeenAtMs: signals.firstSeenAtMs })
   }
 
   /** A guest can be deleted and its VMID used again between two lists, or while no worker runs. */
