@@ -56,7 +56,7 @@ export default defineCommand({
         broken: 'Listed as running, but not working',
         silent: 'Listed as running, but their probe fails',
         agentSilent: 'Their guest agent does not answer',
-        agentSilentCount: '{count} VMs with a silent guest agent',
+        agentSilentCount: 'no answer from the guest agent of {count} VMs',
         paused: 'Paused',
         pausedCount: '{count} guests paused',
         unfamiliar: 'In a state that Quorum does not know',

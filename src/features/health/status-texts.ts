@@ -19,7 +19,7 @@ export const statusTexts = defineTexts({
     broken: 'Not working',
     silentGuests: '{count} guests not answering',
     silent: 'Probe fails',
-    silentAgents: '{count} VMs with a silent guest agent',
+    silentAgents: 'no answer from the guest agent of {count} VMs',
     'agent-silent': 'Guest agent does not answer',
     unfamiliarGuests: '{count} guests in an unfamiliar state',
     unfamiliar: 'Unfamiliar state',

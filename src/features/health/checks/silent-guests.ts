@@ -92,7 +92,7 @@ const ambiguousProbe = defineFindingKind({
 
 export const silentGuests: Check = {
   id: 'answers',
-  title: { en: 'Guests that answer', es: 'Guests que responden' },
+  title: { en: 'Guest responses', es: 'Respuesta de los guests' },
   kinds: [probeFails, agentSilent, probesFail, agentStopped, untrustedProbe, misaddressedProbe, ambiguousProbe],
 }
 
