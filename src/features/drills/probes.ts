@@ -11,6 +11,7 @@ import { lookup } from 'node:dns'
 import { request as http } from 'node:http'
 import { request as https } from 'node:https'
 import { connect, isIP, type LookupFunction } from 'node:net'
+import { TLSSocket } from 'node:tls'
 import { type ClusterScope, findEntry, onlyCluster, toAmbiguityError } from '../../cluster/nodes/ownership.ts'
 import { isLinkLocal, isLoopback } from '../../config/address.ts'
 import { listEntries } from '../../config/entry-keys.ts'
@@ -152,7 +153,10 @@ function probeHttp(url: URL, { lookup, timeoutMs }: ConnectOptions): Promise<Sig
       response.destroy()
       resolve((response.statusCode ?? 500) < 500 ? 'answer' : 'miss')
     })
-    request.once('error', (error) => resolve(classifyError(error)))
+    request.once('error', (error) => {
+      const isUntrusted = request.socket instanceof TLSSocket && Boolean(request.socket.authorizationError)
+      resolve(isUntrusted ? 'certificate' : classifyError(error))
+    })
     request.end()
   })
 }
@@ -160,13 +164,11 @@ function probeHttp(url: URL, { lookup, timeoutMs }: ConnectOptions): Promise<Sig
 class ForbiddenAddress extends Error {}
 
 const noAnswerCode = /^(?:E(?:CONNREFUSED|CONNRESET|PIPE|TIMEDOUT|HOSTUNREACH|HOSTDOWN|NETUNREACH)|ABORT_ERR)$/
-const certificateCode = /CERT|SIGNATURE|ISSUER/
 
 /** Only a connection that fails is a miss. A name that does not resolve, for example, says nothing about the guest. */
 function classifyError(error: NodeJS.ErrnoException): SignalOutcome {
   if (error instanceof ForbiddenAddress) return 'forbidden-address'
-  if (noAnswerCode.test(error.code ?? '')) return 'miss'
-  return certificateCode.test(error.code ?? '') ? 'certificate' : 'probe-error'
+  return noAnswerCode.test(error.code ?? '') ? 'miss' : 'probe-error'
 }
 
 /** Checks the address in the same look-up that the connection uses, so that it cannot change in between. */

@@ -38,7 +38,7 @@ describe('a loss of quorum', () => {
     await lab.pass(300)
     expect(lab.incidents).toMatchObject([{ state: 'open', alerts: 1 }])
     expect(lab.card().text).toMatch(/^db is not running\. web has started on pve1 \(downtime (9|10|11) min/)
-    expect(buttons(lab.card())).toEqual(['Start db'])
+    expect(buttons(lab.card())).toEqual(['Start db', 'Screen of web'])
 
     await lab.startGuest(101)
     await lab.pass(12)

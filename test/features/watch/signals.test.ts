@@ -223,5 +223,5 @@ test('after a failover, a guest with an agent answers again, and one without has
   expect(lab.incidents).toHaveLength(1)
   expect(lab.card().text).toMatch(/web answers again on pve\d \(downtime/)
   expect(lab.card().text).toMatch(/db has started on pve\d \(downtime/)
-  expect(lab.card().actions).toContainEqual({ id: 'run.vm.screen.101', label: 'Screen' })
+  expect(lab.card().actions).toContainEqual({ id: 'run.vm.screen.101', label: 'Screen of db' })
 })

@@ -53,7 +53,7 @@ export function describeIncidentOutlook(incident: Incident, context: RenderConte
   if (isFaultIncident(incident)) return faultIncidentOutlook(incident, context)
 
   const outlook = isOutage(incident) ? describeOutage(incident, context) : describeFailure(incident, context)
-  const screens = listScreenCommands(listGuestsToLookAt(incident), context.language)
+  const screens = listScreenCommands(listGuestsToLookAt(incident), context.language, incident.affected.length)
   return { ...outlook, commands: [...outlook.commands, ...screens] }
 }
 

@@ -11,15 +11,19 @@ const texts = defineTexts({
 
 const maxScreens = 3
 
-/** Containers have no screen, and are left out. */
+/**
+ * Containers have no screen, and are left out.
+ * @param guestsOnCard with several, each button names its VM
+ */
 export function listScreenCommands(
   guests: readonly Pick<AffectedGuest, 'guest' | 'name'>[],
   language: Language,
+  guestsOnCard = guests.length,
 ): { line: string; label: string }[] {
   const { screen, screenOf } = texts[language]
   const vms = guests.filter(({ guest }) => guest.startsWith('vm:'))
   return vms.slice(0, maxScreens).map((vm) => ({
     line: `vm screen ${vmidOfSid(vm.guest)}`,
-    label: guests.length === 1 ? screen : interpolate(screenOf, { guest: getGuestName(vm) }),
+    label: guestsOnCard === 1 ? screen : interpolate(screenOf, { guest: getGuestName(vm) }),
   }))
 }
