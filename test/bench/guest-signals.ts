@@ -1,8 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { Redis } from 'ioredis'
+import { openSignalStore } from '../../src/features/watch/signals/signal-store.ts'
+import type { GuestSignals } from '../../src/features/watch/signals/signals.ts'
 import { TestInstallation } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
 import type { BenchInstallation } from './installation.ts'
-import { configureClusters, largeCluster, size, startBotProcess } from './large-cluster.ts'
+import { configureClusters, largeCluster, size, startBotProcess, vmids } from './large-cluster.ts'
 import { watchMemory } from './process-usage.ts'
 
 /** By then the worker asks guests, and a round of health checks is under way. */
@@ -12,6 +15,22 @@ const countedSeconds = 60
 /** What the watcher reads in its polls, however many guests there are. */
 const pollPath = /^\/cluster\/(?:ha\/status\/\w+|status|resources|tasks|config\/(?:qdevice|nodes))$|\/replication$/
 const signalPath = /\/agent\/info$/
+
+/** The first round through all agents takes hours, so the worker starts with what it would have saved after it. */
+async function rememberAgents({ redis: { url }, recordCrypto }: TestInstallation, nowMs: number): Promise<void> {
+  const atMs = nowMs - 3600_000
+  const answered = { askedAtMs: atMs, readAtMs: atMs, answeredAtMs: atMs }
+  const entries = vmids.map((vmid): [string, GuestSignals] => {
+    const agent = vmid % 5 === 3 ? { askedAtMs: atMs, gap: 'no-agent' as const } : answered
+    return [`vm:${vmid}`, { name: `app${vmid}`, firstSeenAtMs: atMs, agent }]
+  })
+  const coverage = { runningCount: 0, watchedCounts: { probe: 0, agent: 0 }, unwatchedCounts: {}, agentRoundMs: 0 }
+
+  const redis = new Redis(url)
+  const store = openSignalStore({ redis, prefix: 'signals', recordCrypto, now: Date.now })
+  await store.save('main', { savedAtMs: atMs, clockOffsetMs: 0, guests: Object.fromEntries(entries), coverage })
+  redis.disconnect()
+}
 
 /** All requests of a worker with the usual poll interval while it asks agents and runs the health checks, and what that covers. */
 export async function measure(bench: BenchInstallation): Promise<Figure[]> {
@@ -25,6 +44,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
     return carryOut()
   }
 
+  await rememberAgents(installation, cluster.clock.now() * 1000)
   const settings = { clusters: configureClusters(installation, '2s'), health: { every: '10s' } }
   const worker = await installation.worker('signals', settings)
   const bot = await startBotProcess(bench, await installation.environment('signals', settings))

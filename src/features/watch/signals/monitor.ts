@@ -64,12 +64,11 @@ export class SignalMonitor {
   #roster: Roster | undefined
   #probeOutage: ProbeOutage | undefined
   #state: WatchState | undefined
-  #lists: { [Name in keyof Lists]?: Lists[Name] | undefined } = {}
+  #tasks: Lists['tasks'] | undefined
   /** When each of these last arrived, on the monotonic clock. */
   readonly #arrivals = { snapshot: -Infinity, resources: -Infinity, tasks: -Infinity }
-  /** When the roster was last updated, on Proxmox's clock. */
+  /** When the roster was last updated, on Proxmox's clock. It is 0 until the first list after loading. */
   #listedAtMs = 0
-  #hasNewLists = false
   #turn = 0
   #savedAt = -Infinity
   #unsaved: 'nothing' | 'readings' | 'verdicts' = 'nothing'
@@ -94,23 +93,23 @@ export class SignalMonitor {
     this.#arrivals.snapshot = now
     if (resources) this.#arrivals.resources = now
     if (tasks) this.#arrivals.tasks = now
-    this.#lists = { resources: resources ?? this.#lists.resources, tasks: tasks ?? this.#lists.tasks }
-    this.#hasNewLists ||= resources !== undefined
-    return resources && this.#report()
+    this.#tasks = tasks ?? this.#tasks
+    if (!resources || !this.#tasks || !this.#roster || state?.freshness.state !== 'fresh') return undefined
+
+    this.#updateRoster(this.#roster, { resources, tasks: this.#tasks }, state)
+    return this.#report(this.#roster)
   }
 
   async takeTurn(): Promise<void> {
-    const state = this.#state
-    const { resources, tasks } = this.#lists
-    if (!this.#isWatcher() || !state || !resources || !tasks) return
+    if (!this.#isWatcher()) return
 
     const roster = this.#roster ?? (await this.#load())
-    if (state.freshness.state !== 'fresh' || !this.#areListsCurrent()) {
+    if (this.#listedAtMs === 0) return
+    if (this.#state?.freshness.state !== 'fresh' || !this.#areListsCurrent()) {
       for (const { signals } of roster.members.values()) forgetPendingMisses(signals)
       return
     }
 
-    if (this.#hasNewLists) this.#updateRoster(roster, { resources, tasks }, state)
     this.#startProbes(roster)
     this.#startAgentQuestion(roster)
     await this.#saveIfDue(roster)
@@ -134,14 +133,13 @@ export class SignalMonitor {
   async #load(): Promise<Roster> {
     const stored = await this.#options.store.read(this.#options.cluster)
     this.#probeOutage = stored?.probeOutage
-    this.#hasNewLists = true
+    this.#listedAtMs = 0
     this.#roster = new Roster(stored?.guests ?? {}, this.#now())
     return this.#roster
   }
 
   #updateRoster(roster: Roster, lists: Lists, state: WatchState): void {
     const nowMs = this.#now()
-    this.#hasNewLists = false
     this.#listedAtMs = nowMs
     roster.update(lists, state, nowMs)
 
@@ -280,11 +278,9 @@ export class SignalMonitor {
   }
 
   /** The verdicts on the guests that are silent, or were reported as such. */
-  #report(): SignalReport | undefined {
-    if (!this.#roster) return undefined
-
+  #report({ members }: Roster): SignalReport {
     const report: SignalReport = { verdicts: {}, probes: this.#probeOutage ?? 'unknown' }
-    for (const { sid, signals, bootedAtMs } of this.#roster.members.values()) {
+    for (const { sid, signals, bootedAtMs } of members.values()) {
       if (!this.#probeOutage && judgeSignal(signals.probe, bootedAtMs) === 'answers') report.probes = 'answer'
 
       const reported = this.#state?.silence?.guests[sid]?.silence

@@ -20,7 +20,8 @@ import {
 
 export interface Member {
   sid: string
-  row: ListedGuest
+  /** A copy that is updated in place, so that no list of 10,000 guests stays in memory. */
+  row: Pick<ListedGuest, 'vmid' | 'kind' | 'node' | 'uptime'>
   signals: GuestSignals
   isRunning: boolean
   /** It runs on a node that is online, without a lock or a task. */
@@ -68,17 +69,18 @@ export class Roster {
       }
     }
 
-    const unlisted = new Set(this.members.keys())
     for (const row of resources.guests) {
       const member = this.#follow(row, state, nowMs)
       member.isAskable = member.isRunning && !row.lock && !busy.has(`${row.node}/${row.vmid}`)
       member.bootedAtMs = Math.max(member.bootedAtMs, poweredAtMsByVmid.get(String(row.vmid)) ?? 0)
       if (!member.isAskable) forgetPendingMisses(member.signals)
-      unlisted.delete(member.sid)
     }
 
     // The next guest with that VMID is another one.
-    for (const sid of unlisted) this.members.delete(sid)
+    if (this.members.size > resources.guests.length) {
+      const listed = new Set(resources.guests.map(getCachedSid))
+      for (const sid of this.members.keys()) if (!listed.has(sid)) this.members.delete(sid)
+    }
     this.#stored = {}
     this.#troubledNodes = findTroubledNodes(resources, state)
   }
@@ -91,15 +93,17 @@ export class Roster {
     let member = this.members.get(sid)
     const isNewProcess = !member?.isRunning || row.uptime < member.row.uptime
     if (!member) {
-      const signals = this.#stored[sid] ?? { name, node, firstSeenAtMs: nowMs }
-      member = { sid, row, signals, isRunning: false, isAskable: false, bootedAtMs: 0 }
+      const signals = this.#stored[sid] ?? { name, firstSeenAtMs: nowMs }
+      const { vmid, kind, uptime } = row
+      member = { sid, row: { vmid, kind, node, uptime }, signals, isRunning: false, isAskable: false, bootedAtMs: 0 }
       this.members.set(sid, member)
     }
 
-    member.row = row
+    if (member.row.node !== node) member.row.node = node
+    member.row.uptime = row.uptime
     member.isRunning = condition === 'works'
     if (member.isRunning) {
-      Object.assign(member.signals, { name, node })
+      if (member.signals.name !== name) member.signals.name = name
       if (isNewProcess) member.bootedAtMs = nowMs - row.uptime * 1000
     } else if (condition !== 'unknown' && condition !== 'busy') {
       // A guest that is stopped, paused or frozen is not silent, and has not answered either.

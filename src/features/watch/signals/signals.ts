@@ -38,7 +38,6 @@ export interface SignalRecord {
 
 export interface GuestSignals extends Partial<Record<SignalKind, SignalRecord | undefined>> {
   name: string
-  node: string
   firstSeenAtMs: number
 }
 
