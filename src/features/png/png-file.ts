@@ -3,7 +3,7 @@
  * enough: the header (IHDR), the palette if there is one (PLTE), the deflated rows (IDAT) and the end (IEND).
  */
 import { promisify } from 'node:util'
-import { crc32, deflate } from 'node:zlib'
+import { crc32, deflate, type ZlibOptions } from 'node:zlib'
 
 interface PngContent {
   width: number
@@ -20,9 +20,13 @@ export const rowsPerTurn = 50
 const signature = Buffer.from('89504e470d0a1a0a', 'hex')
 const bitsPerSample = 8
 const colorTypes = { rgb: 2, indexed: 3 }
+/** zlib returns to the event loop for each chunk of output, which by default is only 16 KiB. */
+const outputChunkBytes = 256 * 1024
 
-/** @param level zlib's, from 1 (fastest) to 9 (smallest) */
-export async function writePng({ width, height, rows, palette }: PngContent, level: number): Promise<Buffer> {
+export async function writePng(
+  { width, height, rows, palette }: PngContent,
+  compression: ZlibOptions,
+): Promise<Buffer> {
   const header = Buffer.alloc(13)
   header.writeUInt32BE(width, 0)
   header.writeUInt32BE(height, 4)
@@ -30,13 +34,10 @@ export async function writePng({ width, height, rows, palette }: PngContent, lev
 
   const parts = [signature, ...toChunk('IHDR', header)]
   if (palette) parts.push(...toChunk('PLTE', palette))
-  parts.push(...toChunk('IDAT', await promisify(deflate)(rows, { level, chunkSize: outputChunkBytes })))
+  parts.push(...toChunk('IDAT', await promisify(deflate)(rows, { ...compression, chunkSize: outputChunkBytes })))
   parts.push(...toChunk('IEND', Buffer.alloc(0)))
   return Buffer.concat(parts)
 }
-
-/** zlib returns to the event loop for each chunk of output, and its default of 16 KiB makes a photo slow. */
-const outputChunkBytes = 256 * 1024
 
 function toChunk(type: string, data: Buffer): Buffer[] {
   return [toUint32(data.length), Buffer.from(type), data, toUint32(crc32(data, crc32(type)))]

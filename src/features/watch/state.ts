@@ -45,7 +45,7 @@ export interface WatchState {
   faults?: FaultsState | undefined
   /** Guests that run and do not answer. Absent until one was reported. */
   silence?: SilenceState | undefined
-  /** The start tasks that still run or have failed, as the last list of tasks had them. */
+  /** The start tasks that still run or have failed. */
   openStarts?: readonly Task[] | undefined
   /** By `storage/node`. */
   storages: Readonly<Record<string, StorageState>>
@@ -243,6 +243,8 @@ export interface TaskState {
   migrating: readonly string[]
   /** VMIDs that HA could not start lately because a rollback, restore, reboot or backup had locked them. */
   busy?: readonly string[]
+  /** By node, seconds on its clock: every task that ended before has been seen. Absent until a list has been read. */
+  readUntil?: Readonly<Record<string, number>>
 }
 
 export interface ReplicationState {
