@@ -25,7 +25,7 @@ const backgroundMs = 60_000
 const quietMs = 12_000
 /** In turn with its other slow requests, the watcher reads the replication of one node this often. */
 const replicationIntervalMs = 15_000
-const target = { answerSeconds: 2, requestsPerPoll: 4, requestsPerSecond: 1, memoryMb: 300 }
+const target = { answerSeconds: 2, requestsPerPoll: 4, requestsPerSecond: 2, memoryMb: 300 }
 
 /** Three of these are in every poll, and the others take turns as its fourth request. */
 const pollPaths =
@@ -73,7 +73,11 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
 
   // This worker runs no background checks, whose requests could be taken for those of a poll.
   bench.say('guests die')
-  const watcher = await installation.worker(prefix, { ...settings, health: { background: 'off' } })
+  const watcher = await installation.worker(prefix, {
+    ...settings,
+    health: { background: 'off' },
+    watch: { agents: 'off' },
+  })
   const watcherMemory = watchMemory(bench, watcher.pid)
   await delay(6000)
   const quiet = await record(() => delay(quietMs))

@@ -89,7 +89,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
     cluster.begin([name(0), name(1), name(2)])
     cluster.show(frameOf(size))
     const clusters = [{ name: 'main', endpoints: cluster.urls, token, tls: { ca }, poll: '2s' }]
-    const worker = await installation.worker(`size${size.guests}`, { clusters })
+    const worker = await installation.worker(`size${size.guests}`, { clusters, watch: { agents: 'off' } })
     await delay(watchedMs / 4)
     await waitBetweenPolls(cluster)
     cluster.asked.length = 0
