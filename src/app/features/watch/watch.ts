@@ -5,12 +5,14 @@
  * `EventLog` in Redis, from which incidents are made. Because the state is stored, another worker continues the
  * comparison after a crash.
  */
+
 import type { Config } from '../../../config.ts'
 import { steadyNow } from '../../../core/time.ts'
 import { openCounterStore, withCounterReadings } from '../../../features/usage/counters.ts'
 import { ClusterPoller } from '../../../features/watch/cluster-poller.ts'
 import { compareSnapshot } from '../../../features/watch/compare.ts'
 import { EventLog } from '../../../features/watch/event-log.ts'
+import type { SignalMonitor } from '../../../features/watch/signals/monitor.ts'
 import type { WatchState } from '../../../features/watch/state.ts'
 import type { UnwatchedPeriod } from '../../../features/watch/unwatched.ts'
 import { Watcher } from '../../../features/watch/watcher.ts'
@@ -43,6 +45,8 @@ export function createWatcher(parts: {
   onUnwatched?: ((period: UnwatchedPeriod) => Promise<void>) | undefined
   /** The id of the client's token, for the advice when Proxmox refuses it. */
   token?: string | undefined
+  /** It gets each snapshot, and adds whether guests answer. */
+  signals?: Pick<SignalMonitor, 'observe'> | undefined
 }): Watcher {
   const { cluster, clusterTime, clock, warn } = parts
   const withClockSkew = (state: WatchState | undefined) =>
@@ -64,11 +68,11 @@ export function createWatcher(parts: {
 
   return new Watcher({
     ...parts,
-    poll: async (state, time) => ({
-      ...(await poller.poll(state, time)),
-      simulatedGapMs: measureSimulatedGap(),
-      token: parts.token,
-    }),
+    async poll(state, time) {
+      const snapshot = await poller.poll(state, time)
+      const signals = parts.signals?.observe(snapshot, state)
+      return { ...snapshot, signals, simulatedGapMs: measureSimulatedGap(), token: parts.token }
+    },
     compare: (state, snapshot, earlierEvents) =>
       compareSnapshot(cluster, withClockSkew(state), snapshot, earlierEvents),
     onError(error) {
@@ -79,8 +83,13 @@ export function createWatcher(parts: {
   })
 }
 
-/** Starts a watcher for each cluster. */
-export function startWatchers(runtime: Runtime, config: Config, clusters: Clusters) {
+/** Starts a watcher for each cluster. `monitors` has the signal monitors of those clusters that have one. */
+export function startWatchers(
+  runtime: Runtime,
+  config: Config,
+  clusters: Clusters,
+  monitors?: ReadonlyMap<string, SignalMonitor | undefined>,
+) {
   const watchers = config.clusters.map(({ name, pollMs, tokens }) =>
     createWatcher({
       cluster: name,
@@ -91,6 +100,7 @@ export function startWatchers(runtime: Runtime, config: Config, clusters: Cluste
       clock: { now: Date.now, steady: () => performance.now() },
       clusterTime: runtime.labTime,
       token: tokens.read?.id,
+      signals: monitors?.get(name),
       // A simulated cluster stands still while its lab is stopped, so nothing is missed there.
       onUnwatched: runtime.labTime ? undefined : (period) => reportUnwatched(runtime, name, period),
       warn: (about, text) => runtime.log.warn(about, text),
