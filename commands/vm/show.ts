@@ -36,6 +36,7 @@ import { explainGuest, readGuestContext } from '../../src/features/incidents/ver
 import { toDataUrl } from '../../src/features/png/data-url.ts'
 import { readTestFields } from '../../src/features/restore-tests/guest-fields.ts'
 import { restoreTestTexts } from '../../src/features/restore-tests/texts.ts'
+import { describeAnswers } from '../../src/features/watch/signals/describe.ts'
 import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
 
@@ -137,25 +138,30 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
     if (!isNodeOffline || caller.pools !== undefined) throw error
     return { card: await explainGuest(context, await readGuestContext(context), args.guest) }
   }
-  const [details, muteFields] = await Promise.all([
+  const [details, muteFields, signals] = await Promise.all([
     readDetails(context, stored),
     readMuteFields(context, sidOf(stored.guest)),
+    services.signals?.read(cluster),
   ])
 
   const { guest } = stored
   const current = { ...stored, config: withoutPending(stored.config, details.pending) }
+  const answers = describeAnswers(signals, toCurrentGuest(stored), caller)
+  const isSilent = answers.some(({ tone }) => tone !== 'good')
   const fields = [
     ...describeState(context, current, details),
+    ...answers,
     ...muteFields,
     ...describeConfig(context, current).map(asDetail),
   ]
   if (isWorking(toCurrentGuest(stored))) fields.push(...loadFields(guest, translate, strings))
 
   const card: Answer = { title: buildTitle(context, stored), fields }
-  if (isTroubled(toCurrentGuest(stored))) card.state = 'warning'
+  if (isTroubled(toCurrentGuest(stored)) || isSilent) card.state = 'warning'
   if (details.chart)
     card.image = { alt: translate('picture', { guest: guestTitle(guest) }), url: toDataUrl(details.chart) }
   card.actions = listActions(stored).map((action) => guestButton(action, guest.vmid, strings))
+  if (isSilent && guest.kind === 'qemu') card.actions.unshift(guestButton('vm screen', guest.vmid, strings))
   return { card, guest }
 }
 

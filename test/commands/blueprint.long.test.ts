@@ -170,7 +170,7 @@ describe('a verdict', () => {
     } as never)
     return { result: values?.result, told: fields?.map(({ value }) => value), warnings }
   }
-  const met = 'passed\nWin11 recovered on pve2 in 60 s (expected: pve2, within 180 s)'
+  const met = 'passed\nWin11 started on pve2 in 60 s (expected: pve2, within 180 s)'
 
   test('is passed when every drill did as the file expects', async () => {
     expect(await verdictOf({})).toEqual({ result: 'passed', told: [met, met], warnings: [] })
@@ -180,14 +180,14 @@ describe('a verdict', () => {
     [
       'another node',
       { guests: [{ sid: 'vm:100', to: 'pve3', downSeconds: 60 }] },
-      'Win11: recovered on pve3 in 60 s (expected: pve2,',
+      'Win11: started on pve3 in 60 s (expected: pve2,',
     ],
     [
       'too late',
       { guests: [{ sid: 'vm:100', to: 'pve2', downSeconds: 181 }] },
-      'Win11: recovered on pve2 in 181 s (expected: pve2,',
+      'Win11: started on pve2 in 181 s (expected: pve2,',
     ],
-    ['nowhere', { guests: [{ sid: 'vm:100' }] }, 'Win11: not recovered (expected: pve2,'],
+    ['nowhere', { guests: [{ sid: 'vm:100' }] }, 'Win11: not started (expected: pve2,'],
     ['stopped', { verdict: 'stopped', stop: 'quorum was lost' }, 'stopped: quorum was lost'],
     ['not as predicted', { verdict: 'failed' }, 'not everything happened as predicted. See: drill report j-3.001'],
   ])('is FAILED, and no other drill is begun: %s', async (_, first, why) => {

@@ -115,6 +115,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   },
   'watch-beat': { schema: z.object({ at: number, watchedMs: number, view: object }), fromFormat1: upgradeLastPoll },
   'watch-event': { schema: event },
+  'guest-signals': defineRecord({ savedAtMs: number, clockOffsetMs: number, guests: object, coverage: object }),
   'watch-look': { schema: object },
   incident: {
     schema: z.object({

@@ -1,7 +1,6 @@
 /**
  * The services of drills. A drill breaks a node on purpose, measures how its guests recover, and puts everything back.
  */
-
 import type { PowerControl, PowerReader } from '../../cluster/nodes/power-device.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { ClusterSignals } from '../watch/signals/signals.ts'

@@ -6,7 +6,6 @@
  * machine, so loopback and link-local addresses are refused, also when a host name resolves to one. Only the lab, whose
  * simulated guests listen on this machine, may use them.
  */
-
 import { lookup } from 'node:dns'
 import { request as http } from 'node:http'
 import { request as https } from 'node:https'

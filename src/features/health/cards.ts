@@ -6,7 +6,6 @@
  * something that could not be checked. A card is green only without active findings and with nothing unknown. Chat
  * platforms limit a message's size, so what does not fit is attached as a file.
  */
-
 import { describeTokenFault, tokenTexts } from '../../cluster/access/token-faults.ts'
 import { asDetail } from '../../core/cards/marks.ts'
 import { interpolate, type Locale } from '../../core/language.ts'

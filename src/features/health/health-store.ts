@@ -5,7 +5,6 @@
  * All records are signed with Quorum's key. A brief is stored twice, as a record and as a BullMQ job scheduler, and the
  * two writes are ordered so that a crash between them leaves only a scheduler, which posts nothing.
  */
-
 import type { TokenFault } from '../../cluster/access/token-faults.ts'
 import type { Locale } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'

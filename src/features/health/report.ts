@@ -30,6 +30,7 @@ export const gaps = [
   'not-running',
   'unread-node',
   'not-asked',
+  'left-out',
 ] as const
 
 export type Gap = (typeof gaps)[number]

@@ -5,6 +5,7 @@
  * the finished report is stored, so a crash leaves the previous one. A person's run and the background run can overlap;
  * the one that ends later merges the two reports.
  */
+import { isTestCopy } from '../../cluster/backups/test-copy.ts'
 import { hasLeftCluster, listRemainingNodes } from '../../core/evidence/node-liveness.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { mapParallel } from '../../core/parallel.ts'
@@ -68,7 +69,7 @@ export async function runChecks(
     services: { ...services, volumes: (name) => gateCalls(services.volumes(name), gate) },
     cluster,
     signal,
-    resources,
+    resources: { ...resources, guests: resources.guests.filter((guest) => !isTestCopy(guest)) },
     onlineNodes: listRemainingNodes(resources.nodes),
     nowSeconds,
     readNodeVersion: shareNodeVersions(gatedProxmox),

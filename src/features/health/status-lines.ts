@@ -6,7 +6,6 @@
  * `Observed`, which means known or unknown with a reason, so that their failed request shows as "unknown" and not as
  * "fine". The texts belong to the command and arrive through `translate`.
  */
-
 import { describeCondition } from '../../cluster/guests/describe-guest.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { describeUnread } from '../../cluster/guests/prediction.ts'

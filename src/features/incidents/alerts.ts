@@ -5,7 +5,6 @@
  * whenever that number rises. For example, a warning that turns critical alerts again even if it was acknowledged. A
  * node that drops out again a minute after its return does not alert the person who has acknowledged its loss.
  */
-
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { clockSlackMs } from '../../core/time.ts'
 import { isWorse } from '../watch/severity.ts'

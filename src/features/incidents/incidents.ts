@@ -6,7 +6,6 @@
  * which appears as the card's thread. HA is Proxmox's high availability, which restarts guests of a failed node on
  * another one.
  */
-
 import type { Verdict } from '../../cluster/nodes/logs/verdict.ts'
 import type { ClusterEvent, Severity } from '../../core/cluster-events.ts'
 import type { GuestSignal } from '../../core/evidence/guest-condition.ts'

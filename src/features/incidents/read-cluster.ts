@@ -8,7 +8,6 @@
  * Without quorum (a majority of votes), the nodes may be split into partitions that do not see each other, such as pve1
  * and pve2 on one side and pve3 and pve4 on the other. Each partition is then found and asked separately.
  */
-
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import {
   type GuestCondition,

@@ -6,7 +6,6 @@
  * that is listed as failed is left out of the changes, and so is a resolved incident that says no more than that list.
  * Proxmox reuses VMIDs, so a recap of one guest covers only the time in which it had its VMID.
  */
-
 import { sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { isSilence, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'

@@ -6,7 +6,6 @@
  * Each source has limits: Proxmox drops old tasks, an offline node gives none, and lists are capped. Whatever may be
  * missing is returned as a `Gap`, so that the recap does not take missing data for a quiet night.
  */
-
 import type { AuditRecord } from '../../core/audit.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'

@@ -7,7 +7,6 @@
  * each node. When a node fails, the manager fences it (waits until it must have reset itself) and then recovers its
  * guests on other nodes. So a guest on a new node is a recovery or a migration, depending on the old node's state.
  */
-
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { compareCeph } from './ceph/compare.ts'
 import { EventCollector } from './event-collector.ts'

@@ -340,7 +340,7 @@ function judgeStops(reasons: StopReasons, context: Context): void {
     }
 
     // The guest has the whole time to start again once its backup has released it.
-    const since = verdict === 'backing-up' ? context.watchedMs : stop.since
+    const since = verdict === 'pending' ? context.watchedMs : stop.since
     storeGuest(sid, { ...watched, stop: { ...stop, since, isCovered: true } }, context)
   }
 }

@@ -2,7 +2,6 @@
  * The watcher's input: the answers of Proxmox to one poll. Each node answers with its own view, so a snapshot also
  * shows which node answered and whether that node had quorum (a majority of the cluster's votes).
  */
-
 import type {
   Guest,
   HaEntry,

@@ -16,10 +16,10 @@ import type { PendingStop } from './state.ts'
 
 /**
  * - `explained`: a task stopped the guest, or may have.
- * - `backing-up`: it is too early to tell. A backup has stopped it and will start it again, or tasks are still unread.
+ * - `pending`: it is too early to tell. A backup has stopped it and will start it again, or tasks are still unread.
  * - `unexplained`: the list covers the time of the stop, and has no such task.
  */
-type StopVerdict = 'explained' | 'backing-up' | 'unexplained'
+type StopVerdict = 'explained' | 'pending' | 'unexplained'
 
 const stoppingTasks =
   /^(qm|vz)(stop|shutdown|reboot|suspend|rollback|destroy|restore)$|^(qmigrate|vzmigrate|ha(stop|migrate))$/
@@ -124,11 +124,11 @@ export class StopReasons {
     const isStartedByTask = guestTasks.some((task) => hasStartedGuest(task, guestTasks, stop))
     const mayBeBackupProcess = guestType === 'vm' && !isStartedByTask
     if (mayBeBackupProcess && backups.some((backup) => hasStartedProcess(backup, stop))) return 'explained'
-    if (backups.some((backup) => isBackingUp(backup, stop))) return 'backing-up'
+    if (backups.some((backup) => isBackingUp(backup, stop))) return 'pending'
 
     const lists = [stop.node, stop.formerNode ?? stop.node].map((node) => this.#listedByNode.get(node) ?? [])
     const shortLists = lists.filter((listedTasks) => mayHaveDroppedTasks(listedTasks, stop))
-    if (shortLists.flat().some(({ followsGap }) => followsGap)) return 'backing-up'
+    if (shortLists.flat().some(({ followsGap }) => followsGap)) return 'pending'
 
     // Once a list has covered the time of the stop, it does not matter that later ones no longer do.
     if (stop.isCovered) return 'unexplained'

@@ -12,7 +12,7 @@ const slowCalls: readonly { method: Method; path: RegExp; limitMs: number }[] = 
   // Runs journalctl over the whole time window to count its lines, however few are asked for.
   { method: 'GET', path: /^\/nodes\/\*\/syslog$/, limitMs: 30_000 },
   // Waits for a program inside a VM. Proxmox gives up on an agent that does not run after 3 s.
-  { method: 'GET', path: /^\/nodes\/\*\/qemu\/\*\/agent\/get-fsinfo$/, limitMs: 4500 },
+  { method: 'GET', path: /^\/nodes\/\*\/qemu\/\*\/agent\/(?:get-fsinfo|info)$/, limitMs: 4500 },
   // Without quorum of Ceph's monitors, every node waits 5 s for them before it says so.
   { method: 'GET', path: /^\/(?:cluster|nodes\/\*)\/ceph\//, limitMs: 15_000 },
   // Crosses the network to the server of a storage, and lists what may be thousands of files.

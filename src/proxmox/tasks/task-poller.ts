@@ -8,7 +8,6 @@
  * The poller only reads and keeps nothing durable. If its process dies, another one takes the lease within about 5 s
  * and rebuilds the states from the board and from Proxmox.
  */
-
 import { maxHistoryTasks } from '../calls/recent-tasks.ts'
 import { PveError } from '../errors/errors.ts'
 import { Turns } from '../http/turns.ts'

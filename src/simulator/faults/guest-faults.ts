@@ -5,7 +5,6 @@
  * They differ mainly in what they leave in the node's journal, which is all that a client has for telling a crash from
  * an out-of-memory kill or a `poweroff` inside the guest.
  */
-
 import { findGuestOnNode } from '../endpoints/guests/guest-configs.ts'
 import { kill, launch, removeProcess, setQmpStatus } from '../endpoints/qemu/qemu-process.ts'
 import { guestEndMessages, guestUnit } from '../logs/guest-messages.ts'

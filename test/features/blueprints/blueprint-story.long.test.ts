@@ -153,7 +153,7 @@ test('blueprint validate: pve1 fails, Win11 is recovered on pve2 in time, and on
     fields: expect.arrayContaining([
       {
         name: '1. Failure of pve1 (graceful shutdown)',
-        value: expect.stringMatching(/^passed\nWin11 recovered on pve2 in \d+ s \(expected: pve2, within 180 s\)$/),
+        value: expect.stringMatching(/^passed\nWin11 started on pve2 in \d+ s \(expected: pve2, within 180 s\)$/),
       },
     ]),
   })

@@ -199,3 +199,12 @@ test('a scheduled drill must not do more than was approved', () => {
   const guest = { sid: 'vm:100', title: 'VM 100 (web1)', seenAtSeconds: 0 }
   expect(listNodeWindows([{ ...window, guest }], 'main', 15)).toEqual([])
 })
+
+test.each([
+  [{}, 'm100 started in 70 s', 'ok'],
+  [{ signal: 'answers' }, 'm100 started in 70 s and answers again', 'ok'],
+  [{ signal: 'silent' }, 'm100 started in 70 s but has not answered', 'warning'],
+] as const)('a report says what was seen of a guest with %o', (seen, ending, state) => {
+  const card = reportCard(drill({ guests: [guest('vm:100', seen)] }), english)
+  expect([card.title.split(', ').at(-1), card.state]).toEqual([ending, state])
+})

@@ -159,6 +159,18 @@ describe('coverage', () => {
     expect(asked).toEqual([100])
   })
 
+  test('the agent of a guest in watch.except is not asked', async () => {
+    const { sim, services, health } = await open()
+    addVmWithAgent(sim, 100)
+    services.isLeftOut = (_cluster, sid) => sid === 'vm:100'
+    const asked = watchAgents(sim)
+
+    expect(linesOf(await health('health filesystems'))).toEqual([
+      'app100 (100): left out by `watch.except` in quorum.yaml.',
+    ])
+    expect(asked).toEqual([])
+  })
+
   test('a token without the privilege leaves VMs unknown, and the card names it', async () => {
     const { sim, health } = await open()
     addVmWithAgent(sim, 100)

@@ -1,5 +1,4 @@
 /** What people and schedules do with guests on an ordinary day. Each piece of work leaves the same guests running. */
-
 import { rebootFromInside, shutDownFromInside } from '../../../src/simulator/faults/guest-faults.ts'
 import { bootAgain } from '../../../src/simulator/model/guest-system.ts'
 import { nodeByName } from '../../../src/simulator/model/model.ts'

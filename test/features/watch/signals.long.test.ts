@@ -86,6 +86,7 @@ test('a VM hangs: both channels are alerted, no answer is green, and a reset end
   expect(await chat.answerTo('admin', 'why web1')).toMatchObject({ title: alert.message.title, state: 'failed' })
   expect(await chat.answerTo('admin', 'down')).toMatchObject({ title: '1 guest down', state: 'failed' })
   expect((await chat.answerTo('admin', 'status')).title).toContain('1 guest not answering')
+  expect(await chat.answerTo('admin', 'vm show web1')).toMatchObject({ state: 'warning' })
   expect((await chat.answerTo('admin', 'recap')).state).toBe('warning')
   const health = await chat.answerTo('admin', 'health answers')
   expect(JSON.stringify(health.fields)).toContain('has not answered its probe')

@@ -52,6 +52,15 @@ describe('a guest that hangs', () => {
     expect(lab.card()).toMatchObject({ state: 'ok', text: expect.stringMatching(/^app100 answers again\./) })
   })
 
+  test('is not reported if it is the copy of a restore test', async () => {
+    const lab = await startLab([100, 101], ({ sim }) => {
+      sim.nodes[0]!.config.guests.get(100)!.keys.tags = 'restored;quorum-restore-test'
+    })
+    hangGuest(lab.sim, 100)
+    await lab.pass(reportSeconds)
+    expect(listKinds(lab)).toEqual([])
+  })
+
   test('is a warning for the channel alone if it has only an agent', async () => {
     const lab = await startLab([])
     hangGuest(lab.sim, 100)

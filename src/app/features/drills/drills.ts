@@ -8,7 +8,6 @@
  * A drill's job can repeat a call after a crash. So the id of a schedule and the keys of cards are derived from the
  * job, and a second call finds the same schedule or edits the same card.
  */
-
 import { createScope } from '../../../cluster/nodes/ownership.ts'
 import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
@@ -20,6 +19,7 @@ import { restoreWhileRedisFails } from '../../../features/drills/job/dead-man-sw
 import { snapshotOfWatcher } from '../../../features/drills/job/observe.ts'
 import { openProbes } from '../../../features/drills/probes.ts'
 import { ReportStore } from '../../../features/drills/report/report-store.ts'
+import { approveSchedule } from '../../../features/drills/schedules/schedule.ts'
 import { ScheduleStore } from '../../../features/drills/schedules/schedule-store.ts'
 import { eventCard } from '../../../features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
@@ -38,9 +38,6 @@ export function openDrillSchedules(
   const note = async () => audit.file.add(new Date().toISOString(), await audit.log.head())
   return new ScheduleStore({ redis: queueRedis, prefix, recordCrypto, audit: audit.log.append, note, now })
 }
-
-/** After this time a schedule must be approved again. The audit trail goes back a little further. */
-const scheduleLifetimeMs = 365 * 24 * 3600_000
 
 /** A snapshot of the watcher is used for two of its rounds, and this much longer. */
 const snapshotGraceMs = 1000
@@ -93,23 +90,8 @@ export function openDrills(
     cancelRun: (schedule, at, by) => schedules.cancelRun(schedule, at, by),
     endSchedule: (schedule, by) => schedules.end(schedule, by),
     async addSchedule(job, ordered) {
-      const { cluster, line, requester, approvedBy, approvedIn, target, language, createdAt } =
-        await requireJobRecord(job)
-      const schedule = {
-        ...ordered,
-        cluster,
-        job,
-        line,
-        requester,
-        approvedBy,
-        approvedIn,
-        target,
-        language,
-        createdAt,
-        id: recordCrypto.name(['drill-schedule', job]).slice(0, 6).toLowerCase(),
-        endsAt: createdAt + scheduleLifetimeMs,
-        runs: [],
-      }
+      const id = recordCrypto.name(['drill-schedule', job]).slice(0, 6).toLowerCase()
+      const schedule = approveSchedule(ordered, id, await requireJobRecord(job))
       await schedules.add(schedule)
       return schedule
     },

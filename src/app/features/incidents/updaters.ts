@@ -6,7 +6,6 @@
  * the whole cluster ends, and a `VerdictPoster` says why a node went down. A cluster with a UPS also gets the loop that
  * reports power cuts.
  */
-
 import { StartBlockerCache } from '../../../cluster/ha/prediction/start-blocker-cache.ts'
 import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'

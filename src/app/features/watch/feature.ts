@@ -4,24 +4,28 @@
  * Workers run the watchers. The bot checks that they do, and serves the webhook for Proxmox's own notifications, which wakes
  * the watcher before its next poll is due.
  */
-
 import { proxmoxHook } from '../../../chat/http/hooks.ts'
 import type { SignalStore } from '../../../features/watch/signals/signal-store.ts'
 import { openIncidents } from '../incidents/incidents.ts'
 import type { Feature, RunningInBot } from '../types.ts'
 import { monitorLoops } from './monitor-loops.ts'
-import { openSignals, startSignalMonitor } from './signals.ts'
+import { isLeftOut, openSignals, startSignalMonitor } from './signals.ts'
 import { openEventLog, readWatchMetrics, startWatchers } from './watch.ts'
 
 declare module '../../../core/services.ts' {
   interface Services {
     /** Whether guests answer. Without it, nothing is known of that. */
     signals?: SignalStore
+    /** Whether no background check may ask this guest's agent, since that can hang some systems. */
+    isLeftOut?(cluster: string, sid: string): boolean
   }
 }
 
 export const watchFeature = {
-  services: ({ runtime }) => ({ signals: openSignals(runtime) }),
+  services: ({ runtime, config }) => ({
+    signals: openSignals(runtime),
+    isLeftOut: (cluster: string, sid: string) => isLeftOut(config, cluster, sid),
+  }),
 
   startInBot({ runtime, services, lab, isStoreWritable }) {
     // An HTTP request must fail at once while Redis does not answer.

@@ -3,7 +3,9 @@
  *
  * Students get none: their clusters share one process, and no lesson needs one.
  */
-import { listEntries, parseEntryKey } from '../../../config/entry-keys.ts'
+
+import { listEntries } from '../../../config/entry-keys.ts'
+import type { Config } from '../../../config.ts'
 import { pause } from '../../../core/pause.ts'
 import { repeat } from '../../../core/repeat.ts'
 import { steadyNow } from '../../../core/time.ts'
@@ -31,11 +33,10 @@ export function startSignalMonitor(
   signal: AbortSignal,
 ): SignalMonitor | undefined {
   const { runtime, config, readers, services, isAlone } = context
-  const { agents, probes, except } = config.watch
+  const { agents, probes } = config.watch
   if (isAlone || (agents === 'off' && probes === 'off')) return undefined
 
   const isSimulated = runtime.labTime !== undefined
-  const excluded = listOwnNames(except.map(parseEntryKey), cluster)
   const onError = (error: unknown): void =>
     runtime.log.warn({ cluster, error: String(error) }, 'guests could not be asked whether they answer')
 
@@ -48,7 +49,7 @@ export function startSignalMonitor(
     isSimulated,
     asksAgents: agents === 'on',
     probes: openWatchedProbes(context, cluster),
-    isExcluded: (sid) => excluded.has(sid),
+    isExcluded: (sid) => isLeftOut(config, cluster, sid),
     async isAnnounced(guest) {
       const [windows, expectations] = await Promise.all([services.oncall.windows(), runtime.expectations.list(cluster)])
       const running = expectations.filter(({ until }) => Date.now() < until)
@@ -62,6 +63,10 @@ export function startSignalMonitor(
   )
   return monitor
 }
+
+/** Whether `watch.except` names the guest. */
+export const isLeftOut = ({ watch: { except } }: Config, cluster: string, sid: string): boolean =>
+  except.includes(sid) || except.includes(`${cluster}/${sid}`)
 
 const listOwnNames = (entries: readonly { name: string; cluster?: string }[], cluster: string): Set<string> =>
   new Set(entries.filter((entry) => (entry.cluster ?? cluster) === cluster).map(({ name }) => name))

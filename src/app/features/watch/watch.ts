@@ -5,7 +5,6 @@
  * `EventLog` in Redis, from which incidents are made. Because the state is stored, another worker continues the
  * comparison after a crash.
  */
-
 import type { Config } from '../../../config.ts'
 import { steadyNow } from '../../../core/time.ts'
 import { openCounterStore, withCounterReadings } from '../../../features/usage/counters.ts'

@@ -10,6 +10,7 @@ import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
 import { hasSucceeded, withoutQemuArguments } from '../../../core/evidence/task-exit.ts'
 import { observe, type Reason } from '../../../core/observed.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
+import { isConsoleTask } from '../../../proxmox/calls/recent-tasks.ts'
 import type { Guest, GuestConfig, HaEntry, HaResource, ManagerStatus, Task } from '../../../proxmox/port.ts'
 import { type CephReading, isOnOwnCeph, readCeph } from '../../ceph/read.ts'
 import { parseConfig } from '../../guests/config/parse.ts'
@@ -188,7 +189,9 @@ export const isPauseTask = ({ type }: Pick<Task, 'type'>): boolean => type === '
 
 /** Only the newest finished task counts, because a failure before it no longer explains anything. */
 function findLastTask(tasks: readonly Task[], vmid: number, status: string | undefined): Task | undefined {
-  const guestTasks = tasks.filter(({ id, type }) => id === String(vmid) && !type.startsWith('ha'))
+  const guestTasks = tasks.filter(
+    ({ id, type }) => id === String(vmid) && !type.startsWith('ha') && !isConsoleTask({ type }),
+  )
   const newestFirst = guestTasks.filter(({ endtime }) => endtime !== undefined).sort((a, b) => b.endtime! - a.endtime!)
   return status === 'paused' ? newestFirst.find(isPauseTask) : newestFirst[0]
 }

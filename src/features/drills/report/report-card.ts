@@ -7,7 +7,6 @@
  * only if there are no others, because their downtime depends on when the node returns. Up to five earlier drills of
  * the same kind are listed for comparison.
  */
-
 import { describeTarget } from '../../../cluster/guests/prediction.ts'
 import type { DrillKind } from '../../../cluster/ha/prediction/impact.ts'
 import { asDetail } from '../../../core/cards/marks.ts'
@@ -54,6 +53,10 @@ function listRecoveredGuests({ guests }: DrillReport): (DrillGuest & { downSecon
   const byHa = measured.filter(({ predicted }) => isMoving(predicted))
   return (byHa.length > 0 ? byHa : measured).sort((a, b) => b.downSeconds - a.downSeconds)
 }
+
+/** HA has done its part for these, but their users still wait. */
+const listSilentGuests = (report: DrillReport): DrillGuest[] =>
+  listRecoveredGuests(report).filter(({ signal }) => isSilence(signal))
 
 export const findSlowestGuest = (report: DrillReport): (DrillGuest & { downSeconds: number }) | undefined =>
   listRecoveredGuests(report)[0]
@@ -141,7 +144,7 @@ function describeTitleDetail(report: DrillReport, strings: Strings): string {
   const recovered = listRecoveredGuests(report)
   const count = recovered.length
   const values = { count, name: longest.name, time: formatDowntime(longest.downSeconds) }
-  if (recovered.some(({ signal }) => isSilence(signal))) return interpolate(plural(texts.silent, count), values)
+  if (listSilentGuests(report).length > 0) return interpolate(plural(texts.silent, count), values)
 
   const doAllAnswer = recovered.every(({ signal }) => signal === 'answers')
   return interpolate(plural(doAllAnswer ? texts.answers : texts.started, count), values)
@@ -164,6 +167,7 @@ export function reportOutcome(report: DrillReport, strings: Strings): Outcome & 
   if (report.stop !== undefined) warnings.push(report.stop)
   warnings.push(...(report.left ?? []))
   if (report.verdict === 'failed' && warnings.length === 0) warnings.push(strings.ha.drill.details.notAsPredicted)
+  for (const { name } of listSilentGuests(report)) warnings.push(`${name}: ${strings.ha.drill.labels.stillSilent}`)
 
   // What could not be read is among the warnings, and such a drill has not passed.
   return { verified: known(report.verdict), values: { title: buildTitle(report, strings) }, fields, warnings }
@@ -178,7 +182,7 @@ export function reportCard(report: DrillReport, context: ReportContext, history:
   const { labels, explanations } = strings.ha.drill
   return {
     title: buildTitle(report, strings),
-    state: cardStates[report.verdict],
+    state: report.verdict === 'passed' && listSilentGuests(report).length > 0 ? 'warning' : cardStates[report.verdict],
     text: explanations[report.kind as DrillKind],
     fields: buildFields(report, context, history),
     table: {

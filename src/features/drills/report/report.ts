@@ -7,7 +7,6 @@
  * The report is saved under the job's id and is the result of a step, so a crash leaves one report. Posting is repeated
  * after a crash, which edits the same messages.
  */
-
 import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
 import type { GuestSignal } from '../../../core/evidence/guest-condition.ts'
 import { interpolate } from '../../../core/language.ts'

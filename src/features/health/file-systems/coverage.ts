@@ -33,6 +33,7 @@ const en = {
       explained: 'the guest agent does not answer. Check that it is installed and runs in the VM.',
     },
     'not-asked': { brief: 'not asked yet', explained: 'not asked yet. Each check asks some more agents.' },
+    'left-out': { brief: 'left out in quorum.yaml', explained: 'left out by `watch.except` in quorum.yaml.' },
     'old-proxmox': {
       brief: 'on Proxmox VE before 9',
       explained: 'before Proxmox VE 9, asking an agent needs VM.Monitor, which allows far more than reading.',
@@ -68,6 +69,10 @@ const texts = defineTexts({
       'not-asked': {
         brief: 'aún sin consultar',
         explained: 'aún sin consultar. Cada comprobación consulta a algunos agentes más.',
+      },
+      'left-out': {
+        brief: 'por exclusión en quorum.yaml',
+        explained: '`watch.except` en quorum.yaml pide no consultar.',
       },
       'old-proxmox': {
         brief: 'en Proxmox VE anterior a 9',

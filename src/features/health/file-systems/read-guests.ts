@@ -4,6 +4,7 @@
  * Containers cost no request, because Proxmox's list of guests has the usage of their root file system. Each VM's guest
  * agent must be asked separately, so only some VMs are read in a round.
  */
+import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import type { CheckContext } from '../check.ts'
 import { findFullFileSystems } from '../checks/file-systems.ts'
@@ -34,6 +35,8 @@ export async function checkFileSystems(
 
     if (guest.status !== 'running') readings[key] = { ...reading, gap: 'not-running' }
     else if (guest.kind === 'lxc') readings[key] = readContainer(guest, reading, checkedAtMs)
+    else if (context.services.isLeftOut?.(context.cluster, sidOf(guest)))
+      readings[key] = { ...neverRead, gap: 'left-out' }
     else vms.push({ guest, reading })
   }
 

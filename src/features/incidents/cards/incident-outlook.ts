@@ -6,7 +6,6 @@
  * which means waiting until it must be off, and restarts its HA guests elsewhere. Other guests stay down until the node
  * is back. Without quorum (a majority of votes) HA recovers nothing, and nodes that run HA guests reset themselves.
  */
-
 import { describeTokenRepair } from '../../../cluster/access/token-faults.ts'
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { isManagedState, type OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'

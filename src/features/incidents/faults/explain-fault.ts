@@ -4,7 +4,6 @@
  * A stopped guest counts as dead only if an open incident says so, and the cause comes from that incident. A VM with
  * the status `io-error` was frozen by QEMU after a failed disk access; its cause is looked up afresh.
  */
-
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import type { Answer } from '../../../core/command.ts'
 import { commandButton } from '../../../core/message.ts'

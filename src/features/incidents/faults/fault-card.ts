@@ -8,7 +8,6 @@
  * still be missing. Guests with the same cause share a sentence, so a full storage that freezes twenty VMs is named
  * once.
  */
-
 import { percentOf } from '../../../core/cards/marks.ts'
 import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import { commandButton, lineOfAction } from '../../../core/message.ts'

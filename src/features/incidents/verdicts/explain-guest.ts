@@ -5,7 +5,6 @@
  * `findReasons` turns these facts into reasons, of which the first is the main text. Three cases take precedence: a
  * guest that has died, is frozen or is silent, a node that does not answer, and an outage of Ceph, the distributed storage.
  */
-
 import { describeOutage, findCephOutage } from '../../../cluster/ceph/storage-outages.ts'
 import { describeCondition } from '../../../cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'

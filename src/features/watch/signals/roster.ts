@@ -4,6 +4,7 @@
  * It knows when a guest is expected not to answer: while it is locked, paused or has a task, while it boots, and while
  * its node, the node's storage or the cluster has a problem of its own. All times are on Proxmox's clock.
  */
+import { isTestCopy } from '../../../cluster/backups/test-copy.ts'
 import { judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import type { Task } from '../../../proxmox/port.ts'
 import { getCachedSid } from '../cached-sid.ts'
@@ -101,7 +102,8 @@ export class Roster {
 
     if (member.row.node !== node) member.row.node = node
     member.row.uptime = row.uptime
-    member.isRunning = condition === 'works'
+    // The copy of a restore test has no network, and is deleted whether it answers or not.
+    member.isRunning = condition === 'works' && !isTestCopy({ tags: row.tags ?? [] })
     if (member.isRunning) {
       if (member.signals.name !== name) member.signals.name = name
       if (isNewProcess) member.bootedAtMs = nowMs - row.uptime * 1000

@@ -8,7 +8,6 @@
  * The answers are invented and name Debian 13 as the system. Commands such as `shutdown` and `fsfreeze-freeze` are
  * accepted but have no effect.
  */
-
 import { fail } from '../../base/fault.ts'
 import { parseProperties } from '../../base/properties.ts'
 import type { Json } from '../../base/reply.ts'
