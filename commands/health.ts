@@ -4,9 +4,11 @@ import { answer, defineCommand } from '../src/core/command.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'
 import { checkCard, healthCard, summarize } from '../src/features/health/cards.ts'
+import { restoreTests } from '../src/features/health/checks/restore-tests.ts'
 import { checkIds, checks } from '../src/features/health/checks.ts'
 import { checkNow } from '../src/features/health/run-checks.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
+import { withProofCoverage } from '../src/features/restore-tests/coverage.ts'
 
 /** What needs attention, worst first, each line with its fix. The checks are in src/features/health/checks/. */
 export default defineCommand({
@@ -75,6 +77,9 @@ export default defineCommand({
     const { args, services, cluster, caller } = context
     const summary = await summarize(services.health, cluster, await checkNow(context))
     const check = checks.find(({ id }) => id === args.check)
-    return answer(check ? checkCard(summary, check, caller) : healthCard(summary, caller))
+    if (!check) return answer(await withProofCoverage(healthCard(summary, caller), 'whole-report', context))
+
+    const card = checkCard(summary, check, caller)
+    return answer(check === restoreTests ? await withProofCoverage(card, 'own-card', context) : card)
   },
 })

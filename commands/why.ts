@@ -35,6 +35,7 @@ export default defineCommand({
       '(why is|why did) {guest} (stopped|off|reboot)',
       '(|why is) {guest} (stuck|frozen|not responding)',
       'what killed {guest}',
+      'does {guest} (respond|answer)?',
       'why is {guest} not',
       '(fix|troubleshoot|debug) {guest}',
       ['why {node}', 'guest:{node}'],
@@ -48,6 +49,7 @@ export default defineCommand({
     ],
     es: [
       'se cayó {guest}',
+      '{guest} responde?',
       'por qué no arranca {guest}',
       'causa de la caída de {guest}',
       ['causa de la caída de {node}', 'guest:{node}'],

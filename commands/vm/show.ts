@@ -147,7 +147,7 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
   const { guest } = stored
   const current = { ...stored, config: withoutPending(stored.config, details.pending) }
   const answers = describeAnswers(signals, toCurrentGuest(stored), caller)
-  const isSilent = answers.some(({ tone }) => tone !== 'good')
+  const isSilent = answers.some(({ tone = 'good' }) => tone !== 'good')
   const fields = [
     ...describeState(context, current, details),
     ...answers,

@@ -68,6 +68,7 @@ test('the card names the node on which HA has started the VM', async () => {
   expect(outcome).toEqual({
     verified: known({ status: 'running', condition: 'works' }),
     warnings: [],
+    actions: [expect.objectContaining({ line: 'vm screen 100' })],
     values: { guest: 'VM 100 (web1)', now: 'did-start {"node":"pve2"}' },
     fields: [{ name: 'Node', value: 'pve2' }],
   })

@@ -55,6 +55,8 @@ test('the commands that change something and still take no time are known', () =
   })
 
   expect(obstacles).toEqual([
+    'backup test schedule: at-has-schedule',
+    'backup test unschedule: at-acts-at-once',
     'blueprint apply: at-planned-once',
     'blueprint validate: at-planned-once',
     'brief: at-acts-at-once',
@@ -69,6 +71,7 @@ test('the commands that change something and still take no time are known', () =
     'node rescue: at-needs-person',
     'oncall maintenance: at-acts-at-once',
     'snooze: at-acts-at-once',
+    'vm key: at-acts-at-once',
   ])
 })
 

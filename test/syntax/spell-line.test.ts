@@ -79,7 +79,8 @@ describe('a line for a Spanish reader', () => {
       balloon base bus cidr cpu datastore dns failback fqdn fsname gateway guest guests host id ip iso local monhost mtu namespace
       pool portal root thinpool tokens url vg vlan vmid vmids wakeonlan
       a b c d ad ldap ldaps ldap+starttls markdown json zfs failover bond broadcast active-backup balance-rr balance-xor balance-tlb
-      balance-alb nfs cifs iscsi lvm lvmthin zfspool dir rbd cephfs pbs vztmpl snippets rootdir linux scsi virtio sata ide raw`
+      balance-alb nfs cifs iscsi lvm lvmthin zfspool dir rbd cephfs pbs vztmpl snippets rootdir linux scsi virtio sata ide raw
+      enter esc tab shift ctrl-c`
     const englishWords = [
       ...catalogue.entries.flatMap((entry) =>
         spellPath(entry, 'es', catalogue)

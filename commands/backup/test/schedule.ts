@@ -14,6 +14,7 @@ import { findGuest, readResources } from '../../../src/core/guests/find.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { formatDuration, isTimeZone } from '../../../src/core/time.ts'
 import { arg } from '../../../src/core/values/args.ts'
+import { parseSchedule } from '../../../src/core/values/cron.ts'
 import { previewRuns } from '../../../src/features/drills/schedules/schedule.ts'
 import { formatRunTime } from '../../../src/features/drills/schedules/schedule-cards.ts'
 import { isCovered } from '../../../src/features/restore-tests/history.ts'
@@ -22,6 +23,8 @@ import restoreTestRun from '../../../workers/backups/restore-test-run.ts'
 import restoreTestSchedule from '../../../workers/backups/restore-test-schedule.ts'
 
 const minutesByWindow = { '30m': 30, '1h': 60, '2h': 120, '4h': 240, '8h': 480 }
+/** For days without a time. The plan shows the next runs before anybody confirms. */
+const defaultTime = '03:00'
 /** One test of a VM by hand. */
 const shellLines = [
   'qmrestore BACKUP VMID --unique 1',
@@ -121,18 +124,27 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['schedule (restore|backup) tests', '(weekly|regular) restore tests', 'test the backups (weekly|regularly)'],
-    es: ['programar pruebas de restauración', 'probar los respaldos cada semana'],
+    en: [
+      'schedule (restore|backup) tests',
+      'regular restore tests',
+      'test the backups regularly',
+      ['(weekly restore tests|test the backups weekly|test the backups every week)', 'when:every_sunday_03:00'],
+    ],
+    es: ['programar pruebas de restauración', ['probar los respaldos cada semana', 'when:cada_domingo_03:00']],
+    defaults: () => ({ guests: 'all' }),
   },
   examples: [
     { input: 'backup test schedule all every sunday 03:00', plans: 'restore-test-schedule' },
     { input: 'backup test schedule web1,app1 every day 05:00 window:1h', plans: 'restore-test-schedule' },
+    { input: 'backup test schedule all every sunday', plans: 'restore-test-schedule' },
     { input: 'backup test schedule', asks: true },
     { input: 'backup test schedule all every now and then', refuses: 'no-time' },
     { input: 'backup test schedule all when:"*/5 * * * *"', refuses: 'too-often' },
   ],
   async plan({ args, proxmox, cluster, caller, translate, userError, signal }) {
-    const { guests, when, pool, tag, tz = caller.tz } = args
+    const { guests, pool, tag, tz = caller.tz } = args
+    const atDefaultTime = `${args.when} ${defaultTime}`
+    const when = parseSchedule(args.when) === undefined && parseSchedule(atDefaultTime) ? atDefaultTime : args.when
     if (!isTimeZone(tz)) throw userError('no-zone', { given: tz, guests, when })
 
     const runs = previewRuns(when, tz, Date.now())

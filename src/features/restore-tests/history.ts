@@ -20,6 +20,10 @@ export const isProof = ({ level }: RestoreTest): boolean => level === 'booted'
 export const isFailure = ({ reason }: RestoreTest): boolean =>
   reason === 'restore-failed' || reason === 'start-failed' || reason === 'not-running'
 
+/** The newest proof of a backup that no later test has put in doubt. */
+export const findLastProof = (tests: readonly RestoreTest[]): RestoreTest | undefined =>
+  tests.find((test) => isProof(test) && tests.find(({ volid }) => volid === test.volid) === test)
+
 /** The newest finished test of this very backup. */
 export const findTestOfBackup = (tests: readonly RestoreTest[], { volid, madeAt }: Backup): RestoreTest | undefined =>
   tests.find((test) => isFinished(test) && test.volid === volid && test.backupAtSeconds === madeAt)

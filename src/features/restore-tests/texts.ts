@@ -3,7 +3,7 @@ import { filterText } from '../../cluster/guests/selection.ts'
 import { defineTexts, interpolate, type Language, type Locale } from '../../core/language.ts'
 import type { Cell } from '../../core/table.ts'
 import { formatDay, formatDuration } from '../../core/time.ts'
-import { isFailure, isProof } from './history.ts'
+import { findLastProof, isFailure, isProof } from './history.ts'
 import type { RestoreTest, TestSchedule } from './restore-tests.ts'
 
 export const restoreTestTexts = defineTexts({
@@ -120,10 +120,10 @@ export function skipCell(code: string, language: Language): Cell {
   return { text: interpolate(skipped, { why }), tone: 'off' }
 }
 
-/** The newest proof of a backup that no later test has put in doubt. It names the backup, which need not be the newest. */
+/** It names the backup, which need not be the newest. */
 export function describeLastProof(tests: readonly RestoreTest[], locale: Locale): string {
   const texts = restoreTestTexts[locale.language]
-  const proof = tests.find((test) => isProof(test) && tests.find(({ volid }) => volid === test.volid) === test)
+  const proof = findLastProof(tests)
   if (!proof) return texts.noProof
 
   const day = formatDay(proof.atSeconds * 1000, locale)

@@ -70,6 +70,18 @@ describe('a restore test', () => {
     expect(fieldOf(list, 'Last proved')).toContain('backup of')
   })
 
+  test('is what `health` needs to call backups proved', async () => {
+    const { harness, verify } = await open()
+    expect(await harness.say('health restores')).toMatchObject({
+      state: 'info',
+      text: 'No backup has been proved to boot.',
+    })
+
+    await verify()
+    expect((await harness.say('health restores')).state).toBe('ok')
+    expect((await harness.say('health')).text).toContain('proved to boot: 1 of 1. Last proof')
+  })
+
   test('never shows a backup that does not boot as proved', async () => {
     const { harness, site, backUp, lastTest, verify, showTest } = await open()
     await verify()

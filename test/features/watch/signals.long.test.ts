@@ -72,7 +72,7 @@ test('a VM hangs: both channels are alerted, no answer is green, and a reset end
   const chat = await installation.bot('signals', { channels })
   const findCard = (title: string, channel: string) => chat.card((card) => card.title === title, title, channel, 90_000)
   const isWatched = async () =>
-    (await chat.answerTo('admin', 'why web1')).fields?.some(({ name }) => name === 'Answers')
+    (await chat.answerTo('admin', 'why web1')).fields?.some(({ name, tone }) => name === 'Answers' && tone === 'good')
   await until(isWatched, 'the first answer')
 
   hangGuest(sim, 100)

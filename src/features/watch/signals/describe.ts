@@ -1,6 +1,6 @@
 /** Says in a card's words whether a guest answers, and which guests are watched at all. */
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
-import { judgeGuest } from '../../../core/evidence/guest-condition.ts'
+import { isWorking, judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
@@ -12,6 +12,7 @@ const texts = defineTexts({
     name: 'Answers',
     answers: { probe: 'yes, to its probe at {time}', agent: 'yes, through its guest agent at {time}' },
     silent: { probe: 'no: its probe has failed since {time}', agent: 'no answer from its guest agent since {time}' },
+    unknown: 'unknown: no guest agent or probe has answered lately',
     withoutAgent: '{answers}; its guest agent does not',
     notAsked: 'No worker has asked the guests lately, so it is unknown whether they answer.',
     coverage: 'Running guests watched for answers: {watchedCount} of {count}.',
@@ -30,6 +31,7 @@ const texts = defineTexts({
     name: 'Responde',
     answers: { probe: 'sí, a su sonda ({time})', agent: 'sí, por su agente QEMU ({time})' },
     silent: { probe: 'no: su sonda falla desde {time}', agent: 'su agente QEMU no responde desde {time}' },
+    unknown: 'no se sabe: ningún agente QEMU ni sonda respondió últimamente',
     withoutAgent: '{answers}; su agente QEMU no',
     notAsked: 'Ningún worker consultó a los guests últimamente, así que no se sabe si responden.',
     coverage: 'Guests en ejecución cuya respuesta se vigila: {watchedCount} de {count}.',
@@ -46,16 +48,16 @@ const texts = defineTexts({
   },
 })
 
-/** The field "Answers" of a running guest, if there is a current reading. Its tone is `good` unless the guest is silent. */
+/** The field "Answers" of a running guest, if a worker asks guests. It has no tone if nothing is known. */
 export function describeAnswers(
   signals: ClusterSignals | undefined,
   guest: Pick<Guest, 'kind' | 'vmid' | 'status' | 'uptime'>,
   locale: Locale,
 ): Field[] {
   const verdict = findVerdict(signals, sidOf(guest), guest.uptime)
-  if (!verdict) return []
+  const { name, answers, silent, unknown, withoutAgent } = texts[locale.language]
+  if (!verdict) return isCurrent(signals) && isWorking(guest) ? [{ name, value: unknown }] : []
 
-  const { name, answers, silent, withoutAgent } = texts[locale.language]
   const time = timestampMarkup(verdict.atMs, locale)
   const condition = judgeGuest({ ...guest, signal: verdict.signal })
   if (condition === 'silent' || condition === 'agent-silent') {

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startBot } from '../../../../src/app/bot/bot.ts'
 import { createVm, startVm } from '../../../../src/features/course/starting-steps.ts'
+import { addGuest } from '../../../../src/simulator/odd/add-guest.ts'
 import { type RunningSim, startSim } from '../../../../src/simulator/sim.ts'
 import { until } from '../../../until.ts'
 import { asRealCluster, type CourseBot, startCourseBot } from './course-bot.ts'
@@ -68,6 +69,11 @@ test('a student deletes without a second person, and reaches nothing but their o
     expect(text(await ana.say(line))).toMatch(/\b9000\b/)
     for (const other of [luis, admin]) expect(text(await other.say(line))).not.toMatch(/\b9000\b/)
   }
+})
+
+test('a student sees the screen of their own VM', async () => {
+  addGuest((await ana.sim()).cluster, { vmid: 700, name: 'mine', node: 'pve1', state: 'running', keys: {} })
+  expect((await ana.say('vm screen 700')).message.image?.url).toMatch(/^data:image\/png/)
 })
 
 test('a job that needs a password gets that of the simulated server', async () => {
