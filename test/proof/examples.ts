@@ -15,10 +15,14 @@ export interface Typed {
 
 const workerFiles = readdirSync(new URL('../../workers/', import.meta.url), { recursive: true, encoding: 'utf8' })
 
-/** Every worker by its name, which is that of its file without the folder. */
+/** No line orders these. They run the steps of `backup-verify`, and restore-tests.long.test.ts kills a run at each of them. */
+const unorderedWorkers = ['restore-test-run', 'restore-test-cleanup']
+
+/** Every other worker by its name, which is that of its file without the folder. */
 export const workerNames: readonly string[] = workerFiles
   .filter((file) => /(?<!\.d)\.[jt]s$/.test(file))
   .map((file) => basename(file).replace(/\.[jt]s$/, ''))
+  .filter((name) => !unorderedWorkers.includes(name))
   .sort()
 
 /** Lines that cannot be examples of their commands, since they name the address of a simulated host. */

@@ -4,6 +4,7 @@ import { openWriters } from '../../src/app/clusters.ts'
 import { createErrorExplainer } from '../../src/app/explain-error.ts'
 import { openDrillSchedules, openDrills } from '../../src/app/features/drills/drills.ts'
 import { startUpsMonitors } from '../../src/app/features/power/ups.ts'
+import { restoreTestsFeature } from '../../src/app/features/restore-tests/feature.ts'
 import { openJobService, openRuntime, openSecrets, type Runtime, strings } from '../../src/app/runtime.ts'
 import { openAccess } from '../../src/app/worker/access.ts'
 import { waitForClosing } from '../../src/app/worker/closing.ts'
@@ -17,7 +18,6 @@ import { JobRunner } from '../../src/engine/jobs/job-runner.ts'
 import { RedisTaskBoard } from '../../src/engine/jobs/task-board.ts'
 import type { ShutdownRecord } from '../../src/features/power/shutdown-record.ts'
 import type { UpsState } from '../../src/features/power/ups/outage.ts'
-import type { RestoreTestServices } from '../../src/features/restore-tests/restore-tests.ts'
 import { replan } from '../../src/orders/replan.ts'
 import { findJobRefusal } from '../../src/orders/rights.ts'
 import { OutcomeUnknown, PveError } from '../../src/proxmox/errors/errors.ts'
@@ -106,8 +106,7 @@ export async function startWorkerProcess(options: {
         drafts: planning.services.drafts,
         drains: planning.services.drains,
         power: planning.services.power,
-        // No scenario schedules a restore test.
-        restoreTests: planning.services.restoreTests as RestoreTestServices,
+        ...restoreTestsFeature.jobServices({ runtime, environment, lab: false, services: planning.services }),
         expiries: new ExpiryStore({ ...runtime, redis: queueRedis }),
       },
       strings,

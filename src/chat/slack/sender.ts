@@ -122,8 +122,8 @@ export class SlackSender {
     const { channel, ts, root, isPrivate } = parsePlace(posted)
     const { health, final } = this.#options.clients
     const uploads = isPrivate ? [] : listUploads(message)
-    // In direct messages a picture is in nobody's way, and a thread would hide it behind a tap.
-    const isDirectPicture = channel.startsWith('D') && message.image !== undefined
+    // In direct messages a thread would only hide a picture. A student's stays below the card that says "simulated".
+    const isDirectPicture = channel.startsWith('D') && message.image !== undefined && card.student === undefined
     const thread = isDirectPicture ? root : (root ?? ts)
     if (uploads.length === 0) return
 

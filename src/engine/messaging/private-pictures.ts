@@ -20,7 +20,7 @@ export interface PrivatePicture {
 }
 
 const keepForSeconds = 3600
-const purpose = 'private picture'
+const encryptionPurpose = 'private picture'
 const referencePrefix = 'picture:'
 const idBytes = 6
 
@@ -46,14 +46,14 @@ export class PrivatePictures {
     await this.#redis.setex(
       this.#key(id),
       keepForSeconds,
-      this.#recordCrypto.encrypt(purpose, id, JSON.stringify(picture)),
+      this.#recordCrypto.encrypt(encryptionPurpose, id, JSON.stringify(picture)),
     )
     return id
   }
 
   /** Finds nothing once the hour is over. */
   async find(id: string): Promise<PrivatePicture | undefined> {
-    const json = this.#recordCrypto.decrypt(purpose, id, await this.#redis.get(this.#key(id)))
+    const json = this.#recordCrypto.decrypt(encryptionPurpose, id, await this.#redis.get(this.#key(id)))
     return json === undefined ? undefined : JSON.parse(json)
   }
 
