@@ -47,6 +47,7 @@ const comparable = (title: string): string =>
 const harmlessTwice = [
   // A terminal installs nothing until apt is confirmed. The state of the cluster has each installation.
   /^POST \/nodes\/\w+\/termproxy /,
+  /^POST \/nodes\/\w+\/qemu\/\d+\/vncproxy /,
   /^POST \/nodes\/\w+\/wakeonlan /,
   /^POST \/access\/domains\/\w+\/sync .*"dry-run":"?1/,
 ]
