@@ -6,7 +6,7 @@
  * pictures push out a failed backup or the start in which a VM hangs.
  *
  * The tasks of earlier lists are therefore remembered. If two lists of a node do not overlap, there is a gap, and one
- * request for that node's history fills it. Until that succeeds, the node's tasks are returned as Proxmox lists them.
+ * request for that node's history fills it. Until that succeeds, the watcher is told that tasks may be missing.
  */
 import { observe } from '../../core/observed.ts'
 import { steadyNow } from '../../core/time.ts'
@@ -17,6 +17,8 @@ export const listedTasksPerNode = 25
 /** More than the two files of a node's history hold. */
 export const maxHistoryTasks = 5000
 const maxRememberedPerNode = 1000
+/** A few consoles are usual, and not worth a request to each node before a command can answer. */
+const maxToleratedConsoles = 8
 const historyTimeoutMs = 2000
 /** An offline node keeps its last list, and must not delay every command. */
 const retryAfterMs = 30_000
@@ -74,12 +76,15 @@ export class RecentTasks {
       const listed = tasks.filter((task) => task.node === node)
       let record = addList(this.#records.get(node), listed)
 
-      const shouldFillGap = follow ? follow.onlineNodes.includes(node) : listed.some(isConsoleTask) && mayRetry(record)
+      const shouldFillGap = follow ? follow.onlineNodes.includes(node) : isCrowded(listed) && mayRetry(record)
       if (shouldFillGap) record = await this.#fillGap(node, record, options)
 
-      this.#records.set(node, record)
-      if (record.gapSince === undefined) return selectTasks(record, follow?.endedSince(node))
-      return follow ? listed.map((task): RecentTask => ({ ...task, followsGap: true })) : listed
+      // Only the reader that follows knows which older tasks are no longer needed.
+      const recent = listRecent(record.ended, follow?.endedSince(node))
+      this.#records.set(node, follow ? { ...record, ended: recent } : record)
+
+      const hasUnreadGap = follow !== undefined && record.gapSince !== undefined
+      return hasUnreadGap ? listed.map((task): RecentTask => ({ ...task, followsGap: true })) : combine(listed, recent)
     })
     return (await Promise.all(lists)).flat()
   }
@@ -97,6 +102,8 @@ export class RecentTasks {
 }
 
 const hasEnded = ({ endtime }: Task): boolean => endtime !== undefined
+
+const isCrowded = (listed: readonly Task[]): boolean => listed.filter(isConsoleTask).length > maxToleratedConsoles
 
 const mayRetry = ({ failedAtMs }: NodeRecord): boolean =>
   failedAtMs === undefined || steadyNow() - failedAtMs >= retryAfterMs
@@ -136,8 +143,10 @@ function mergeEnded(known: readonly Task[], tasks: readonly Task[]): readonly Ta
   return [...added, ...known].sort((a, b) => b.endtime! - a.endtime!).slice(0, maxRememberedPerNode)
 }
 
-function selectTasks({ listed, ended }: NodeRecord, endedSince = Number.POSITIVE_INFINITY): RecentTask[] {
-  const recent = ended.filter(({ endtime }, index) => index < listedTasksPerNode || endtime! >= endedSince)
+const listRecent = (ended: readonly Task[], endedSince = Number.POSITIVE_INFINITY): Task[] =>
+  ended.filter(({ endtime }, index) => index < listedTasksPerNode || endtime! >= endedSince)
+
+function combine(listed: readonly Task[], recent: readonly Task[]): RecentTask[] {
   const recentByUpid = new Map(recent.map((task) => [task.upid, task]))
   const listedUpids = new Set(listed.map(({ upid }) => upid))
 

@@ -1,4 +1,5 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { RecentTasks } from '../../../src/proxmox/calls/recent-tasks.ts'
 import { startTask } from '../../../src/simulator/system/tasks.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 
@@ -46,4 +47,15 @@ test('`task list` still shows the console of a person', async () => {
   startTask(cluster, cluster.nodes[0]!, { type: 'vncproxy', id: '100', user: 'luis@pve' }, () => {})
   await cluster.clock.advance(5)
   expect(await say('task list')).toContain('luis@pve')
+})
+
+test('a few consoles cost a command no request for a history', async () => {
+  const tasks = Array.from({ length: 25 }, (_, i) => {
+    const type = i < 8 ? 'vncproxy' : 'qmstart'
+    return { upid: `UPID:${i}`, node: 'pve1', type, id: '100', user: 'root@pam', starttime: i, endtime: i, exit: 'OK' }
+  })
+  const readHistory = vi.fn(async () => [])
+
+  expect(await new RecentTasks({ readList: async () => tasks, readHistory }).read()).toHaveLength(17)
+  expect(readHistory).not.toHaveBeenCalled()
 })
