@@ -83,8 +83,10 @@ export class RecentTasks {
       const recent = listRecent(record.ended, follow?.endedSince(node))
       this.#records.set(node, follow ? { ...record, ended: recent } : record)
 
-      const hasUnreadGap = follow !== undefined && record.gapSince !== undefined
-      return hasUnreadGap ? listed.map((task): RecentTask => ({ ...task, followsGap: true })) : combine(listed, recent)
+      if (record.gapSince === undefined) return combine(listed, recent)
+
+      // A remembered failure may have been mended in the gap, so only the list counts.
+      return follow ? listed.map((task): RecentTask => ({ ...task, followsGap: true })) : combine(listed, [])
     })
     return (await Promise.all(lists)).flat()
   }

@@ -49,13 +49,17 @@ test('`task list` still shows the console of a person', async () => {
   expect(await say('task list')).toContain('luis@pve')
 })
 
-test('a few consoles cost a command no request for a history', async () => {
+test('a few consoles cost a command no request for a history, and bring back no task from before a gap', async () => {
   const tasks = Array.from({ length: 25 }, (_, i) => {
     const type = i < 8 ? 'vncproxy' : 'qmstart'
     return { upid: `UPID:${i}`, node: 'pve1', type, id: '100', user: 'root@pam', starttime: i, endtime: i, exit: 'OK' }
   })
   const readHistory = vi.fn(async () => [])
 
-  expect(await new RecentTasks({ readList: async () => tasks, readHistory }).read()).toHaveLength(17)
+  const lists = [[{ ...tasks[24]!, upid: 'UPID:old', starttime: -9, endtime: -9, exit: 'failed' }], tasks]
+  const recentTasks = new RecentTasks({ readList: async () => lists.shift()!, readHistory })
+
+  await recentTasks.read()
+  expect(await recentTasks.read()).toHaveLength(17)
   expect(readHistory).not.toHaveBeenCalled()
 })
