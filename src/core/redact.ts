@@ -57,8 +57,8 @@ const patterns: readonly [RegExp, string][] = [
   [/\b[\da-f]{8}-(?:[\da-f]{4}-){3}[\da-f]{12}\b(?<!\/dev\/[\w/-]{1,200})/gi, redactedPlaceholder],
   // password:VALUE, "token": "VALUE", root-password = VALUE
   [new RegExp(String.raw`((?:^|[^\p{L}\d])${secretName}["']?\s*[:=]\s*)${value}`, 'giu'), `$1${redactedPlaceholder}`],
-  // --password VALUE
-  [new RegExp(String.raw`((?:--|—|–)${secretName}\s+)${value}`, 'giu'), `$1${redactedPlaceholder}`],
+  // --password VALUE, also with the long dashes that a phone makes of the two hyphens.
+  [new RegExp(String.raw`((?:--|\u2014|\u2013)${secretName}\s+)${value}`, 'giu'), `$1${redactedPlaceholder}`],
   // "password VALUE" and "the password is VALUE", if it does not look like a plain word: "password authentication failed"
   [
     new RegExp(

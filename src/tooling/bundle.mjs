@@ -49,6 +49,8 @@ export async function writeBundle(folder, programs) {
   const unfinished = `${folder}.${process.pid}`
   await bundle.write({
     dir: unfinished,
+    // V8 keeps each source in memory, and one character beyond Latin-1 doubles its size. Those in `String.raw` stay as they are.
+    charset: 'ascii',
     comments: { legal: true, annotation: false, jsdoc: false },
     entryFileNames: '[name].js',
     // As deep as the files of src/app, which look for commands and for the executable from where they are.

@@ -32,7 +32,7 @@ const beforeValue: Readonly<Record<Exclude<Relation, 'refusal'>, string>> = {
   addition: anyOf(`and, n, also, plus, y, tambien`),
 }
 
-const separator = String.raw`(?![\w'’]|-\w)[\s,.!:;…-]*`
+const separator = /(?![\w'’]|-\w)[\s,.!:;…-]*/.source
 const atStart = (words: string): RegExp => new RegExp(`^[¿¡]?(?:${words})${separator}`)
 /** A word that can also be part of the sentence needs a comma, or another marker, after it. */
 const setApart = (words: string): RegExp =>

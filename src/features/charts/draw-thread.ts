@@ -11,7 +11,7 @@ import { layOutUsageChart, type UsageChart } from '../../cluster/guests/usage-ch
 import { layOutPlatformChart, type PlatformChart } from '../course/platform-chart.ts'
 import { layOutDrillChart } from '../drills/picture/options.ts'
 import type { Picture } from '../drills/report/report-picture.ts'
-import { renderSvg } from '../png/render.ts'
+import { renderSvgSync } from '../png/render.ts'
 
 /** The data of a chart. Its options are made in the thread, because they contain functions. */
 export type Chart = Picture | UsageChart | PlatformChart
@@ -27,13 +27,12 @@ function layOut(data: Chart): { width: number; height: number; option: EChartsCo
   return layOutDrillChart(data)
 }
 
-parentPort?.on('message', async (data: Chart) => {
+parentPort?.on('message', (data: Chart) => {
   const { width, height, option } = layOut(data)
   const chart = init(null, undefined, { renderer: 'svg', ssr: true, width, height })
   chart.setOption(option)
   const svg = chart.renderToSVGString()
   chart.dispose()
 
-  const image = await renderSvg(svg)
-  parentPort?.postMessage(image.asPng())
+  parentPort?.postMessage(renderSvgSync(svg).asPng())
 })

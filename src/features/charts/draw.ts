@@ -11,6 +11,8 @@ import type { Chart } from './draw-thread.ts'
 
 /** The thread needs time to load its libraries, and much memory to keep them. */
 const keepIdleMs = 60_000
+/** V8 would give the thread's new objects up to 48 MB, and a chart is drawn as fast without them. */
+const resourceLimits = { maxYoungGenerationSizeMb: 3 }
 
 let thread: Worker | undefined
 let idleTimer: NodeJS.Timeout | undefined
@@ -31,7 +33,7 @@ export function draw(chart: Chart, signal?: AbortSignal): Promise<Buffer> {
 
 async function drawInThread(chart: Chart): Promise<Buffer> {
   clearTimeout(idleTimer)
-  thread ??= new Worker(new URL('./draw-thread.js', import.meta.url))
+  thread ??= new Worker(new URL('./draw-thread.js', import.meta.url), { resourceLimits })
   try {
     thread.ref()
     thread.postMessage(chart)
