@@ -25,6 +25,8 @@ export interface ObservedGuest {
   condition?: SignalledCondition
   /** What its guest agent or probe shows, if it has a process that works. */
   signal?: GuestSignal | undefined
+  /** It is the temporary copy of a restore test, which nobody misses. */
+  isTestCopy?: boolean
   /** A task is migrating this VM. */
   isMigrating?: boolean
   /** Seconds since it was started. */
@@ -76,7 +78,7 @@ export function addGuests(
     const { guest, name, node, haState, isTied, waitsForMaintenance, isStartUnverified } = observed
     const recorded = affected.get(guest)
     const hasRun = observed.running || observed.ranBefore || recorded?.state === 'running'
-    if (!hasRun || isStoppedByHa(observed)) continue
+    if (!hasRun || isStoppedByHa(observed) || observed.isTestCopy) continue
 
     const added: AffectedGuest = { guest, name, state: 'running', from: node, createdAtMs: observed.replacedAt }
     const before = recorded && !recorded.isDeleted ? recorded : added

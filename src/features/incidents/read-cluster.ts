@@ -8,6 +8,7 @@
  * Without quorum (a majority of votes), the nodes may be split into partitions that do not see each other, such as pve1
  * and pve2 on one side and pve3 and pve4 on the other. Each partition is then found and asked separately.
  */
+import { isTestCopy } from '../../cluster/backups/test-copy.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import {
   type GuestCondition,
@@ -104,6 +105,7 @@ export async function readCluster(
       signal,
       // An agent can stop on its own, so only a probe shows that a guest is down.
       running: undecidedConditions.has(ofProcess) ? undefined : ofProcess === 'works' && condition !== 'silent',
+      isTestCopy: isTestCopy(guest),
       isMigrating: migrating.has(guest.vmid),
       uptime: row?.uptime,
       listedStatus: guest.status,

@@ -76,7 +76,7 @@ export async function deleteCopy(context: Context, copy: TestCopy, iteration: nu
   return state === 'other-guest' ? state : 'gone'
 }
 
-async function readCopyState(proxmox: Proxmox, copy: TestCopy): Promise<CopyState> {
+export async function readCopyState(proxmox: Proxmox, copy: TestCopy): Promise<CopyState> {
   const { vmid } = copy
   if ((await proxmox.nextId(vmid)).free) return 'gone'
 

@@ -137,7 +137,8 @@ export const restoreTestFaults: RestoreTestFault[] = [
   {
     kind: 'restore-test-copy-left',
     says: /could not delete its copy 300 on pve2/,
-    plant(_sim, _proxmox, { store }) {
+    plant(sim, _proxmox, { store }) {
+      addSoundVm(sim, 300, { node: 'pve2', keys: { description: 'Quorum job j-1' } })
       const order = { requester: 'web:ana', target: 'web:general', language: 'en', tz: 'UTC' } as const
       return store.noteCopy('main', { vmid: 300, kind: 'qemu', node: 'pve2', upid: 'UPID', job: 'j-1', order })
     },

@@ -264,3 +264,16 @@ describe('what could not be read', () => {
     })
   })
 })
+
+test('a guest that still does not answer is named, although it has no incident', () => {
+  const night = new ExamScenario()
+  const { sources } = night
+  const { nowMs } = sources
+  Object.assign(sources.resources.guests[0]!, { kind: 'qemu', node: 'pve1', status: 'running', uptime: 86_400 })
+  const probe = { readAtMs: nowMs, answeredAtMs: 1, misses: { count: 3, sinceMs: nowMs - 180_000 } }
+  sources.signals = { nowMs, guests: { 'vm:100': { name: 'web1', firstSeenAtMs: 0, probe } } } as never
+
+  expect(night.card()).toMatchObject({ state: 'warning', text: expect.stringContaining('Still no answer from: web1.') })
+  expect(night.card('web1', 'es').text).toContain('Sigue sin haber respuesta de: web1.')
+  expect(night.card('db').text).not.toContain('Still no answer')
+})

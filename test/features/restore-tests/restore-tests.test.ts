@@ -182,6 +182,35 @@ describe('a restore test', () => {
     expect(listVmids()).toEqual(before)
   })
 
+  test('whose node fails during the restore names the lock, and `health` has the copy until it is gone', async () => {
+    const { harness, site, store, listVmids } = await open()
+    const before = listVmids()
+    await harness.say('backup verify web')
+    async function waitForTask() {
+      await site.powerOff(1)
+      throw new Error('the node is off')
+    }
+    await expect(runJob(harness, harness.enqueued[0]!, undefined, { waitForTask })).rejects.toThrow('the node is off')
+    const [copy] = await store.copies('main')
+    const readHealth = async () => JSON.stringify(await harness.say('health restores'))
+    expect(await readHealth()).toContain(`could not delete its copy ${copy!.vmid}`)
+
+    powerOn(site.cluster, site.node(1))
+    await site.wait(180)
+    const cleanUp = () =>
+      runJob(harness, { id: 'j-2', worker: 'restore-test-cleanup', payload: copy, node: 'pve1', since: 0 })
+    await expect(cleanUp()).rejects.toThrow(/lock/)
+    expect(await readHealth()).toContain('could not delete its copy')
+
+    delete site.config.guests.get(copy!.vmid)!.lock
+    await cleanUp()
+    expect(listVmids()).toEqual(before)
+
+    // A copy that a person has deleted is still noted.
+    await store.noteCopy('main', copy!)
+    expect(await readHealth()).not.toContain('could not delete its copy')
+  })
+
   test('shares one lock with scheduled runs and clean-ups', () => {
     const locks = ['backup-verify', 'restore-test-run', 'restore-test-cleanup'].map((name) =>
       catalogue.worker(name)!.locks({}),

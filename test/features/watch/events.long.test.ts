@@ -157,7 +157,8 @@ function isShort({ event, t }: Told, { expected }: Scenario): boolean {
     ({ subject, kind, t: at }) => subject === event.guest && at <= t && /^guest\.(moved|recovered)$/.test(kind),
   )
   if (event.kind === 'guest.moved' || event.kind === 'guest.recovered') {
-    return places.some(({ to, kind }) => to === event.to && (kind === event.kind || event.cause === 'unwatched'))
+    const reached = places.slice(0, places.findLastIndex(({ to }) => to === event.to) + 1)
+    return reached.some(({ kind }) => kind === event.kind || event.cause === 'unwatched')
   }
   return expected.some(({ kind, subject, t: at }) => at <= t && `${kind} ${subject}` === nameOf(event))
 }

@@ -182,6 +182,15 @@ describe('nothing is reported', () => {
     expect(describeCoverage(lab)).toContain('2 whose agent or probe could not be asked')
   })
 
+  test('of a probe whose entry fits several clusters, except in health', async () => {
+    const lab = await startLab([100], (unstarted) => stopGuestAgent(unstarted.sim, 100))
+    lab.probeOutcome = 'ambiguous'
+    await lab.pass(reportSeconds)
+
+    expect(listKinds(lab)).toEqual([])
+    expect(listFindings(lab)).toEqual(['probe-ambiguous'])
+  })
+
   test('of a stopped agent while the probe answers, except in health', async () => {
     const lab = await startLab([100])
     stopGuestAgent(lab.sim, 100)
@@ -225,11 +234,12 @@ test('after a failover, a guest with an agent answers again, and one without has
   const lab = await OutageLab.start({ nodeCount: 3, guests: [], probed: [], pollSeconds: 6 })
   addGuest(lab.sim, { vmid: 100, name: 'web', node: 'pve1', state: 'ha', keys: { agent: '1' } })
   addGuest(lab.sim, { vmid: 101, name: 'db', node: 'pve1', state: 'ha', keys: {} })
+  addGuest(lab.sim, { vmid: 102, name: 'copy', node: 'pve1', state: 'running', keys: { tags: 'quorum-restore-test' } })
   await lab.pass(90)
   lab.apply('cutPower', 'pve1')
   await lab.pass(330)
 
-  expect(lab.incidents).toHaveLength(1)
+  expect(lab.incidents.map(({ affected }) => affected.map(({ name }) => name).sort())).toEqual([['db', 'web']])
   expect(lab.card().text).toMatch(/web answers again on pve\d \(downtime/)
   expect(lab.card().text).toMatch(/db has started on pve\d \(downtime/)
   expect(lab.card().actions).toContainEqual({ id: 'run.vm.screen.101', label: 'Screen of db' })

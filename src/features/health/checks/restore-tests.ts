@@ -7,8 +7,10 @@
  */
 import { readAllBackups } from '../../../cluster/backups/ownership.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
+import { observe } from '../../../core/observed.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import { nextRunAfter } from '../../drills/schedules/schedule.ts'
+import { readCopyState } from '../../restore-tests/copy.ts'
 import { isCovered, isFailure, isProof, readOwnTests } from '../../restore-tests/history.ts'
 import { levels, type RestoreTest, type TestHistory, type TestSchedule } from '../../restore-tests/restore-tests.ts'
 import { type Check, type CheckContext, daySeconds, defineFindingKind, type Finding, finding } from '../check.ts'
@@ -166,12 +168,18 @@ async function findOverdue(
   })
 }
 
-async function findLeftCopies({ services, cluster }: CheckContext): Promise<Finding[]> {
+async function findLeftCopies({ proxmox, services, cluster }: CheckContext): Promise<Finding[]> {
   const findings: Finding[] = []
-  for (const { vmid, node, job } of await services.restoreTests.store.copies(cluster)) {
+  for (const copy of await services.restoreTests.store.copies(cluster)) {
+    const { vmid, node, job } = copy
     const view = await services.jobs.get(job)
     const isInUse = view !== undefined && view.endedAt === undefined
-    if (!isInUse) findings.push(finding(copyLeft, vmid, { vmid, node }))
+    if (isInUse) continue
+
+    // Somebody may have deleted it by hand. One that cannot be read, as on an offline node, is still reported.
+    const state = await observe(readCopyState(proxmox, copy))
+    const isGone = state.isKnown && (state.value === 'gone' || state.value === 'other-guest')
+    if (!isGone) findings.push(finding(copyLeft, vmid, { vmid, node }))
   }
   return findings
 }
