@@ -186,7 +186,7 @@ describe('a restore test', () => {
     const { harness, site, store, listVmids } = await open()
     const before = listVmids()
     await harness.say('backup verify web')
-    async function waitForTask() {
+    async function waitForTask(): Promise<never> {
       await site.powerOff(1)
       throw new Error('the node is off')
     }
