@@ -6,6 +6,7 @@
  * its job starts, perhaps hours after the approval. `selectApprovedPart` selects what must be the same both times: the
  * outcome for each guest, and the checks that did not pass.
  */
+
 import { type CephLoss, readCephLoss } from '../../cluster/ceph/loss.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { type PlacementFacts, readPlacementFacts } from '../../cluster/guests/prediction.ts'
@@ -19,6 +20,7 @@ import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { Services } from '../../core/services.ts'
+import { isConsoleTask } from '../../proxmox/calls/recent-tasks.ts'
 import { type Check, type ClusterActivity, checkNodeFault, checkStorageFault } from './check.ts'
 import type { ClusterTask } from './drills.ts'
 import type { DrillOrder } from './order.ts'
@@ -92,7 +94,6 @@ type FaultTarget = Pick<DrillOrder, 'node' | 'storage'>
 
 /** Tasks that leave something broken when their node fails. */
 const fragileTask = /^(?:vzdump|qmigrate|vzmigrate|qmclone|vzclone|qmrestore|vzrestore|imgcopy|move|hamigrate|srv)/
-const consoleTask = /^(?:vnc|spice|term)/
 
 /** Reads from the cluster what a plan needs. */
 export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: FaultTarget, signal: AbortSignal) {
@@ -105,7 +106,7 @@ export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: 
   ])
 
   // A task of any type may hang when its node loses a storage.
-  const mayHang = (task: ClusterTask) => storage !== undefined && task.node === node && !consoleTask.test(task.type)
+  const mayHang = (task: ClusterTask) => storage !== undefined && task.node === node && !isConsoleTask(task)
   const endangeredTasks = tasks
     .filter((task) => task.endtime === undefined)
     .filter((task) => fragileTask.test(task.type) || mayHang(task))

@@ -23,7 +23,11 @@ const historyTimeoutMs = 2000
 /** An offline node keeps its last list, and must not delay every command. */
 const retryAfterMs = 30_000
 
-export const isConsoleTask = ({ type }: Pick<Task, 'type'>): boolean => type === 'vncproxy'
+/** The console of a guest or the shell of a node, by VNC, SPICE or terminal. It changes nothing, and can stay open for days. */
+export const isConsoleTask = ({ type }: Pick<Task, 'type'>): boolean => /^(?:vnc|spice|term)/.test(type)
+
+/** The kind of console that each picture opens, and so the only one that can fill a list. */
+export const isVncProxy = ({ type }: Pick<Task, 'type'>): boolean => type === 'vncproxy'
 
 export interface RecentTask extends Task {
   /** Proxmox no longer lists it. */
@@ -105,7 +109,7 @@ export class RecentTasks {
 
 const hasEnded = ({ endtime }: Task): boolean => endtime !== undefined
 
-const isCrowded = (listed: readonly Task[]): boolean => listed.filter(isConsoleTask).length > maxToleratedConsoles
+const isCrowded = (listed: readonly Task[]): boolean => listed.filter(isVncProxy).length > maxToleratedConsoles
 
 const mayRetry = ({ failedAtMs }: NodeRecord): boolean =>
   failedAtMs === undefined || steadyNow() - failedAtMs >= retryAfterMs
@@ -126,7 +130,7 @@ function findGapStart(before: readonly Task[], listed: readonly Task[]): number 
   const isListed = ({ upid }: Task): boolean => listedUpids.has(upid)
 
   // A long task began first, so it is the first to leave the list after its end.
-  const vanished = before.filter((task) => !hasEnded(task) && !isConsoleTask(task) && !isListed(task))
+  const vanished = before.filter((task) => !hasEnded(task) && !isVncProxy(task) && !isListed(task))
   const starts = vanished.map(({ starttime }) => starttime)
 
   // An ended task leaves before any that began later. Long errors also make Proxmox cut a list below 25, at 32 KiB.
@@ -139,7 +143,7 @@ function findGapStart(before: readonly Task[], listed: readonly Task[]): number 
 
 function mergeEnded(known: readonly Task[], tasks: readonly Task[]): readonly Task[] {
   const knownUpids = new Set(known.map(({ upid }) => upid))
-  const added = tasks.filter((task) => hasEnded(task) && !isConsoleTask(task) && !knownUpids.has(task.upid))
+  const added = tasks.filter((task) => hasEnded(task) && !isVncProxy(task) && !knownUpids.has(task.upid))
   if (added.length === 0) return known
 
   return [...added, ...known].sort((a, b) => b.endtime! - a.endtime!).slice(0, maxRememberedPerNode)
@@ -153,7 +157,7 @@ function combine(listed: readonly Task[], recent: readonly Task[]): RecentTask[]
   const listedUpids = new Set(listed.map(({ upid }) => upid))
 
   // The history is read after the list, so it may have the end of a task that is listed as running.
-  const current = listed.filter((task) => !isConsoleTask(task)).map((task) => recentByUpid.get(task.upid) ?? task)
+  const current = listed.filter((task) => !isVncProxy(task)).map((task) => recentByUpid.get(task.upid) ?? task)
   const unlisted = recent.filter(({ upid }) => !listedUpids.has(upid))
   return [...current, ...unlisted.map((task): RecentTask => ({ ...task, isUnlisted: true }))]
 }

@@ -15,7 +15,7 @@ import { observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Strings } from '../../core/ports.ts'
 import { redact } from '../../core/redact.ts'
-import { isConsoleTask, maxHistoryTasks } from '../calls/recent-tasks.ts'
+import { isVncProxy, maxHistoryTasks } from '../calls/recent-tasks.ts'
 import type { Node, Proxmox, Resources, Task } from '../port.ts'
 import { isUpid, parseUpid } from '../replies/upid.ts'
 
@@ -75,7 +75,7 @@ export async function readTasks(
 }
 
 /** People open consoles with a login, so one that was opened with an API token is taken for a picture of a screen. */
-const isScreenshot = (task: Task): boolean => isConsoleTask(task) && task.tokenid !== undefined
+const isScreenshot = (task: Task): boolean => isVncProxy(task) && task.tokenid !== undefined
 
 /**
  * Like `readTasks`, but without pictures of screens unless the filter names their type. Proxmox cannot leave out a type, so a node

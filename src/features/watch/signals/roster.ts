@@ -4,8 +4,10 @@
  * It knows when a guest is expected not to answer: while it is locked, paused or has a task, while it boots, and while
  * its node, the node's storage or the cluster has a problem of its own. All times are on Proxmox's clock.
  */
+
 import { isTestCopy } from '../../../cluster/backups/test-copy.ts'
 import { judgeGuest } from '../../../core/evidence/guest-condition.ts'
+import { isConsoleTask } from '../../../proxmox/calls/recent-tasks.ts'
 import type { Task } from '../../../proxmox/port.ts'
 import { getCachedSid } from '../cached-sid.ts'
 import type { ClusterSnapshot, ListedGuest } from '../snapshot.ts'
@@ -39,8 +41,6 @@ export interface Lists {
 /** The misses of a guest that has not answered since its start do not count for this long. */
 const bootMs = 5 * 60_000
 
-/** A console can stay open for days, and people open one just when a guest hangs. */
-const consoleTask = /^(?:vnc|term|spice)(?:proxy|shell)$/
 const powerTask = /^(?:qm|vz)(?:start|stop|shutdown|reboot|reset|pause|suspend|resume|rollback)$/
 const diskContents = ['images', 'rootdir']
 const blockingCephProblems = ['ceph.unavailable', 'ceph.full']
@@ -64,7 +64,8 @@ export class Roster {
     const busy = new Set<string>()
     const poweredAtMsByVmid = new Map<string, number>()
     for (const { type, id, node, endtime } of tasks) {
-      if (endtime === undefined && !consoleTask.test(type)) busy.add(`${node}/${id}`)
+      // People open a console just when a guest hangs.
+      if (endtime === undefined && !isConsoleTask({ type })) busy.add(`${node}/${id}`)
       if (endtime !== undefined && powerTask.test(type)) {
         poweredAtMsByVmid.set(id, Math.max(poweredAtMsByVmid.get(id) ?? 0, endtime * 1000))
       }
