@@ -1,4 +1,5 @@
 /** All results of restore tests as one CSV file. Its columns and codes are the same in every language, and its times are UTC. */
+import { escapeFormulas, quoteCell } from '../../core/spreadsheet.ts'
 import { wholeJobId } from '../../core/worker.ts'
 import type { RestoreTest } from './restore-tests.ts'
 
@@ -23,15 +24,11 @@ const columns: Record<string, (test: RestoreTest) => string | number | undefined
   job: ({ id }) => wholeJobId(id),
 }
 
-/**
- * Even between quotes a spreadsheet reads `=1+1` as a formula; an apostrophe prevents that. Where the semicolon is the
- * separator, as in Spanish, a cell can also begin after one.
- */
 function toCell(value: string | number | undefined): string {
   if (typeof value !== 'string') return String(value ?? '')
 
-  const guarded = value.replace(/\s+/g, ' ').replace(/(^|;)(?=[ "]*[=+@-])/g, "$1'")
-  return /[",;]/.test(guarded) ? `"${guarded.replaceAll('"', '""')}"` : guarded
+  const text = escapeFormulas(value.replace(/\s+/g, ' '))
+  return /[",;]/.test(text) ? quoteCell(text) : text
 }
 
 export function toCsvLines(cluster: string, tests: readonly RestoreTest[]): string[] {

@@ -8,6 +8,7 @@
  * A drill's job can repeat a call after a crash. So the id of a schedule and the keys of cards are derived from the
  * job, and a second call finds the same schedule or edits the same card.
  */
+
 import { createScope } from '../../../cluster/nodes/ownership.ts'
 import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
@@ -19,8 +20,8 @@ import { restoreWhileRedisFails } from '../../../features/drills/job/dead-man-sw
 import { snapshotOfWatcher } from '../../../features/drills/job/observe.ts'
 import { openProbes } from '../../../features/drills/probes.ts'
 import { ReportStore } from '../../../features/drills/report/report-store.ts'
-import { approveSchedule } from '../../../features/drills/schedules/schedule.ts'
-import { ScheduleStore } from '../../../features/drills/schedules/schedule-store.ts'
+import { approveSchedule, drillScheduleKind } from '../../../features/drills/schedules/schedule.ts'
+import type { ScheduleStore } from '../../../features/drills/schedules/schedule-store.ts'
 import { eventCard } from '../../../features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
 import { toDataUrl } from '../../../features/png/data-url.ts'
@@ -30,14 +31,10 @@ import { type Runtime, strings } from '../../runtime.ts'
 import { openIncidents } from '../incidents/incidents.ts'
 import { openSignals } from '../watch/signals.ts'
 import { openEventLog } from '../watch/watch.ts'
+import { openScheduleStore } from './scheduled-runs.ts'
 
-export function openDrillSchedules(
-  { queueRedis, prefix, recordCrypto, audit }: Runtime,
-  now = Date.now,
-): ScheduleStore {
-  const note = async () => audit.file.add(new Date().toISOString(), await audit.log.head())
-  return new ScheduleStore({ redis: queueRedis, prefix, recordCrypto, audit: audit.log.append, note, now })
-}
+export const openDrillSchedules = (runtime: Runtime, now = Date.now): ScheduleStore =>
+  openScheduleStore(runtime, drillScheduleKind, now)
 
 /** A snapshot of the watcher is used for two of its rounds, and this much longer. */
 const snapshotGraceMs = 1000

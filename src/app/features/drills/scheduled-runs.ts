@@ -8,6 +8,7 @@
  * The job's id is derived from the schedule and the due time. After a crash, a job that is stored counts as started. A
  * run that reached the audit trail but not the queue is given up, so that it can never run twice.
  */
+
 import type { Config } from '../../../config.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import type { OrderedJob } from '../../../core/order.ts'
@@ -21,6 +22,7 @@ import {
   skipped,
 } from '../../../features/drills/schedules/schedule.ts'
 import type { ScheduleActions } from '../../../features/drills/schedules/schedule-manager.ts'
+import { ScheduleStore } from '../../../features/drills/schedules/schedule-store.ts'
 import { listNodeWindows } from '../../../features/incidents/maintenance.ts'
 import { nameClusterInFields } from '../../../orders/name-cluster.ts'
 import { findJobRefusal } from '../../../orders/rights.ts'
@@ -44,6 +46,15 @@ interface Parts<S extends Schedule> {
   /** Milliseconds since 1970. */
   now(): number
   planRun(schedule: S, at: number): Promise<PlannedRun>
+}
+
+export function openScheduleStore<S extends Schedule>(
+  { queueRedis: redis, prefix, recordCrypto, audit }: Runtime,
+  kind: ScheduleKind,
+  now = Date.now,
+): ScheduleStore<S> {
+  const note = async () => audit.file.add(new Date().toISOString(), await audit.log.head())
+  return new ScheduleStore({ kind, redis, prefix, recordCrypto, audit: audit.log.append, note, now })
 }
 
 export function openScheduledRuns<S extends Schedule>(

@@ -14,36 +14,21 @@ import type { Message } from '../../../core/message.ts'
 import { nextRunAfter } from '../../../features/drills/schedules/schedule.ts'
 import { describeReasons, formatRunTime } from '../../../features/drills/schedules/schedule-cards.ts'
 import { type ScheduleActions, ScheduleManager } from '../../../features/drills/schedules/schedule-manager.ts'
-import { ScheduleStore } from '../../../features/drills/schedules/schedule-store.ts'
+import type { ScheduleStore } from '../../../features/drills/schedules/schedule-store.ts'
 import { isCovered, sortByLongestUntested } from '../../../features/restore-tests/history.ts'
 import { type TestSchedule, testScheduleKind } from '../../../features/restore-tests/restore-tests.ts'
 import { restoreTestTexts } from '../../../features/restore-tests/texts.ts'
 import { openQuorumCheckedReaders } from '../../clusters.ts'
 import { type Runtime, strings } from '../../runtime.ts'
-import { openScheduledRuns, type PlannedRun } from '../drills/scheduled-runs.ts'
+import { openScheduledRuns, openScheduleStore, type PlannedRun } from '../drills/scheduled-runs.ts'
 import type { WorkerContext } from '../types.ts'
 
 const readTimeoutMs = 30_000
 /** This bounds the card and the requests of a run. The other guests come first in the next one. */
 const maxGuestsPerRun = 50
 
-export function openTestSchedules({
-  queueRedis: redis,
-  prefix,
-  recordCrypto,
-  audit,
-}: Runtime): ScheduleStore<TestSchedule> {
-  const note = async () => audit.file.add(new Date().toISOString(), await audit.log.head())
-  return new ScheduleStore({
-    kind: testScheduleKind,
-    redis,
-    prefix,
-    recordCrypto,
-    audit: audit.log.append,
-    note,
-    now: Date.now,
-  })
-}
+export const openTestSchedules = (runtime: Runtime): ScheduleStore<TestSchedule> =>
+  openScheduleStore(runtime, testScheduleKind)
 
 export function startTestSchedules({ runtime, config, jobs, services }: WorkerContext): ScheduleManager<TestSchedule> {
   const views = openQuorumCheckedReaders(runtime)

@@ -3,8 +3,10 @@
  *
  * Students choose their own names, so the CSV guards each name against being read as a formula, a number or a date.
  */
+
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import type { Table } from '../../../core/message.ts'
+import { escapeFormulas, quoteCell } from '../../../core/spreadsheet.ts'
 import { type Cell, tableOf } from '../../../core/table.ts'
 import { countChallengeHints } from '../grades.ts'
 import type { Lesson } from '../lesson.ts'
@@ -118,18 +120,12 @@ export function resultsCsv(students: readonly StudentRecord[], lessons: readonly
       ...lessons.map(({ id }) => progress.results[id]?.passedAt ?? ''),
     ]
   })
-  const header = [...columns[language].csv, ...titles].map(quote)
+  const header = [...columns[language].csv, ...titles].map(quoteCell)
   return byteOrderMark + [header, ...rows].map((cells) => `${cells.join(',')}\r\n`).join('')
 }
 
-const quote = (text: string): string => `"${text.replaceAll('"', '""')}"`
-
-/**
- * Even between quotes a spreadsheet reads `=1+1` as a formula, `007` as a number and `Mar 3` as a date; an apostrophe prevents
- * that. Where the semicolon is the separator, as in Spanish, a cell can also begin after one.
- */
+/** Even between quotes a spreadsheet reads `007` as a number and `Mar 3` as a date; an apostrophe prevents that. */
 function escapeTextCell(text: string): string {
   const isConverted = /^(?:\P{L}|\p{L}+\.?[ /-]?\d+$|(?:true|false|verdadero|falso)$)/iu.test(text)
-  const guarded = text.replace(/;(?=[\s"]*[=+@-])/g, ";'")
-  return quote(isConverted ? `'${guarded}` : guarded)
+  return quoteCell(escapeFormulas(isConverted ? `'${text}` : text))
 }
