@@ -95,7 +95,7 @@ export async function readCluster(
     const { node } = row ?? guest
     const ofProcess = (row && conditions.get(row)) ?? 'unknown'
     const signal = ofProcess === 'works' ? findVerdict(signals, sidOf(guest), row?.uptime)?.signal : undefined
-    const condition = signal ? judgeGuest({ status: 'running', signal }) : ofProcess
+    const condition = signal ?? ofProcess
     return {
       guest: sidOf(guest),
       name: row?.name || guest.name,

@@ -8,7 +8,7 @@ import { defineTexts, type Language } from '../../core/language.ts'
 import { type Action, commandButton } from '../../core/message.ts'
 import type { RunServices } from '../../core/worker.ts'
 import type { GuestRef } from '../../proxmox/port.ts'
-import { takeScreenshot } from '../screen/screenshot.ts'
+import { requireDisplay, takeScreenshot } from '../screen/screenshot.ts'
 import type { JobContext, RestoreTest } from './restore-tests.ts'
 
 const texts = defineTexts({
@@ -36,6 +36,7 @@ export async function saveScreen(
 ): Promise<string> {
   let png: Buffer
   try {
+    await requireDisplay(proxmox, copy, signal)
     png = (await takeScreenshot(proxmox, copy, signal)).png
   } catch (error) {
     signal.throwIfAborted()

@@ -2,7 +2,7 @@
  * Takes a picture of a VM's screen, or says why there is none.
  *
  * Proxmox opens a console for every VM, also one without a display, and then closes it without a reason or shows an
- * empty terminal. So the display is read from the configuration first.
+ * empty terminal. So callers check the display with `requireDisplay` first.
  */
 import { consolePrivilege, describeConsoleGrant } from '../../cluster/access/console.ts'
 import { parseOptions } from '../../cluster/guests/config/grammar.ts'
@@ -32,7 +32,6 @@ export async function takeScreenshot(
   guest: GuestRef,
   signal?: AbortSignal,
 ): Promise<Screenshot> {
-  await requireDisplay(proxmox, guest, signal)
   const screen = await proxmox.guestScreen(guest, signal && { signal }).catch((error) => {
     throw explainConsoleError(error, proxmox, guest) ?? error
   })
