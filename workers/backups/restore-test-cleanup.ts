@@ -11,7 +11,7 @@ export default defineWorker({
   text: {
     en: {
       steps: { stop: 'Stop it', delete: 'Delete the copy' },
-      done: 'The copy {vmid} of a restore test is gone',
+      done: 'The copy {vmid} of a restore test no longer exists',
       strings: { otherGuest: 'VMID {vmid} is no longer the copy of a restore test, and was not touched' },
     },
     es: {

@@ -109,7 +109,7 @@ export default defineWorker({
       const order = results.get(prepareTest.forIteration(n))
       if (typeof order !== 'object' || 'skipCode' in order) continue
 
-      // A test is stored as finished only after its copy is gone.
+      // A test is stored as finished only after its copy is deleted.
       const part = { ...context, payload: order, job: { ...job, id: partJobId(job.id, n) }, results: results.child(n) }
       const left = results.has('test', n) ? copySteps.map((undone) => ({ undone })) : await describeLeftGuests(part)
       for (const entry of left) {

@@ -5,7 +5,7 @@
  * right after a reading has proved it to be the copy: it has the job's id in its description, or it is the empty VM that
  * the job's own failed restore has left.
  *
- * Each copy is noted in Redis until it is gone. If its job cannot delete it, for example because the node is offline,
+ * Each copy is noted in Redis until it is deleted. If its job cannot delete it, for example because the node is offline,
  * src/app/features/restore-tests/left-copies.ts orders another job later.
  */
 import { isCreatedBy, jobMarker } from '../../cluster/guests/create/create-guest.ts'
@@ -44,7 +44,7 @@ export async function cleanUpCopy(context: Context, upids: readonly string[]): P
 type CopyState = 'gone' | 'other-guest' | { node: string; isRunning: boolean }
 
 /**
- * Stops and deletes the copy, and forgets it once it is gone. With `other-guest`, the guest that has its VMID is not touched.
+ * Stops and deletes the copy, and forgets it once it no longer exists. With `other-guest`, the guest that has its VMID is not touched.
  * @throws UserError `still-set` if it exists afterwards, or why a task has failed
  */
 export async function deleteCopy(context: Context, copy: TestCopy, iteration: number): Promise<'gone' | 'other-guest'> {

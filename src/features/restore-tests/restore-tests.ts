@@ -68,7 +68,7 @@ export interface TestHistory {
   skip?: { atSeconds: number; code: string } | undefined
 }
 
-/** A copy that may still exist. It is noted when its restore begins, and forgotten when a reading shows that it is gone. */
+/** A copy that may still exist. It is noted when its restore begins, and forgotten when a reading shows that it is deleted. */
 export const TestCopy = z.object({
   vmid: z.int(),
   kind: z.enum(['qemu', 'lxc']),

@@ -89,7 +89,7 @@ export class RecentTasks {
 
       if (record.gapSince === undefined) return combine(listed, recent)
 
-      // A remembered failure may have been mended in the gap, so only the list counts.
+      // A remembered failure may have been followed by a success in the gap, so only the list counts.
       return follow ? listed.map((task): RecentTask => ({ ...task, followsGap: true })) : combine(listed, [])
     })
     return (await Promise.all(lists)).flat()

@@ -29,7 +29,7 @@ const maxSizeChanges = 8
 
 const protocolVersion = 'RFB 003.008\n'
 const vncAuthentication = 2
-/** Without it, QEMU disconnects whoever has the console open. */
+/** Without it, QEMU disconnects the other viewers of the console. */
 const sharedSession = 1
 
 const clientMessage = { setPixelFormat: 0, setEncodings: 2, updateRequest: 3 }

@@ -120,6 +120,6 @@ test('a schedule runs through the real bot and worker, and a copy that was left 
     return carryOut()
   }
   expect(fieldOf(await channel.type('backup verify web'), 'Left on the cluster')).toContain('web-verify')
-  await channel.card(({ title, state }) => title.includes('of a restore test is gone') && state === 'ok')
+  await channel.card(({ title, state }) => title.includes('of a restore test no longer exists') && state === 'ok')
   expect(describeCluster(cluster)).toBe(before)
 })

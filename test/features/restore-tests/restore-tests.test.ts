@@ -182,7 +182,7 @@ describe('a restore test', () => {
     expect(listVmids()).toEqual(before)
   })
 
-  test('whose node fails during the restore names the lock, and `health` has the copy until it is gone', async () => {
+  test('whose node fails during the restore names the lock, and `health` has the copy until it is deleted', async () => {
     const { harness, site, store, listVmids } = await open()
     const before = listVmids()
     await harness.say('backup verify web')

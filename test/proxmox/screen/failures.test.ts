@@ -1,4 +1,4 @@
-/** Consoles that misbehave. Each case also checks that the connection is gone, and that the error has no secret. */
+/** Consoles that misbehave. Each case also checks that the connection is closed, and that the error has no secret. */
 import { EventEmitter, once } from 'node:events'
 import { inspect } from 'node:util'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
@@ -15,7 +15,7 @@ function expectNoSecret(error: Error): void {
     expect(everything).not.toContain(secret)
 }
 
-/** `served` resolves when `serve` has done its part, and `ended` when the first connection is gone. undici tries again after a 401. */
+/** `served` resolves when `serve` has done its part, and `ended` when the first connection is closed. undici tries again after a 401. */
 async function startConsole<T>(serve: (upgrade: Upgrade) => T | Promise<T>) {
   const events = new EventEmitter()
   const node = await startConsoleNode(async (upgrade) => {

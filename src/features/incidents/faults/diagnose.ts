@@ -2,8 +2,9 @@
  * Looks for the cause of guests that have died or frozen.
  *
  * For a death it reads the node's system log, and whether the guest is set to start at boot, which decides if somebody
- * is paged, as it does for a guest whose probe fails. For a VM that QEMU has frozen after an I/O error, it checks the storages of its disks. It only reads, so it
- * can be repeated, and what cannot be read in time becomes a cause such as `log-unread` instead of an error.
+ * is paged. That option is also read for a guest whose probe fails. For a VM that QEMU has frozen after an I/O error,
+ * it checks the storages of its disks. It only reads, so it can be repeated, and what cannot be read in time becomes a
+ * cause such as `log-unread` instead of an error.
  */
 import { type LogSource, readNodeLog } from '../../../cluster/nodes/logs/read-log.ts'
 import { bestEffort } from '../../../core/observed.ts'

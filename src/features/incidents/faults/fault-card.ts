@@ -4,9 +4,8 @@
  *
  * There are four kinds: a guest died (it stopped without a request), a VM froze (QEMU paused it after an I/O error),
  * it halted (it is in another state in which it does not run), or a guest is silent (it runs and does not answer).
- * The cause is added by a later diagnosis, so it may
- * still be missing. Guests with the same cause share a sentence, so a full storage that freezes twenty VMs is named
- * once.
+ * The cause is added by a later diagnosis, so it may still be missing. Guests with the same cause share a sentence, so
+ * a full storage that freezes twenty VMs is named once.
  */
 import { percentOf } from '../../../core/cards/marks.ts'
 import { interpolate, interpolateUnchecked } from '../../../core/language.ts'

@@ -1,5 +1,5 @@
 /**
- * Asks the guests of one cluster whether they answer, beside the watcher's polls. It never changes a guest.
+ * Asks the guests of one cluster whether they answer, in addition to the watcher's polls. It never changes a guest.
  *
  * The watcher passes each snapshot to `observe`, so the monitor needs no lists of its own, and works only in the process
  * that holds the watcher's lease. `observe` returns the verdicts, from which compare.ts makes events. `takeTurn` is called
