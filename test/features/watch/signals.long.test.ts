@@ -99,3 +99,30 @@ test('a VM hangs: both channels are alerted, no answer is green, and a reset end
   expect(resolved.message.text).toMatch(/^web1 responde otra vez\./)
   expect((await chat.answerTo('admin', 'down')).state).toBe('ok')
 })
+
+test.each([
+  { off: 'agents', covered: 'By probe: 1', uncovered: 'By guest agent', isAgentAsked: false },
+  { off: 'probes', covered: 'By guest agent: 1', uncovered: 'By probe', isAgentAsked: true },
+])('`watch.$off: off` leaves only the other signal', async ({ off, covered, uncovered, isAgentAsked }) => {
+  const installation = await TestInstallation.start({ speed: 30 })
+  onTestFinished(() => installation.close())
+  installation.isLab = true
+  const sim = installation.sim.cluster
+  addGuest(sim, { vmid: 100, name: 'web1', node: 'pve1', state: 'running', keys: { agent: '1' } })
+  const paths: string[] = []
+  sim.intercept = ({ path }, carryOut) => {
+    paths.push(path)
+    return carryOut()
+  }
+
+  const labTime = () => Math.round(sim.clock.now() * 1000)
+  await installation.localWorker('signals', { watch: { [off]: 'off' } }, { labTime })
+  const chat = await installation.bot('signals', {})
+  const readCoverage = async () => (await chat.answerTo('admin', 'health answers')).text ?? ''
+  await until(async () => (await readCoverage()).includes(covered), 'the first answer')
+
+  const twoRoundsLaterMs = labTime() + 120_000
+  await until(() => labTime() > twoRoundsLaterMs, 'two more rounds')
+  expect(await readCoverage()).not.toContain(uncovered)
+  expect(paths.some((path) => path.endsWith('/agent/info'))).toBe(isAgentAsked)
+})

@@ -49,6 +49,13 @@ test('`task list` still shows the console of a person', async () => {
   expect(await say('task list')).toContain('luis@pve')
 })
 
+test('`why` still names who stopped a guest after a SPICE console', async () => {
+  const { cluster } = harness.sim
+  startTask(cluster, cluster.nodes[0]!, { type: 'spiceproxy', id: '100', user: 'luis@pve' }, () => {})
+  await cluster.clock.advance(20)
+  expect(await say('why spare')).toContain('ana@pve stopped it')
+})
+
 test('a few consoles cost a command no request for a history, and bring back no task from before a gap', async () => {
   const tasks = Array.from({ length: 25 }, (_, i) => {
     const type = i < 8 ? 'vncproxy' : 'qmstart'
