@@ -2,7 +2,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { Redis } from 'ioredis'
 import { openSignalStore } from '../../src/features/watch/signals/signal-store.ts'
 import type { GuestSignals } from '../../src/features/watch/signals/signals.ts'
+import { setScreenFault } from '../../src/simulator/faults/guest-faults.ts'
+import type { ScreenFault } from '../../src/simulator/model/guests.ts'
+import type { SimCluster } from '../../src/simulator/model/model.ts'
 import { TestInstallation } from '../fixtures/test-installation.ts'
+import type { Chat } from '../fixtures/web-chat.ts'
 import { type Figure, round } from './figures.ts'
 import type { BenchInstallation } from './installation.ts'
 import { configureClusters, largeCluster, size, startBotProcess, vmids } from './large-cluster.ts'
@@ -30,6 +34,28 @@ async function rememberAgents({ redis: { url }, recordCrypto }: TestInstallation
   const store = openSignalStore({ redis, prefix: 'signals', recordCrypto, now: Date.now })
   await store.save('main', { savedAtMs: atMs, clockOffsetMs: 0, guests: Object.fromEntries(entries), coverage })
   redis.disconnect()
+}
+
+const pictureCount = 5
+
+/** The slowest of some pictures of 1920 × 1080, and the two consoles that send none. */
+async function timeScreens(cluster: SimCluster, chat: Chat) {
+  const vmid = vmids[0]!
+  async function time(fault: ScreenFault, expectedCode?: string): Promise<number> {
+    setScreenFault(cluster, vmid, fault)
+    const startedMs = performance.now()
+    const { error, title } = await chat.answerTo('admin', `vm screen ${vmid}`)
+    if (error?.code !== expectedCode) throw new Error(`unexpected answer: ${title}`)
+    return Math.round(performance.now() - startedMs)
+  }
+
+  const picturesMs: number[] = []
+  while (picturesMs.length < pictureCount) picturesMs.push(await time('desktop'))
+  return {
+    pictureMs: Math.max(...picturesMs),
+    hugeMs: await time('huge', 'screen-too-large'),
+    stalledMs: await time('stalled', 'screen-stalled'),
+  }
 }
 
 /** All requests of a worker with the usual poll interval while it asks agents and runs the health checks, and what that covers. */
@@ -61,6 +87,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
 
   await bot.chat.say('admin', 'health answers')
   const { message } = await bot.chat.card(({ state }) => state !== 'running', 'the coverage', 'general', 60_000)
+  const screens = await timeScreens(cluster, bot.chat)
   const peakMb = { bot: botMemory.peakMb, worker: workerMemory.peakMb }
   await Promise.all([worker.stop(), bot.stop()])
 
@@ -77,12 +104,21 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
     },
     {
       name: 'signals-memory',
-      what: 'highest resident memory of each process meanwhile',
+      what: 'highest resident memory of each process meanwhile, and during the pictures below',
       unit: 'MB',
       samples: 1,
       measured: peakMb,
       target: '< 300 MB',
       holds: Math.max(peakMb.bot, peakMb.worker) < 300,
+    },
+    {
+      name: 'signals-screens',
+      what: '`vm screen` in that installation, from the line to its card',
+      unit: 'ms',
+      samples: pictureCount,
+      measured: screens,
+      target: 'the cause of a stalled or huge screen in < 15 s',
+      holds: Math.max(screens.stalledMs, screens.hugeMs) < 15_000,
     },
   ]
 }
