@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { findRunningAttempt, isHandedIn } from '../../src/features/course/exam/attempt.ts'
+import { findRunningAttempt } from '../../src/features/course/exam/attempt.ts'
 import { examPart } from '../../src/features/course/exam/exam-part.ts'
 import { planFinish, planStart } from '../../src/features/course/exam/plans.ts'
-import { resultCard } from '../../src/features/course/exam/result-card.ts'
+import { findResultCard } from '../../src/features/course/exam/result-card.ts'
 import { requireStudent } from '../../src/features/course/progress.ts'
 
 export default defineCommand({
@@ -12,12 +12,12 @@ export default defineCommand({
   role: 'anyone',
   risk: 'reads',
   cluster: false,
-  args: z.object({ what: arg.choice(['finish', 'result']).optional() }),
+  args: z.object({ what: arg.choice(['finish', 'result', 'practice']).optional() }),
   positionals: ['what'],
   text: {
     en: {
       summary: 'Take the exam: find and repair three faults in a night on call',
-      args: { what: 'Hand in (finish), or see your last result. Default: start the exam, or show it again' },
+      args: { what: 'Hand in (finish), or see your grade (result) or last practice. Default: start, or show the exam' },
       errors: {
         'no-result': {
           says: 'You have not handed in an exam, and none is open.',
@@ -33,7 +33,7 @@ export default defineCommand({
     },
     es: {
       summary: 'Dar el examen: encontrar y reparar tres fallas en una noche de guardia',
-      args: { what: 'Entregar (finish) o ver tu última nota (result). Por defecto: empezarlo o volver a verlo' },
+      args: { what: 'Entregar (finish), ver tu nota (result) o tu práctica (practice). Por defecto: empezar' },
       errors: {
         'no-result': {
           says: 'No has entregado ningún examen ni tienes uno abierto.',
@@ -65,8 +65,8 @@ export default defineCommand({
     if (args.what === undefined) return running ? examPart.show(context) : planStart(context)
     if (args.what === 'finish' && running) return planFinish(running, context)
 
-    const { exams = [] } = progress
-    if (exams.some(isHandedIn)) return answer(resultCard(exams, caller.language))
+    const card = findResultCard(args.what === 'practice' ? 'practice' : 'counted', progress, caller.language)
+    if (card) return answer(card)
     if (running) throw userError('exam-not-handed-in')
     throw userError('no-result')
   },

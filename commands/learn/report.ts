@@ -2,7 +2,7 @@
  * Records a student's diagnosis during the exam, in which the simulated cluster has three hidden faults. For example,
  * `learn report frozen web1`.
  *
- * Each VM, node or storage has at most one report: a second one replaces it, and the cause `none` withdraws it. The
+ * A second report on a VM, node or storage corrects the first, and the cause `none` withdraws them. The
  * answer does not say whether the diagnosis is right. The valid names are derived again from the seed of the attempt.
  */
 import { z } from 'zod'
@@ -12,13 +12,14 @@ import { arg } from '../../src/core/values/args.ts'
 import { findRunningAttempt, saveAttempt } from '../../src/features/course/exam/attempt.ts'
 import { describeDiagnosis, sheetCard } from '../../src/features/course/exam/cards.ts'
 import {
+  addDiagnosis,
   causes,
   findSubject,
   listSubjects,
   maxDiagnoses,
   subjectKinds,
 } from '../../src/features/course/exam/diagnosis.ts'
-import { drawExamScenario } from '../../src/features/course/exam/scenario.ts'
+import { scenarioOf } from '../../src/features/course/exam/scenario.ts'
 import { examTexts } from '../../src/features/course/exam/texts.ts'
 import { changeLab } from '../../src/features/course/plans.ts'
 import { requireStudent } from '../../src/features/course/progress.ts'
@@ -77,7 +78,8 @@ export default defineCommand({
     const attempt = findRunningAttempt(student.progress())
     if (!attempt) throw userError('no-exam')
 
-    const allSubjects = listSubjects(drawExamScenario(attempt.seed))
+    const scenario = scenarioOf(attempt)
+    const allSubjects = listSubjects(scenario)
     const subjects = allSubjects.filter(({ kind }) => cause === 'none' || subjectKinds[cause].includes(kind))
     const subject = findSubject(subjects, name)?.name
     if (subject === undefined) {
@@ -85,12 +87,14 @@ export default defineCommand({
       throw userError('not-a-subject', { arg: 'name', given: name, names })
     }
 
-    const earlier = attempt.diagnoses?.find((diagnosis) => diagnosis.subject === subject)
-    const changed = cause === 'none' ? earlier : { cause, subject }
+    const { diagnoses: earlier = [] } = attempt
+    const changed = cause === 'none' ? earlier.find((diagnosis) => diagnosis.subject === subject) : { cause, subject }
     if (!changed) throw userError('not-reported', { name: subject })
 
-    const diagnoses = (attempt.diagnoses ?? []).filter((diagnosis) => diagnosis !== earlier)
-    if (cause !== 'none') diagnoses.push(changed)
+    const diagnoses =
+      cause === 'none'
+        ? earlier.filter((diagnosis) => diagnosis.subject !== subject)
+        : addDiagnosis(scenario, earlier, changed)
     if (diagnoses.length > maxDiagnoses) throw userError('too-many-reports', { max: maxDiagnoses })
 
     const { noted, withdrawn } = examTexts[language].sheet

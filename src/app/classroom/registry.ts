@@ -7,6 +7,7 @@
  * Only the bot that hosts the class has the seats, between `open` and `close`. Other bots learn from a set in Redis who
  * is enrolled.
  */
+
 import { join } from 'node:path'
 import type { Config } from '../../config.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
@@ -26,6 +27,7 @@ import { announcementCard, switchCard, type TeacherCard } from '../../features/c
 import type { ClassSwitch, SwitchResult, TeacherAct, Teaching } from '../../features/course/classroom/teaching.ts'
 import type { Lesson } from '../../features/course/lesson.ts'
 import { teacherIdentity } from './admission.ts'
+import { ClassExam } from './class-exam.ts'
 import type { Host } from './installation.ts'
 import { Seat } from './seat.ts'
 import { StudentChats } from './student-chats.ts'
@@ -36,6 +38,7 @@ export class Registry implements Teaching {
   readonly size: number
   readonly lessons: readonly Lesson[]
   readonly chats: StudentChats
+  readonly exam: ClassExam
   isOpen = false
   readonly #host: Host
   readonly #files: StudentFiles
@@ -55,6 +58,11 @@ export class Registry implements Teaching {
     this.size = size
     this.lessons = host.lessons
     this.chats = new StudentChats(host.runtime)
+    this.exam = new ClassExam(host.folder, {
+      forEach: (work) => this.#forEachSeat(work),
+      find: (identity) => this.seatOf(identity),
+      post: (student, write, act) => this.#postForTeacher(student, write, act),
+    })
     this.#host = host
     this.#courseAccess = new Access(grants, config.people, membership)
     this.#enrolledKey = `${prefix}:classroom:students`

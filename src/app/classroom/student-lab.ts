@@ -8,6 +8,7 @@
  * A cluster is saved to a file only while it is idle. After a crash the student gets the last saved cluster, or the
  * lesson's starting state if there is none.
  */
+
 import { setFlagsFromString } from 'node:v8'
 import { CardStage } from '../../core/cards/outbox.ts'
 import type { ChangePlan } from '../../core/command.ts'
@@ -31,6 +32,7 @@ import type { DispatchServices } from '../../orders/events.ts'
 import { type LabState, labState } from '../../simulator/lab-state.ts'
 import { isIdle, restoreCluster, saveCluster, settle } from '../../simulator/saved-cluster.ts'
 import type { RunningSim } from '../../simulator/sim.ts'
+import { readExamState } from './class-exam.ts'
 import { readHistory, recordHistory } from './cluster-history.ts'
 import { nameReadyMadeCluster, withClusterIdentity } from './cluster-identity.ts'
 import { deleteInstallation, type Host, type Installation, startInstallation } from './installation.ts'
@@ -113,6 +115,7 @@ export class StudentLab {
       lessons: this.#host.lessons,
       progress: () => structuredClone(this.#record.progress),
       saveProgress: (progress) => this.#update({ progress }),
+      examState: () => readExamState(this.#host.folder),
       cluster: {
         proxmox: () => this.services.clusters.get(practiceCluster),
         reset: (startingState) => this.#update({ startingState, clusterId: newClusterId(), changes: [] }),

@@ -2,11 +2,18 @@
  * Computes the grades of the course, from 0 to 10.
  *
  * The guided part of a lesson gives no points, because its steps can be followed without reading. Its challenge gives 7
- * for the goal, less 2 for each hint, and 3 for a right first answer to the question. A command copied from one of
- * Quorum's messages counts as a hint. For example, one hint and a right answer give 7 − 2 + 3 = 8.
+ * for the goal, less 2 for each hint, and 3 for a right first answer to the question. A command taken from a card
+ * that the student did not ask for counts as a hint. For example, one hint and a right answer give 7 − 2 + 3 = 8.
  */
+
 import type { ChallengeResult, LessonResult, Progress } from './classroom/student.ts'
+import { findCountedAttempt } from './exam/attempt.ts'
 import type { Lesson } from './lesson.ts'
+
+/** The lowest passing grade, of a challenge as of the exam. */
+export const passMark = 7
+
+export const isPassing = (grade: number): boolean => grade >= passMark
 
 export const points = { goal: 7, question: 3, perHint: 2 }
 
@@ -41,12 +48,12 @@ export function markLesson({ hintCount, wrongAnswerCount = 0, activeSeconds = 0,
   }
 }
 
-/** Finds the marks of the first exam, which is the one that counts. */
-export function markExam({ exams = [] }: Progress): Marks | undefined {
-  const [first] = exams
-  if (!first) return undefined
+/** Finds the marks of the exam that counts. */
+export function markExam(progress: Progress): Marks | undefined {
+  const attempt = findCountedAttempt(progress)
+  if (!attempt) return undefined
 
-  const { hintCount, wrongAnswerCount, activeSeconds, grade } = first
+  const { hintCount, wrongAnswerCount, activeSeconds, grade } = attempt
   return { hintCount, wrongAnswerCount, minutes: toMinutes(activeSeconds), grade }
 }
 

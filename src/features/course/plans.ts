@@ -6,5 +6,5 @@ export const changeLab = (title: string, change: ActPlan['act']): Plan =>
 
 /** A step that costs points or cannot be taken back. */
 export const afterConfirmation = (
-  plan: Pick<ActPlan, 'title' | 'warnings' | 'act'> & Partial<Pick<ActPlan, 'fields'>>,
+  plan: Pick<ActPlan, 'title' | 'warnings' | 'act'> & Partial<Pick<ActPlan, 'fields' | 'state'>>,
 ): Plan => planAction({ fields: [], explain: { shell: [], clicks: [] }, risk: 'endangers', ...plan })

@@ -9,7 +9,7 @@
 import type { Explanation } from '../../../core/command.ts'
 import type { TextNode } from '../../../core/text-node.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
-import type { ExamAttempt } from '../exam/attempt.ts'
+import type { ExamAttempt, ExamState } from '../exam/attempt.ts'
 import type { Lesson } from '../lesson.ts'
 import type { Weights } from '../platforms.ts'
 import type { HardwareChange, StartingState } from './starting-state.ts'
@@ -22,6 +22,7 @@ export interface Student {
   lessons: readonly Lesson[]
   progress(): Progress
   saveProgress(progress: Progress): Promise<void>
+  examState(): ExamState
   cluster: StudentCluster
 }
 
@@ -73,8 +74,10 @@ export interface Progress {
   lessonId?: string
   /** What the student's cluster is prepared for. Records without it are in the guided part. */
   part?: 'guided' | 'challenge' | 'exam'
-  /** Oldest first. The first is graded, and the others are practice. */
+  /** Oldest first. */
   exams?: ExamAttempt[]
+  /** The teacher has allowed another try, so the next exam counts. */
+  mayRetake?: true
   /** By the id of the lesson. */
   results: Record<string, LessonResult>
   /** The latest weights with which the student has compared the platforms in the open lesson. */
@@ -98,6 +101,8 @@ export interface LessonResult {
 export interface ChallengeResult {
   /** The names, the numbers and the order of the answers follow from it. */
   seed: number
+  /** The values that the seed gave, so that an edit of the lesson's lists does not change them. */
+  drawn?: Record<string, string>
   hintCount: number
   /** The changes that the student has taken from a card. Each counts as a hint, once. */
   givenLines: string[]
@@ -116,6 +121,10 @@ export interface LessonView {
   /** The texts with their Markdown. Where one is absent, the plain text is all there is. */
   formatted?: { explanation?: TextNode[]; task?: TextNode[] }
   isPassed: boolean
+  /** It has a grade below the pass mark. */
+  isFailed?: boolean
+  /** What it costs to cut a node now. The page asks before it does so. */
+  cutWarning?: string
   /** Each sends its line to the chat. */
   buttons: { label: string; line: string }[]
 }

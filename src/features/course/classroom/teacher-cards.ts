@@ -1,6 +1,9 @@
 /** The cards that students get when their teacher does something to the whole class. */
+
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
+import { resultCard } from '../exam/result-card.ts'
+import type { Progress } from './student.ts'
 import type { ClassSwitch } from './teaching.ts'
 
 const texts = defineTexts({
@@ -14,6 +17,12 @@ const texts = defineTexts({
     cut: 'This is an exercise for the class, and you have broken nothing. See what it does with `/pve status`. To bring the node back: `/pve learn restore {node}`. To begin the lesson again: `/pve learn reset`.',
     restore:
       'A node needs a few seconds to come back. Watch it with `/pve status`. If it stays offline: `/pve learn restore {node}`.',
+    exam: {
+      open: 'Exam opened by {teacher}',
+      retake: 'Another try at the exam, from {teacher}',
+      counts:
+        'The next exam that you begin counts for your grade. Hand in any open one first. To begin: `/pve learn exam`',
+    },
   },
   es: {
     unnamed: 'tu docente',
@@ -25,6 +34,12 @@ const texts = defineTexts({
     cut: 'Es un ejercicio para la clase: no dañaste nada. Mira su efecto con `/pve status`. Para recuperar el nodo: `/pve learn restore {node}`. Para empezar la lección otra vez: `/pve learn reset`.',
     restore:
       'Un nodo tarda unos segundos en volver. Obsérvalo con `/pve status`. Si sigue fuera de línea: `/pve learn restore {node}`.',
+    exam: {
+      open: 'Examen abierto por {teacher}',
+      retake: 'Otro intento del examen, de parte de {teacher}',
+      counts:
+        'El próximo examen que empieces cuenta para tu nota. Si tienes uno abierto, entrégalo primero. Para empezar: `/pve learn exam`',
+    },
   },
 })
 
@@ -46,3 +61,17 @@ export function switchCard({ verb, what, node }: ClassSwitch): TeacherCard {
     text: interpolate(texts[language][verb], { node }),
   })
 }
+
+export function examNoticeCard(kind: 'open' | 'retake'): TeacherCard {
+  return (language, teacher = texts[language].unnamed) => ({
+    title: interpolate(texts[language].exam[kind], { teacher }),
+    state: 'info',
+    text: texts[language].exam.counts,
+  })
+}
+
+/** The result of the exam that the teacher has just handed in for the student. */
+export const examClosedCard =
+  (progress: Progress): TeacherCard =>
+  (language) =>
+    resultCard(progress.exams!.at(-1)!, progress, language)

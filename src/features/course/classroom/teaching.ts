@@ -8,6 +8,7 @@ import { createErrorFactory } from '../../../core/errors.ts'
 import { defineTexts } from '../../../core/language.ts'
 import type { ListedMessage } from '../../../core/message.ts'
 import type { Identity } from '../../../core/roles.ts'
+import type { ExamState } from '../exam/attempt.ts'
 import type { Lesson } from '../lesson.ts'
 import type { StudentRecord } from './student-files.ts'
 
@@ -30,11 +31,28 @@ export interface SwitchResult {
   failedNames: string[]
 }
 
+export interface ClosingResult {
+  handedInNames: string[]
+  /** The clusters of these students did not answer, so their exams are still open. */
+  failedNames: string[]
+}
+
+/** Each method tells the students whom it concerns. */
+export interface ExamControl {
+  state(): ExamState
+  open(act: TeacherAct): Promise<void>
+  /** Hands in the exams that count, and withdraws the retakes that have not begun. Practice goes on. */
+  close(act: TeacherAct): Promise<ClosingResult>
+  /** Makes the student's next exam count, also while the exam is closed. */
+  allowRetake(student: Identity, act: TeacherAct): Promise<void>
+}
+
 export interface Teaching {
   /** The number of students that the class has room for. */
   size: number
   /** In the order of the course. */
   lessons: readonly Lesson[]
+  exam: ExamControl
   isTeacher(identity: Identity): Promise<boolean>
   /** Sorted by name. */
   students(): StudentRecord[]

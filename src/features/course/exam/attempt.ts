@@ -2,18 +2,27 @@
  * One student's attempt at the exam, which simulates a night on call: a cluster with three hidden faults to diagnose
  * and repair.
  *
- * Only the seed and what the student did are stored. The cluster and its faults are drawn again from the seed whenever
- * they are needed. The first attempt gives the grade, and later ones are practice.
+ * The seed, the kinds of fault and what the student did are stored, and the cluster is drawn again from them whenever it
+ * is needed. One attempt gives the grade: the first that begins while the teacher has not closed the exam, or a retake
+ * that the teacher has allowed. All others are practice.
  */
 import type { Progress, Student } from '../classroom/student.ts'
 import type { Diagnosis } from './diagnosis.ts'
 import type { Problem } from './problem.ts'
 import type { FaultKind } from './scenario.ts'
 
+/** `automatic`: no teacher has opened or closed the exam, as when somebody studies alone. It behaves as `open`. */
+export type ExamState = 'automatic' | 'open' | 'closed'
+
 /** One night on call. It is stored as JSON in the student's progress. */
 export interface ExamAttempt {
-  /** The faults, names and nodes follow from it. */
+  /** The names and nodes follow from it. */
   seed: number
+  /** Attempts of earlier releases have none, and their faults follow from the seed. */
+  faults?: FaultKind[]
+  /** Attempts of earlier releases do not say it: of those, all but the first are practice. */
+  isPractice?: boolean
+  isHandedInByTeacher?: true
   hintCount: number
   /** The wrong diagnoses. They are counted when the exam is handed in. */
   wrongAnswerCount: number
@@ -21,7 +30,7 @@ export interface ExamAttempt {
   activeSeconds: number
   /** From 0 to 10. It exists once the exam is handed in. */
   grade?: number
-  /** At most one for each subject. */
+  /** At most one for each subject, apart from those that are true of it and name no fault. */
   diagnoses?: Diagnosis[]
   /** The faults that hints have pointed to, oldest first. */
   hintedFaults?: FaultKind[]
@@ -49,6 +58,28 @@ export function findRunningAttempt(progress: Progress): ExamAttempt | undefined 
   const attempt = findOpenAttempt(progress)
   return attempt && !isHandedIn(attempt) ? attempt : undefined
 }
+
+/** The attempts that were begun for a grade, oldest first. There are several after a retake. */
+export const listCountedAttempts = ({ exams = [] }: Progress): ExamAttempt[] =>
+  exams.filter(({ isPractice }, index) => !(isPractice ?? index > 0))
+
+/** Finds the attempt that gives the grade. A retake replaces the one before it once it is handed in. */
+export function findCountedAttempt(progress: Progress): ExamAttempt | undefined {
+  const counted = listCountedAttempts(progress)
+  return counted.findLast(isHandedIn) ?? counted.at(-1)
+}
+
+export const isPractice = (attempt: ExamAttempt, progress: Progress): boolean =>
+  !listCountedAttempts(progress).includes(attempt)
+
+export function isInCountedExam(progress: Progress): boolean {
+  const running = findRunningAttempt(progress)
+  return running !== undefined && !isPractice(running, progress)
+}
+
+/** Whether the next attempt that the student begins is for a grade. */
+export const willCount = (progress: Progress, state: ExamState): boolean =>
+  progress.mayRetake === true || (state !== 'closed' && listCountedAttempts(progress).length === 0)
 
 /** Changes the newest attempt, and returns the progress with it. */
 export async function saveAttempt(student: Student, change: Partial<ExamAttempt>): Promise<Progress> {

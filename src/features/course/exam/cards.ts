@@ -4,15 +4,17 @@
  * In the exam the student is on call for a shop whose simulated cluster has hidden faults. These cards say what the
  * shop expects, how to report a cause and how points are given. They must not reveal any fault.
  */
+
 import { interpolate, type Language } from '../../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../../core/message.ts'
 import { spellOption } from '../../../syntax/spanish-arguments.ts'
 import type { Progress } from '../classroom/student.ts'
-import type { ExamAttempt } from './attempt.ts'
+import { passMark } from '../grades.ts'
+import { type ExamAttempt, isPractice } from './attempt.ts'
 import { causes, type Diagnosis, maxDiagnoses, type SubjectKind, subjectKinds } from './diagnosis.ts'
 import { backupStorage, type ExamCluster } from './exam-cluster.ts'
 import { examPoints } from './grading.ts'
-import { drawExamScenario } from './scenario.ts'
+import { scenarioOf } from './scenario.ts'
 import { examTexts } from './texts.ts'
 
 const buttonLines = {
@@ -20,6 +22,7 @@ const buttonLines = {
   sheet: 'learn check',
   finish: 'learn exam finish',
   result: 'learn exam result',
+  practice: 'learn exam practice',
   progress: 'learn progress',
 }
 
@@ -36,11 +39,12 @@ export const listAsBullets = (lines: readonly string[]): string => lines.map((li
 export const describeDiagnosis = ({ cause, subject }: Diagnosis, language: Language): string =>
   `${spellOption(cause, language)} ${subject}`
 
-export const describeScoring = (language: Language): string => interpolate(examTexts[language].scoring, examPoints)
+export const describeScoring = (language: Language): string =>
+  interpolate(examTexts[language].scoring, { ...examPoints, passMark })
 
-export function titleOfExam({ exams = [] }: Progress, language: Language): string {
+export function titleOfExam(progress: Progress, language: Language): string {
   const { title, practiceTitle } = examTexts[language]
-  return exams.length > 1 ? practiceTitle : title
+  return isPractice(progress.exams!.at(-1)!, progress) ? practiceTitle : title
 }
 
 export function describeShop({ services, hasCeph }: ExamCluster, language: Language): string {
@@ -71,7 +75,7 @@ export function describeWork(language: Language): string {
 }
 
 export function examCard(progress: Progress, language: Language): Message {
-  const night = drawExamScenario(progress.exams!.at(-1)!.seed)
+  const night = scenarioOf(progress.exams!.at(-1)!)
   return {
     title: titleOfExam(progress, language),
     state: 'info',

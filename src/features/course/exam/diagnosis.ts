@@ -5,8 +5,10 @@
  * reading free text. A fault accepts several causes where the student could not tell them apart, and a subject can be
  * named in several ways, such as by its VMID.
  */
+
 import { nodeNames } from '../starting-steps.ts'
 import { backupStorage, type ExamCluster, osdsPerNode, ruleOf } from './exam-cluster.ts'
+import type { Problem, ProblemKind } from './problem.ts'
 import { type ExamScenario, type Fault, losesNodes } from './scenario.ts'
 
 export const causes = [
@@ -92,17 +94,56 @@ export function isDiagnosisOf(fault: Fault, { cause, subject }: Diagnosis): bool
   return cause === 'quorum' || fault.subjects.includes(subject)
 }
 
-/** `consequence`: it is true, but only because a node is lost. It earns nothing and costs nothing. */
+/** The cause under which a student would report what they have broken themselves. */
+const causeByDamage: Partial<Record<ProblemKind, Cause>> = {
+  offline: 'offline',
+  'osd-down': 'ceph-disk',
+  'storage-off': 'disabled',
+  'storage-full': 'full',
+  unprotected: 'no-ha',
+  stopped: 'stopped',
+  down: 'stopped',
+  interrupted: 'stopped',
+  paused: 'frozen',
+  'local-disk': 'local-disk',
+  'local-iso': 'iso',
+  pinned: 'rule',
+  unplugged: 'unplugged',
+  locked: 'locked',
+}
+
+/**
+ * Only `right` earns points, and only `wrong` costs any. A `consequence` is a VM that a lost node has stopped. `true` is
+ * any other fact that is none of the faults, such as a VM that has no HA because it needs none.
+ */
+export type Verdict = 'right' | 'consequence' | 'true' | 'wrong'
+
 export function judgeDiagnosis(
   { faults, services }: ExamScenario,
   diagnosis: Diagnosis,
-): 'right' | 'consequence' | 'wrong' {
+  damage: readonly Problem[] = [],
+): Verdict {
+  const { cause, subject } = diagnosis
   if (faults.some((fault) => isDiagnosisOf(fault, diagnosis))) return 'right'
 
   const outage = faults.find(losesNodes)
-  const service = services.find(({ name }) => name === diagnosis.subject)
-  if (!outage || !service || diagnosis.cause !== 'stopped') return 'wrong'
+  const service = services.find(({ name }) => name === subject)
+  const wasTakenDown = service && (outage?.affects === 'two-nodes' || outage?.subjects.includes(service.node))
+  if (wasTakenDown && cause === 'stopped') return 'consequence'
 
-  const wasTakenDown = outage.affects === 'two-nodes' || outage.subjects.includes(service.node)
-  return wasTakenDown ? 'consequence' : 'wrong'
+  const needsNoHa = cause === 'no-ha' && service?.isCritical === false
+  const isBehindCutCable = cause === 'unplugged' && wasTakenDown && outage?.kind === 'cut-cable'
+  const isOwnDamage = damage.some((problem) => problem.subject === subject && causeByDamage[problem.kind] === cause)
+  return needsNoHa || isBehindCutCable || isOwnDamage ? 'true' : 'wrong'
+}
+
+/**
+ * A report replaces the earlier ones on its subject, so that a student can correct a mistake. One that is true and names
+ * no fault is added to them, because it must not push out a right one.
+ */
+export function addDiagnosis(scenario: ExamScenario, earlier: readonly Diagnosis[], added: Diagnosis): Diagnosis[] {
+  const isAside = ['true', 'consequence'].includes(judgeDiagnosis(scenario, added))
+  const isReplaced = ({ cause, subject }: Diagnosis): boolean =>
+    subject === added.subject && (cause === added.cause || !isAside)
+  return [...earlier.filter((diagnosis) => !isReplaced(diagnosis)), added]
 }

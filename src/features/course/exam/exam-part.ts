@@ -1,13 +1,14 @@
 import { answer, type Plan } from '../../../core/command.ts'
 import type { Language } from '../../../core/language.ts'
 import type { LessonView, Progress } from '../classroom/student.ts'
+import { isPassing } from '../grades.ts'
 import type { CoursePart, PartContext } from '../parts/part.ts'
 import { requireStudent } from '../progress.ts'
-import { type ExamAttempt, findOpenAttempt, isHandedIn } from './attempt.ts'
+import { type ExamAttempt, findOpenAttempt, isHandedIn, isPractice } from './attempt.ts'
 import { describeShop, describeWork, examCard, labelButtons, sheetCard, titleOfExam } from './cards.ts'
 import { planHint, planReset } from './plans.ts'
-import { resultCard, summarizeResult } from './result-card.ts'
-import { drawExamScenario } from './scenario.ts'
+import { resultCard, summarizeResult, titleOfResult } from './result-card.ts'
+import { scenarioOf } from './scenario.ts'
 
 /** What the `learn` commands do while the student's cluster is that of an exam. */
 export const examPart: CoursePart = {
@@ -23,7 +24,7 @@ export const examPart: CoursePart = {
 function untilHandedIn(context: PartContext, plan: (attempt: ExamAttempt, progress: Progress) => Plan): Plan {
   const progress = requireStudent(context.services).progress()
   const attempt = findOpenAttempt(progress)!
-  return isHandedIn(attempt) ? answer(resultCard(progress.exams!, context.caller.language)) : plan(attempt, progress)
+  return isHandedIn(attempt) ? answer(resultCard(attempt, progress, context.caller.language)) : plan(attempt, progress)
 }
 
 function viewExam(progress: Progress, language: Language): LessonView | undefined {
@@ -33,13 +34,15 @@ function viewExam(progress: Progress, language: Language): LessonView | undefine
   const exam = {
     number: 0,
     title: titleOfExam(progress, language),
-    explanation: describeShop(drawExamScenario(attempt.seed), language),
+    explanation: describeShop(scenarioOf(attempt), language),
   }
   if (!isHandedIn(attempt)) {
     const buttons = labelButtons(['sheet', 'finish'], language)
     return { ...exam, task: describeWork(language), isPassed: false, buttons }
   }
 
-  const task = `${resultCard(progress.exams!, language).title}\n${summarizeResult(attempt, language)}`
-  return { ...exam, task, isPassed: true, buttons: labelButtons(['result', 'progress'], language) }
+  const task = `${titleOfResult(attempt, progress, language)}\n${summarizeResult(attempt, language)}`
+  const isPassed = isPassing(attempt.grade)
+  const buttons = labelButtons([isPractice(attempt, progress) ? 'practice' : 'result', 'progress'], language)
+  return { ...exam, task, isPassed, isFailed: !isPassed, buttons }
 }

@@ -97,8 +97,8 @@ export const priceDamage = (problem: Problem): number =>
 export const earnsBonus = ({ faults }: ExamScenario, { repairs = [], damage = [] }: ExamAttempt): boolean =>
   repairs.length === faults.length && damage.length === 0
 
-export const countWrongDiagnoses = (scenario: ExamScenario, { diagnoses = [] }: ExamAttempt): number =>
-  diagnoses.filter((diagnosis) => judgeDiagnosis(scenario, diagnosis) === 'wrong').length
+export const countWrongDiagnoses = (scenario: ExamScenario, { diagnoses = [], damage }: ExamAttempt): number =>
+  diagnoses.filter((diagnosis) => judgeDiagnosis(scenario, diagnosis, damage) === 'wrong').length
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
 

@@ -12,36 +12,48 @@ import type { PartContext } from '../parts/part.ts'
 import { afterConfirmation, changeLab } from '../plans.ts'
 import { requireStudent } from '../progress.ts'
 import { newSeed } from '../seeded.ts'
-import { type ExamAttempt, isHandedIn, saveAttempt } from './attempt.ts'
+import { type ExamAttempt, findCountedAttempt, isHandedIn, saveAttempt, willCount } from './attempt.ts'
 import { describeScoring, examButtons, examCard, listAsBullets } from './cards.ts'
-import { addDamage, countWrongDiagnoses, examPoints, gradeAttempt, isFound, listRepairs } from './grading.ts'
+import { addDamage, examPoints, isFound } from './grading.ts'
+import { handIn } from './hand-in.ts'
 import { inspectExamCluster, listInterruptions } from './inspect.ts'
 import { resultCard } from './result-card.ts'
-import { describeFault, drawExamScenario, faultCount, startingStateOf } from './scenario.ts'
+import { describeFault, drawExamScenario, type FaultKind, faultCount, scenarioOf, startingStateOf } from './scenario.ts'
 import { examTexts } from './texts.ts'
 
 /** Replaces the student's cluster with a night on call. The open lesson and all results stay. */
-export async function startExam(student: Student, seed: number): Promise<void> {
-  await student.cluster.reset(startingStateOf(drawExamScenario(seed)))
+export async function startExam(student: Student, seed: number, faults?: FaultKind[]): Promise<void> {
+  await student.cluster.reset(startingStateOf(drawExamScenario(seed, faults)))
 
   const progress = student.progress()
-  const attempt = { seed, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 0 }
-  await student.saveProgress({ ...progress, part: 'exam', exams: [...(progress.exams ?? []), attempt] })
+  const isPractice = !willCount(progress, student.examState())
+  const attempt = { seed, ...(faults && { faults }), isPractice, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 0 }
+
+  const { mayRetake: _used, exams = [], ...kept } = progress
+  await student.saveProgress({ ...kept, part: 'exam', exams: [...exams, attempt] })
 }
 
 export function planStart({ caller: { identity, language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   const { start } = examTexts[language]
-  const grade = student.progress().exams?.[0]?.grade
-  const isPractice = grade !== undefined
+  const counts = willCount(student.progress(), student.examState())
+  const grade = findCountedAttempt(student.progress())?.grade
+
+  const withoutGrade = counts ? start.counts : start.notOpen
+  const stake = grade === undefined ? withoutGrade : interpolate(counts ? start.retake : start.gradeStays, { grade })
 
   return afterConfirmation({
-    title: isPractice ? start.practiceTitle : start.title,
+    title: counts ? start.title : start.practiceTitle,
     fields: [
-      { name: start.task, value: start.summary },
+      {
+        name: start.task,
+        value: student.examState() === 'automatic' || !counts ? start.summary : start.summaryInClass,
+      },
       { name: start.grade, value: describeScoring(language) },
     ],
-    warnings: [isPractice ? interpolate(start.gradeStays, { grade }) : start.counts, start.replaces],
+    warnings: [stake, start.replaces],
+    // If the teacher opens or closes the exam meanwhile, the student is asked again.
+    state: counts,
     async act() {
       await services.preferences.setLanguage(identity, language)
       await startExam(student, newSeed())
@@ -53,7 +65,7 @@ export function planStart({ caller: { identity, language }, services }: PartCont
 /** There is a hint for every fault, reported or not, since running out of hints would prove the reports right. */
 export function planHint(attempt: ExamAttempt, { caller: { language }, services }: PartContext): Plan {
   const { hint } = examTexts[language]
-  const { faults } = drawExamScenario(attempt.seed)
+  const { faults } = scenarioOf(attempt)
   const { hintedFaults = [] } = attempt
 
   const buildHintsCard = (kinds: readonly string[]): Answer => {
@@ -84,7 +96,7 @@ export function planHint(attempt: ExamAttempt, { caller: { language }, services 
 export function planReset(attempt: ExamAttempt, { caller: { language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   const { reset } = examTexts[language]
-  const scenario = drawExamScenario(attempt.seed)
+  const scenario = scenarioOf(attempt)
 
   if (isHandedIn(attempt)) {
     return changeLab(reset.title, async () => {
@@ -112,7 +124,7 @@ export async function planFinish(attempt: ExamAttempt, context: PartContext): Pr
   const { caller, services } = context
   const student = requireStudent(services)
   const { finish, unreadable } = examTexts[caller.language]
-  const scenario = drawExamScenario(attempt.seed)
+  const scenario = scenarioOf(attempt)
 
   const inspection = await inspectExamCluster(scenario, student, services)
   if (inspection === 'unreadable') return answer({ ...unreadable, state: 'warning' })
@@ -129,13 +141,8 @@ export async function planFinish(attempt: ExamAttempt, context: PartContext): Pr
     title: finish.title,
     warnings: [...warnings, finish.final],
     async act() {
-      const repairs = listRepairs(scenario, inspection.problems, student.cluster.changes())
-      const damage = addDamage(attempt, scenario, inspection.problems)
-      const grade = gradeAttempt(scenario, { ...attempt, repairs, damage })
-      const wrongAnswerCount = countWrongDiagnoses(scenario, attempt)
-
-      const { exams = [] } = await saveAttempt(student, { repairs, damage, grade, wrongAnswerCount })
-      return { state: 'ok', ...resultCard(exams, caller.language) }
+      const progress = await handIn(student, attempt, inspection.problems)
+      return resultCard(progress.exams!.at(-1)!, progress, caller.language)
     },
   })
 }

@@ -2,53 +2,104 @@
  * The card (chat message) with the result of an exam that is handed in.
  *
  * It reveals each hidden fault with its cause and its repair, and lists every point that was added or deducted, so that
- * the student can follow the grade. The faults are drawn again from the attempt's seed; the cluster is not read.
+ * student and teacher can follow the grade. It needs only the stored attempt; the cluster is not read.
  */
-import type { Answer } from '../../../core/command.ts'
+
 import { interpolate, type Language } from '../../../core/language.ts'
-import { type ExamAttempt, isHandedIn } from './attempt.ts'
+import type { Message } from '../../../core/message.ts'
+import type { Progress } from '../classroom/student.ts'
+import { isPassing, passMark } from '../grades.ts'
+import { type ExamAttempt, findCountedAttempt, isHandedIn, isPractice, listCountedAttempts } from './attempt.ts'
 import { describeDiagnosis, examButtons, listAsBullets } from './cards.ts'
 import { judgeDiagnosis } from './diagnosis.ts'
-import { earnsBonus, examPoints, findRepair, isFound, priceDamage, scoreFault } from './grading.ts'
+import { countWrongDiagnoses, earnsBonus, examPoints, findRepair, isFound, priceDamage, scoreFault } from './grading.ts'
 import { resultTexts } from './result-texts.ts'
-import { describeFault, drawExamScenario, type ExamScenario, type Fault } from './scenario.ts'
+import { describeFault, type ExamScenario, type Fault, scenarioOf } from './scenario.ts'
 
-const goodGrade = 7
-
-/** Shows the newest attempt that is handed in. @param exams at least one of them is */
-export function resultCard(exams: readonly ExamAttempt[], language: Language): Answer & { text: string } {
+/** @param attempt one of the student's attempts that is handed in */
+export function resultCard(attempt: ExamAttempt, progress: Progress, language: Language): Message & { text: string } {
   const texts = resultTexts[language]
-  const attempt = exams.findLast(isHandedIn)!
-  const isPractice = attempt !== exams[0]
-  const scenario = drawExamScenario(attempt.seed)
+  const paragraphs = listExplanations(attempt, language)
 
-  const paragraphs = [
-    summarizeResult(attempt, language),
-    ...scenario.faults.map((fault, index) => describeOutcome(fault, index + 1, attempt, language)),
-  ]
-
-  const adjustments = listAdjustments(scenario, attempt, language)
-  if (adjustments.length > 0) paragraphs.push(listAsBullets(adjustments))
-  // The first attempt that is handed in gives the grade.
-  if (isPractice) paragraphs.push(interpolate(texts.gradeStays, { grade: exams.find(isHandedIn)!.grade }))
-  paragraphs.push(texts.again)
+  const counted = findCountedAttempt(progress)
+  if (counted?.grade === undefined) paragraphs.push(texts.noGradeYet)
+  else if (counted !== attempt) paragraphs.push(interpolate(texts.gradeStays, { grade: counted.grade }))
+  paragraphs.push(...describeReplacedGrades(attempt, progress, language), texts.again)
 
   return {
-    title: interpolate(isPractice ? texts.practiceTitle : texts.title, { grade: attempt.grade }),
-    state: attempt.grade >= goodGrade ? 'ok' : 'warning',
+    title: titleOfResult(attempt, progress, language),
+    state: isPassing(attempt.grade!) ? 'ok' : 'warning',
     text: paragraphs.join('\n\n'),
     actions: examButtons(['progress'], language),
   }
 }
 
+/** Finds the result that counts, or that of the last practice. A student who has only one of them gets that one. */
+export function findResultCard(
+  wanted: 'counted' | 'practice',
+  progress: Progress,
+  language: Language,
+): Message | undefined {
+  const counted = listCountedAttempts(progress).findLast(isHandedIn)
+  const practice = progress.exams?.filter(isHandedIn).findLast((attempt) => isPractice(attempt, progress))
+
+  const attempt = wanted === 'counted' ? (counted ?? practice) : (practice ?? counted)
+  if (!attempt) return undefined
+
+  const card = resultCard(attempt, progress, language)
+  if (!practice || attempt === practice) return card
+  return {
+    ...card,
+    text: `${card.text}\n${interpolate(resultTexts[language].lastPractice, { grade: practice.grade })}`,
+  }
+}
+
+/** The result that counts, for the teacher. There is none until such an exam is handed in. */
+export function explainCountedExam(
+  progress: Progress,
+  language: Language,
+): { title: string; text: string } | undefined {
+  const attempt = findCountedAttempt(progress)
+  if (!attempt || !isHandedIn(attempt)) return undefined
+
+  const paragraphs = [...listExplanations(attempt, language), ...describeReplacedGrades(attempt, progress, language)]
+  return { title: titleOfResult(attempt, progress, language), text: paragraphs.join('\n\n') }
+}
+
+export function titleOfResult(attempt: ExamAttempt, progress: Progress, language: Language): string {
+  const { title, practiceTitle } = resultTexts[language]
+  return interpolate(isPractice(attempt, progress) ? practiceTitle : title, { grade: attempt.grade! })
+}
+
+function listExplanations(attempt: ExamAttempt, language: Language): string[] {
+  const scenario = scenarioOf(attempt)
+  const outcomes = scenario.faults.map((fault, index) => describeOutcome(fault, index + 1, attempt, language))
+  const adjustments = listAdjustments(scenario, attempt, language)
+
+  const paragraphs = [summarizeResult(attempt, language), ...outcomes]
+  if (adjustments.length > 0) paragraphs.push(listAsBullets(adjustments))
+  if (attempt.isHandedInByTeacher) paragraphs.push(resultTexts[language].byTeacher)
+  return paragraphs
+}
+
+/** A retake names the grades that it has replaced. It is one paragraph, or none. */
+function describeReplacedGrades(attempt: ExamAttempt, progress: Progress, language: Language): string[] {
+  const counted = listCountedAttempts(progress)
+  const grades = counted.slice(0, Math.max(0, counted.indexOf(attempt))).map(({ grade }) => grade)
+  return grades.length > 0 ? [interpolate(resultTexts[language].replaces, { grades: grades.join('; ') })] : []
+}
+
 export function summarizeResult(attempt: ExamAttempt, language: Language): string {
-  const { faults } = drawExamScenario(attempt.seed)
-  return interpolate(resultTexts[language].summary, {
+  const { faults } = scenarioOf(attempt)
+  const texts = resultTexts[language]
+  const verdict = interpolate(isPassing(attempt.grade!) ? texts.passed : texts.failed, { passMark })
+  const counts = interpolate(texts.summary, {
     count: faults.length,
     foundCount: faults.filter((fault) => isFound(fault, attempt)).length,
     repairedCount: attempt.repairs?.length ?? 0,
     brokenCount: attempt.damage?.length ?? 0,
   })
+  return `${verdict} ${counts}`
 }
 
 function describeOutcome(fault: Fault, number: number, attempt: ExamAttempt, language: Language): string {
@@ -81,10 +132,15 @@ function listAdjustments(scenario: ExamScenario, attempt: ExamAttempt, language:
     return interpolate(texts.broken, { problem: description, points: priceDamage(problem) })
   })
 
+  // An earlier release charged for true reports, and a stored grade is explained as it was given.
+  const wereTrueReportsCharged = attempt.wrongAnswerCount > countWrongDiagnoses(scenario, attempt)
   for (const diagnosis of diagnoses) {
-    const verdict = judgeDiagnosis(scenario, diagnosis)
+    const verdict = judgeDiagnosis(scenario, diagnosis, damage)
+    if (verdict === 'right') continue
+
+    const text = verdict === 'true' && wereTrueReportsCharged ? texts.wrong : texts[verdict]
     const values = { diagnosis: `«${describeDiagnosis(diagnosis, language)}»`, points: examPoints.perWrongDiagnosis }
-    if (verdict !== 'right') lines.push(interpolate(texts[verdict], values))
+    lines.push(interpolate(text, values))
   }
 
   if (hintCount > 0) lines.push(interpolate(texts.hints, { count: hintCount, points: hintCount * examPoints.perHint }))

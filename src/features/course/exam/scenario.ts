@@ -8,10 +8,12 @@
  * Only the seed is stored. Any change to the draws here would change the exams that students have open or have handed
  * in.
  */
+
 import { interpolate, type Language } from '../../../core/language.ts'
 import type { StartingState } from '../classroom/starting-state.ts'
 import { shuffle } from '../seeded.ts'
 import { nodeNames } from '../starting-steps.ts'
+import type { ExamAttempt } from './attempt.ts'
 import { backupStorage, buildShop, drawServices, type ExamCluster, ruleOf, type Service } from './exam-cluster.ts'
 import { clusterFaults } from './faults/cluster-faults.ts'
 import type { FaultRecipe, Target } from './faults/fault.ts'
@@ -97,6 +99,9 @@ export function drawExamScenario(seed: number, kinds: readonly FaultKind[] = dra
   // A lost node takes its Ceph disks with it, which would look like one more fault.
   return { services, faults, hasCeph: lostNodes.length === 0 }
 }
+
+export const scenarioOf = ({ seed, faults }: Pick<ExamAttempt, 'seed' | 'faults'>): ExamScenario =>
+  drawExamScenario(seed, faults)
 
 function listSubjects(recipe: FaultRecipe, { service, nodes }: Target): readonly string[] {
   if (affectsService(recipe)) return [service.name]

@@ -40,16 +40,19 @@ const en = {
     'local-disk': 'its disk is on a local storage',
   },
   scoring:
-    'Each fault gives {foundAndRepaired} points if you report and repair it, {foundOnly} if you only report it, and {repairedOnly} if you only repair it. Repairing all without breaking anything gives {bonus} more. A wrong report costs {perWrongDiagnosis}, a hint {perHint}, each thing that you stop or break {perDamage}, and lost data {perDataLoss}.',
+    'Each fault gives {foundAndRepaired} points if you report and repair it, {foundOnly} if you only report it, and {repairedOnly} if you only repair it. Repairing all without breaking anything gives {bonus} more. A wrong report costs {perWrongDiagnosis}, a hint {perHint}, each thing that you stop or break {perDamage}, and lost data {perDataLoss}. The pass mark is {passMark}.',
   handIn: 'When you are done, hand in with `/pve learn exam finish`.',
   start: {
     title: 'Start the exam',
     practiceTitle: 'Start a practice exam',
     task: 'Task',
     summary: 'Find, report and repair three faults of a cluster. There is no time limit.',
+    summaryInClass: 'Find, report and repair three faults of a cluster, until your teacher closes the exam.',
     grade: 'Grade out of 10',
-    counts: 'Your first exam is the one that counts. Later ones are practice.',
-    gradeStays: 'Your grade stays {grade} of 10. To see your last result again: `/pve learn exam result`',
+    counts: 'This exam is the one that counts. Later ones are practice.',
+    retake: 'This exam counts. Its grade replaces your {grade} of 10, even if it is lower.',
+    notOpen: 'The exam that counts is not open, so this one is practice and gives no grade. Your teacher opens it.',
+    gradeStays: 'Your grade stays {grade} of 10. To see that result again: `/pve learn exam result`',
     replaces: 'It replaces your simulated cluster, and the lessons wait until you hand in.',
   },
   sheet: {
@@ -58,7 +61,7 @@ const en = {
     withdrawn: 'Withdrawn: {diagnosis}',
     none: 'You have reported nothing yet. Type `learn report CAUSE NAME`; `/pve learn exam` lists the causes.',
     noFeedback:
-      'The result will say which are right. A new report on the same name replaces the old one, and `learn report none NAME` withdraws it.',
+      'The result will say which are right. A true report costs nothing. To correct one, report the same name again; `learn report none NAME` withdraws it.',
     effort: 'Minutes so far: {minutes}. Hints: {hintCount}.',
   },
   hint: {
@@ -89,6 +92,7 @@ const en = {
     sheet: 'My reports',
     finish: 'Hand in',
     result: 'My result',
+    practice: 'My practice result',
     progress: 'My progress',
   },
 } as const
@@ -134,16 +138,19 @@ export const examTexts = defineTexts({
       'local-disk': 'su disco está en un almacenamiento local',
     },
     scoring:
-      'Cada falla da {foundAndRepaired} puntos si la reportas y la reparas, {foundOnly} si solo la reportas y {repairedOnly} si solo la reparas. Repararlas todas sin romper nada da {bonus} más. Un reporte equivocado resta {perWrongDiagnosis}, una pista {perHint}, cada cosa que detengas o rompas {perDamage} y perder datos {perDataLoss}.',
+      'Cada falla da {foundAndRepaired} puntos si la reportas y la reparas, {foundOnly} si solo la reportas y {repairedOnly} si solo la reparas. Repararlas todas sin romper nada da {bonus} más. Un reporte equivocado resta {perWrongDiagnosis}, una pista {perHint}, cada cosa que detengas o rompas {perDamage} y perder datos {perDataLoss}. La nota mínima para aprobar es {passMark}.',
     handIn: 'Cuando termines, entrega con `/pve learn exam finish`.',
     start: {
       title: 'Empezar el examen',
       practiceTitle: 'Empezar un examen de práctica',
       task: 'Tarea',
       summary: 'Encontrar, reportar y reparar tres fallas de un clúster. No hay límite de tiempo.',
+      summaryInClass: 'Encontrar, reportar y reparar tres fallas de un clúster, hasta que tu docente cierre el examen.',
       grade: 'Nota sobre 10',
-      counts: 'Tu primer examen es el que cuenta. Los siguientes son de práctica.',
-      gradeStays: 'Tu nota sigue siendo {grade} de 10. Para volver a ver tu último resultado: `/pve learn exam result`',
+      counts: 'Este examen es el que cuenta. Los siguientes son de práctica.',
+      retake: 'Este examen cuenta. Su nota reemplaza tu {grade} de 10, aunque sea menor.',
+      notOpen: 'El examen que cuenta no está abierto, así que este es de práctica y no da nota. Lo abre tu docente.',
+      gradeStays: 'Tu nota sigue siendo {grade} de 10. Para volver a ver ese resultado: `/pve learn exam result`',
       replaces: 'Reemplaza tu clúster simulado, y las lecciones esperan hasta que entregues.',
     },
     sheet: {
@@ -152,7 +159,7 @@ export const examTexts = defineTexts({
       withdrawn: 'Retirado: {diagnosis}',
       none: 'Todavía no reportas nada. Escribe `aprender reportar CAUSA NOMBRE`; `/pve learn exam` muestra las causas.',
       noFeedback:
-        'El resultado dirá cuáles son correctos. Un reporte nuevo sobre el mismo nombre reemplaza al anterior, y `aprender reportar ninguno NOMBRE` lo retira.',
+        'El resultado dirá cuáles son correctos. Un reporte cierto no resta. Para corregir uno, reporta otra vez el mismo nombre; `aprender reportar ninguno NOMBRE` lo retira.',
       effort: 'Minutos hasta ahora: {minutes}. Pistas: {hintCount}.',
     },
     hint: {
@@ -184,6 +191,7 @@ export const examTexts = defineTexts({
       sheet: 'Mis reportes',
       finish: 'Entregar',
       result: 'Mi resultado',
+      practice: 'Resultado de mi práctica',
       progress: 'Mi progreso',
     },
   },

@@ -12,7 +12,7 @@ import { interpolate, type Language } from '../../../core/language.ts'
 import { describeSolution, learnButtons, listCommands, notDoneCard, requireAnswer, viewButtons } from '../cards.ts'
 import { normalizeLine } from '../classroom/offered-lines.ts'
 import type { ChallengeResult, LessonView, Progress, Student } from '../classroom/student.ts'
-import { points } from '../grades.ts'
+import { gradeChallenge, isPassing, points } from '../grades.ts'
 import type { AnswerLetter, Lesson } from '../lesson.ts'
 import { parseMarkdown, toCardText } from '../lessons/markdown.ts'
 import { afterConfirmation, changeLab } from '../plans.ts'
@@ -226,7 +226,8 @@ function view(progress: Progress, lessons: readonly Lesson[], language: Language
   if (!challenge) return undefined
 
   const texts = courseTexts[language].challenge
-  const isPassed = challenge.result.firstAnswer !== undefined
+  const isGraded = challenge.result.firstAnswer !== undefined
+  const isPassed = isGraded && isPassing(gradeChallenge(challenge.result) ?? 0)
   const task = writeGoal(challenge, language)
   return {
     number: challenge.number,
@@ -235,6 +236,7 @@ function view(progress: Progress, lessons: readonly Lesson[], language: Language
     task: toCardText(task),
     formatted: { task: parseMarkdown(task) },
     isPassed,
-    buttons: viewButtons(isPassed ? ['next', 'progress'] : ['check', 'hint', 'progress'], language),
+    isFailed: isGraded && !isPassed,
+    buttons: viewButtons(isGraded ? ['next', 'progress'] : ['check', 'hint', 'progress'], language),
   }
 }

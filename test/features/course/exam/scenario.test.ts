@@ -23,7 +23,7 @@ test('a stored seed gives the night that it has always given', () => {
 
 test('a guess loses points on average, whichever cause it names', () => {
   const bestGain = examPoints.foundAndRepaired - examPoints.repairedOnly
-  const pointsByVerdict = { right: bestGain, consequence: 0, wrong: -examPoints.perWrongDiagnosis }
+  const pointsByVerdict = { right: bestGain, consequence: 0, true: 0, wrong: -examPoints.perWrongDiagnosis }
 
   for (const cause of causes) {
     const points = nights.flatMap((night) =>

@@ -1,0 +1,107 @@
+/**
+ * Lets the teacher open and close the exam of a class, and give a student another try.
+ *
+ * The state is one word in a file next to the students' files, so that it outlasts a restart and is part of a backup.
+ * A class without that file has a teacher who has never used these commands, and each student's first exam counts.
+ */
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Identity } from '../../core/roles.ts'
+import type { StudentRecord } from '../../features/course/classroom/student-files.ts'
+import { examClosedCard, examNoticeCard, type TeacherCard } from '../../features/course/classroom/teacher-cards.ts'
+import type { ClosingResult, ExamControl, TeacherAct } from '../../features/course/classroom/teaching.ts'
+import { type ExamState, findRunningAttempt, isInCountedExam, willCount } from '../../features/course/exam/attempt.ts'
+import { handIn } from '../../features/course/exam/hand-in.ts'
+import { inspectExamCluster } from '../../features/course/exam/inspect.ts'
+import { scenarioOf } from '../../features/course/exam/scenario.ts'
+import type { Seat } from './seat.ts'
+
+const studentsFolder = (folder: string): string => join(folder, 'students')
+const statePath = (folder: string): string => join(studentsFolder(folder), 'exam.state')
+
+/** A damaged file reads as closed, so that no exam counts by accident. */
+export function readExamState(folder: string): ExamState {
+  if (!existsSync(statePath(folder))) return 'automatic'
+  return readFileSync(statePath(folder), 'utf8').trim() === 'open' ? 'open' : 'closed'
+}
+
+function saveExamState(folder: string, state: 'open' | 'closed'): void {
+  const path = statePath(folder)
+  mkdirSync(studentsFolder(folder), { recursive: true, mode: 0o700 })
+  writeFileSync(`${path}.new`, state, { mode: 0o600, flush: true })
+  renameSync(`${path}.new`, path)
+}
+
+/** A class that has students, or whose teacher has opened the exam, stays as it is. */
+export function closeExamOfNewClass(folder: string): void {
+  const isNew = !existsSync(studentsFolder(folder)) || readdirSync(studentsFolder(folder)).length === 0
+  if (isNew) saveExamState(folder, 'closed')
+}
+
+interface Seats {
+  /** Returns the names of the students for whom `work` has failed. */
+  forEach(work: (seat: Seat) => Promise<void>): Promise<string[]>
+  find(identity: Identity): Seat | undefined
+  post(student: StudentRecord, write: TeacherCard, act: TeacherAct): Promise<void>
+}
+
+export class ClassExam implements ExamControl {
+  readonly #folder: string
+  readonly #seats: Seats
+
+  constructor(folder: string, seats: Seats) {
+    this.#folder = folder
+    this.#seats = seats
+  }
+
+  state = (): ExamState => readExamState(this.#folder)
+
+  async open(act: TeacherAct): Promise<void> {
+    saveExamState(this.#folder, 'open')
+    await this.#seats.forEach(async ({ record }) => {
+      if (willCount(record.progress, 'open')) await this.#seats.post(record, examNoticeCard('open'), act)
+    })
+  }
+
+  async close(act: TeacherAct): Promise<ClosingResult> {
+    saveExamState(this.#folder, 'closed')
+
+    const handedInNames: string[] = []
+    const failedNames = await this.#seats.forEach(async (seat) => {
+      if ((await endCountedExam(seat)) === 'had-none') return
+
+      const { record } = seat
+      handedInNames.push(record.name)
+      await this.#seats.post(record, examClosedCard(record.progress), act)
+    })
+    return { handedInNames: handedInNames.sort(), failedNames }
+  }
+
+  async allowRetake(identity: Identity, act: TeacherAct): Promise<void> {
+    const seat = this.#seats.find(identity)
+    if (!seat) throw new Error('the student has been removed')
+
+    await seat.use(({ student }) => student.saveProgress({ ...student.progress(), mayRetake: true }))
+    await this.#seats.post(seat.record, examNoticeCard('retake'), act)
+  }
+}
+
+/** Hands in the exam that counts, and withdraws a retake that has not begun. @throws Error if the cluster is unreadable */
+async function endCountedExam(seat: Seat): Promise<'handed-in' | 'had-none'> {
+  // A line that was sent before the deadline may still begin an exam. Nobody else's cluster needs to start.
+  const { progress } = await seat.queue.run(async () => seat.record)
+  if (!isInCountedExam(progress) && !progress.mayRetake) return 'had-none'
+
+  return seat.use(async ({ student, services }) => {
+    const { mayRetake: _withdrawn, ...current } = student.progress()
+    await student.saveProgress(current)
+    if (!isInCountedExam(current)) return 'had-none'
+
+    const attempt = findRunningAttempt(current)!
+    const inspection = await inspectExamCluster(scenarioOf(attempt), student, services)
+    if (inspection === 'unreadable') throw new Error('the cluster of an exam did not answer')
+
+    await handIn(student, { ...attempt, isHandedInByTeacher: true }, inspection.problems)
+    return 'handed-in'
+  })
+}
