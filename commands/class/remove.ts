@@ -1,7 +1,9 @@
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { requireTeacher, teacherErrors } from '../../src/features/course/classroom/teaching.ts'
+import { isListed } from '../../src/features/course/class-list/listing.ts'
+import { findStudent, studentErrors } from '../../src/features/course/classroom/find-student.ts'
+import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
 
 export default defineCommand({
   aliases: { es: ['quitar'] },
@@ -19,11 +21,9 @@ export default defineCommand({
         done: '{name} removed from the class',
         account: 'Account',
         lost: 'The practice cluster and the progress of this student are deleted.',
+        listed: 'This student is on the class list, and can join again only after a start with --roster.',
       },
-      errors: {
-        ...teacherErrors.en,
-        'unknown-student': { says: 'The class has no student {given}.', hint: '/pve class progress' },
-      },
+      errors: studentErrors.en,
     },
     es: {
       summary: 'Quitar a un estudiante de la clase, lo que libera un cupo',
@@ -33,27 +33,24 @@ export default defineCommand({
         done: 'Se quitó a {name} de la clase',
         account: 'Cuenta',
         lost: 'Se eliminan el clúster de práctica y el progreso de este estudiante.',
+        listed:
+          'Este estudiante está en la lista de la clase, y solo podrá volver a entrar tras un inicio con --roster.',
       },
-      errors: {
-        ...teacherErrors.es,
-        'unknown-student': { says: 'En la clase no está {given}.', hint: '/pve class progress' },
-      },
+      errors: studentErrors.es,
     },
   },
   examples: [{ input: 'class remove ana', refuses: 'no-class' }],
-  async plan({ args: { student: typedName }, caller, translate, services, userError }) {
+  async plan({ args: { student: typedName }, caller, translate, services }) {
     const teaching = await requireTeacher(services, caller)
-    const students = teaching.students()
-    const student =
-      students.find(({ identity }) => identity === typedName) ??
-      students.find(({ name }) => name.toLowerCase() === typedName.toLowerCase())
-    if (!student) throw userError('unknown-student', { given: typedName })
+    const student = findStudent(teaching, typedName)
+    const warnings = [translate('lost')]
+    if (isListed(student)) warnings.push(translate('listed'))
 
     const { name, identity } = student
     return planAction({
       title: translate('will', { name }),
       fields: [{ name: translate('account'), value: identity }],
-      warnings: [translate('lost')],
+      warnings,
       state: identity,
       explain: { shell: [], clicks: [] },
       async act() {

@@ -10,8 +10,13 @@ export type FileProblem = { cause: 'too-large' } | { cause: 'not-text' } | { cau
 /**
  * Reads a text file as editors save it: UTF-8 or UTF-16, with or without a byte order mark, with any line end.
  * It stops reading at the limit, so that a huge file costs neither time nor memory.
+ * @param options.allowsAnsi reads what is not UTF-8 as Windows-1252, the "ANSI" of Notepad and Excel in Spanish and English
  */
-export function readTextFile(path: string, limitBytes: number): { text: string } | FileProblem {
+export function readTextFile(
+  path: string,
+  limitBytes: number,
+  { allowsAnsi = false }: { allowsAnsi?: boolean } = {},
+): { text: string } | FileProblem {
   let bytes: Buffer
   try {
     bytes = readBeginning(path, limitBytes + 1)
@@ -20,7 +25,8 @@ export function readTextFile(path: string, limitBytes: number): { text: string }
   }
   if (bytes.length > limitBytes) return { cause: 'too-large' }
 
-  const text = new TextDecoder(detectEncoding(bytes)).decode(bytes)
+  const unicode = new TextDecoder(detectEncoding(bytes)).decode(bytes)
+  const text = allowsAnsi && hasUndecodedBytes(unicode) ? decodeWindows1252(bytes) : unicode
   return text.includes('\0') ? { cause: 'not-text' } : { text: withLineFeeds(text) }
 }
 
@@ -28,6 +34,9 @@ export const withLineFeeds = (text: string): string => text.replace(/\r\n?/g, '\
 
 /** Whether the text comes from bytes that are not valid in its encoding, such as an ñ that was saved as Windows-1252. */
 export const hasUndecodedBytes = (text: string): boolean => text.includes('\uFFFD')
+
+/** Without `stream`, some versions of Node decode this encoding as Latin-1, which lacks curly quotes and dashes. */
+const decodeWindows1252 = (bytes: Buffer): string => new TextDecoder('windows-1252').decode(bytes, { stream: true })
 
 /** A pipe has no size and delivers in pieces, so the size of the file is not asked for. */
 function readBeginning(path: string, byteCount: number): Buffer {

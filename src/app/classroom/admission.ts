@@ -4,11 +4,20 @@
  * The teacher shows one PIN to the room. A student enters it with their name, and gets a random identity and a personal
  * PIN of eight digits, with which they can return from another browser. The teacher's link has a long key in place of a
  * PIN.
+ *
+ * A class with a list admits only the people on it, who have their records already. They may give an identifier of the
+ * list in place of the name, which tells two of one name apart.
  */
-import { randomBytes, randomInt } from 'node:crypto'
+import { randomInt } from 'node:crypto'
 import type { Admission, Applicant } from '../../chat/web/join.ts'
+import { filterByIdentifierOrName, hasClassList, isListed } from '../../features/course/class-list/listing.ts'
+import {
+  newStudentIdentity,
+  type StudentRecord,
+  teacherIdentity,
+} from '../../features/course/classroom/student-files.ts'
+import { areNamesAlike, filterByName, isShortFormOf } from '../../features/course/classroom/student-names.ts'
 import type { Registry } from './registry.ts'
-import { areNamesAlike, findByName } from './student-names.ts'
 
 /** How people get into `quorum class`. */
 export interface ClassKeys {
@@ -18,9 +27,11 @@ export interface ClassKeys {
   teacherKey: string
 }
 
-export const teacherIdentity = 'web:teacher'
+export { teacherIdentity }
 
 const maxNameLength = 60
+
+const newPersonalPin = (): string => String(randomInt(10_000_000, 100_000_000))
 
 /** A new student needs the PIN of the class. One who returns needs their personal PIN, so that nobody can take another's name. */
 export async function admit(applicant: Applicant, keys: ClassKeys, registry: Registry): Promise<Admission> {
@@ -33,16 +44,40 @@ export async function admit(applicant: Applicant, keys: ClassKeys, registry: Reg
     .replace(/[\p{C}\s]+/gu, ' ')
     .trim()
   const students = registry.students()
-  const returning = findByName(students, name)
-  if (returning?.personalPin === pin) return { identity: returning.identity }
+  const returning = findReturning(students, name, pin)
+  if (returning) return { identity: returning.identity }
 
   // A wrong name and a wrong PIN get the same refusal, so that it reveals neither who is in the class nor whose PIN this is.
   if (pin !== keys.pin) return { refused: 'wrong-pin' }
+  if (hasClassList(students)) return admitFromList({ ...applicant, name }, registry)
+
   if (name === '' || name.length > maxNameLength) return { refused: 'bad-name', limit: maxNameLength }
   if (students.some((other) => areNamesAlike(other.name, name))) return { refused: 'name-taken' }
 
-  const identity = `web:student-${randomBytes(6).toString('hex')}`
-  const personalPin = String(randomInt(10_000_000, 100_000_000))
+  const identity = newStudentIdentity()
+  const personalPin = newPersonalPin()
   const seat = await registry.enroll({ identity, name, personalPin, chatLanguage: applicant.language })
   return seat === 'class-full' ? { refused: seat, limit: registry.size } : { identity }
+}
+
+function findReturning(students: readonly StudentRecord[], name: string, pin: string): StudentRecord | undefined {
+  // A stored class can have names that are alike. One try must not test the PINs of both.
+  const typedIn = students.filter(({ listing }) => !listing)
+  const [named, ...others] = filterByName(typedIn, name, (student) => student.name)
+  if (named?.personalPin === pin && others.length === 0) return named
+
+  // A list may have replaced the name under which a student joined with a longer one.
+  const isNamed = (student: StudentRecord): boolean =>
+    filterByIdentifierOrName([student], name).length > 0 || isShortFormOf(name, student.name)
+  return students.find((student) => student.listing && student.personalPin === pin && isNamed(student))
+}
+
+async function admitFromList({ name, language }: Applicant, registry: Registry): Promise<Admission> {
+  const [student, ...namesakes] = filterByIdentifierOrName(registry.students().filter(isListed), name)
+  if (!student) return { refused: 'not-listed' }
+  if (namesakes.length > 0) return { refused: 'several-listed' }
+  if (student.personalPin !== undefined) return { refused: 'already-joined' }
+
+  await registry.noteFirstJoin(student, { personalPin: newPersonalPin(), chatLanguage: language })
+  return { identity: student.identity }
 }

@@ -14,25 +14,29 @@ import { CardStage } from '../../core/cards/outbox.ts'
 import type { ListedMessage } from '../../core/message.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { Access, type Identity, isRoleAtLeast, type Membership } from '../../core/roles.ts'
+import { hasClassList } from '../../features/course/class-list/listing.ts'
 import { addCutNode, isBeingGraded, judgeRecovery } from '../../features/course/classroom/class-cut.ts'
 import { conversationOf } from '../../features/course/classroom/conversation.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
 import {
+  createRecord,
   languageOf,
-  newClusterId,
+  type NewStudent,
   StudentFiles,
   type StudentRecord,
+  teacherIdentity,
 } from '../../features/course/classroom/student-files.ts'
 import { announcementCard, switchCard, type TeacherCard } from '../../features/course/classroom/teacher-cards.ts'
 import type { ClassSwitch, SwitchResult, TeacherAct, Teaching } from '../../features/course/classroom/teaching.ts'
+import { listUnloadedLessons } from '../../features/course/classroom/unloaded-lessons.ts'
 import type { Lesson } from '../../features/course/lesson.ts'
-import { teacherIdentity } from './admission.ts'
 import { ClassExam } from './class-exam.ts'
 import type { Host } from './installation.ts'
 import { Seat } from './seat.ts'
 import { StudentChats } from './student-chats.ts'
 
-type NewStudent = Pick<StudentRecord, 'identity' | 'name' | 'chatLanguage' | 'personalPin'>
+const unloadedLessonsWarning =
+  'students have results in lessons that are not loaded, so grades and means lack them; put the files back in the folder of classroom.lessons, and restart'
 
 export class Registry implements Teaching {
   readonly size: number
@@ -77,6 +81,9 @@ export class Registry implements Teaching {
       await this.#host.runtime.queueRedis.sadd(this.#enrolledKey, record.identity)
     }
     this.isOpen = true
+
+    const lessons = listUnloadedLessons(this.students(), this.lessons)
+    if (lessons.length > 0) this.#host.runtime.log.warn({ lessons }, unloadedLessonsWarning)
   }
 
   async close(): Promise<void> {
@@ -123,20 +130,24 @@ export class Registry implements Teaching {
   async enroll(student: NewStudent): Promise<Seat | 'class-full'> {
     const existingSeat = this.seatOf(student.identity)
     if (existingSeat) return existingSeat
-    if (this.#seats.size >= this.size) return 'class-full'
 
-    const record: StudentRecord = {
-      ...student,
-      progress: { results: {} },
-      clusterId: newClusterId(),
-      startingState: { scenario: 'cluster', steps: [] },
-    }
+    // A list can take all places, and its teacher still wants to try a lesson.
+    const needsPlace = student.identity !== teacherIdentity || !hasClassList(this.students())
+    if (needsPlace && this.#seats.size >= this.size) return 'class-full'
+
+    const record = createRecord(student)
     const seat = new Seat(this.#host, this.#files, record)
     this.#seats.set(record.identity, seat)
 
     await this.#files.saveRecord(record)
     await this.#host.runtime.queueRedis.sadd(this.#enrolledKey, record.identity)
     return seat
+  }
+
+  /** The record changes before anything is awaited, so that only one of two who join at the same moment gets the place. */
+  async noteFirstJoin(record: StudentRecord, joined: Pick<NewStudent, 'personalPin' | 'chatLanguage'>): Promise<void> {
+    Object.assign(record, joined)
+    await this.seatOf(record.identity)?.queue.run(() => this.#files.saveRecord(record))
   }
 
   async remove(identity: Identity): Promise<void> {

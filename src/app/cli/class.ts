@@ -15,6 +15,7 @@ import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { LoadedLessons } from '../classroom/load-lessons.ts'
 import { CliError } from '../cli-error.ts'
 import { superviseRedis } from '../supervise-redis.ts'
+import { prepareStudents, printList, readList } from './class-students.ts'
 import { runUntilSignal } from './run-until-signal.ts'
 import { languageOption } from './terminal-language.ts'
 
@@ -29,7 +30,14 @@ const texts = defineTexts({
     lessons: 'Your own lessons: {titles}',
     leftOut: 'A file with a fault is left out. Correct it and start the class again; progress is kept.',
     faulty: 'Correct the faults above, then check again.',
-    noFolder: '--check needs the folder of your lessons: quorum class --lessons FOLDER --check',
+    nothingToCheck:
+      '--check needs the folder of your lessons or a class list: quorum class --lessons FOLDER --check, or quorum class --roster FILE --check',
+    exam: {
+      automatic:
+        'The first exam of each student counts. To make exams practice until you open it, type "class exam close" on your page.',
+      open: 'The exam is open, so it counts. To end it, type "class exam close" on your page.',
+      closed: 'The exam is closed, so an exam is only practice. To make it count, type "class exam open" on your page.',
+    },
     local: 'Only this machine can open these links. Connect it to the network of the room, then start the class again.',
     others: 'If students cannot open the link, start with --address and another address of this machine: {addresses}',
     EADDRINUSE: 'Port {port} is in use. Choose another one with --port.',
@@ -46,7 +54,15 @@ const texts = defineTexts({
     lessons: 'Tus lecciones: {titles}',
     leftOut: 'Un archivo con errores queda fuera. Corrígelo e inicia la clase otra vez; el progreso se conserva.',
     faulty: 'Corrige los errores de arriba y vuelve a comprobar.',
-    noFolder: '--check necesita la carpeta de tus lecciones: quorum class --lessons CARPETA --check',
+    nothingToCheck:
+      '--check necesita la carpeta de tus lecciones o una lista de la clase: quorum class --lessons CARPETA --check, o quorum class --roster ARCHIVO --check',
+    exam: {
+      automatic:
+        'Cuenta el primer examen de cada estudiante. Para que sea de práctica hasta que lo abras, escribe «clase examen cerrar» en tu página.',
+      open: 'El examen está abierto, así que cuenta. Para terminarlo, escribe «clase examen cerrar» en tu página.',
+      closed:
+        'El examen está cerrado, así que solo es de práctica. Para que cuente, escribe «clase examen abrir» en tu página.',
+    },
     local: 'Solo este equipo puede abrir estos enlaces. Conéctalo a la red del aula e inicia la clase otra vez.',
     others:
       'Si los estudiantes no pueden abrir el enlace, inicia con --address y otra dirección de este equipo: {addresses}',
@@ -59,8 +75,9 @@ const texts = defineTexts({
 interface Options {
   address: string
   port: number
-  size: number
+  size?: number
   lessons?: string
+  roster?: string
   check?: true
   language: Language
 }
@@ -71,14 +88,14 @@ export function configure(command: Command): void {
     .option('--port <port>', 'port of the page', wholeNumberUpTo(65_535), 8484)
     .option(
       '--size <students>',
-      `places in the class, up to ${classSizes.largest}`,
+      `places in the class, up to ${classSizes.largest} (default: ${classSizes.usual}, or as many as the class list has)`,
       wholeNumberUpTo(classSizes.largest),
-      classSizes.usual,
     )
     .option('--lessons <folder>', 'folder with lesson files of your own')
-    .option('--check', 'only check the lesson files')
+    .option('--roster <file>', 'class list as CSV, from Moodle, Canvas or a spreadsheet; only its people can join')
+    .option('--check', 'only check the lesson files and the class list')
     .addOption(languageOption())
-    .action((options: Options) => (options.check ? checkLessons(options) : runClass(options)))
+    .action((options: Options) => (options.check ? checkFiles(options) : runClass(options)))
 }
 
 /** Loads the lessons, and prints the faults and the titles of the teacher's own. */
@@ -92,21 +109,26 @@ async function loadAndReport({ lessons: folder, language }: Options): Promise<Lo
   return { lessons, faults }
 }
 
-async function checkLessons(options: Options): Promise<void> {
-  const strings = texts[options.language]
-  if (options.lessons === undefined) throw new CliError(strings.noFolder)
+async function checkFiles(options: Options): Promise<void> {
+  const { lessons, roster, language } = options
+  const strings = texts[language]
+  if (lessons === undefined && roster === undefined) throw new CliError(strings.nothingToCheck)
+
+  if (roster !== undefined) printList(readList(roster, options), language)
+  if (lessons === undefined) return
 
   const { faults } = await loadAndReport(options)
   if (faults.length > 0) throw new CliError(strings.faulty)
 }
 
 async function runClass(options: Options): Promise<void> {
-  const { address, port, size, language } = options
+  const { address, port, roster, language } = options
   const strings = texts[language]
   const addresses = listLocalAddresses()
   if (!addresses.includes(address))
     throw new CliError(interpolate(strings.address, { address, addresses: addresses.join(', ') }))
 
+  const list = roster === undefined ? undefined : readList(roster, options)
   const { lessons, faults } = await loadAndReport(options)
   if (faults.length > 0) console.error(strings.leftOut)
 
@@ -115,7 +137,17 @@ async function runClass(options: Options): Promise<void> {
   mkdirSync(dataDir, { recursive: true, mode: 0o700 })
 
   // REDIS_URL may be that of a real installation, so a class always has its own server.
-  const [redis, { startClass }] = await Promise.all([superviseRedis(dataDir, console.error), import('../bot/class.ts')])
+  const [redis, { startClass }, { closeExamOfNewClass, readExamState }] = await Promise.all([
+    superviseRedis(dataDir, console.error),
+    import('../bot/class.ts'),
+    import('../classroom/class-exam.ts'),
+  ])
+
+  // Only one process gets the Redis of a folder, so no running class has its files changed here.
+  // A program that starts a class without a terminal has nobody who would open the exam.
+  if (list || (process.stdin.isTTY && process.stdout.isTTY)) closeExamOfNewClass(dataDir)
+  const size = await prepareStudents(dataDir, { ...options, list, lessons })
+
   const environment = { dataDir, redis: parseRedisUrl(redis.url), logLevel: 'error', color: shell.color } as const
   const url = `http://${address}:${port}`
   const running = await startClass({
@@ -134,6 +166,7 @@ async function runClass(options: Options): Promise<void> {
   const others = addresses.filter((other) => other !== address && !isLoopback(other))
   if (others.length > 0) console.log(interpolate(strings.others, { addresses: others.join(', ') }))
   else if (isLoopback(address)) console.log(strings.local)
+  console.log(strings.exam[readExamState(dataDir)])
 }
 
 /** The likeliest first: Wi-Fi and Ethernet, then bridges of containers, VPNs and self-assigned addresses, then loopback. */

@@ -42,6 +42,12 @@ const en = {
     'bad-name': 'Write a name of 1 to {limit} characters.',
     'name-taken':
       'This name is in the class already. If it is you, enter your personal PIN: your teacher has it too. Otherwise add another of your names.',
+    'not-listed':
+      'This name is not on the class list. Write all your names and surnames, your ID number or your school email. If none works, tell your teacher.',
+    'several-listed':
+      'Several students on the class list have this name. Write your ID number or your school email in place of the name.',
+    'already-joined':
+      'This student has joined already. If it is you, enter your personal PIN: your teacher has it too. If you have never joined, tell your teacher.',
     'class-full': 'The class is full: it has room for {limit} students. Ask your teacher to free a place.',
     'too-many-tries': 'Too many wrong PINs. Wait a minute, then try again.',
     starting: 'The class is starting. Try again in ten seconds.',
@@ -64,6 +70,12 @@ const texts = defineTexts({
       'bad-name': 'Escribe un nombre de 1 a {limit} caracteres.',
       'name-taken':
         'Este nombre ya está en la clase. Si eres tú, escribe tu PIN personal: tu docente también lo tiene. Si no, agrega otro nombre o apellido.',
+      'not-listed':
+        'Este nombre no está en la lista de la clase. Escribe todos tus nombres y apellidos, tu número de identificación o tu correo institucional. Si ninguno funciona, avisa a tu docente.',
+      'several-listed':
+        'Varios estudiantes de la lista tienen este nombre. En lugar del nombre, escribe tu número de identificación o tu correo institucional.',
+      'already-joined':
+        'Este estudiante ya entró. Si eres tú, escribe tu PIN personal: tu docente también lo tiene. Si nunca has entrado, avisa a tu docente.',
       'class-full': 'La clase está llena: tiene cupo para {limit} estudiantes. Pide a tu docente que libere un cupo.',
       'too-many-tries': 'Demasiados PIN incorrectos. Espera un minuto e inténtalo otra vez.',
       starting: 'La clase está iniciando. Inténtalo otra vez en diez segundos.',
@@ -75,6 +87,9 @@ const statusByRefusal = {
   'wrong-pin': 403,
   'bad-name': 400,
   'name-taken': 409,
+  'not-listed': 403,
+  'several-listed': 409,
+  'already-joined': 409,
   'class-full': 409,
   'too-many-tries': 429,
   starting: 503,

@@ -1,6 +1,8 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { admit } from '../../../src/app/classroom/admission.ts'
 import type { Registry } from '../../../src/app/classroom/registry.ts'
+import type { StudentRecord } from '../../../src/features/course/classroom/student-files.ts'
+import { loadList } from '../../features/course/class-list/lists.ts'
 
 const keys = { pin: '123456', teacherKey: 'f00d' }
 
@@ -47,4 +49,64 @@ test('the PIN of the class opens no second place under another spelling of a nam
   expect(await enter('Ana Maria Perez', keys.pin)).toEqual({ refused: 'name-taken' })
   expect(await enter('Vera, María José', keys.pin)).toEqual({ refused: 'name-taken' })
   expect(await enter('Ana María Pérez Mora', keys.pin)).toMatchObject({ refused: 'class-full' })
+})
+
+describe('with a class list', () => {
+  const list =
+    'Name,ID,Email\nAna María Pérez Mora,0102,ana@example.edu\nLuis Vera,0103,\nLuis Vera,0104,luis@example.edu'
+
+  function openClass(records: StudentRecord[] = loadList(list)) {
+    const listed = { isOpen: true, students: () => records, noteFirstJoin: Object.assign } as unknown as Registry
+    return { records, enter: (name: string, pin = keys.pin) => admit({ name, pin, language: 'es' }, keys, listed) }
+  }
+
+  test.each([
+    ['perez mora, ana maria', 0],
+    ['0102', 0],
+    ['ANA@example.edu', 0],
+    ['0103', 1],
+    ['luis@example.edu', 2],
+  ])('"%s" joins once, and then returns with the personal PIN', async (name, index) => {
+    const { records, enter } = openClass()
+    const student = records[index]!
+
+    expect(await enter(name)).toEqual({ identity: student.identity })
+    expect(await enter(name)).toEqual({ refused: 'already-joined' })
+    expect(await enter(name, student.personalPin)).toEqual({ identity: student.identity })
+  })
+
+  test.each(['Ana P', 'Ana Pérez', 'x', '', '102'])('"%s" is not admitted', async (name) => {
+    expect(await openClass().enter(name)).toEqual({ refused: 'not-listed' })
+  })
+
+  test('two students of one name join by identifier, and each returns to their own place', async () => {
+    const { records, enter } = openClass()
+    expect(await enter('Luis Vera')).toEqual({ refused: 'several-listed' })
+    await Promise.all([enter('0103'), enter('0104')])
+
+    for (const { identity, personalPin } of records.slice(1))
+      expect(await enter('vera luis', personalPin)).toEqual({ identity })
+    expect(await enter('0103', records[2]!.personalPin)).toEqual({ refused: 'wrong-pin' })
+  })
+
+  test.each(['Ana María Pérez Mora', 'Luis Vera', '0102', 'Eva'])(
+    'without a PIN, "%s" learns nothing of the list',
+    async (name) => {
+      for (const pin of ['', '654321']) expect(await openClass().enter(name, pin)).toEqual({ refused: 'wrong-pin' })
+    },
+  )
+
+  test('a student returns under the short name with which they joined before the list', async () => {
+    const [typedIn] = loadList('Name\nAna Pérez').map(({ listing: _, ...record }) => ({
+      ...record,
+      personalPin: '11111111',
+    }))
+    const { enter } = openClass(loadList(list, [typedIn!]))
+    expect(await enter('Ana Pérez', '11111111')).toEqual({ identity: typedIn!.identity })
+  })
+
+  test('somebody whom a later list lacks cannot join', async () => {
+    const { enter } = openClass(loadList('Name,ID\nLuis Vera,0103', loadList(list)))
+    expect(await enter('0102')).toEqual({ refused: 'not-listed' })
+  })
 })

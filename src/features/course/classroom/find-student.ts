@@ -1,28 +1,35 @@
 import { createErrorFactory } from '../../../core/errors.ts'
 import { defineTexts } from '../../../core/language.ts'
 import { normalizeWord } from '../../../core/normalize-word.ts'
+import { filterByIdentifierOrName } from '../class-list/listing.ts'
 import type { StudentRecord } from './student-files.ts'
 import { type Teaching, teacherErrors } from './teaching.ts'
 
 const maxListedMatches = 8
 
 /**
- * Finds a student by account, by name, or by a part of the name that no other student has. Case and accents do not count.
+ * Finds a student by account, by an identifier of the class list, by name, or by parts of the name that no other student
+ * has. Case, accents and the order of words do not count.
  * @throws UserError `unknown-student`, `several-students`
  */
-export function findStudent(teaching: Teaching, given: string): StudentRecord {
+export function findStudent(teaching: Pick<Teaching, 'students'>, given: string): StudentRecord {
   const students = teaching.students()
   const byAccount = students.find(({ identity }) => identity === given)
   if (byAccount) return byAccount
 
-  const byName = students.filter(({ name }) => normalizeWord(name) === normalizeWord(given))
-  const matches =
-    byName.length > 0 ? byName : students.filter(({ name }) => normalizeWord(name).includes(normalizeWord(given)))
+  const named = filterByIdentifierOrName(students, given)
+  const matches = named.length > 0 ? named : filterByParts(students, given)
   if (matches.length === 1) return matches[0]!
   if (matches.length === 0) throw studentError('unknown-student', { given })
 
   const names = matches.slice(0, maxListedMatches).map(({ name, identity }) => `${name} (${identity})`)
   throw studentError('several-students', { given, names: names.join(', ') })
+}
+
+function filterByParts(students: readonly StudentRecord[], given: string): StudentRecord[] {
+  const parts = normalizeWord(given).match(/[^\s,]+/g)
+  if (!parts) return []
+  return students.filter(({ name }) => parts.every((part) => normalizeWord(name).includes(part)))
 }
 
 export const studentErrors = defineTexts({
@@ -31,7 +38,7 @@ export const studentErrors = defineTexts({
     'unknown-student': { says: 'The class has no student {given}.', hint: '/pve class progress' },
     'several-students': {
       says: 'Several students match {given}, such as: {names}',
-      hint: 'Give the whole name, or the account.',
+      hint: 'Give the whole name, the identifier of the class list, or the account.',
     },
   },
   es: {
@@ -39,7 +46,7 @@ export const studentErrors = defineTexts({
     'unknown-student': { says: 'En la clase no está {given}.', hint: '/pve class progress' },
     'several-students': {
       says: 'Varios estudiantes coinciden con {given}, por ejemplo: {names}',
-      hint: 'Indica el nombre completo o la cuenta.',
+      hint: 'Indica el nombre completo, el identificador de la lista o la cuenta.',
     },
   },
 })

@@ -11,6 +11,7 @@ import { join } from 'node:path'
 import { z } from 'zod'
 import { type Language, languages } from '../../../core/language.ts'
 import type { Identity } from '../../../core/roles.ts'
+import type { Listing } from '../class-list/listing.ts'
 import type { ClassCut } from './class-cut.ts'
 import { studentIdOf } from './conversation.ts'
 import type { StartingState } from './starting-state.ts'
@@ -18,12 +19,15 @@ import type { OrderedChange, Progress } from './student.ts'
 
 export interface StudentRecord {
   identity: Identity
+  /** Where a class list has two people of one name, it ends with an identifier: `Ana Pérez (0102)`. */
   name: string
+  /** What the class list says of the student. */
+  listing?: Listing
   /** The language of the student's chat program or browser when they last wrote. */
   chatLanguage: Language
   /** What the student has chosen with `language`. */
   chosenLanguage?: Language
-  /** Students of `quorum class` sign in again with it. */
+  /** Students of `quorum class` sign in again with it. Somebody on the class list has none before they first join. */
   personalPin?: string
   progress: Progress
   /** Each reset begins a cluster with a new id, so that nothing stored about the one before can be taken for it. */
@@ -39,6 +43,19 @@ export interface StudentRecord {
 export const languageOf = (record: StudentRecord): Language => record.chosenLanguage ?? record.chatLanguage
 
 export const newClusterId = (): string => randomBytes(8).toString('hex')
+
+/** The teacher of `quorum class`, who has a record too after trying a lesson. */
+export const teacherIdentity = 'web:teacher'
+
+/** The students of `quorum class` have no accounts, so each gets a random one. */
+export const newStudentIdentity = (): Identity => `web:student-${randomBytes(6).toString('hex')}`
+
+export type NewStudent = Pick<StudentRecord, 'identity' | 'name' | 'chatLanguage' | 'personalPin'>
+
+export function createRecord(student: NewStudent): StudentRecord {
+  const startingState: StartingState = { scenario: 'cluster', steps: [] }
+  return { ...student, progress: { results: {} }, clusterId: newClusterId(), startingState }
+}
 
 const requiredFields = z.object({
   identity: z.string(),

@@ -12,6 +12,7 @@ import { childEnv } from '../../../fixtures/child-env.ts'
 import { findFreePort } from '../../../fixtures/free-port.ts'
 import { barriers } from '../../../fixtures/readable.ts'
 import { until } from '../../../until.ts'
+import { sampleListPath } from '../class-list/lists.ts'
 
 let program: ChildProcess
 let browser: Browser | undefined
@@ -21,15 +22,15 @@ let pin: string
 let teacherLink: string
 const hostileName = '<script>alert(1)</script>'
 
-async function startProgram() {
-  const args = ['dist/src/cli.js', 'class', '--address', '127.0.0.1', '--port', new URL(url).port, '--size', '3']
+async function startProgram(options = ['--size', '3']) {
+  const args = ['dist/src/cli.js', 'class', '--address', '127.0.0.1', '--port', new URL(url).port, ...options]
   const env = { ...childEnv, PATH: process.env.PATH, QUORUM_DATA: folder }
   program = spawn(process.execPath, args, { env, stdio: ['ignore', 'pipe', 'inherit'] })
   let printed = ''
   program.stdout!.on('data', (text) => {
     printed += text
   })
-  return until(() => printed.includes('Ctrl-C') && printed, 'the class')
+  return until(() => printed.includes('class exam') && printed, 'the class')
 }
 
 async function enter(name: string, given = pin) {
@@ -145,6 +146,22 @@ test('after a restart the PINs hold, the cluster is as it was left, and a full c
   expect((await enter('Eva')).page).toContain('The class is full: it has room for 3 students')
   const back = await enter(hostileName, first.member.personalPin)
   expect((await (await back.get('classroom/lab')).json()).nodes[2]).toMatchObject({ network: 'cut', online: false })
+})
+
+test('a list closes the class to other names, keeps who has joined, and holds after a start without it', async () => {
+  await ended(program)
+  expect(await startProgram(['--roster', sampleListPath])).toContain('The first exam of each student counts')
+  const [namesake, rival] = (await Promise.all([enter('0104567890'), enter('0104567890')])).sort(
+    (a, b) => a.status - b.status,
+  )
+  expect(namesake.member).toMatchObject({ name: 'Luis Vera (0104567890)', mayStudy: true })
+  expect(rival.page).toContain('This student has joined already')
+
+  await ended(program)
+  expect(await startProgram([])).toContain('Students on the class list: 4')
+  expect((await enter('Eva')).page).toContain('not on the class list')
+  expect((await enter('Luis Vera', namesake.member.personalPin)).member.channel).toBe(namesake.member.channel)
+  expect((await enter(hostileName, first.member.personalPin)).member.channel).toBe(first.member.channel)
 })
 
 test('after ten wrong PINs a device has to wait', async () => {

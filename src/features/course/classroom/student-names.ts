@@ -23,11 +23,24 @@ export function areNamesAlike(first: string, second: string): boolean {
   return isSameInOrder || isSameText(joinSorted(firstWords), joinSorted(secondWords))
 }
 
-/** Finds at most one student, also in a stored class with names that are alike, so that one try never tests two PINs. */
-export function findByName<Named extends { name: string }>(
-  students: readonly Named[],
+const hasWord = (name: string, word: string): boolean => splitIntoWords(name).some((other) => isSameText(other, word))
+
+export const haveWordInCommon = (first: string, second: string): boolean =>
+  splitIntoWords(first).some((word) => hasWord(second, word))
+
+/** Whether `short` has at least two words, and all are in `full`, as with `Ana Pérez` and `Ana María Pérez Mora`. */
+export function isShortFormOf(short: string, full: string): boolean {
+  const words = splitIntoWords(short)
+  return words.length >= 2 && words.every((word) => hasWord(full, word))
+}
+
+/** Finds those whose name is alike. If some of them have the words in the same order too, it finds only these. */
+export function filterByName<Person>(
+  people: readonly Person[],
   name: string,
-): Named | undefined {
-  const alike = students.filter((student) => areNamesAlike(student.name, name))
-  return alike.length === 1 ? alike[0] : alike.find((student) => isSameText(student.name, name))
+  nameOf: (person: Person) => string,
+): Person[] {
+  const alike = people.filter((person) => areNamesAlike(nameOf(person), name))
+  const same = alike.filter((person) => isSameText(nameOf(person), name))
+  return same.length > 0 ? same : alike
 }
