@@ -11,6 +11,8 @@ export interface Reason {
   values: Record<string, string | number>
   /** Proxmox's own message. */
   raw?: string
+  /** The command line that removes this fault. */
+  repair?: string
 }
 
 /** `{vmid}` is added when the reason is put into words. */

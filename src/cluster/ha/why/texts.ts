@@ -81,6 +81,11 @@ export const reasonsEn = {
   'mapping-lacking': '{key} uses the mapping {storage}, which has no entry for {nodes}: it cannot run there.',
   'start-unknown': 'Whether it can run on {nodes} is unknown: the details of {key} cannot be read.',
   locked: 'It is locked ({lock}): a task is working on it, or was interrupted.',
+  'stale-lock': 'It is locked ({lock}), but no task is running for it. Backups and changes fail until it is unlocked.',
+  'stale-container-lock':
+    'It is locked ({lock}), but no task is running for it. To unlock it, in the shell of {node}: `pct unlock {vmid}`',
+  unplugged: 'Its network is disconnected ({keys}), so nobody can reach it.',
+  pinned: 'The strict rule {rule} allows it only on {node}: if that node fails, HA does not recover it.',
   'last-failure': 'Its last task failed: {type} on {node}. {cause}',
 } as const
 
@@ -165,5 +170,11 @@ export const reasonsEs = defineTranslation(reasonsEn, {
   'mapping-lacking': '{key} usa el mapeo {storage}, que no incluye a {nodes}: ahí no se puede iniciar.',
   'start-unknown': 'No se sabe si se puede iniciar en {nodes}: no se pueden leer los detalles de {key}.',
   locked: 'Está bloqueada ({lock}): una tarea trabaja en ella, o se interrumpió.',
+  'stale-lock':
+    'Está bloqueada ({lock}), pero ninguna tarea trabaja en ella. Los respaldos y los cambios fallan hasta que se desbloquee.',
+  'stale-container-lock':
+    'Está bloqueado ({lock}), pero ninguna tarea trabaja en él. Para desbloquearlo, en la shell de {node}: `pct unlock {vmid}`',
+  unplugged: 'Su red está desconectada ({keys}), así que no recibe conexiones.',
+  pinned: 'La regla estricta {rule} solo la permite en {node}: si ese nodo falla, HA no la recupera.',
   'last-failure': 'Su última tarea falló: {type} en {node}. {cause}',
 })

@@ -11,10 +11,13 @@ import { hasSucceeded, withoutQemuArguments } from '../../../core/evidence/task-
 import { observe, type Reason } from '../../../core/observed.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { isConsoleTask } from '../../../proxmox/calls/recent-tasks.ts'
+import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Guest, GuestConfig, HaEntry, HaResource, ManagerStatus, Task } from '../../../proxmox/port.ts'
 import { type CephReading, isOnOwnCeph, readCeph } from '../../ceph/read.ts'
+import { parseNics } from '../../guests/config/nics.ts'
 import { parseConfig } from '../../guests/config/parse.ts'
 import type { HaSnapshot } from '../../guests/ha-state.ts'
+import { findLockTask } from '../../guests/lock-task.ts'
 import { findStartBlockers, type StartBlocker } from '../../guests/start-blockers.ts'
 import { readStartFacts } from '../../guests/start-facts.ts'
 import { type Affinities, toAffinities } from '../affinity.ts'
@@ -37,6 +40,8 @@ export interface WhyFacts {
   startBlockers?: readonly StartBlocker[]
   /** The disks whose storage the guest's node cannot reach now. */
   lost?: readonly Disk[]
+  /** The keys of its network devices, if it has some and all are disconnected. */
+  unpluggedNics?: readonly string[]
   /** The guest's last finished task. For a paused VM it is that of the pause. */
   lastTask?: Pick<Task, 'type' | 'node' | 'user'> & Partial<Task>
   /** The same task, if it failed. */
@@ -59,6 +64,8 @@ export interface GuestState {
   isSilent?: boolean
   template: boolean
   lock?: string
+  /** No running task explains the lock. */
+  isLockStale?: boolean
 }
 
 export type HaStatusEntry = Partial<HaEntry> & Pick<HaEntry, 'node'>
@@ -93,6 +100,7 @@ interface ReadOptions {
 
 /** The whole answer is due within 3 s, so the guest's node gets less than that. */
 const nodeTimeoutMs = 2000
+const maxActiveTasks = 1000
 
 /** Adds what the guest's node, the storages and the task list report to the HA state of the cluster. */
 export async function readWhyFacts(
@@ -146,22 +154,49 @@ async function readFromGuestNode(
   const options = { signal, timeoutMs: nodeTimeoutMs }
   const stateReading = observe(proxmox.guestState(guest, options))
   const configReading = observe(proxmox.guestConfig(guest, options))
-  const [state, config, facts] = await Promise.all([
+  const [state, config, facts, staleLock] = await Promise.all([
     stateReading,
     configReading,
     configReading.then((reading): Promise<Partial<WhyFacts>> | Partial<WhyFacts> =>
       reading.isKnown ? readDependencies(proxmox, snapshot, guest, reading.value, signal) : { unread: reading.reason },
     ),
+    configReading.then((reading) =>
+      reading.isKnown ? observe(hasStaleLock(proxmox, guest, reading.value, options)) : reading,
+    ),
   ])
 
   facts.guest = { ...guest }
   if (config.isKnown && config.value.lock) facts.guest.lock = config.value.lock
+  if (staleLock.isKnown) facts.guest.isLockStale = staleLock.value
+  else facts.unread ??= staleLock.reason
+
+  const nics = config.isKnown ? parseNics(config.value) : []
+  if (nics.length > 0 && !nics.some(({ isConnected }) => isConnected)) facts.unpluggedNics = nics.map(({ key }) => key)
 
   if (state.isKnown) facts.guest.status = state.value.status
   else if (state.reason.kind !== 'no-answer' && state.reason.kind !== 'offline') facts.unread = state.reason
   else if (config.isKnown) facts.guest.isSilent = true
   else facts.guest.status = 'no-answer'
   return facts
+}
+
+async function hasStaleLock(
+  proxmox: ProxmoxPort,
+  guest: Guest,
+  { lock }: GuestConfig,
+  options: CallOptions,
+): Promise<boolean> {
+  // A hibernated VM has the lock `suspended` until it starts.
+  if (!lock || lock === 'suspended') return false
+
+  const taskLists = await Promise.all([
+    proxmox.tasks(guest.node, { source: 'active', limit: maxActiveTasks }, options),
+    proxmox.clusterTasks(options),
+  ])
+  if (findLockTask(guest, lock, taskLists.flat())) return false
+
+  // The task may have ended, and removed its lock, since the configuration was read.
+  return (await proxmox.guestConfig(guest, options)).lock === lock
 }
 
 /** Reads the state of the storages and devices that the configuration names. */

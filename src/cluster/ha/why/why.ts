@@ -20,7 +20,8 @@ import {
   silentAfterSeconds,
 } from '../../../core/evidence/ha-protection.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
-import type { StartBlocker } from '../../guests/start-blockers.ts'
+import { findBlocker, type StartBlocker } from '../../guests/start-blockers.ts'
+import { allowedNodes, findNodeAffinity } from '../affinity.ts'
 import { type Reason, reason } from './reason.ts'
 import { findHaEntry, type GuestState, type HaStatusEntry, isPauseTask, type WhyFacts } from './why-facts.ts'
 import { explainLeavingMaintenance, explainNode, explainNoTarget } from './why-node.ts'
@@ -220,18 +221,16 @@ const reasonByBlocker: Record<StartBlocker['code'], Reason['code']> = {
 function listAdditionalReasons(facts: WhyFacts, mainReasons: readonly Reason[]): Reason[] {
   if (mainReasons.some(({ code }) => code === 'no-guest' || code === 'no-quorum')) return []
 
-  const { sid, guest, ignored, startBlockers = [], lastFailed } = facts
-  const reasons: Reason[] = []
+  const { sid, ignored, lastFailed } = facts
+
+  // The lock is first, because Proxmox refuses the other repairs while it is there.
+  const reasons = [...explainLock(facts), ...explainNetwork(facts)]
 
   for (const { rule, sids, raw } of ignored) {
     if (sids.includes(sid)) reasons.push({ code: 'rule-ignored', values: { rule }, raw })
   }
 
-  if (findHaEntry(facts)) {
-    for (const { code, values } of startBlockers) reasons.push({ code: reasonByBlocker[code], values })
-  }
-
-  if (guest?.lock !== undefined) reasons.push(reason('locked', { lock: guest.lock }))
+  if (findHaEntry(facts)) reasons.push(...explainFailover(facts))
 
   if (lastFailed) {
     const { type, node, cause = '', raw } = lastFailed
@@ -239,6 +238,57 @@ function listAdditionalReasons(facts: WhyFacts, mainReasons: readonly Reason[]):
   }
 
   return reasons
+}
+
+/** The start of a command about the guest: `vm:100` and `unlock` give `vm unlock 100`. */
+function commandFor({ sid }: WhyFacts, verb: string): string {
+  const [type, vmid] = sid.split(':')
+  return `${type} ${verb} ${vmid}`
+}
+
+function explainLock(facts: WhyFacts): Reason[] {
+  if (facts.guest?.lock === undefined) return []
+
+  const { lock, isLockStale, node } = facts.guest
+  if (!isLockStale) return [reason('locked', { lock })]
+
+  // Proxmox has no API to unlock a container.
+  if (facts.sid.startsWith('ct:')) return [reason('stale-container-lock', { lock, node })]
+  return [{ ...reason('stale-lock', { lock }), repair: commandFor(facts, 'unlock') }]
+}
+
+function explainNetwork(facts: WhyFacts): Reason[] {
+  const { guest, unpluggedNics } = facts
+  if (!unpluggedNics || guest?.template) return []
+
+  const repair = `${commandFor(facts, 'nic set')} ${unpluggedNics[0]} connected:true`
+  return [{ ...reason('unplugged', { keys: unpluggedNics.join(', ') }), repair }]
+}
+
+/** Explains what would keep HA from starting the guest on another node. */
+function explainFailover(facts: WhyFacts): Reason[] {
+  const { sid, guest, affinities, nodes, startBlockers = [] } = facts
+  const nodeNames = nodes.map(({ name }) => name)
+  const allowed = allowedNodes(affinities, sid, nodeNames)
+
+  const reasons = startBlockers.map((blocker): Reason => {
+    const blocked = { code: reasonByBlocker[blocker.code], values: blocker.values }
+    const repair = allowed.some((node) => findBlocker([blocker], node)) ? findRepair(facts, blocker) : undefined
+    return repair === undefined ? blocked : { ...blocked, repair }
+  })
+
+  const isPinned = guest?.status === 'running' && nodes.length > 1 && allowed.length === 1
+  if (!isPinned) return reasons
+
+  // A strict rule is right for a guest that could not start elsewhere anyway.
+  const rule = findNodeAffinity(affinities, sid)!.name
+  const pinned = reason('pinned', { rule, node: allowed[0]! })
+  return [...reasons, reasons.length > 0 ? pinned : { ...pinned, repair: `ha group set ${rule} restricted:false` }]
+}
+
+function findRepair(facts: WhyFacts, { code, values: { key } }: StartBlocker): string | undefined {
+  if (code === 'ha-cdrom') return `${commandFor(facts, 'cdrom')} eject drive:${key}`
+  return code === 'ha-local-disk' ? `${commandFor(facts, 'disk move')} ${key}` : undefined
 }
 
 function isOffline({ nodes }: WhyFacts, nodeName: string): boolean {

@@ -20,8 +20,8 @@ import {
 import { withKnownNames } from '../../../cluster/guests/known-names.ts'
 import { describeUnread } from '../../../cluster/guests/prediction.ts'
 import type { OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
-import { describeOutlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
-import type { ReasonCode } from '../../../cluster/ha/why/reason.ts'
+import { describeOutlook, type Outlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
+import type { ReasonCode, Reason as WhyReason } from '../../../cluster/ha/why/reason.ts'
 import { findReasons } from '../../../cluster/ha/why/why.ts'
 import { readWhyFacts, type WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
 import type { Who } from '../../../core/audit.ts'
@@ -64,6 +64,31 @@ const severeReasons: readonly ReasonCode[] = ['disk-lost', 'no-quorum', 'error',
 /** The text of these reasons names the next step itself. */
 const reasonsWithNextStep: readonly ReasonCode[] = ['disk-lost', 'disarmed', 'template', 'is-template', 'clearing']
 
+/** These are faults of a guest that runs, and Proxmox's state of the guest does not show them. */
+const hiddenFaults: readonly ReasonCode[] = [
+  'stale-lock',
+  'stale-container-lock',
+  'unplugged',
+  'pinned',
+  'rule-ignored',
+  'storage-lacking',
+  'replica-lacking',
+  'snippet-lacking',
+  'device-lacking',
+  'bridge-lacking',
+  'mapping-lacking',
+]
+
+/** "Nothing to do" would contradict these reasons. */
+const reasonsToAct: readonly ReasonCode[] = [
+  ...hiddenFaults,
+  'off-disabled',
+  'runs-unmanaged',
+  'ignored',
+  'start-unknown',
+  'last-failure',
+]
+
 const en = {
   running: '{guest} is running on {node}',
   notRunning: '{guest} is not running',
@@ -78,6 +103,7 @@ const en = {
   ifFailed: 'If {node} has failed: {next}',
   askAgain: 'Ask again in 10 seconds.',
   also: 'Also',
+  repair: 'To repair it:',
   unknown: 'The reason is unknown: neither HA nor its last tasks say anything about it. See: vm show {vmid}',
   isSlow: 'Slow? Show its load',
 } as const
@@ -98,6 +124,7 @@ const texts = defineTexts({
     ifFailed: 'Si {node} falló: {next}',
     askAgain: 'Pregunta otra vez en 10 segundos.',
     also: 'Además',
+    repair: 'Para repararlo:',
     unknown: 'El motivo es desconocido: ni HA ni sus últimas tareas dicen nada. Mira: vm show {vmid}',
     isSlow: '¿Hay lentitud? Ver su carga',
   },
@@ -163,8 +190,9 @@ async function explainSubject(context: Context, clusterFacts: ClusterFacts, subj
   const guest = { ...subject.guest, status: status as Guest['status'] }
   const signals = await services.signals?.read(context.cluster)
   const verdict = findVerdict(signals, subject.sid, guest.uptime)
-  // A failure that Proxmox shows, such as a lost disk, is the cause of the silence and comes first.
-  if (verdict && card.state !== 'failed' && isSilence(judgeGuest({ ...guest, signal: verdict.signal }))) {
+  // A failure that Proxmox shows, such as a lost disk or network, is the cause of the silence and comes first.
+  const hasKnownCause = card.state === 'failed' || facts.unpluggedNics !== undefined
+  if (verdict && !hasKnownCause && isSilence(judgeGuest({ ...guest, signal: verdict.signal }))) {
     return explainSilence(guest, verdict, clusterFacts.incidents, renderContext)
   }
 
@@ -208,9 +236,9 @@ function describeGuest(
 ): Answer {
   const { strings, language } = context
   const guestTexts = texts[language]
-  const reasons = findReasons(facts).map(({ code, values, raw }) => {
+  const reasons = leadWithFault(findReasons(facts), facts).map(({ code, values, raw, repair }) => {
     const sentence = interpolateUnchecked(strings.ha.reasons[code], { ...values, vmid }).trim()
-    return { code, text: raw ? `${sentence}\n${raw}` : sentence }
+    return { code, repair, text: raw ? `${sentence}\n${raw}` : sentence }
   })
   const [mainReason, ...otherReasons] = reasons
   const text = mainReason?.text ?? interpolate(guestTexts.unknown, { vmid })
@@ -280,11 +308,38 @@ function describeGuest(
     title: interpolate(guestTexts[titleKey], values),
     state: rateReason(mainReason?.code, { isDown }),
     text,
-    fields: hasNextStep ? otherFields : [...outlookFields(outlook, strings), ...otherFields],
+    fields: hasNextStep ? otherFields : [...listAdviceFields(outlook, reasons, context), ...otherFields],
   }
   if (card.state === 'info' && !isDown && (hasAdvice || outage)) card.state = 'warning'
   if (card.state === 'info' && titleKey === 'running') card.actions = [commandButton(`top ${vmid}`, guestTexts.isSlow)]
   return card
+}
+
+/** A fault of a running guest says more than the ordinary reason for its node. */
+function leadWithFault(reasons: readonly WhyReason[], { guest }: WhyFacts): readonly WhyReason[] {
+  const fault = reasons.find(({ code }) => hiddenFaults.includes(code))
+  if (!fault || guest?.status !== 'running' || !normalReasons.includes(reasons[0]!.code)) return reasons
+  return [fault, ...reasons.filter((reason) => reason !== fault)]
+}
+
+/** The outlook knows only whether the guest runs, so the repairs of its other faults are added here. */
+function listAdviceFields(
+  outlook: Outlook,
+  reasons: readonly { code: ReasonCode; repair: string | undefined }[],
+  { strings, language }: RenderContext,
+): Field[] {
+  const { nothingToDo, labels } = strings.ha.outlook
+  const hasAdvice = outlook.action !== nothingToDo
+  const repairs = reasons.flatMap(({ repair }) => repair ?? [])
+
+  if (repairs.length > 0) {
+    const action = hasAdvice ? outlook.action : texts[language].repair
+    return outlookFields({ ...outlook, action, commands: [...repairs, ...outlook.commands] }, strings)
+  }
+
+  const fields = outlookFields(outlook, strings)
+  const isContradicted = !hasAdvice && reasons.some(({ code }) => reasonsToAct.includes(code))
+  return isContradicted ? fields.filter(({ name }) => name !== labels.action) : fields
 }
 
 type TitleKey = 'running' | 'notRunning' | 'notWorking' | 'diskLost' | 'paused' | 'busy' | 'isTemplate' | 'unclear'
