@@ -6,9 +6,11 @@ import { closestTerms, findTerm, terms } from '../src/features/course/glossary.t
 
 /** Lists a question for each name of each term. A wildcard would also take "what is web1", which asks about a guest. */
 function questionsAbout(language: Language, question: string): Phrase[] {
-  return terms.flatMap(({ [language]: { name, also = [] } }) =>
-    [name, ...also].map((word): Phrase => [`${question} ${word}`, `term:${name.replaceAll(' ', '_')}`]),
-  )
+  return terms.flatMap(({ [language]: { name, also = [], isState } }) => {
+    const questions = [isState ? `what does ${name} mean` : `${question} ${name}`]
+    questions.push(...also.map((word) => `${question} ${word}`))
+    return questions.map((text): Phrase => [text, `term:${name.replaceAll(' ', '_')}`])
+  })
 }
 
 export default defineCommand({

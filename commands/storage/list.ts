@@ -49,7 +49,7 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['storage (|space|usage|pools|health)', '(disk|storage) (full|space|usage)', '(space|disks)'],
+    en: ['storage (|space|usage|pools|health)', '(disk|storage) (full|space|usage)', '(space|disks)', 'what is full'],
     es: ['(almacenamiento|disco lleno|cuánto espacio queda)'],
   },
   examples: [

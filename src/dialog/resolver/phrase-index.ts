@@ -112,8 +112,11 @@ function compile({ entry, language, text, args }: Wording, reader: PhraseReader)
 }
 
 /** Most Spanish phrases have the same terms as an English one. */
-const toPatternKey = ({ entry, terms, places, args, text }: Pattern): string =>
-  `${entry.path} ${terms.toSorted()} {${places}} ${args} ${text.endsWith('?')}`
+function toPatternKey({ entry, terms, places, args, text }: Pattern): string {
+  // "Frozen" and "degraded" are one term, so only its exact words tell which entry of the glossary is meant.
+  if (entry.path === 'glossary') return `${entry.path} ${text}`
+  return `${entry.path} ${terms.toSorted()} {${places}} ${args} ${text.endsWith('?')}`
+}
 
 /** Every wording of a command's phrases, with each `(a|b)` written out. */
 export function wordingsOf(entry: Entry): Wording[] {

@@ -6,6 +6,7 @@ import { closestMatches } from '../../core/closest-matches.ts'
 import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { clusterTerms } from './terms/cluster.ts'
+import { faultTerms } from './terms/faults.ts'
 import { guestTerms } from './terms/guest.ts'
 import { haTerms } from './terms/ha.ts'
 import { storageTerms } from './terms/storage.ts'
@@ -14,6 +15,8 @@ interface Explained {
   name: string
   /** Other words for it. */
   also?: readonly string[]
+  /** "What is stopped" asks about the cluster, and not about the word. */
+  isState?: true
   means: string
 }
 
@@ -22,7 +25,7 @@ export type Term = Readonly<Record<Language, Explained>> & {
   command: string
 }
 
-export const terms: readonly Term[] = [...clusterTerms, ...guestTerms, ...storageTerms, ...haTerms]
+export const terms: readonly Term[] = [...clusterTerms, ...guestTerms, ...storageTerms, ...haTerms, ...faultTerms]
 
 /** A term by any of its names in either language; the plural is understood too. */
 export function findTerm(typed: string): Term | undefined {

@@ -16,8 +16,18 @@ export const storageTerms: readonly Term[] = [
   },
   {
     command: 'storage contents',
-    en: { name: 'ISO image', also: ['iso'], means: 'The installation disc of an operating system, as a file.' },
-    es: { name: 'Imagen ISO', also: ['iso'], means: 'El disco de instalación de un sistema operativo, como archivo.' },
+    en: {
+      name: 'ISO image',
+      also: ['iso'],
+      means:
+        'The installation disc of an operating system, as a file. On a local storage, it ties a VM that has it in its drive to that node.',
+    },
+    es: {
+      name: 'Imagen ISO',
+      also: ['iso'],
+      means:
+        'El disco de instalación de un sistema operativo, como archivo. En un almacenamiento local, ata a ese nodo a la VM que la tenga en su unidad.',
+    },
   },
   {
     command: 'storage list',
