@@ -101,12 +101,12 @@ export function configure(command: Command): void {
 /** Loads the lessons, and prints the faults and the titles of the teacher's own. */
 async function loadAndReport({ lessons: folder, language }: Options): Promise<LoadedLessons> {
   const { describeFileFault, loadLessons } = await import('../classroom/load-lessons.ts')
-  const { lessons, faults } = await loadLessons(folder)
-  for (const fault of faults) console.error(describeFileFault(fault, language))
+  const { lessons, faults, warnings } = await loadLessons(folder)
+  for (const fault of [...faults, ...warnings]) console.error(describeFileFault(fault, language))
 
   const titles = lessons.flatMap(({ isBuiltIn, title }, index) => (isBuiltIn ? [] : `${index + 1}. ${title[language]}`))
   if (titles.length > 0) console.log(interpolate(texts[language].lessons, { titles: titles.join(' · ') }))
-  return { lessons, faults }
+  return { lessons, faults, warnings }
 }
 
 async function checkFiles(options: Options): Promise<void> {
@@ -117,8 +117,8 @@ async function checkFiles(options: Options): Promise<void> {
   if (roster !== undefined) printList(readList(roster, options), language)
   if (lessons === undefined) return
 
-  const { faults } = await loadAndReport(options)
-  if (faults.length > 0) throw new CliError(strings.faulty)
+  const { faults, warnings } = await loadAndReport(options)
+  if (faults.length + warnings.length > 0) throw new CliError(strings.faulty)
 }
 
 async function runClass(options: Options): Promise<void> {

@@ -17,7 +17,7 @@ export const answerLetters = ['a', 'b', 'c', 'd'] as const
 export type AnswerLetter = (typeof answerLetters)[number]
 
 /** The built-in lessons and those of a teacher together. */
-export const maxLessons = 60
+export const maxLessons = 61
 
 /** A lesson in one language has the same text for every reader. */
 export type Text = Record<Language, string>
@@ -37,8 +37,16 @@ export interface Lesson {
   /** What the lesson shows of Proxmox itself, in addition to the student's own changes. */
   inProxmox: readonly ManualSteps[]
   guided: Task & { steps: readonly Text[] }
-  /** Draws the challenge of a student. A lesson without one has no grade. */
-  drawChallenge: ((seed: number) => Task) | undefined
+  /**
+   * Draws the challenge of a student. A lesson without one has no grade.
+   * @param stored the values of an earlier draw, which stay although the file has been edited since
+   */
+  drawChallenge: ((seed: number, stored?: DrawnTask['drawn']) => DrawnTask) | undefined
+}
+
+export interface DrawnTask extends Task {
+  /** The value of each placeholder. */
+  drawn: Record<string, string>
 }
 
 export interface ManualSteps {

@@ -15,15 +15,18 @@ import { checkGuest } from './checks/guest.ts'
 import { checkBridge, checkCluster, checkOffline, checkOnline, checkUpdates } from './checks/nodes.ts'
 import type { Check } from './checks/schema.ts'
 import { checkCeph, checkStorage } from './checks/storage.ts'
-import type { NodeSwitches, Student } from './classroom/student.ts'
+import type { NodeSwitches, Student, StudentCluster } from './classroom/student.ts'
 import type { LessonFacts, Task } from './lesson.ts'
 
 const timeoutMs = 8000
 
+/** What a check reads of a student. */
+type Checked = Pick<Student, 'progress'> & { cluster: Pick<StudentCluster, 'proxmox' | 'nodes' | 'history'> }
+
 export const isDisconnected = ({ power, network }: NodeSwitches): boolean => power === 'off' || network === 'cut'
 
 /** What is missing from the goal of a task on the student's cluster. A cluster that does not answer is a finding too. */
-export async function runCheck(task: Task, student: Student): Promise<Finding[]> {
+export async function runCheck(task: Task, student: Checked): Promise<Finding[]> {
   const signal = AbortSignal.timeout(timeoutMs)
   try {
     const facts = await readFacts(student, signal)
@@ -71,7 +74,7 @@ function reword(findings: Finding[], { says, solution }: Check): Finding[] {
 }
 
 /** Proxmox's list of resources is up to ten seconds old, and students check right after a change. So the nodes are asked. */
-export async function readFacts(student: Student, signal: AbortSignal): Promise<LessonFacts> {
+export async function readFacts(student: Checked, signal: AbortSignal): Promise<LessonFacts> {
   const proxmox = student.cluster.proxmox()
   const avoid = student.cluster
     .nodes()

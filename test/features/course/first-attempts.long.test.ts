@@ -18,10 +18,10 @@ describe('the first attempts of a Spanish-speaking student', () => {
     ['Hola, soy Ana', '/pve aprender empezar'],
     ['ayuda', '/pve aprender empezar'],
     ['¿por dónde empiezo?', '/pve aprender empezar'],
-    ['curso', 'Lección 1 de 12'],
-    ['lección 1', 'Lección 1 de 12'],
+    ['curso', 'Lección 1 de 13'],
+    ['lección 1', 'Lección 1 de 13'],
     ['¿qué hago ahora?', 'Tu meta'],
-    ['lecciones', '0 de 12'],
+    ['lecciones', '0 de 13'],
     ['no entiendo', 'Pista 1 de 2'],
     ['otra pista', 'Pista 2 de 2'],
     ['ya terminé', 'web1 sigue en pve1'],
@@ -92,7 +92,7 @@ describe('the way through a lesson', () => {
     expect((await say('listo')).text).toContain('`/pve aprender reconectar`')
     await say('aprender reiniciar')
     expect((await say('listo')).text).toContain('pve3 no puede recibir actualizaciones')
-    expect((await say('mi progreso')).title).toBe('1 de 12 lecciones aprobadas')
+    expect((await say('mi progreso')).title).toBe('1 de 13 lecciones aprobadas')
   })
 
   test('the clock and the network can be changed from chat', async () => {

@@ -3,7 +3,11 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { readBuiltInLessons, readOwnLessons } from '../../../src/features/course/lessons/lesson-folder.ts'
+import {
+  arrangeCourse,
+  readBuiltInLessons,
+  readOwnLessons,
+} from '../../../src/features/course/lessons/lesson-folder.ts'
 import { parseMarkdown, toCardText } from '../../../src/features/course/lessons/markdown.ts'
 
 const example = readFileSync('examples/lessons/snapshots.yaml', 'utf8')
@@ -45,22 +49,76 @@ describe('the built-in lessons', () => {
       'shutdown-and-crash c',
       'two-nodes-lost a',
       'own-storage b',
+      'find-faults c',
     ])
   })
 
-  test.each(lessons)('$id draws other goals and other letters for other students', ({ drawChallenge }) => {
+  test.each(lessons.slice(0, -1))('$id draws other goals and other letters for other students', ({ drawChallenge }) => {
     const tasks = Array.from({ length: 30 }, (_, seed) => drawChallenge!(seed))
     expect(JSON.stringify(tasks)).not.toMatch(/\$\{/)
     expect(new Set(tasks.map(({ goal }) => goal.es)).size).toBeGreaterThan(2)
     expect(new Set(tasks.map(({ question }) => question.answers.findIndex(({ isRight }) => isRight))).size).toBe(3)
   })
 
-  test.each(lessons)('$id has both languages, and fits into one chat message', ({ explanation, guided }) => {
+  test.each(lessons)('$id has both languages, and fits into one chat message', ({ id, explanation, guided }) => {
     expect(explanation.es).not.toBe(explanation.en)
     for (const language of ['en', 'es'] as const) {
       const texts = [explanation, guided.goal, ...guided.steps].map((text) => toCardText(text[language]))
-      expect(texts.join('\n').length).toBeLessThan(1750)
+      // The last lesson lists all causes. With the lines that its card adds, it fits into the 3,000 of a section in Slack.
+      expect(texts.join('\n').length).toBeLessThan(id === 'find-faults' ? 2100 : 1750)
     }
+  })
+
+  test('leave the numbers from 14 on to 47 lessons of a teacher, and end with finding faults', () => {
+    const files = Object.fromEntries(Array.from({ length: 48 }, (_, index) => [`${index}-n${index}.yaml`, example]))
+    const own = read(files)
+    expect(own.faults).toMatchObject([{ file: '47-n47.yaml' }])
+
+    const ids = arrangeCourse(own.lessons).map(({ id }) => id)
+    expect([ids[12], ids[13], ids[59], ...ids.slice(60)]).toEqual(['own-storage', 'own:n0', 'own:n46', 'find-faults'])
+    expect(lessons.at(-1)).toMatchObject({ isOptional: false, drawChallenge: undefined })
+  })
+})
+
+describe('the values of a challenge', () => {
+  const drawOf = (text: string) => read({ 'a.yaml': text }).lessons[0]!.drawChallenge!
+  const seeds = Array.from({ length: 20 }, (_, seed) => seed)
+
+  test('follow from a seed alone as they did in release 0.3', () => {
+    expect([1, 2, 3].map((seed) => drawOf(example)(seed).drawn)).toEqual([
+      { vm: 'crm', home: 'pve3', gib: '3' },
+      { vm: 'wiki', home: 'pve1', gib: '5' },
+      { vm: 'blog', home: 'pve2', gib: '3' },
+    ])
+  })
+
+  test('stay after their lists are edited', () => {
+    const before = drawOf(example)(7)
+    const drawEdited = drawOf(example.replace('[blog, wiki, crm]', '[shop, mail]').replace('2..8', '9..12'))
+    expect(drawEdited(7, before.drawn)).toEqual(before)
+    expect(drawEdited(7).goal.en).toMatch(/^(?:shop|mail) has crashed/)
+  })
+
+  test('are joined by a name that the edit has added, which gets another value of its pool', () => {
+    const drawBefore = drawOf(example)
+    const drawEdited = drawOf(example.replace('home: [', 'other, home, third: ['))
+    for (const seed of seeds) {
+      const before = drawBefore(seed).drawn
+      const { drawn } = drawEdited(seed, before)
+      expect(drawn).toMatchObject(before)
+      expect([drawn.home, drawn.other, drawn.third].sort()).toEqual(['pve1', 'pve2', 'pve3'])
+    }
+  })
+
+  test('may have a name that the edit has removed', () => {
+    const drawEdited = drawOf(example.replace('    gib: 2..8\n', '').replaceAll(`\${gib}`, '3'))
+    const { goal } = drawEdited(7, { vm: 'old', home: 'pve1', gib: '8' })
+    expect(goal.en).toMatch(/^old has crashed.* 3 GiB/)
+  })
+
+  test('are drawn again if the edit has given a name another meaning', () => {
+    const draw = drawOf(example)
+    expect(draw(7, { vm: 'blog', home: 'pve1', gib: 'much' })).toEqual(draw(7))
   })
 })
 

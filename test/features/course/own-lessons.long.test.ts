@@ -1,7 +1,8 @@
-import { spawnSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { loadLessons } from '../../../src/app/classroom/load-lessons.ts'
 import { builtInFolder } from '../../../src/features/course/lessons/lesson-folder.ts'
@@ -16,6 +17,15 @@ const folder = mkdtempSync(join(tmpdir(), 'quorum-lessons-'))
 let course: CourseBot
 
 const lineOf = (part: string) => example.slice(0, example.indexOf(part)).split('\n').length
+
+/** Runs a check that is expected to fail. It does not block, because the bot of these tests is in this process. */
+async function runFailingCheck(
+  lessons: string,
+  language: string,
+): Promise<{ code: number; stdout: string; stderr: string }> {
+  const args = [`${program}/src/cli.js`, 'class', '--lessons', lessons, '--check', '--language', language]
+  return promisify(execFile)(process.execPath, args).catch((error) => error)
+}
 
 const everyFault = `
 title: All at once
@@ -63,17 +73,40 @@ afterAll(async () => {
   rmSync(folder, { recursive: true })
 })
 
-test('quorum class names the file and the line of each fault, also of one that only a cluster finds', () => {
-  const args = [`${program}/src/cli.js`, 'class', '--lessons', folder, '--check', '--language', 'es']
-  const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
+test('quorum class names the file and the line of each fault, also of one that only a cluster finds', async () => {
+  const { code, stdout, stderr } = await runFailingCheck(folder, 'es')
   expect(stderr).toContain(`2-rota.yaml:${lineOf('state: running')}: checks[0].state debe ser uno de estos: running`)
   expect(stderr).toMatch(new RegExp(`3-sin-disco.yaml:${lineOf('- { id: 100')}: .* no se puede preparar.*nada`))
   expect(stdout).toBe('Tus lecciones: 14. Un camino de vuelta · 15. All at once\n')
-  expect(status).toBe(1)
+  expect(code).toBe(1)
 })
 
 test('the built-in lessons pass the checks for those of a teacher', async () => {
-  expect((await loadLessons(builtInFolder)).faults).toEqual([])
+  expect(await loadLessons(builtInFolder)).toMatchObject({ faults: [], warnings: [] })
+})
+
+test('a command that does not exist and a challenge that is met from its start are named, and the lesson stays', async () => {
+  const english = readFileSync('examples/lessons/snapshots.yaml', 'utf8')
+  const text = english
+    .replace('vm snapshots web1', 'vm snapshoots web1')
+    .replace('A stopped VM can', 'Try `/pve revive it`. A stopped VM can')
+    .replace('    snapshot: any\n', '    snapshot: any\n    solution: [vm start web1, vm photo web1]\n')
+    .replace(/ {4}faults:\n.*\n/, '')
+    .replace('      snapshot: crashed\n', '')
+    .replace('gib: 2..8', 'gib: [2, 1]')
+  const own = mkdtempSync(join(folder, 'own-'))
+  writeFileSync(join(own, 'a.yaml'), text)
+
+  const { code, stdout, stderr } = await runFailingCheck(own, 'en')
+  const lineOfPart = (part: string) => text.slice(0, text.indexOf(part)).split('\n').length
+  expect(stderr.match(/a\.yaml:.*/g), stderr).toEqual([
+    expect.stringContaining(`a.yaml:${lineOfPart('snapshoots')}: steps[1] names a command that does not exist`),
+    expect.stringContaining(`a.yaml:${lineOfPart('vm photo')}: checks[0].solution[1] names a command`),
+    expect.stringMatching(`a.yaml:${lineOfPart('    - guest')}: challenge.checks are all met .*gib: 1`),
+    expect.stringContaining(`a.yaml:${lineOfPart('revive')}: challenge.hints[0] names a command`),
+  ])
+  expect(stdout).toContain('14. A way back')
+  expect(code).toBe(1)
 })
 
 test('a student passes a lesson in Spanish alone and its challenge, whatever the other files', async () => {
@@ -115,9 +148,22 @@ test('the commands of the last hint meet the goal of that lesson, which has no c
   expect((await student.say('learn challenge')).message.error?.code).toBe('no-challenge')
 })
 
+test('an open challenge keeps its VM after the teacher has edited the list', async () => {
+  const student = course.student('ana', 'en')
+  const before = (await student.say('learn challenge 14')).message.text!
+  const edited = example.replace(/vm: \[.*\]/, 'vm: [otra, distinta]')
+  expect(edited).not.toBe(example)
+
+  await course.restart({}, async () => {
+    writeFileSync(join(folder, '1-vuelta.yaml'), edited)
+    for (const file of ['2-rota.yaml', '3-sin-disco.yaml', '4-todo.yaml']) rmSync(join(folder, file))
+  })
+  expect((await student.say('learn challenge 14')).message.text).toBe(before)
+})
+
 test('a student whose lesson was removed goes on with the course', async () => {
   await course.restart({ classroom: { students: ['web:*'], teachers: [], size: 5 } })
   const student = course.student('ana', 'en')
   expect((await student.say('learn check')).message.error?.code).toBe('no-lesson')
-  expect((await student.say('learn next')).message.title).toContain('Lesson 1 of 12')
+  expect((await student.say('learn next')).message.title).toContain('Lesson 1 of 13')
 })

@@ -17,7 +17,7 @@ const readers = [
     check: 'Comprobar',
     hint: 'Pista',
     next: 'Siguiente lección',
-    end: 'Aprobaste las 12 lecciones',
+    end: 'Aprobaste la parte guiada de las 13 lecciones',
   },
   {
     language: 'en',
@@ -25,7 +25,7 @@ const readers = [
     check: 'Check',
     hint: 'Hint',
     next: 'Next lesson',
-    end: 'You have passed all 12 lessons',
+    end: 'You have passed the guided part of all 13 lessons',
   },
 ]
 
@@ -57,19 +57,22 @@ describe.each(readers)('a student who knows only what the cards say ($language)'
   test('finds the course by saying hello', async () => {
     const greeting = await course.student(`student-${strings.language}`, 'en', 'general').say(strings.hello)
     shown = await student().say(commandsIn(greeting.message.text)[0]!)
-    expect(shown.message.title).toMatch(/ 1 (?:of|de) 12/)
+    expect(shown.message.title).toMatch(/ 1 (?:of|de) 13/)
   })
 
-  test.each(Array.from({ length: 12 }, (_, index) => index + 1))('passes lesson %i', async (number) => {
-    expect(shown.message.title).toContain(` ${number} `)
+  test.each([...Array.from({ length: 12 }, (_, index) => index + 1), 14])('passes lesson %i', async (number) => {
+    expect(shown.message.title).toMatch(new RegExp(` ${number}(?: of 13| de 13)?:`))
     shown = await pass(shown)
   })
 
-  test('is told that the course is complete', () => expect(shown.message.title).toBe(strings.end))
+  test('is told that the course is complete, and that the exam follows', () => {
+    expect(shown.message.title).toBe(strings.end)
+    expect(shown.message.text).toMatch(/`\/pve (?:learn exam|aprender examen)`/)
+  })
 
   test('passes the optional lesson that the last card offers', async () => {
     const end = await pass(await student().say(commandsIn(shown.message.text)[0]!))
-    expect(end.message.table!.rows.map(([, state]) => state!.at(0))).toEqual(Array(13).fill('✅'))
+    expect(end.message.table!.rows.map(([, state]) => state!.at(0))).toEqual(Array(14).fill('✅'))
   })
 })
 

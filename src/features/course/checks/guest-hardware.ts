@@ -1,6 +1,6 @@
 /**
- * Checks a lesson's goals about the processor, memory, drives, network and snapshots of a guest on the student's
- * simulated cluster.
+ * Checks a lesson's goals about the lock, processor, memory, drives, network and snapshots of a guest on the
+ * student's simulated cluster.
  *
  * Sizes are minimums: 4 cores satisfy `cores: 2`. Proxmox applies some changes of a running guest only at its next
  * start, but lists them in its configuration at once. So the goals are checked twice, the second time without the
@@ -24,6 +24,7 @@ export async function checkHardware(check: GuestCheck, guest: Guest, facts: Less
   ])
 
   const findings = [
+    ...checkLock(check, guest, config),
     ...checkConfig(check, guest, parseConfig(config), facts),
     ...(await checkSnapshot(check, guest, facts)),
   ]
@@ -39,12 +40,17 @@ export async function checkHardware(check: GuestCheck, guest: Guest, facts: Less
   return isInEffect ? [] : [missing('pending', { name: guest.name }, `vm reboot ${guest.name}`)]
 }
 
+function checkLock({ unlocked }: GuestCheck, { name }: Guest, { lock }: GuestConfig): Finding[] {
+  return unlocked && lock ? [missing('locked', { name }, `vm unlock ${name}`)] : []
+}
+
 function checkConfig(check: GuestCheck, { name }: Guest, config: ParsedConfig, facts: LessonFacts): Finding[] {
   return [
     ...checkSize(check, name, config),
     ...checkDisks(check, name, config, facts),
     ...checkIso(check, name, config),
     ...checkBridge(check, name, config),
+    ...checkLink(check, name, config),
   ]
 }
 
@@ -108,6 +114,13 @@ function checkBridge({ bridge }: GuestCheck, name: string, { nics }: ParsedConfi
 
   const command = nics[0] ? `vm nic set ${name} ${nics[0].key} bridge:${bridge}` : `vm nic add ${name} ${bridge}`
   return [missing('otherBridge', { name, bridge }, command)]
+}
+
+function checkLink({ connected }: GuestCheck, name: string, { nics }: ParsedConfig): Finding[] {
+  if (!connected || nics.some(({ isConnected }) => isConnected)) return []
+
+  const command = nics[0] ? `vm nic set ${name} ${nics[0].key} connected:true` : `vm nic add ${name} vmbr0`
+  return [missing('unplugged', { name }, command)]
 }
 
 async function checkSnapshot(

@@ -40,6 +40,8 @@ const guest = map({
   iso: leaf('word').optional(),
   bridge: leaf('word').optional(),
   snapshot: leaf('word').optional(),
+  unlocked: flag,
+  connected: flag,
   ha: flag,
   prefers: anyOr(nodeList).optional(),
   startsAnywhere: flag,

@@ -3,8 +3,8 @@
  * lesson file.
  *
  * With `from, to: [pve1, pve2, pve3]`, "Migrate it from ${from} to ${to}" gives each student two different nodes, so
- * that they cannot simply copy each other's commands. The values follow from the student's seed, and stay the same
- * after a reset.
+ * that they cannot simply copy each other's commands. The values follow from the student's seed. They are stored
+ * with the challenge, so that they stay the same after a reset and after the teacher has edited a list.
  */
 import { z } from 'zod'
 import type { Path } from '../../../config/faults.ts'
@@ -56,13 +56,14 @@ function listValues(written: unknown): string[] {
   return Array.from({ length: count }, (_, index) => String(min + index))
 }
 
-export function drawValues(pools: readonly DrawPool[], seed: number): DrawnValues {
-  return new Map(
-    pools.flatMap(({ names, values }) => {
-      const shuffled = shuffle(values, seed, names.join())
-      return names.map((name, index) => [name, shuffled[index]!] as const)
-    }),
-  )
+/** Only the names that `stored` lacks are drawn, and they get no value that another name of their pool has. */
+export function drawValues(pools: readonly DrawPool[], seed: number, stored: DrawnValues = new Map()): DrawnValues {
+  const newPairs = pools.flatMap(({ names, values }) => {
+    const takenValues = names.map((name) => stored.get(name))
+    const freeValues = shuffle(values, seed, names.join()).filter((value) => !takenValues.includes(value))
+    return names.filter((name) => !stored.has(name)).map((name, index) => [name, freeValues[index]!] as const)
+  })
+  return new Map([...stored, ...newPairs])
 }
 
 /** Lists draws in which each name gets each of its values at least once, so that no student meets a fault first. */

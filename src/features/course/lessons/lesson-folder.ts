@@ -46,6 +46,14 @@ export function readBuiltInLessons(): readonly Lesson[] {
   return builtInLessons
 }
 
+/**
+ * Puts a teacher's lessons before the last built-in one, which prepares for the exam. So the first of them is always
+ * lesson 14, which is the number that classes and their exports know it by.
+ */
+export function arrangeCourse(ownLessons: readonly Lesson[]): Lesson[] {
+  return readBuiltInLessons().toSpliced(-1, 0, ...ownLessons)
+}
+
 /** Reads a teacher's lessons, in the order of their file names. */
 export function readOwnLessons(folder: string): LessonFileResult[] {
   let files: string[]

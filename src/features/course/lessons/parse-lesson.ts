@@ -4,7 +4,7 @@
  * The challenge of a lesson has placeholders such as `${node}`, which are filled differently for each student, so it
  * can be validated only once they are filled. A teacher's challenge is validated with every value of every placeholder,
  * so that the teacher sees a mistake before a student does. The starting states are returned as trials, because only a
- * simulated cluster shows whether they work.
+ * simulated cluster shows whether they work, and whether a challenge leaves anything to do.
  */
 import type { z } from 'zod'
 import { type Path, pathText } from '../../../config/faults.ts'
@@ -13,7 +13,7 @@ import { readYaml, translateIssue } from '../../blueprints/blueprint.ts'
 import { describeFault } from '../../blueprints/describe.ts'
 import type { BlueprintFault } from '../../blueprints/schema.ts'
 import { blueprintEn, blueprintEs } from '../../blueprints/texts.ts'
-import type { Lesson, ManualSteps, Task, Text } from '../lesson.ts'
+import type { DrawnTask, Lesson, ManualSteps, Task, Text } from '../lesson.ts'
 import { shuffle } from '../seeded.ts'
 import {
   type DrawnValues,
@@ -24,6 +24,7 @@ import {
   listCoveringDraws,
   listPlaceholders,
 } from './draw.ts'
+import { listNamedCommands } from './named-commands.ts'
 import { type ChallengeFile, challengeSchema, type LessonFile, lessonSchema } from './schema.ts'
 import type { Start } from './start-schema.ts'
 import { toStartingState } from './start-steps.ts'
@@ -43,7 +44,28 @@ export interface StartTrial {
   describeRefusal(path: Path, reason: string): LessonFault
 }
 
-export type ParsedLesson = { lesson: Lesson; trials: StartTrial[] } | { faults: LessonFault[] }
+/** One draw of the challenge, whose goal must not be met on its starting state. */
+export interface ChallengeTrial {
+  task: Task
+  faultIfMet: LessonFault
+}
+
+/** A command that the file names, to be looked up in the catalogue. */
+export interface CommandTrial {
+  line: string
+  faultIfUnknown: LessonFault
+}
+
+export interface Trials {
+  starts: StartTrial[]
+  challenges: ChallengeTrial[]
+  commands: CommandTrial[]
+}
+
+export type ParsedLesson = { lesson: Lesson; trials: Trials } | { faults: LessonFault[] }
+
+/** Each needs a simulated cluster. Three give each name of a pool of nodes each node. */
+const maxTriedDraws = 3
 
 type Identity = Pick<Lesson, 'id' | 'isBuiltIn'>
 
@@ -64,16 +86,24 @@ export function parseLesson(text: string, identity: Identity): ParsedLesson {
   // Tests try every draw of the built-in lessons, so a start of Quorum need not.
   const pools = challenge === undefined ? [] : reader.readPools(challenge)
   const draws = challenge === undefined || identity.isBuiltIn || !pools ? [] : listCoveringDraws(pools)
-  const challenges = draws.map((drawn) =>
-    reader.parse(challengeSchema, fillPlaceholders(challenge, drawn), ['challenge']),
-  )
+  const filledChallenges = draws.map((drawn) => fillPlaceholders(challenge, drawn))
+  const challenges = filledChallenges.map((filled) => reader.parse(challengeSchema, filled, ['challenge']))
 
   const faults = reader.listFaults()
   if (!file || !pools || faults.length > 0) return { faults }
 
-  const trials = [reader.planTrial(file.start, ['start'])]
+  const trials: Trials = {
+    starts: [reader.planTrial(file.start, ['start'])],
+    challenges: draws
+      .slice(0, maxTriedDraws)
+      .map((drawn, index) => reader.planChallengeTrial(toTask(challenges[index]!, file.start), drawn)),
+    commands: [
+      ...reader.planCommandTrials(guided, []),
+      ...filledChallenges.flatMap((filled) => reader.planCommandTrials(filled, ['challenge'])),
+    ],
+  }
   const challengeStart = challenges[0]?.start
-  if (challengeStart) trials.push(reader.planTrial(challengeStart, ['challenge', 'start']))
+  if (challengeStart) trials.starts.push(reader.planTrial(challengeStart, ['challenge', 'start']))
   return { lesson: toLesson(file, pools, identity), trials }
 }
 
@@ -123,15 +153,32 @@ class FileReader {
     return { start, describeRefusal }
   }
 
-  /** A fault of the challenge is found once for each draw, and is listed once. */
+  planChallengeTrial(task: Task, drawn: DrawnValues): ChallengeTrial {
+    const values = [...drawn].map(([name, value]) => `${name}: ${value}`)
+    const says = describeLessonFault('met-at-start', { draw: values.length > 0 ? ` (${values.join(', ')})` : '' })
+    return { task, faultIfMet: this.#locate(['challenge', 'checks'], says) }
+  }
+
+  planCommandTrials(data: unknown, dataPath: Path): CommandTrial[] {
+    return listNamedCommands(data, dataPath).map(({ line, path }) => ({
+      line,
+      faultIfUnknown: this.#locate(path, describeLessonFault('unknown-command', { line })),
+    }))
+  }
+
   listFaults(): LessonFault[] {
-    const byPlace = new Map(this.#faults.map((fault) => [`${fault.line} ${fault.path}`, fault]))
-    return [...byPlace.values()].sort((a, b) => a.line - b.line)
+    return listOncePerPlace(this.#faults)
   }
 
   #locate(path: Path, says: Text): LessonFault {
     return { line: this.#source.at(path).line, path: pathText(path), says }
   }
+}
+
+/** A fault of the challenge is found once for each draw, and is listed once. */
+export function listOncePerPlace(faults: readonly LessonFault[]): LessonFault[] {
+  const byPlace = new Map(faults.map((fault) => [`${fault.line} ${fault.path}`, fault]))
+  return [...byPlace.values()].sort((a, b) => a.line - b.line)
 }
 
 /** The schemas of a lesson put their own sentence into a fault. Those of a blueprint name it by its code. */
@@ -145,14 +192,23 @@ export function toLessonFault(fault: BlueprintFault & { says?: Text }): LessonFa
 
 function toLesson(file: LessonFile, pools: readonly DrawPool[], identity: Identity): Lesson {
   const { title, explanation, picture, terms, steps, start, challenge } = file
-  const readChallenge = (drawn: DrawnValues): ChallengeFile => challengeSchema.parse(fillPlaceholders(challenge, drawn))
+
+  function drawTask(seed: number, stored: DrawnValues): DrawnTask {
+    const drawn = drawValues(pools, seed, stored)
+    const parsed = challengeSchema.safeParse(fillPlaceholders(challenge, drawn))
+    if (parsed.success) return { ...shuffleAnswers(toTask(parsed.data, start), seed), drawn: Object.fromEntries(drawn) }
+
+    // An edit can give a name another meaning, so that its stored value no longer fits.
+    if (stored.size > 0) return drawTask(seed, new Map())
+    throw parsed.error
+  }
 
   // Challenges are cached, because an open page asks for the student's challenge every second.
-  const challengeBySeed = new Map<number, Task>()
-  function drawChallenge(seed: number): Task {
-    const task =
-      challengeBySeed.get(seed) ?? shuffleAnswers(toTask(readChallenge(drawValues(pools, seed)), start), seed)
-    challengeBySeed.set(seed, task)
+  const taskByDraw = new Map<string, DrawnTask>()
+  function drawChallenge(seed: number, stored: DrawnTask['drawn'] = {}): DrawnTask {
+    const key = JSON.stringify([seed, stored])
+    const task = taskByDraw.get(key) ?? drawTask(seed, new Map(Object.entries(stored)))
+    taskByDraw.set(key, task)
     return task
   }
 

@@ -20,9 +20,12 @@ const fault = byFirstKey({
   'pulled-disk': map({ 'pulled-disk': nodeName }),
   'usb-boot': map({ 'usb-boot': nodeName }),
   'full-storage': map({ 'full-storage': leaf('storage'), node: nodeName.default('pve1') }),
+  'disabled-storage': map({ 'disabled-storage': leaf('storage') }),
   stopped: map({ stopped: guestName }),
   crashed: map({ crashed: guestName }),
   frozen: map({ frozen: guestName }),
+  locked: map({ locked: guestName }),
+  unplugged: map({ unplugged: guestName }),
   'strict-rule': map({ 'strict-rule': leaf('word') }),
   wait: map({ wait: leaf('duration') }),
 })
@@ -65,5 +68,7 @@ export const startSchema: z.ZodType<Start> = fields.transform((start, context) =
 export function findGuestName(entry: Fault): string | undefined {
   if (entry.kind === 'stopped') return entry.stopped
   if (entry.kind === 'crashed') return entry.crashed
+  if (entry.kind === 'locked') return entry.locked
+  if (entry.kind === 'unplugged') return entry.unplugged
   return entry.kind === 'frozen' ? entry.frozen : undefined
 }

@@ -110,7 +110,11 @@ function addHa({ prefer, guests }: Blueprint['ha']): LocatedStep[] {
 }
 
 function causeFault(fault: Fault, { guests }: Blueprint): StartingStep[] {
-  const findVmid = (): number => guests.find(({ name }) => name === findGuestName(fault))!.id
+  const guest = guests.find(({ name }) => name === findGuestName(fault))
+  const configure = (settings: ApiCall['params']): StartingStep[] => [
+    call('PUT', `/nodes/${guest!.node}/qemu/${guest!.id}/config`, settings),
+    waitForStatistics,
+  ]
 
   switch (fault.kind) {
     case 'power-cut':
@@ -123,10 +127,16 @@ function causeFault(fault: Fault, { guests }: Blueprint): StartingStep[] {
       return [{ kind: 'boot-from-usb', node: fault['usb-boot'] }]
     case 'full-storage':
       return [{ kind: 'fill-storage', node: fault.node, storage: fault['full-storage'] }]
+    case 'disabled-storage':
+      return [call('PUT', `/storage/${fault['disabled-storage']}`, { disable: 1 }), waitForStatistics]
     case 'crashed':
-      return [{ kind: 'crash-guest', vmid: findVmid() }, waitForStatistics]
+      return [{ kind: 'crash-guest', vmid: guest!.id }, waitForStatistics]
     case 'frozen':
-      return [{ kind: 'freeze-guest', vmid: findVmid() }, waitForStatistics]
+      return [{ kind: 'freeze-guest', vmid: guest!.id }, waitForStatistics]
+    case 'locked':
+      return configure({ lock: 'backup' })
+    case 'unplugged':
+      return configure({ net0: 'virtio,bridge=vmbr0,link_down=1' })
     case 'strict-rule':
       return [call('PUT', `/cluster/ha/rules/${fault['strict-rule']}`, { type: 'node-affinity', strict: 1 })]
     case 'wait':

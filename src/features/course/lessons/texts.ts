@@ -19,6 +19,8 @@ const en = {
   'not-drawn': 'uses {name}, which is not under challenge.draw. Only the challenge has drawn values',
   'wait-too-long': 'is too long: the limit is 30m',
   'start-refused': 'cannot be set up. Proxmox says: {reason}',
+  'met-at-start': 'are all met before the student does anything{draw}. Change the start, or ask for more',
+  'unknown-command': 'names a command that does not exist: {line}. `/pve help` lists the commands',
   'same-name': 'the file has the same name as {file}, apart from its number: rename one',
   'too-many-lessons': 'the course is full: the limit is {limit} lessons',
   'no-folder': 'the folder cannot be read: check its path and permissions',
@@ -47,6 +49,9 @@ export const lessonFaultTexts = defineTexts({
     'not-drawn': 'usa {name}, que no está en challenge.draw. Solo el reto tiene valores sorteados',
     'wait-too-long': 'es demasiado largo: el límite es 30m',
     'start-refused': 'no se puede preparar. Proxmox dice: {reason}',
+    'met-at-start':
+      'ya se cumplen antes de que el estudiante haga algo{draw}. Cambia el estado inicial o pide algo más',
+    'unknown-command': 'nombra un comando que no existe: {line}. `/pve ayuda` muestra los comandos',
     'same-name': 'el archivo se llama igual que {file}, salvo por su número: cambia el nombre de uno',
     'too-many-lessons': 'el curso está lleno: el límite es de {limit} lecciones',
     'no-folder': 'no se puede leer la carpeta: revisa su ruta y sus permisos',

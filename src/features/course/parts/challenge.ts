@@ -2,9 +2,9 @@
  * What the `learn` commands do in the challenge, the graded part of a lesson: a goal without steps on the student's
  * simulated cluster, followed by a question with one try.
  *
- * Its names and numbers are drawn from a seed. The seed and the hints taken are stored with the student's progress, not
- * with the cluster, so a reset gives the same challenge and returns no points. A hint that costs points asks for a
- * confirmation first. After the answer the grade is final, and the challenge can be repeated as practice.
+ * Its names and numbers are drawn from a seed. They, the seed and the hints taken are stored with the student's
+ * progress, not with the cluster, so a reset gives the same challenge and returns no points. A hint that costs points
+ * asks for a confirmation first. After the answer the grade is final, and the challenge can be repeated as practice.
  */
 import { type Answer, answer, type Plan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -58,7 +58,12 @@ export function findChallenge(
 ): Challenge | undefined {
   const result = lesson && resultOf(progress, lesson).challenge
   if (!result || !lesson.drawChallenge) return undefined
-  return { lesson, number: lessonNumber(lesson, lessons), task: lesson.drawChallenge(result.seed), result }
+  return {
+    lesson,
+    number: lessonNumber(lesson, lessons),
+    task: lesson.drawChallenge(result.seed, result.drawn),
+    result,
+  }
 }
 
 function requireOpenChallenge(student: Student): Challenge {
@@ -67,13 +72,14 @@ function requireOpenChallenge(student: Student): Challenge {
   return challenge
 }
 
-/** Changes the stored result, and returns the challenge with it. */
+/** Changes the stored result, and returns the challenge with it. A result that has only its seed gets its values. */
 async function saveChallenge(
   student: Student,
   challenge: Challenge,
   change: Partial<ChallengeResult>,
 ): Promise<Challenge> {
-  const result = { ...challenge.result, ...change }
+  const { drawn } = challenge.lesson.drawChallenge!(challenge.result.seed, challenge.result.drawn)
+  const result = { ...challenge.result, drawn, ...change }
   await saveResult(student, challenge.lesson, { challenge: result })
   return { ...challenge, result }
 }
@@ -88,8 +94,12 @@ export function planChallenge(lesson: Lesson, { caller: { language }, services }
   if (!lesson.drawChallenge) throw new UserError('no-challenge', { number })
   if (!hasPassed(progress, lesson)) throw new UserError('guided-part-first', { number })
 
-  const result = resultOf(progress, lesson).challenge ?? { seed: newSeed(), hintCount: 0, givenLines: [] }
-  const challenge = { lesson, number, task: lesson.drawChallenge(result.seed), result }
+  const result: ChallengeResult = resultOf(progress, lesson).challenge ?? {
+    seed: newSeed(),
+    hintCount: 0,
+    givenLines: [],
+  }
+  const challenge = { lesson, number, task: lesson.drawChallenge(result.seed, result.drawn), result }
   const card = challengeCard(challenge, language)
 
   return changeLab(card.title, async () => {

@@ -76,14 +76,14 @@ export function planLesson(lesson: Lesson, { caller: { identity, language }, ser
   })
 }
 
-/** A teacher's lessons follow the optional one, so their numbers are beyond the count. */
+/** The numbers of the lessons after the optional one can be beyond the count. */
 function describeTitle(lesson: Lesson, lessons: readonly Lesson[], language: Language): string {
   const texts = courseTexts[language]
   const count = listRequired(lessons).length
   const values = { number: lessonNumber(lesson, lessons), count, title: lesson.title[language] }
 
   if (lesson.isOptional) return interpolate(texts.optionalTitle, values)
-  return interpolate(lesson.isBuiltIn ? texts.title : texts.ownTitle, values)
+  return interpolate(lesson.isBuiltIn && values.number <= count ? texts.title : texts.ownTitle, values)
 }
 
 /** Writes the explanation and the new terms as Markdown. */
