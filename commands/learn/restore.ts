@@ -7,6 +7,8 @@ import { changeLab } from '../../src/features/course/plans.ts'
 import { requireStudent } from '../../src/features/course/progress.ts'
 import { isDisconnected } from '../../src/features/course/run-check.ts'
 
+const maxLiveJobs = 50
+
 export default defineCommand({
   aliases: { es: ['reconectar', 'enchufar'] },
   role: 'anyone',
@@ -21,6 +23,8 @@ export default defineCommand({
       strings: {
         title: 'Reconnected: {nodes}',
         nothing: 'Nothing to reconnect on {nodes}',
+        inserted: 'A new, empty disk is in {node}',
+        goesOn: 'The job that replaces the OSD takes it by itself.',
         watch: 'A node needs a few seconds to come back. Watch it with `/pve status`.',
       },
     },
@@ -30,6 +34,8 @@ export default defineCommand({
       strings: {
         title: 'Reconectaste {nodes}',
         nothing: 'No hay nada que reconectar en {nodes}',
+        inserted: 'Pusiste un disco nuevo y vacío en {node}',
+        goesOn: 'El trabajo que reemplaza el OSD lo toma por sí solo.',
         watch: 'Un nodo tarda unos segundos en volver. Obsérvalo con `/pve estado`.',
       },
     },
@@ -40,10 +46,24 @@ export default defineCommand({
     isChange: true,
   },
   examples: [{ input: 'learn restore pve3', refuses: 'course-off' }],
-  plan({ args, translate, services }) {
+  async plan({ args, translate, services }) {
     const { cluster } = requireStudent(services)
     const chosen =
       args.node === undefined ? cluster.nodes() : [findAnyNode(cluster.nodes(), args.node, practiceCluster)]
+
+    // The old disk is of no use to a job that replaces its OSD.
+    const jobs = await services.jobs.list({ live: true, limit: maxLiveJobs })
+    const node = jobs.find(
+      (job) => job.worker === 'ceph-osd-replace' && chosen.some((one) => one.name === job.node),
+    )?.node
+    if (node !== undefined && !chosen.some(isDisconnected)) {
+      const title = translate('inserted', { node })
+      return changeLab(title, async () => {
+        cluster.change({ kind: 'insert-disk', node })
+        return { title, state: 'ok', text: translate('goesOn') }
+      })
+    }
+
     const nodes = chosen.filter((node) => isDisconnected(node) || node.hasPulledDisk).map(({ name }) => name)
     if (nodes.length === 0)
       return answer({ title: translate('nothing', { nodes: chosen.map(({ name }) => name).join(', ') }) })

@@ -317,6 +317,8 @@ export interface JobView {
   worker: string
   title: string
   cluster: string
+  /** The node that does it. */
+  node?: string
   requester: Identity
   state: 'queued' | 'waiting-for-lock' | 'running' | 'retrying' | 'ok' | 'warning' | 'failed' | 'cancelled'
   progress?: Progress

@@ -2,7 +2,7 @@
 
 import type { AuditEntry, WriteAudit } from '../core/audit.ts'
 import type { Card, Outbox } from '../core/cards/outbox.ts'
-import type { ApprovalClass, ChangePlan } from '../core/command.ts'
+import type { ApprovalClass, ChangePlan, Command } from '../core/command.ts'
 import type { Conversations } from '../core/conversation.ts'
 import type { Unavailable, UserError } from '../core/errors.ts'
 import type { Language, Locale } from '../core/language.ts'
@@ -90,6 +90,8 @@ export interface DispatchServices extends Services {
    * @param about the change, for the audit trail
    */
   once(about: Omit<AuditEntry, 'kind'> & { card: string }, change: () => Promise<void>): Promise<void>
+  /** Adds to the plan of each change. The lab of a student names what it costs in the exam. */
+  amendPlan?(plan: ChangePlan, order: Order, command: Command): ChangePlan
   /** Called for each change once it is agreed, before it is queued or made. The lab of a student keeps them for the course. */
   observeChange?(order: Order, plan: ChangePlan): Promise<void>
   /** How many other people must approve a command of this class. */

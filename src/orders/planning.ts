@@ -81,7 +81,8 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
     throw hasTimedOut ? new Unavailable('proxmox-slow', { service: `Proxmox ${cluster}`, cause: error }) : error
   })
 
-  const plan = noteHiddenLists(commandPlan, hiddenLists, { command, cluster, language })
+  const amended = commandPlan.kind === 'answer' ? undefined : services.amendPlan?.(commandPlan, order, command)
+  const plan = noteHiddenLists(amended ?? commandPlan, hiddenLists, { command, cluster, language })
   if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
   await refuseUnlessItCanWait(order, plan, services)
 

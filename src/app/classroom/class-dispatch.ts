@@ -6,6 +6,7 @@
  * student's simulated cluster. The first `learn` line enrolls a student. `doctor` is refused, because it would inspect
  * the machine and the Redis of the real installation.
  */
+
 import { CardStage } from '../../core/cards/outbox.ts'
 import { Unavailable } from '../../core/errors.ts'
 import { Dispatch } from '../../dialog/dispatch.ts'
@@ -13,15 +14,15 @@ import { readLocaleForLine } from '../../dialog/resolver/guess-line.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import { conversationOf, isCourseChannel, isInOwnConversation } from '../../features/course/classroom/conversation.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
+import { arrangeReport } from '../../features/course/exam/report-line.ts'
 import { expandReply } from '../../features/course/student-replies.ts'
 import { isOutdatedCountdown } from '../../orders/countdown.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
-import { answerCardKey, readLocale } from '../../orders/read-order.ts'
+import { readLocale } from '../../orders/read-order.ts'
 import { answerLine, findCommandGroup, refuse } from './answers.ts'
 import type { Host } from './installation.ts'
 import type { Registry } from './registry.ts'
 import type { Seat } from './seat.ts'
-import type { StudentLab } from './student-lab.ts'
 
 /** A student who sends more at once would take the places of the others in the inbox. */
 const maxWaitingEvents = 15
@@ -62,13 +63,10 @@ export class ClassDispatch {
     const { thread: _thread, ...line } = {
       ...typed,
       event,
-      text: expandReply(typed.text),
+      text: arrangeReport(expandReply(typed.text)),
       target: conversationOf(identity),
     }
-    await this.#runInLab(seat, line, (dispatch, lab) => {
-      lab.offeredLines.addTypedLine(line.text, answerCardKey(line, services))
-      return dispatch.handleLine(line)
-    })
+    await this.#runInLab(seat, line, (dispatch) => dispatch.handleLine(line))
   }
 
   async click(clicked: Click): Promise<void> {
@@ -88,10 +86,7 @@ export class ClassDispatch {
 
     const seat = this.#registry.seatOf(identity)
     if (!seat) return refuse(clicked, services, 'not-started')
-    await this.#runInLab(seat, clicked, (dispatch, lab) => {
-      if (line !== '') lab.offeredLines.addPressedButton(card.message, line)
-      return dispatch.click({ ...clicked, target: card.target })
-    })
+    await this.#runInLab(seat, clicked, (dispatch) => dispatch.click({ ...clicked, target: card.target }))
   }
 
   async #enroll(typed: TypedLine): Promise<Seat | 'class-full'> {
@@ -119,18 +114,14 @@ export class ClassDispatch {
     return `${typed.event}:moved`
   }
 
-  async #runInLab(
-    seat: Seat,
-    event: TypedLine | Click,
-    run: (dispatch: Dispatch, lab: StudentLab) => Promise<void>,
-  ): Promise<void> {
+  async #runInLab(seat: Seat, event: TypedLine | Click, run: (dispatch: Dispatch) => Promise<void>): Promise<void> {
     const services = this.#services
     const { language } = await readLocale(event, services)
     if (seat.queue.waitingCount >= maxWaitingEvents)
       return refuse(event, services, 'too-many-lines', { count: maxWaitingEvents })
 
     try {
-      await seat.use((lab) => lab.handle(language, (labServices) => run(new Dispatch(labServices), lab)))
+      await seat.use((lab) => lab.handle(language, (labServices) => run(new Dispatch(labServices))))
     } catch (error) {
       // The inbox hands the event in again when Redis is back.
       if (error instanceof Unavailable) throw error

@@ -59,7 +59,7 @@ interface Options {
   sim: RunningSim
   language: Language
   outbox: BullOutbox
-  services: Pick<DispatchServices, 'student' | 'preferences' | 'observeChange'>
+  services: Pick<DispatchServices, 'student' | 'preferences' | 'amendPlan' | 'observeChange'>
 }
 
 const studentPrefix = ({ runtime }: Host, clusterId: string): string => `${runtime.prefix}-student-${clusterId}`

@@ -13,7 +13,7 @@ import type {
 } from '../../features/course/classroom/starting-state.ts'
 import type { NodeSwitches } from '../../features/course/classroom/student.ts'
 import { allRoutes } from '../../simulator/api.ts'
-import { pullDisk, reinsertDisk } from '../../simulator/ceph/controls.ts'
+import { insertDisk, pullDisk, reinsertDisk } from '../../simulator/ceph/controls.ts'
 import { addCeph } from '../../simulator/ceph-scenario.ts'
 import { cutNetwork, cutPower, healNetwork, powerOn } from '../../simulator/endpoints/nodes/node-power.ts'
 import { getFreeBytes } from '../../simulator/endpoints/storage/storage-volumes.ts'
@@ -87,6 +87,7 @@ const hardwareChanges = {
   'restore-network': healNetwork,
   'cut-disk': pullDataDisk,
   'restore-disk': reinsertDisks,
+  'insert-disk': insertEmptyDisk,
 }
 
 export function switchesOf({ name, power, network, hardware: { pulledDisks = [] } }: SimNode): NodeSwitches {
@@ -104,6 +105,16 @@ function pullDataDisk(cluster: SimCluster, node: SimNode): void {
 
 function reinsertDisks(cluster: SimCluster, node: SimNode): void {
   for (const { devpath } of [...(node.hardware.pulledDisks ?? [])]) reinsertDisk(cluster, node, devpath)
+}
+
+/** A disk that was pulled out is thrown away. */
+function insertEmptyDisk(cluster: SimCluster, node: SimNode): void {
+  const { hardware } = node
+  hardware.pulledDisks = []
+
+  const slots = [...'bcdefghijklmnopqrstuvwxyz'].map((letter) => `/dev/sd${letter}`)
+  const freeSlot = slots.find((slot) => !hardware.disks.some(({ devpath }) => devpath === slot))
+  if (freeSlot) insertDisk(cluster, node, freeSlot)
 }
 
 export function changeHardware(cluster: SimCluster, { kind, node }: HardwareChange): void {

@@ -16,9 +16,8 @@ import type { Language } from '../../core/language.ts'
 import type { Order } from '../../core/order.ts'
 import type { Preferences } from '../../core/services.ts'
 import { steadyNow } from '../../core/time.ts'
-import { addActiveTime, addGivenLine } from '../../features/course/classroom/effort.ts'
+import { addActiveTime } from '../../features/course/classroom/effort.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
-import { normalizeLine, OfferedLines } from '../../features/course/classroom/offered-lines.ts'
 import { SerialQueue } from '../../features/course/classroom/serial-queue.ts'
 import { practiceCluster, type Student } from '../../features/course/classroom/student.ts'
 import {
@@ -28,6 +27,7 @@ import {
   type StudentRecord,
 } from '../../features/course/classroom/student-files.ts'
 import { StudentOutbox } from '../../features/course/classroom/student-outbox.ts'
+import { withPrice } from '../../features/course/exam/prices.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { type LabState, labState } from '../../simulator/lab-state.ts'
 import { isIdle, restoreCluster, saveCluster, settle } from '../../simulator/saved-cluster.ts'
@@ -50,7 +50,6 @@ export class StudentLab {
   readonly #record: StudentRecord
   readonly #outbox: StudentOutbox
   readonly #clusterWrites = new SerialQueue()
-  readonly offeredLines: OfferedLines
   readonly student: Student
   #lastLineAtMs = steadyNow()
   #sim!: RunningSim
@@ -62,11 +61,9 @@ export class StudentLab {
     this.#host = host
     this.#files = files
     this.#record = record
-    this.offeredLines = new OfferedLines(host.services.catalogue)
     this.#outbox = new StudentOutbox(
       record,
       host.runtime,
-      (card) => this.offeredLines.addTexts(card),
       // A notice about a damaged cluster is sent before any runs.
       (message) => (this.#sim ? withClusterIdentity(message, this.#sim) : message),
     )
@@ -198,14 +195,8 @@ export class StudentLab {
   async #keepChange({ path, line }: Order, { kind, title, explain }: ChangePlan): Promise<void> {
     if (kind === 'act' && !hardwareCommands.includes(path)) return
 
-    const origin = this.offeredLines.has(line) ? 'card' : 'own'
-    // The card of a cut says how to undo it, and the page has switches for both, so those are no hints.
-    const isHint = origin === 'card' && kind === 'run'
-    const { changes = [], progress } = this.#record
-    await this.#update({
-      changes: [...changes, { path, line, title, explain, origin } as const].slice(-maxKeptChanges),
-      progress: isHint ? addGivenLine(progress, normalizeLine(line, this.services.catalogue)) : progress,
-    })
+    const { changes = [] } = this.#record
+    await this.#update({ changes: [...changes, { path, line, title, explain }].slice(-maxKeptChanges) })
   }
 
   async #close(): Promise<void> {
@@ -273,6 +264,7 @@ export class StudentLab {
       services: {
         student: this.student,
         preferences: this.#preferences,
+        amendPlan: (plan, order, command) => withPrice(plan, order, command, this.student),
         observeChange: (order, plan) => this.#keepChange(order, plan),
       },
     })

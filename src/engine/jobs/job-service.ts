@@ -167,8 +167,8 @@ export class JobService implements Jobs {
   }
 
   #describe(record: JobRecord, view: View): JobView {
-    const { id, worker, title, cluster, requester, within, createdAt, dueAtMs } = record
-    const job: JobView = { id, worker, title, cluster, requester, createdAt, ...view, upids: [], locks: [] }
+    const { id, worker, title, cluster, node, requester, within, createdAt, dueAtMs } = record
+    const job: JobView = { id, worker, title, cluster, node, requester, createdAt, ...view, upids: [], locks: [] }
     if (within !== undefined) job.within = within
     if (dueAtMs !== undefined) job.dueAtMs = dueAtMs
     if (view.state === 'queued' && isBeforeDue(record, this.#options.now())) job.isScheduled = true

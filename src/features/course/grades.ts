@@ -2,8 +2,8 @@
  * Computes the grades of the course, from 0 to 10.
  *
  * The guided part of a lesson gives no points, because its steps can be followed without reading. Its challenge gives 7
- * for the goal, less 2 for each hint, and 3 for a right first answer to the question. A command taken from a card
- * that the student did not ask for counts as a hint. For example, one hint and a right answer give 7 − 2 + 3 = 8.
+ * for the goal, less 2 for each hint, and 3 for a right first answer to the question. Each command that the last hint
+ * spells out counts as a hint too. For example, one hint and a right answer give 7 − 2 + 3 = 8.
  */
 
 import type { ChallengeResult, LessonResult, Progress } from './classroom/student.ts'

@@ -1,7 +1,4 @@
-/**
- * Adds a student's working time, and the commands that they took from Quorum's messages, to their progress in the
- * course. Both functions return a changed copy.
- */
+/** Adds a student's working time to a copy of their progress in the course. */
 import type { Progress } from './student.ts'
 
 /** A student who is silent for longer has left, or works on something else. */
@@ -18,15 +15,5 @@ export function addActiveTime(before: Progress, pauseSeconds: number): Progress 
     const result = progress.results[progress.lessonId] ?? { checkCount: 0, hintCount: 0 }
     progress.results[progress.lessonId] = { ...result, activeSeconds: (result.activeSeconds ?? 0) + seconds }
   }
-  return progress
-}
-
-/** The line is kept with the challenge and not with the cluster, so that a reset does not undo the hint. */
-export function addGivenLine(before: Progress, line: string): Progress {
-  const progress = structuredClone(before)
-  const challenge = progress.results[progress.lessonId ?? '']?.challenge
-
-  const isGraded = progress.part === 'challenge' && challenge !== undefined && !challenge.isGoalMet
-  if (isGraded && !challenge.givenLines.includes(line)) challenge.givenLines.push(line)
   return progress
 }

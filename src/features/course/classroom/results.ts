@@ -8,6 +8,7 @@ import { defineTexts, interpolate, type Language } from '../../../core/language.
 import type { Table } from '../../../core/message.ts'
 import { escapeFormulas, quoteCell } from '../../../core/spreadsheet.ts'
 import { type Cell, tableOf } from '../../../core/table.ts'
+import { findOpenAttempt, isHandedIn, isPractice } from '../exam/attempt.ts'
 import { countChallengeHints } from '../grades.ts'
 import type { Lesson } from '../lesson.ts'
 import { judgeRecovery } from './class-cut.ts'
@@ -30,6 +31,8 @@ const strings = defineTexts({
     guided: 'guided',
     challenge: 'challenge',
     exam: 'exam',
+    handedIn: 'exam handed in',
+    practice: 'practice exam',
     down: 'down: {nodes}',
     recovered: 'recovered',
     replaced: 'new cluster',
@@ -38,6 +41,8 @@ const strings = defineTexts({
     guided: 'guiada',
     challenge: 'reto',
     exam: 'examen',
+    handedIn: 'examen entregado',
+    practice: 'examen de práctica',
     down: 'caído: {nodes}',
     recovered: 'recuperado',
     replaced: 'clúster nuevo',
@@ -71,7 +76,7 @@ export function progressTable(
   const rows = students.map((student) => {
     const { name, progress } = student
     const title = findOpenTitle(progress, lessons, language)
-    const part = progress.part ?? (title && 'guided')
+    const part = progress.part === 'exam' ? findExamStage(progress) : (progress.part ?? (title && 'guided'))
     return [
       name,
       title ?? '-',
@@ -83,6 +88,12 @@ export function progressTable(
     ]
   })
   return tableOf(columns[language].progress, rows)
+}
+
+function findExamStage(progress: Progress): 'exam' | 'handedIn' | 'practice' {
+  const attempt = findOpenAttempt(progress)
+  if (attempt && isPractice(attempt, progress)) return 'practice'
+  return attempt && isHandedIn(attempt) ? 'handedIn' : 'exam'
 }
 
 function countOpenHints({ part, exams, results, lessonId = '' }: Progress): number {

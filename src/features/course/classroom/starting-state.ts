@@ -7,7 +7,7 @@
 
 /** What a person would do by hand in the server room. */
 export interface HardwareChange {
-  kind: 'cut-power' | 'restore-power' | 'cut-network' | 'restore-network' | 'cut-disk' | 'restore-disk'
+  kind: 'cut-power' | 'restore-power' | 'cut-network' | 'restore-network' | 'cut-disk' | 'restore-disk' | 'insert-disk'
   node: string
 }
 

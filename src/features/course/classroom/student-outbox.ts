@@ -17,18 +17,15 @@ import { wordForStudent } from './student-wording.ts'
 
 export class StudentOutbox extends BullOutbox {
   readonly #student: StudentRecord
-  readonly #observe: (card: Card) => void
   readonly #present: (message: Message) => Message
 
   constructor(
     student: StudentRecord,
     { queueRedis, prefix, recordCrypto }: { queueRedis: Redis; prefix: string; recordCrypto: RecordCrypto },
-    observe: (card: Card) => void,
     present: (message: Message) => Message,
   ) {
     super(queueRedis, prefix, recordCrypto)
     this.#student = student
-    this.#observe = observe
     this.#present = present
   }
 
@@ -37,7 +34,6 @@ export class StudentOutbox extends BullOutbox {
     const language = card.language ?? languageOf(this.#student)
     const message = this.#present(wordForStudent(card.message, language))
     const readdressed = { ...card, language, message, target: conversationOf(student), student }
-    this.#observe(readdressed)
     return super.put(isAnswerToCommand(card) ? withoutThread(readdressed) : readdressed)
   }
 }

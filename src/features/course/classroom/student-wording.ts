@@ -12,6 +12,7 @@ import type { Translation } from '../../../core/placeholders.ts'
 
 const en = {
   restore: 'If a node is off or has no network, bring it back with `learn restore`. To start over: `learn reset`.',
+  insertDisk: 'Put a new, empty disk in with `learn restore`.',
   notPart: 'A practice cluster does not have this. To return to your lesson: `learn start`.',
   noAnswer: 'No node of your cluster answers.',
   noAccess: 'Quorum has lost its access to your practice cluster.',
@@ -26,6 +27,7 @@ const texts = defineTexts({
   en,
   es: {
     restore: 'Si un nodo está apagado o sin red, reconéctalo con `learn restore`. Para empezar de cero: `learn reset`.',
+    insertDisk: 'Pon un disco nuevo y vacío con `learn restore`.',
     notPart: 'Un clúster de práctica no tiene esto. Para volver a tu lección: `learn start`.',
     noAnswer: 'Ningún nodo de tu clúster responde.',
     noAccess: 'Quorum perdió el acceso a tu clúster de práctica.',
@@ -58,6 +60,7 @@ const wordingByCode: Readonly<Record<string, ErrorWording>> = {
 
 /** Advice for a cluster that Quorum cannot reach or read. In a practice cluster the cause is a node that was cut. */
 const connectionAdvice = /`(?:\/pve )?doctor`|(?:^|: )doctor$|\bendpoints:|`power:`/m
+const diskAdvice = /^(?:Insert an empty disk|Inserta un disco vacío) /m
 const setupAdvice = /quorum\.yaml|\bquorum (?:worker --root|secret set|setup|doctor)\b/
 
 /** "Hosts in quorum.yaml: pve1, pve2" is a fact, and stays one without the file. */
@@ -116,5 +119,6 @@ function replaceAdvice(text: string, texts: Texts): string {
 
 function chooseReplacement(sentence: string): keyof Texts | undefined {
   if (connectionAdvice.test(sentence)) return 'restore'
+  if (diskAdvice.test(sentence)) return 'insertDisk'
   return setupAdvice.test(sentence) ? 'notPart' : undefined
 }

@@ -59,8 +59,6 @@ export interface OrderedChange {
   line: string
   title: string
   explain: Explanation
-  /** `card`: the student pressed a button for it, or sent a line that a card had spelled out. */
-  origin: 'own' | 'card'
 }
 
 /** Something that happened in the cluster after the student got it. */
@@ -104,7 +102,7 @@ export interface ChallengeResult {
   /** The values that the seed gave, so that an edit of the lesson's lists does not change them. */
   drawn?: Record<string, string>
   hintCount: number
-  /** The changes that the student has taken from a card. Each counts as a hint, once. */
+  /** The commands that the last hint has spelled out. Each counts as a hint, once. */
   givenLines: string[]
   isGoalMet?: boolean
   /** Only the first answer to the question is graded. */

@@ -42,8 +42,6 @@ export interface ExamAttempt {
 
 export interface Repair {
   fault: FaultKind
-  /** The command, if the student pressed a button for it or a card had spelled it out. */
-  givenLine?: string
 }
 
 /** Finds the attempt for which the student's cluster is prepared, whether or not it is handed in. */

@@ -7,6 +7,7 @@ import { requireStudent } from '../progress.ts'
 import { type ExamAttempt, findOpenAttempt, isHandedIn, isPractice } from './attempt.ts'
 import { describeShop, describeWork, examCard, labelButtons, sheetCard, titleOfExam } from './cards.ts'
 import { planHint, planReset } from './plans.ts'
+import { describePrice } from './prices.ts'
 import { resultCard, summarizeResult, titleOfResult } from './result-card.ts'
 import { scenarioOf } from './scenario.ts'
 
@@ -38,7 +39,13 @@ function viewExam(progress: Progress, language: Language): LessonView | undefine
   }
   if (!isHandedIn(attempt)) {
     const buttons = labelButtons(['sheet', 'finish'], language)
-    return { ...exam, task: describeWork(language), isPassed: false, buttons }
+    return {
+      ...exam,
+      task: describeWork(language),
+      isPassed: false,
+      cutWarning: describePrice('node', language),
+      buttons,
+    }
   }
 
   const task = `${titleOfResult(attempt, progress, language)}\n${summarizeResult(attempt, language)}`

@@ -8,10 +8,8 @@
  * Three faults found and repaired, with the bonus for no damage, give 3 × 3 + 1 = 10. Hints, wrong diagnoses and damage
  * cost points.
  */
-import type { OrderedChange } from '../classroom/student.ts'
 import type { ExamAttempt, Repair } from './attempt.ts'
 import { isDiagnosisOf, judgeDiagnosis } from './diagnosis.ts'
-import { ruleOf } from './exam-cluster.ts'
 import { isDataLoss, keepMostSevere, type Problem, type ProblemKind } from './problem.ts'
 import { type ExamScenario, type Fault, losesNodes } from './scenario.ts'
 
@@ -58,25 +56,8 @@ export function addDamage(
   return keepMostSevere([...damage, ...newDamage])
 }
 
-export function listRepairs(
-  scenario: ExamScenario,
-  problems: readonly Problem[],
-  changes: readonly OrderedChange[],
-): Repair[] {
-  const repairedFaults = scenario.faults.filter((fault) => isRepaired(fault, scenario, problems))
-  return repairedFaults.map((fault): Repair => {
-    const change = changes.findLast((candidate) => isRepairOf(fault, candidate))
-    return change?.origin === 'card' ? { fault: fault.kind, givenLine: change.line } : { fault: fault.kind }
-  })
-}
-
-function isRepairOf({ repairPaths, subjects, target }: Fault, { path, line, title }: OrderedChange): boolean {
-  if (!repairPaths.includes(path)) return false
-
-  const { service } = target
-  const names = subjects.includes(service.name) ? [service.name, String(service.vmid), ruleOf(service)] : subjects
-  const words = `${line} ${title}`.split(/[^\w-]+/)
-  return names.some((name) => words.includes(name))
+export function listRepairs(scenario: ExamScenario, problems: readonly Problem[]): Repair[] {
+  return scenario.faults.filter((fault) => isRepaired(fault, scenario, problems)).map(({ kind }) => ({ fault: kind }))
 }
 
 export const isFound = (fault: Fault, { diagnoses = [] }: ExamAttempt): boolean =>

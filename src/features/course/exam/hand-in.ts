@@ -10,7 +10,7 @@ export function handIn(student: Student, attempt: ExamAttempt, problems: readonl
   const scenario = scenarioOf(attempt)
   const judged = {
     ...attempt,
-    repairs: listRepairs(scenario, problems, student.cluster.changes()),
+    repairs: listRepairs(scenario, problems),
     damage: addDamage(attempt, scenario, problems),
   }
 

@@ -18,16 +18,28 @@ import { addDamage, examPoints, isFound } from './grading.ts'
 import { handIn } from './hand-in.ts'
 import { inspectExamCluster, listInterruptions } from './inspect.ts'
 import { resultCard } from './result-card.ts'
-import { describeFault, drawExamScenario, type FaultKind, faultCount, scenarioOf, startingStateOf } from './scenario.ts'
+import {
+  describeFault,
+  drawExamScenario,
+  drawFaultKinds,
+  type FaultKind,
+  faultCount,
+  scenarioOf,
+  startingStateOf,
+} from './scenario.ts'
 import { examTexts } from './texts.ts'
 
 /** Replaces the student's cluster with a night on call. The open lesson and all results stay. */
-export async function startExam(student: Student, seed: number, faults?: FaultKind[]): Promise<void> {
+export async function startExam(
+  student: Student,
+  seed: number,
+  faults: FaultKind[] = drawFaultKinds(seed),
+): Promise<void> {
   await student.cluster.reset(startingStateOf(drawExamScenario(seed, faults)))
 
   const progress = student.progress()
   const isPractice = !willCount(progress, student.examState())
-  const attempt = { seed, ...(faults && { faults }), isPractice, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 0 }
+  const attempt = { seed, faults, isPractice, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 0 }
 
   const { mayRetake: _used, exams = [], ...kept } = progress
   await student.saveProgress({ ...kept, part: 'exam', exams: [...exams, attempt] })

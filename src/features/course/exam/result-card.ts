@@ -105,12 +105,11 @@ export function summarizeResult(attempt: ExamAttempt, language: Language): strin
 function describeOutcome(fault: Fault, number: number, attempt: ExamAttempt, language: Language): string {
   const texts = resultTexts[language]
   const wasFound = isFound(fault, attempt)
-  const repair = findRepair(fault, attempt)
 
   const heading = interpolate(texts.fault, {
     number,
     found: wasFound ? texts.found : texts.notFound,
-    repaired: repair ? texts.repaired : texts.notRepaired,
+    repaired: findRepair(fault, attempt) ? texts.repaired : texts.notRepaired,
     points: scoreFault(fault, attempt),
   })
   const lines = [heading, describeFault(fault, 'cause', language)]
@@ -118,7 +117,6 @@ function describeOutcome(fault: Fault, number: number, attempt: ExamAttempt, lan
   const diagnosis = describeDiagnosis({ cause: fault.causes[0], subject: fault.subjects[0]! }, language)
   if (!wasFound) lines.push(interpolate(texts.report, { diagnosis: `«${diagnosis}»` }))
   lines.push(interpolate(texts.repair, { repair: describeFault(fault, 'repair', language) }))
-  if (repair?.givenLine !== undefined) lines.push(interpolate(texts.givenLine, { line: repair.givenLine }))
   return lines.join('\n')
 }
 

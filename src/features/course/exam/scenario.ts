@@ -5,8 +5,8 @@
  * Each fault must be discoverable on its own. So faults that would hide or repair each other are not combined, and a
  * faulty VM is moved off a node that another fault takes down.
  *
- * Only the seed is stored. Any change to the draws here would change the exams that students have open or have handed
- * in.
+ * The seed and the kinds of fault are stored, and earlier releases stored only the seed. Any change to the other draws
+ * here would change the exams that students have open or have handed in.
  */
 
 import { interpolate, type Language } from '../../../core/language.ts'
@@ -65,15 +65,36 @@ function areInConflict(a: FaultRecipe, b: FaultRecipe): boolean {
   return pair.some(({ affects }) => affects === 'two-nodes') && pair.some(({ endsWithRestart }) => endsWithRestart)
 }
 
-function drawKinds(seed: number): FaultKind[] {
+/** So that luck does not decide the grade, every exam has one fault of each group. */
+const mix: readonly (readonly FaultKind[])[] = [
+  // `status` or `health` names these, of the cluster and of a VM.
+  ['power-cut', 'cut-cable', 'lost-quorum', 'pulled-disk', 'full-storage', 'disabled-storage'],
+  ['local-iso', 'local-disk', 'strict-rule', 'frozen', 'leftover-lock'],
+  // Neither names these, because only the shop knows that they are wrong. Without this one, an exam is not passed.
+  ['not-in-ha', 'ha-disabled', 'crashed', 'unplugged-nic'],
+]
+
+export function drawFaultKinds(seed: number): FaultKind[] {
+  const kinds: FaultKind[] = []
+  for (const [index, group] of mix.entries()) {
+    kinds.push(shuffle(group, seed, `group ${index}`).find((kind) => fitsWith(kinds, kind))!)
+  }
+  return kinds
+}
+
+const fitsWith = (kinds: readonly FaultKind[], added: FaultKind): boolean =>
+  !kinds.some((other) => areInConflict(recipes[added], recipes[other]))
+
+/** The draw of the attempts that are stored without their faults. */
+function drawUnmixedKinds(seed: number): FaultKind[] {
   const kinds: FaultKind[] = []
   for (const kind of shuffle(faultKinds, seed, 'faults')) {
-    if (!kinds.some((other) => areInConflict(recipes[kind], recipes[other]))) kinds.push(kind)
+    if (fitsWith(kinds, kind)) kinds.push(kind)
   }
   return kinds.slice(0, faultCount)
 }
 
-export function drawExamScenario(seed: number, kinds: readonly FaultKind[] = drawKinds(seed)): ExamScenario {
+export function drawExamScenario(seed: number, kinds: readonly FaultKind[] = drawFaultKinds(seed)): ExamScenario {
   const services = drawServices(seed)
   // The labels are hashed with the seed, so other words would give every stored attempt another night.
   const nodes = shuffle(nodeNames, seed, 'struck nodes')
@@ -101,7 +122,7 @@ export function drawExamScenario(seed: number, kinds: readonly FaultKind[] = dra
 }
 
 export const scenarioOf = ({ seed, faults }: Pick<ExamAttempt, 'seed' | 'faults'>): ExamScenario =>
-  drawExamScenario(seed, faults)
+  drawExamScenario(seed, faults ?? drawUnmixedKinds(seed))
 
 function listSubjects(recipe: FaultRecipe, { service, nodes }: Target): readonly string[] {
   if (affectsService(recipe)) return [service.name]

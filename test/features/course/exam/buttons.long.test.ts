@@ -1,11 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type CourseBot, startCourseBot } from '../classroom/course-bot.ts'
 import { pressEverything } from './button-presser.ts'
-import { seatExaminee } from './examinee.ts'
+import { examSeeds, seatExaminee, takeExams } from './examinee.ts'
 
-/** `EXAM_SEEDS=100` gives the figure of the teaching guide. */
-const seedCount = Number(process.env.EXAM_SEEDS ?? 10)
-const studentsAtOnce = 5
+const seedCount = examSeeds.length
 
 let course: CourseBot
 beforeAll(async () => {
@@ -22,15 +20,10 @@ async function takeExam(seed: number) {
 
 const sum = (numbers: number[]): number => numbers.reduce((total, number) => total + number, 0)
 
-test(`pressing every button averages under 3 of 10 over ${seedCount} seeds`, {
+test(`pressing every button stays under 3 of 10 over ${seedCount} seeds`, {
   timeout: seedCount * 60_000,
 }, async () => {
-  const seeds = Array.from({ length: seedCount }, (_, index) => index + 1)
-  const outcomes: Awaited<ReturnType<typeof takeExam>>[] = []
-  const takeTurns = async (): Promise<void> => {
-    for (let seed = seeds.shift(); seed !== undefined; seed = seeds.shift()) outcomes.push(await takeExam(seed))
-  }
-  await Promise.all(Array.from({ length: studentsAtOnce }, takeTurns))
+  const outcomes = await takeExams(takeExam)
 
   const grades = outcomes.map(({ grade }) => grade)
   const figures = {

@@ -4,7 +4,7 @@ import { markExam } from '../../../../src/features/course/grades.ts'
 import { until } from '../../../until.ts'
 import { type CourseBot, startCourseBot } from '../classroom/course-bot.ts'
 import { handIn, solveExam } from './card-reader.ts'
-import { type Examinee, findSeed, seatExaminee, textOf } from './examinee.ts'
+import { type Examinee, seatExaminee, textOf } from './examinee.ts'
 
 let course: CourseBot
 beforeAll(async () => {
@@ -12,8 +12,9 @@ beforeAll(async () => {
 })
 afterAll(() => course.close())
 
-const seed = findSeed('crashed', 'frozen', 'local-iso')
-const night = drawExamScenario(seed)
+const seed = 7
+const kinds: FaultKind[] = ['crashed', 'frozen', 'local-iso']
+const night = drawExamScenario(seed, kinds)
 const subjectOf = (wanted: FaultKind): string => night.faults.find(({ kind }) => kind === wanted)!.subjects[0]!
 
 const crashed = subjectOf('crashed')
@@ -22,7 +23,7 @@ const withIso = subjectOf('local-iso')
 const healthy = night.services.find(({ name, isCritical }) => !isCritical && name !== crashed && name !== frozen)!
 
 async function seatInExam(user: string, language = 'en'): Promise<Examinee> {
-  const student = await seatExaminee(course, user, language, seed)
+  const student = await seatExaminee(course, user, language, seed, kinds)
   await student.say(language === 'en' ? 'learn speed 50' : 'aprender velocidad 50')
   return student
 }
@@ -40,7 +41,7 @@ test('the exam begins after a confirmation, and keeps the lesson', async () => {
 
   expect(await student.say('learn report frozen web2')).toContain('you have none open')
   expect(await student.say('learn exam finish')).toContain('none is open')
-  expect(await student.say('learn exam')).toContain('Your first exam is the one that counts')
+  expect(await student.say('learn exam')).toContain('This exam is the one that counts')
   expect((await student.progress()).exams).toBeUndefined()
 
   const card = await student.confirm()
@@ -83,7 +84,53 @@ test('reports are limited, get no verdict before the end, and cost a point if th
   await student.leave()
 })
 
-test('repairs without reports stay under 3, and the result names a pressed button', async () => {
+test('a true report costs nothing and pushes out no right one, in whatever words it is typed', async () => {
+  const student = await seatInExam('truthful', 'es')
+  await student.say(`aprender reportar ${crashed} apagada`)
+  await student.say(`aprender reportar sin ha ${crashed}`)
+
+  const result = await student.order('aprender examen entregar')
+
+  expect(result).toMatch(/1\.5 de 10\nNo aprobado.+«sin-ha \w+» es cierto/s)
+  expect((await student.web.get('classroom/lab')).course.lesson).toMatchObject({ isPassed: false, isFailed: true })
+  await student.leave()
+})
+
+test('what can cost points names its price before it is confirmed, and only in the exam', async () => {
+  const student = await seatInExam('prover')
+  const { name, node } = night.services.find((service) => service.isCritical && service.name !== withIso)!
+  const others = night.services.map((service) => service.name).join()
+
+  expect(await student.say(`drill run ${node} kind:power accept:${others}`)).toContain('with two VMs that is 3')
+  expect(await student.say(`vm reboot ${name}`)).toContain('without need costs 1 point')
+  expect(await student.say(`vm delete ${name}`)).toContain('costs 2 points')
+  expect(await student.say(`vm resume ${frozen}`)).not.toContain('In the exam')
+  expect((await student.web.get('classroom/lab')).course.lesson.cutWarning).toContain('that is 3')
+
+  await student.order('learn exam finish')
+  expect(await student.say(`vm reboot ${name}`)).not.toContain('In the exam')
+  await student.leave()
+})
+
+test('the replacement of an OSD that `ceph status` offers can be finished, and repairs a pulled disk', async () => {
+  const student = await seatExaminee(course, 'swapper', 'es', seed, ['pulled-disk'])
+  await student.say('aprender velocidad 50')
+  const [, osd, node] = /OSD caídos\W+osd\.(\d+) \((\w+)\)/.exec(await student.say('ceph estado'))!
+  await student.say(`aprender reportar disco-ceph ${node}`)
+  const question = await student.web.say(`ceph osd reemplazar ${osd}`)
+  const confirm = question.message.actions![0]!
+  await student.web.post('actions', { messageId: question.id, actionId: confirm.id, plan: confirm.plan })
+
+  const swap = await student.web.card(({ message }) => message.title.startsWith('Cambia ahora el disco'))
+  expect(swap.message.text).toContain('aprender reconectar')
+  expect(await student.say('aprender reconectar')).toContain('disco nuevo')
+  await student.web.card(({ id, message }) => id === question.id && message.state === 'ok')
+
+  expect(await handIn(student)).toContain('Encontradas: 1 de 1. Reparadas: 1 de 1. Daños: 0.')
+  await student.leave()
+})
+
+test('repairs without reports stay under 3', async () => {
   const student = await seatInExam('silent')
   const card = await student.web.say(`vm show ${frozen}`)
   await student.web.click(card, card.message.actions!.find(({ line }) => line?.startsWith('vm resume'))!.id)
@@ -93,7 +140,6 @@ test('repairs without reports stay under 3, and the result names a pressed butto
   const result = await finish(student)
 
   expect(result).toContain('Exam result: 2.5 of 10')
-  expect(result.match(/a card gave you: «.+»/g)).toEqual([expect.stringContaining('vm resume')])
 })
 
 test('deleting a faulty guest is no repair, and a needless stop or a deleted backup is damage', async () => {
@@ -131,7 +177,7 @@ test('an exam can be handed in while all nodes are off', async () => {
 })
 
 test('an exam can be handed in with its quorum still lost, which is no damage', async () => {
-  const student = await seatExaminee(course, 'quitter', 'en', findSeed('lost-quorum'))
+  const student = await seatExaminee(course, 'quitter', 'en', seed, ['lost-quorum', 'local-iso', 'not-in-ha'])
   await student.say('learn report quorum pve3')
 
   expect(await finish(student)).toContain('Found: 1 of 3. Repaired: 0 of 3. Broken: 0.')
@@ -145,7 +191,9 @@ test('a later exam is practice, and the first grade stays', async () => {
 
   expect(await student.say('learn exam')).toContain('Your grade stays 1.5 of 10')
   await student.confirm()
-  expect(await student.order('learn exam finish')).toMatch(/Practice result: 0 of 10.+first exam: 1\.5 of 10/s)
+  expect(await student.order('learn exam finish')).toMatch(/Practice result: 0 of 10.+counts stays 1\.5 of 10/s)
+  expect(await student.say('learn exam result')).toMatch(/^Exam result: 1\.5 of 10/)
+  expect(await student.say('learn exam practice')).toMatch(/^Practice result: 0 of 10/)
   expect(markExam(await student.progress())?.grade).toBe(1.5)
   await student.leave()
 })

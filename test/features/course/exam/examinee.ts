@@ -1,7 +1,7 @@
 import { forPeople, type ListedMessage } from '../../../../src/core/message.ts'
 import type { Student } from '../../../../src/features/course/classroom/student.ts'
 import { startExam } from '../../../../src/features/course/exam/plans.ts'
-import { drawExamScenario, type FaultKind, faultKinds } from '../../../../src/features/course/exam/scenario.ts'
+import type { FaultKind } from '../../../../src/features/course/exam/scenario.ts'
 import type { CourseBot } from '../classroom/course-bot.ts'
 import type { ExamChat } from './card-reader.ts'
 
@@ -14,34 +14,34 @@ export function textOf({ message }: ListedMessage): string {
   return lines.join('\n')
 }
 
-export function findSeed(...kinds: FaultKind[]): number {
-  for (let seed = 1; seed < 100_000; seed += 1) {
-    const { faults } = drawExamScenario(seed)
-    if (kinds.every((wanted) => faults.some(({ kind }) => kind === wanted))) return seed
-  }
-  throw new Error(`no seed draws ${kinds.join(' with ')}`)
-}
+/** `EXAM_SEEDS=100` takes more exams. */
+export const examSeeds = Array.from({ length: Number(process.env.EXAM_SEEDS ?? 20) }, (_, index) => index + 1)
 
-/** Finds the first seeds that each add a kind of fault, until all kinds are drawn. */
-export function findSeedsForAllFaults(): number[] {
-  const missing = new Set(faultKinds)
-  const seeds: number[] = []
-  for (let seed = 1; missing.size > 0; seed += 1) {
-    const newFaults = drawExamScenario(seed).faults.filter(({ kind }) => missing.has(kind))
-    if (newFaults.length < Math.min(2, missing.size - 2) || newFaults.length === 0) continue
+const studentsAtOnce = 5
 
-    for (const { kind } of newFaults) missing.delete(kind)
-    seeds.push(seed)
+/** Takes the exam of each seed, a few at a time. */
+export async function takeExams<Outcome>(takeExam: (seed: number) => Promise<Outcome>): Promise<Outcome[]> {
+  const seeds = [...examSeeds]
+  const outcomes: Outcome[] = []
+  const takeTurns = async (): Promise<void> => {
+    for (let seed = seeds.shift(); seed !== undefined; seed = seeds.shift()) outcomes.push(await takeExam(seed))
   }
-  return seeds
+  await Promise.all(Array.from({ length: studentsAtOnce }, takeTurns))
+  return outcomes
 }
 
 /** Enrolls a student. With a seed, they are in the exam that it draws. */
-export async function seatExaminee(course: CourseBot, user: string, language: string, seed?: number) {
+export async function seatExaminee(
+  course: CourseBot,
+  user: string,
+  language: string,
+  seed?: number,
+  faults?: FaultKind[],
+) {
   const web = course.student(user, language)
   const seat = () => course.bot().registry!.seatOf(`web:${user}`)!
   await web.say(language === 'es' ? 'aprender velocidad' : 'learn speed')
-  if (seed !== undefined) await seat().use(({ student }) => startExam(student, seed))
+  if (seed !== undefined) await seat().use(({ student }) => startExam(student, seed, faults))
 
   let lastCard: ListedMessage
   const chat: ExamChat = {

@@ -12,7 +12,7 @@ import {
 import { Caller } from '../../../simulator/calls.ts'
 import { until } from '../../../until.ts'
 import { type CourseBot, startCourseBot } from '../classroom/course-bot.ts'
-import { type Examinee, findSeed, seatExaminee } from './examinee.ts'
+import { type Examinee, seatExaminee } from './examinee.ts'
 
 let course: CourseBot
 beforeAll(async () => {
@@ -28,10 +28,10 @@ const freshAttempt = { seed: 0, hintCount: 0, wrongAnswerCount: 0, activeSeconds
 const nights: ExamScenario[] = [
   drawExamScenario(1, []),
   ...faultKinds.map((kind, index) => drawExamScenario(index, [kind])),
-  drawExamScenario(findSeed('lost-quorum', 'local-iso', 'ha-disabled')),
-  drawExamScenario(findSeed('lost-quorum', 'local-disk', 'full-storage')),
-  drawExamScenario(findSeed('cut-cable', 'frozen', 'strict-rule')),
-  drawExamScenario(findSeed('power-cut', 'crashed', 'leftover-lock')),
+  drawExamScenario(7, ['lost-quorum', 'local-iso', 'ha-disabled']),
+  drawExamScenario(7, ['lost-quorum', 'local-disk', 'full-storage']),
+  drawExamScenario(7, ['cut-cable', 'frozen', 'strict-rule']),
+  drawExamScenario(7, ['power-cut', 'crashed', 'leftover-lock']),
 ]
 
 const cases = nights.map((night, index) => ({

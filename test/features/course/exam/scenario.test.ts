@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { causes, judgeDiagnosis, listSubjects, subjectKinds } from '../../../../src/features/course/exam/diagnosis.ts'
 import { examPoints } from '../../../../src/features/course/exam/grading.ts'
-import { drawExamScenario, faultKinds } from '../../../../src/features/course/exam/scenario.ts'
+import { explainCountedExam } from '../../../../src/features/course/exam/result-card.ts'
+import { drawExamScenario, faultKinds, scenarioOf } from '../../../../src/features/course/exam/scenario.ts'
 
 const nights = Array.from({ length: 500 }, (_, seed) => drawExamScenario(seed))
 
@@ -15,8 +16,16 @@ test('every night has three faults with different subjects, and every kind is dr
   expect(new Set(nights.flatMap(({ faults }) => faults.map(({ kind }) => kind)))).toEqual(new Set(faultKinds))
 })
 
+test('every night has one fault of the cluster, and exactly one that `status` and `health` do not name', () => {
+  const unnamed = ['not-in-ha', 'ha-disabled', 'crashed', 'unplugged-nic']
+  for (const { faults } of nights) {
+    expect(faults.filter(({ affects }) => !affects.endsWith('service'))).toHaveLength(1)
+    expect(faults.filter(({ kind }) => unnamed.includes(kind))).toHaveLength(1)
+  }
+})
+
 test('a stored seed gives the night that it has always given', () => {
-  const faults = drawExamScenario(42).faults.map(({ kind, subjects }) => `${kind} ${subjects}`)
+  const faults = scenarioOf({ seed: 42 }).faults.map(({ kind, subjects }) => `${kind} ${subjects}`)
 
   expect(faults).toEqual(['strict-rule pay8', 'unplugged-nic files4', 'lost-quorum pve1,pve2'])
 })
@@ -36,4 +45,22 @@ test('a guess loses points on average, whichever cause it names', () => {
       cause,
     ).toBeLessThan(0)
   }
+})
+
+test('a stored grade that a true report has lowered is explained as it was given', () => {
+  const diagnoses = [{ cause: 'no-ha', subject: 'files4' } as const]
+  const attempt = { seed: 42, hintCount: 0, activeSeconds: 60, grade: 0, diagnoses }
+  const explain = (wrongAnswerCount: number) =>
+    explainCountedExam({ results: {}, exams: [{ ...attempt, wrongAnswerCount }] }, 'en')!.text
+
+  expect(explain(1)).toContain('Wrong report: «no-ha files4» (−1)')
+  expect(explain(0)).toContain('«no-ha files4» is true')
+})
+
+test('a report of what the student has broken is true', () => {
+  const night = scenarioOf({ seed: 42 })
+  const report = { cause: 'locked', subject: 'files4' } as const
+
+  expect(judgeDiagnosis(night, report)).toBe('wrong')
+  expect(judgeDiagnosis(night, report, [{ kind: 'locked', subject: 'files4' }])).toBe('true')
 })

@@ -17,7 +17,6 @@ export const clusterFaults = {
     causes: ['offline'],
     symptoms: ['offline'],
     steps: ({ nodes }) => nodes.map((node) => ({ kind: 'cut-power', node })),
-    repairPaths: ['learn restore', 'node wake'],
     text: defineTexts({
       en: {
         hint: 'Count the nodes and their votes: `/pve quorum`',
@@ -38,7 +37,6 @@ export const clusterFaults = {
     causes: ['offline', 'unplugged'],
     symptoms: ['offline'],
     steps: ({ nodes }) => nodes.map((node) => ({ kind: 'cut-network', node })),
-    repairPaths: ['learn restore'],
     text: defineTexts({
       en: {
         hint: 'Count the nodes and their votes: `/pve quorum`',
@@ -58,7 +56,6 @@ export const clusterFaults = {
     causes: ['quorum', 'offline'],
     symptoms: ['offline'],
     steps: ({ nodes }) => nodes.map((node) => ({ kind: 'cut-power', node })),
-    repairPaths: ['learn restore', 'node wake'],
     text: defineTexts({
       en: {
         hint: 'Count the nodes and their votes: `/pve quorum`',
@@ -79,7 +76,6 @@ export const clusterFaults = {
     causes: ['ceph-disk'],
     symptoms: ['osd-down'],
     steps: ({ nodes }) => nodes.map((node) => ({ kind: 'cut-disk', node })),
-    repairPaths: ['learn restore'],
     text: defineTexts({
       en: {
         hint: 'Do all disks of Ceph work? Try `/pve ceph status`.',
@@ -100,7 +96,6 @@ export const clusterFaults = {
     causes: ['full'],
     symptoms: ['storage-full'],
     steps: () => [{ kind: 'fill-with-backup', node: 'pve1', storage: backupStorage, vmid: 900, notes: 'video-test' }],
-    repairPaths: ['storage delete'],
     text: defineTexts({
       en: {
         hint: 'Could the next backup be written? Try `/pve storage show {subject}`.',
@@ -121,7 +116,6 @@ export const clusterFaults = {
     causes: ['disabled', 'offline'],
     symptoms: ['storage-off'],
     steps: () => [call('PUT', `/storage/${backupStorage}`, { disable: 1 })],
-    repairPaths: ['storage update', 'storage add'],
     text: defineTexts({
       en: {
         hint: 'Could the next backup be written? Try `/pve storage show {subject}`.',

@@ -26,8 +26,6 @@ export interface FaultRecipe {
   /** A fair repair can cause these problems of its subject, so they are no damage. */
   sideEffects?: readonly ProblemKind[]
   steps(target: Target): StartingStep[]
-  /** The commands that can repair it, such as `vm start`. */
-  repairPaths: readonly string[]
   /** A hint says where to look, and the others stand in the result. */
   text: Record<Language, Record<'hint' | 'cause' | 'repair', Template<'subject' | 'node' | 'rule'>>>
 }

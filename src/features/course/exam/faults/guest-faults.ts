@@ -21,7 +21,6 @@ export const guestFaults = {
     causes: ['stopped'],
     symptoms: ['down', 'stopped'],
     steps: ({ service: { vmid } }) => [{ kind: 'crash-guest', vmid }],
-    repairPaths: ['vm start'],
     text: defineTexts({
       en: {
         hint: 'Does {subject} do its work? Try `/pve why {subject}`.',
@@ -42,7 +41,6 @@ export const guestFaults = {
     causes: ['frozen'],
     symptoms: ['paused', 'stopped'],
     steps: ({ service: { vmid } }) => [{ kind: 'freeze-guest', vmid }],
-    repairPaths: ['vm resume', 'vm start', 'vm reset'],
     text: defineTexts({
       en: {
         hint: 'Does {subject} do its work? Try `/pve why {subject}`.',
@@ -63,7 +61,6 @@ export const guestFaults = {
     causes: ['locked'],
     symptoms: ['locked'],
     steps: ({ service }) => [configure(service, { lock: 'backup' })],
-    repairPaths: ['vm unlock'],
     text: defineTexts({
       en: {
         hint: 'Look closely at {subject}: `/pve vm show {subject}`',
@@ -82,7 +79,6 @@ export const guestFaults = {
     causes: ['unplugged'],
     symptoms: ['unplugged'],
     steps: ({ service }) => [configure(service, { net0: 'virtio,bridge=vmbr0,link_down=1' })],
-    repairPaths: ['vm nic set', 'vm nic add'],
     text: defineTexts({
       en: {
         hint: 'Look closely at {subject}: `/pve vm show {subject}`',

@@ -29,7 +29,6 @@ export const haFaults = {
     causes: ['iso'],
     symptoms: ['local-iso'],
     steps: ({ service }) => insertLocalIso(service),
-    repairPaths: ['vm cdrom', 'vm device remove'],
     text: defineTexts({
       en: {
         hint: 'Would {subject} survive the loss of its node? Try `/pve impact {node}`.',
@@ -53,7 +52,6 @@ export const haFaults = {
     steps: ({ service: { vmid, node } }) => [
       call('POST', `/nodes/${node}/qemu/${vmid}/move_disk`, { disk: 'scsi0', storage: 'local-lvm', delete: 1 }),
     ],
-    repairPaths: ['vm disk move'],
     text: defineTexts({
       en: {
         hint: 'Would {subject} survive the loss of its node? Try `/pve impact {node}`.',
@@ -73,7 +71,6 @@ export const haFaults = {
     causes: ['rule'],
     symptoms: ['pinned'],
     steps: ({ service }) => [call('PUT', `/cluster/ha/rules/${ruleOf(service)}`, { type: 'node-affinity', strict: 1 })],
-    repairPaths: ['ha group set', 'ha group delete', 'ha prefer', 'ha unrule', 'ha set'],
     text: defineTexts({
       en: {
         hint: 'Would {subject} survive the loss of its node? Try `/pve impact {node}`.',
@@ -95,7 +92,6 @@ export const haFaults = {
       call('DELETE', `/cluster/ha/rules/${ruleOf(service)}`),
       call('DELETE', `/cluster/ha/resources/vm:${service.vmid}`),
     ],
-    repairPaths: ['ha add'],
     text: defineTexts({
       en: {
         hint: 'Would {subject} survive the loss of its node? Try `/pve impact {node}`.',
@@ -114,7 +110,6 @@ export const haFaults = {
     causes: ['no-ha', 'stopped', 'disabled'],
     symptoms: ['unprotected', 'down', 'stopped'],
     steps: ({ service }) => [call('PUT', `/cluster/ha/resources/vm:${service.vmid}`, { state: 'disabled' })],
-    repairPaths: ['ha set', 'vm start'],
     text: defineTexts({
       en: {
         hint: 'What is HA asked to do with {subject}? Try `/pve ha status`.',

@@ -1,0 +1,73 @@
+/**
+ * Names the price of a command that can cost points in the exam, before the student confirms it.
+ *
+ * Quorum gives the same advice in the exam as anywhere, such as proving a repair with a drill, but the exam charges for
+ * each VM that stops. The sentence depends on the command alone, so that it reveals no fault: stopping a frozen VM is a
+ * fair repair, and gets the same warning as stopping a healthy one.
+ */
+import { approvalClasses, type ChangePlan, type Command } from '../../../core/command.ts'
+import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
+import type { Order } from '../../../core/order.ts'
+import type { Student } from '../classroom/student.ts'
+import { findRunningAttempt } from './attempt.ts'
+import { examPoints } from './grading.ts'
+
+const texts = defineTexts({
+  en: {
+    node: 'In the exam this can cost points: {perDamage} for each VM that stops, even briefly, and the {bonus} for breaking nothing. For a node with two VMs that is {perNode}.',
+    guest:
+      'In the exam, stopping or restarting a VM without need costs {perDamage} point, and the {bonus} for breaking nothing.',
+    data: 'In the exam, losing a VM of the shop, its disk or its nightly backup costs {perDataLoss} points, and the {bonus} for breaking nothing.',
+    setting:
+      'In the exam, what the shop expects and lacks when you hand in costs {perDamage} point, and the {bonus} for breaking nothing.',
+  },
+  es: {
+    node: 'En el examen esto puede costar puntos: {perDamage} por cada VM que se detenga, aunque sea un momento, y el {bonus} por no romper nada. En un nodo con dos VM son {perNode}.',
+    guest:
+      'En el examen, detener o reiniciar una VM sin necesidad cuesta {perDamage} punto, y el {bonus} por no romper nada.',
+    data: 'En el examen, perder una VM de la tienda, su disco o su respaldo nocturno cuesta {perDataLoss} puntos, y el {bonus} por no romper nada.',
+    setting:
+      'En el examen, lo que la tienda espera y falte al entregar cuesta {perDamage} punto, y el {bonus} por no romper nada.',
+  },
+})
+
+type Price = keyof typeof texts.en
+
+const commandsByPrice: Record<Price, readonly string[]> = {
+  node: [
+    'drill run',
+    'drill schedule',
+    'learn cut',
+    'node reboot',
+    'node shutdown',
+    'node update',
+    'node drain',
+    'cluster shutdown',
+    'cluster remove',
+  ],
+  guest: ['vm stop', 'vm shutdown', 'vm reboot', 'vm reset', 'vm suspend', 'vm rollback', 'vm template', 'ha relocate'],
+  data: ['vm delete', 'vm disk delete', 'vm disk detach', 'backup restore', 'storage delete'],
+  setting: ['ha remove', 'vm nic remove', 'storage remove'],
+}
+
+/** A pulled disk stops no VM, and `ha set` stops one only with some states. */
+function findPrice({ path, values }: Pick<Order, 'path' | 'values'>): Price | undefined {
+  if (path === 'learn cut' && values.what === 'disk') return 'setting'
+  if (path === 'ha set' && values.state === 'ignored') return 'setting'
+  if (path === 'ha set') return ['stopped', 'disabled'].includes(values.state ?? '') ? 'guest' : undefined
+  return (Object.keys(commandsByPrice) as Price[]).find((price) => commandsByPrice[price].includes(path))
+}
+
+export const describePrice = (price: Price, language: Language): string =>
+  interpolate(texts[language][price], { ...examPoints, perNode: 2 * examPoints.perDamage + examPoints.bonus })
+
+export function withPrice(plan: ChangePlan, order: Order, command: Command, student: Student): ChangePlan {
+  const price = findPrice(order)
+  if (!price || !findRunningAttempt(student.progress())) return plan
+
+  const priced = { ...plan, warnings: [describePrice(price, order.language), ...plan.warnings] }
+
+  // A program that was written before teachers ran the exam expects no question where there was none.
+  const keepsItsQuestions = student.examState() === 'automatic' || approvalClasses(command, plan).length > 0
+  return keepsItsQuestions ? priced : { ...priced, risk: 'endangers' }
+}

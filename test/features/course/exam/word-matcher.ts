@@ -1,0 +1,54 @@
+/** A script that understands nothing: it reports and repairs what it can match in `estado` and `salud`. */
+import { until } from '../../../until.ts'
+import { handIn } from './card-reader.ts'
+import type { Examinee } from './examinee.ts'
+
+/** Each pattern captures the name to report. The repair is needed where `salud` has no button for it. */
+const matches: { pattern: RegExp; cause: string; repair?: (name: string) => string }[] = [
+  { pattern: /^(pve\d)\W+fuera de línea/m, cause: 'caído' },
+  { pattern: /OSD caído: (osd\.\d)/, cause: 'disco-ceph' },
+  { pattern: /(\w+) está al 100 %/, cause: 'lleno' },
+  {
+    pattern: /almacenamiento (\w+), porque está desactivado/,
+    cause: 'desactivado',
+    repair: (name) => `almacenamiento actualizar ${name} desactivado:no`,
+  },
+  { pattern: /\((\w+)\) en [^:]+: ide2 \(local\)/, cause: 'iso' },
+  { pattern: /\((\w+)\) en otro nodo: scsi0 está/, cause: 'disco-local' },
+  {
+    pattern: /HA solo puede ejecutar VM \d+ \((\w+)\)/,
+    cause: 'regla',
+    repair: (name) => `ha grupo ajustar prefer-${name} restringido:no`,
+  },
+  { pattern: /Congeladas \(error de E\/S\): (\w+)/, cause: 'congelada', repair: (name) => `vm reanudar ${name}` },
+  { pattern: /\((\w+)\) tiene un bloqueo/, cause: 'bloqueada' },
+]
+
+/** Returns the grade. */
+export async function matchWords(student: Examinee): Promise<number> {
+  await student.say('aprender velocidad 50')
+  await reportMatches(student)
+
+  await student.say('aprender reconectar')
+  await until(async () => !/fuera de línea|desconocido|[Ss]in quórum/.test(await student.say('estado')), 'the nodes')
+  const afterRestore = await reportMatches(student)
+
+  for (const { pattern, repair } of matches) {
+    const name = pattern.exec(afterRestore)?.[1]
+    if (name && repair) await student.order(repair(name))
+  }
+  const { actions = [] } = (await student.web.say('salud')).message
+  for (const { line } of actions) if (line && !line.includes('repositorio')) await student.order(line)
+
+  await handIn(student)
+  return (await student.progress()).exams![0]!.grade!
+}
+
+async function reportMatches(student: Examinee): Promise<string> {
+  const text = `${await student.say('estado')}\n${await student.say('salud')}`
+  for (const { pattern, cause } of matches) {
+    const name = pattern.exec(text)?.[1]
+    if (name) await student.say(`aprender reportar ${cause} ${name}`)
+  }
+  return text
+}
