@@ -5,10 +5,10 @@
  * lesson is a bug, and throws. Progress is stored under the id of a lesson, which is its file name without the number:
  * `04-network.yaml` is `network`.
  */
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { hasUndecodedBytes, readTextFile, withLineFeeds } from '../../../config/text-file.ts'
+import { readTextFile } from '../../../config/text-file.ts'
 import { type Lesson, maxLessons } from '../lesson.ts'
 import { type ParsedLesson, parseLesson, toLessonFault } from './parse-lesson.ts'
 import type { LessonFaultCode } from './texts.ts'
@@ -88,15 +88,7 @@ function rejectFile<Code extends LessonFaultCode>(
 function readLessonFile(path: string, identity: Pick<Lesson, 'id' | 'isBuiltIn'>): ParsedLesson {
   // Opening a named pipe would wait without end.
   const isFile = statSync(path, { throwIfNoEntry: false })?.isFile()
-  const result = isFile ? readTextFile(path, maxBytes) : ({ cause: 'unreadable' } as const)
+  const result = isFile ? readTextFile(path, maxBytes, { allowsAnsi: true }) : ({ cause: 'unreadable' } as const)
   if ('cause' in result) return { faults: [toLessonFault({ line: 1, column: 1, path: '', code: result.cause })] }
-
-  // Notepad's "ANSI" is Windows-1252 in Spanish and English.
-  const isAnsi = hasUndecodedBytes(result.text)
-  return parseLesson(isAnsi ? decodeWindows1252(readFileSync(path)) : result.text, identity)
-}
-
-/** Without `stream`, some versions of Node decode this encoding as Latin-1, which lacks curly quotes and dashes. */
-function decodeWindows1252(bytes: Buffer): string {
-  return withLineFeeds(new TextDecoder('windows-1252').decode(bytes, { stream: true }))
+  return parseLesson(result.text, identity)
 }
