@@ -76,14 +76,13 @@ const impossible = codes(`
   is-disarmed is-halted is-html is-paused is-starting iso-elsewhere join-bad-name join-no-answer join-offline-member
   join-unknown-name key-lost key-paused
   linked-stays name-taken network-from-snippet network-no-port network-other-type network-so-already
-  network-which no-free-slot no-identifiers no-images-storage no-import no-install-listener no-links no-node
-  no-node-large-enough no-online-node no-other-node no-own-cluster no-qcow2 no-size-limit no-storage no-storage-for
-  no-such-iso no-such-lun
+  network-which no-free-slot no-images-storage no-import no-install-listener no-links no-node no-node-large-enough
+  no-online-node no-other-node no-own-cluster no-qcow2 no-size-limit no-storage no-storage-for no-such-iso no-such-lun
   no-wake-address no-zone node-offline node-too-small not-a-decision not-for-images not-on-target nothing-selected
   other-first raw-disk-without-snapshots rescue-nothing snapshots-unsupported start-left-process storage-differs
   storage-gone storage-of-kind storage-under-ha storages-unread template-in-vmids template-under-ha
   template-without-disk too-little-memory twice two-storages unknown-backup unknown-guest unknown-person
-  unknown-schedule unknown-storage unknown-student unknown-vmids user-from-snippet which-schedule which-unused-disk
+  unknown-schedule unknown-storage unknown-vmids user-from-snippet which-schedule which-unused-disk
 `)
 
 export const refusalsThatGuardNeither: string[] = [...results, ...rights, ...availability, ...impossible]

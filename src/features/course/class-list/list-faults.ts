@@ -13,12 +13,12 @@ const texts = defineTexts({
     'open-quote':
       'A quotation mark is not closed, or is in the middle of a cell. Delete it, or save the file again from a spreadsheet.',
     ragged:
-      'This row has {found} cells, and the headings have {expected}. Complete or delete the row, or put quotation marks around a cell that contains the separator.',
+      'The number of cells is {found} in this row, but {expected} in the headings. Complete or delete the row, or put quotation marks around a cell that contains the separator.',
     'no-name': 'This row has no name of a student. Add the name, or delete the row.',
     'too-long': 'The cell under "{heading}" has more than {limit} characters. Shorten it.',
     garbled: 'The accents of "{value}" are damaged. Correct them, and save the file as "CSV UTF-8".',
     'rounded-id':
-      'A spreadsheet has turned an identifier into {value}, which loses digits. Download the list again and use it as it is, or format the column as text and enter the numbers again.',
+      'A spreadsheet has turned an identifier into {value}, which can lose digits. Download the list again and use it as it is, or format the column as text and enter the numbers again.',
     formula: 'A spreadsheet would run the identifier "{value}" as a formula. Remove its =, +, - or @.',
     'bad-email': '"{value}" is not an email address. Correct it, or leave the cell empty.',
     'same-identifier': 'The identifier {value} is also in line {other}. Correct it, or delete one of the two rows.',
@@ -44,12 +44,12 @@ const texts = defineTexts({
     'open-quote':
       'Hay comillas sin cerrar, o en medio de una celda. Quítalas, o guarda el archivo otra vez desde una hoja de cálculo.',
     ragged:
-      'Esta fila tiene {found} celdas, y los encabezados tienen {expected}. Completa o elimina la fila, o pon entre comillas la celda que contenga el separador.',
+      'El número de celdas es {found} en esta fila, pero {expected} en los encabezados. Completa o elimina la fila, o pon entre comillas la celda que contenga el separador.',
     'no-name': 'Esta fila no tiene el nombre de un estudiante. Agrega el nombre o elimina la fila.',
     'too-long': 'La celda bajo «{heading}» tiene más de {limit} caracteres. Acórtala.',
     garbled: 'Las tildes de «{value}» están dañadas. Corrígelas y guarda el archivo como «CSV UTF-8».',
     'rounded-id':
-      'Una hoja de cálculo convirtió un identificador en {value}, y así se pierden dígitos. Descarga la lista otra vez y úsala tal cual, o da formato de texto a la columna y vuelve a escribir los números.',
+      'Una hoja de cálculo convirtió un identificador en {value}, y así pueden perderse dígitos. Descarga la lista otra vez y úsala tal cual, o da formato de texto a la columna y vuelve a escribir los números.',
     formula: 'Una hoja de cálculo ejecutaría el identificador «{value}» como fórmula. Quítale el =, +, - o @.',
     'bad-email': '«{value}» no es una dirección de correo. Corrígela o deja la celda vacía.',
     'same-identifier':

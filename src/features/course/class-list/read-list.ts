@@ -33,6 +33,9 @@ const testStudentNames = ['Test Student', 'Estudiante de prueba', 'Alumno de pru
 /** What accents become in a file that was saved for DOS or an old Mac, or converted to UTF-8 twice. */
 const damagedAccent = /[\uFFFD‚¡¢£¤¥‡]|Ã[^\p{L} ]|Ãº|\p{Ll}[Ž–—]\p{Ll}/u
 
+/** What a spreadsheet makes of an identifier that it takes for a number: `1,23E+09`, or `102.0` for `0102`. */
+const formattedNumber = /^(?:\d(?:[.,]\d+)?E\+\d+|\d+[.,]00?)$/i
+
 /** @throws ListFault */
 export function readClassList(path: string): ListEntry[] {
   const file = readTextFile(path, maxMebibytes * 1024 * 1024, { allowsAnsi: true })
@@ -57,7 +60,7 @@ export function readClassList(path: string): ListEntry[] {
   return entries
 }
 
-const isPointsRow = ({ cells }: Row): boolean => cells[0] === 'Points Possible'
+const isPointsRow = ({ cells }: Row): boolean => cells.includes('Points Possible')
 
 /** Canvas translates neither its headings nor the row of points. */
 function isFromCanvas({ header, rows }: Table): boolean {
@@ -142,7 +145,7 @@ function putFirstNamesFirst(name: string): string {
 function readIdentifier(cell: string, kind: IdentifierKind, line: number): string {
   // People type an apostrophe before a number to keep its zeros.
   const value = cell.replace(/^'(?=\d)/, '')
-  if (/^\d(?:[.,]\d+)?E\+\d+$/i.test(value)) throw new ListFault('rounded-id', line, { value })
+  if (formattedNumber.test(value)) throw new ListFault('rounded-id', line, { value })
   if (escapeFormulas(value) !== value) throw new ListFault('formula', line, { value })
   if (kind === 'email' && !/^[^\s@]+@[^\s@]+$/.test(value)) throw new ListFault('bad-email', line, { value })
   return value

@@ -71,6 +71,7 @@ test.each<[string, string | Buffer]>([
 test.each([
   ['commas', canvasList],
   ['semicolons', canvasList.replace(/,(?! )/g, ';')],
+  ['a column in front', canvasList.replace(/^(?=.)/gm, 'No.,')],
   ['two columns for the name', canvasList.replace('Student,', 'LastName,FirstName,').replace(/"(.*), (.*)"/g, '$1,$2')],
 ])("Canvas's gradebook with %s gives its students, with Canvas's own numbers apart", (_, text) => {
   expect(readPeople(text)).toEqual([
@@ -96,6 +97,7 @@ test.each<[ListFault['code'], number | undefined, string | Buffer]>([
   ['same-identifier', 3, 'Name,Email,Username\nAna,a@example.edu,\nEva,,a@example.edu'],
   ['same-name', 3, 'Name,ID\nAna Pérez,1\nperez ana,'],
   ['rounded-id', 2, 'Nombre;ID\nAna;1,23E+09'],
+  ['rounded-id', 2, 'Name,ID\nAna,102.0'],
   ['formula', 2, 'Name,ID\nAna,=1+1'],
   ['formula', 2, 'Name,Username\nAna,a;@b'],
   ['bad-email', 2, 'Name,Email\nAna,0102'],

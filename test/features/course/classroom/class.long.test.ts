@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { ListedMessage, Message } from '../../../../src/core/message.ts'
 import { resultsCsv } from '../../../../src/features/course/classroom/results.ts'
 import type { StudentRecord } from '../../../../src/features/course/classroom/student-files.ts'
 import { ended } from '../../../bench/installation.ts'
@@ -162,6 +163,24 @@ test('a list closes the class to other names, keeps who has joined, and holds af
   expect((await enter('Eva')).page).toContain('not on the class list')
   expect((await enter('Luis Vera', namesake.member.personalPin)).member.channel).toBe(namesake.member.channel)
   expect((await enter(hostileName, first.member.personalPin)).member.channel).toBe(first.member.channel)
+})
+
+test('the teacher exports the listed students, learns who is left out, and removes one by identifier', async () => {
+  const teacher = await enter('', new URL(teacherLink).searchParams.get('key')!)
+  async function say(text: string, isAnswer: (message: Message) => unknown): Promise<Message> {
+    await teacher.post('messages', { channel: 'class', text })
+    return until(async () => {
+      const { messages }: { messages: ListedMessage[] } = await (await teacher.get('messages?channel=class')).json()
+      return messages.map(({ message }) => message).find(isAnswer)
+    }, `the answer to ${text}`)
+  }
+
+  const moodle = await say('class export moodle', ({ title }) => title === 'Grades for Moodle')
+  expect(moodle.files?.[0]?.text).toContain('\r\nluis.vera2@example.edu,0104567890,Luis Vera,,0,')
+  expect(moodle.fields?.[1]?.value).toContain('=1+1')
+
+  const removal = await say('class remove 0104567890', ({ title }) => title.includes('Remove'))
+  expect(removal.title).toContain('Luis Vera (0104567890)')
 })
 
 test('after ten wrong PINs a device has to wait', async () => {
