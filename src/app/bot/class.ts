@@ -6,8 +6,7 @@
  */
 import { createHmac } from 'node:crypto'
 import { type Config, type Environment, loadConfig, loadKey } from '../../config.ts'
-import { teacherIdentity } from '../../features/course/classroom/student-files.ts'
-import type { ClassKeys } from '../classroom/admission.ts'
+import { type ClassKeys, teacherIdentity } from '../classroom/admission.ts'
 import type { Host } from '../classroom/installation.ts'
 import { localMembership } from '../membership.ts'
 import { type Running, startBot } from './bot.ts'

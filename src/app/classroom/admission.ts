@@ -27,6 +27,7 @@ export interface ClassKeys {
   teacherKey: string
 }
 
+// The bot imports no feature, so it takes the teacher's identity from here.
 export { teacherIdentity }
 
 const maxNameLength = 60
