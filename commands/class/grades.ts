@@ -6,10 +6,14 @@ import { findStudent, studentErrors } from '../../src/features/course/classroom/
 import {
   classGradesTable,
   explainSigns,
+  gradebookStrings,
   gradeStudent,
-  studentGradesTable,
+  studentGradesCard,
 } from '../../src/features/course/classroom/gradebook.ts'
 import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
+import { describePassMark } from '../../src/features/course/verdict.ts'
+
+const failedSign = '✗'
 
 export default defineCommand({
   aliases: { es: ['notas', 'calificaciones'] },
@@ -20,31 +24,27 @@ export default defineCommand({
   positionals: ['student'],
   text: {
     en: {
-      summary: 'Show the grades of the class, or the hints, wrong answers and minutes of one student',
+      summary: 'Show the grades of the class, or how those of one student came about',
       args: { student: 'Name or account of the student. Default: all' },
       strings: {
         title: 'Grades of the class',
-        ofStudent: 'Grades of {name}',
         none: 'Nobody has started the course yet.',
         order: 'The grades are out of 10, in the order of the lessons.',
-        details: 'For hints, wrong answers and minutes: `/pve class grades NAME`',
-        mean: 'Mean',
-        meanRule: 'The mean is that of the required challenges, without the exam. One that is not done counts as 0.',
+        details: 'For the points, hints and minutes behind a grade: `/pve class grades NAME`',
+        failed: '{sign} not passed',
         export: 'Export gradebook',
       },
       errors: studentErrors.en,
     },
     es: {
-      summary: 'Mostrar las notas de la clase, o las pistas, respuestas incorrectas y minutos de un estudiante',
+      summary: 'Mostrar las notas de la clase, o de dónde salen las de un estudiante',
       args: { student: 'Nombre o cuenta del estudiante. Por defecto: todos' },
       strings: {
         title: 'Notas de la clase',
-        ofStudent: 'Notas de {name}',
         none: 'Nadie ha empezado el curso todavía.',
         order: 'Las notas son sobre 10 y siguen el orden de las lecciones.',
-        details: 'Para ver pistas, respuestas incorrectas y minutos: `/pve class grades NAME`',
-        mean: 'Promedio',
-        meanRule: 'El promedio es el de los retos obligatorios, sin el examen. Un reto sin nota cuenta como 0.',
+        details: 'Para ver los puntos, pistas y minutos de cada nota: `/pve class grades NAME`',
+        failed: '{sign} no aprobado',
         export: 'Exportar notas',
       },
       errors: studentErrors.es,
@@ -60,24 +60,23 @@ export default defineCommand({
     const { language } = caller
 
     if (args.student !== undefined) {
-      const row = gradeStudent(findStudent(teaching, args.student), lessons)
-      return answerPrivately({
-        title: translate('ofStudent', { name: row.name }),
-        text: translate('meanRule'),
-        fields: [{ name: translate('mean'), value: row.mean.toFixed(1) }],
-        table: studentGradesTable(row, lessons, language),
-      })
+      return answerPrivately(studentGradesCard(findStudent(teaching, args.student), lessons, language))
     }
 
     const rows = teaching.students().map((student) => gradeStudent(student, lessons))
     if (rows.length === 0) return answerPrivately({ title: translate('title'), text: translate('none') })
 
+    const text = [
+      `${translate('order')} ${describePassMark(language)}`,
+      [...explainSigns(language), translate('failed', { sign: failedSign })].join('; '),
+      gradebookStrings[language].meanRule,
+      translate('details'),
+    ].join('\n')
     return answerPrivately({
       title: translate('title'),
-      text: [translate('order'), explainSigns(language).join('; '), translate('meanRule'), translate('details')].join(
-        '\n',
-      ),
+      text,
       table: classGradesTable(rows, language),
+      abridged: { text, table: classGradesTable(rows, language, failedSign) },
       actions: [commandButton('class export grades', translate('export'))],
     })
   },

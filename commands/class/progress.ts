@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { answerPrivately, defineCommand } from '../../src/core/command.ts'
 import { commandButton } from '../../src/core/message.ts'
+import { gradebookStrings } from '../../src/features/course/classroom/gradebook.ts'
 import { progressTable } from '../../src/features/course/classroom/results.ts'
 import { requireTeacher, teacherErrors } from '../../src/features/course/classroom/teaching.ts'
 
@@ -41,14 +42,16 @@ export default defineCommand({
     const teaching = await requireTeacher(services, caller)
     const students = teaching.students()
     const title = translate('title', { count: students.length, size: teaching.size })
-    if (students.length === 0) return answerPrivately({ title, text: translate('none') })
+    const examState = gradebookStrings[caller.language].examStates[teaching.exam.state()]
+    if (students.length === 0) return answerPrivately({ title, text: `${translate('none')}\n${examState}` })
+
     const actions = [
       commandButton('class export', translate('export')),
       commandButton('class grades', translate('grades')),
     ]
     return answerPrivately({
       title,
-      text: translate('note'),
+      text: `${translate('note')}\n${examState}`,
       table: progressTable(students, teaching.lessons, caller.language),
       actions,
     })

@@ -6,6 +6,7 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { learnButtons } from '../../src/features/course/cards.ts'
+import { averageGrade, isPassing, markExam } from '../../src/features/course/grades.ts'
 import { guidedQuestionCard, planLesson } from '../../src/features/course/parts/guided.ts'
 import {
   findNextLesson,
@@ -17,7 +18,7 @@ import {
   requireStudent,
   resultOf,
 } from '../../src/features/course/progress.ts'
-import { describeOpenChallenges, lessonsTable, listTotals } from '../../src/features/course/summary.ts'
+import { summarizeProgress } from '../../src/features/course/summary.ts'
 
 export default defineCommand({
   aliases: { es: ['siguiente', 'continuar', 'seguir'] },
@@ -31,6 +32,7 @@ export default defineCommand({
       args: {},
       strings: {
         complete: 'You have passed all {count} lessons',
+        guidedComplete: 'You have passed the guided part of all {count} lessons',
         practice:
           'The cluster is still yours to practice on. Add `--explain` to a command to see how it is done in Proxmox itself.',
         exam: 'The exam is a night on call: `/pve learn exam`',
@@ -49,6 +51,7 @@ export default defineCommand({
       args: {},
       strings: {
         complete: 'Aprobaste las {count} lecciones',
+        guidedComplete: 'Aprobaste la parte guiada de las {count} lecciones',
         practice:
           'El clúster sigue siendo tuyo para practicar. Agrega `--explain` a un comando para ver cómo se hace directamente en Proxmox.',
         exam: 'El examen es una noche de guardia: `/pve learn exam`',
@@ -90,15 +93,15 @@ export default defineCommand({
     const paragraphs = lessons
       .filter((lesson) => !hasPassed(progress, lesson))
       .map((lesson) => translate('extra', { title: lesson.title[language], number: lessonNumber(lesson, lessons) }))
-    paragraphs.push(...describeOpenChallenges(progress, lessons, language))
-    if (!progress.exams?.length) paragraphs.push(translate('exam'))
+    const examGrade = markExam(progress)?.grade
+    if (examGrade === undefined) paragraphs.push(translate('exam'))
+
+    const isCoursePassed = isPassing(averageGrade(progress, lessons)) && examGrade !== undefined && isPassing(examGrade)
 
     return answer({
-      title: translate('complete', { count: listRequired(lessons).length }),
-      state: 'ok',
-      text: [...paragraphs, translate('practice')].join('\n\n'),
-      fields: listTotals(progress, lessons, language),
-      table: lessonsTable(progress, lessons, language),
+      title: translate(isCoursePassed ? 'complete' : 'guidedComplete', { count: listRequired(lessons).length }),
+      state: isCoursePassed ? 'ok' : 'info',
+      ...summarizeProgress(progress, lessons, [...paragraphs, translate('practice')], language),
       actions: learnButtons(['progress'], language),
     })
   },

@@ -1,8 +1,9 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { learnButtons } from '../../src/features/course/cards.ts'
+import { markExam } from '../../src/features/course/grades.ts'
 import { hasPassed, listRequired, requireStudent } from '../../src/features/course/progress.ts'
-import { describeOpenChallenges, lessonsTable, listTotals } from '../../src/features/course/summary.ts'
+import { summarizeProgress } from '../../src/features/course/summary.ts'
 
 export default defineCommand({
   aliases: { es: ['progreso', 'avance'] },
@@ -12,7 +13,7 @@ export default defineCommand({
   args: z.object({}),
   text: {
     en: {
-      summary: 'List the lessons, which of them you have passed, and your grades',
+      summary: 'List the lessons, which of them you have passed, and your grades with their points',
       args: {},
       strings: {
         title: '{passed} of {count} lessons passed',
@@ -20,7 +21,7 @@ export default defineCommand({
       },
     },
     es: {
-      summary: 'Listar las lecciones, cuáles aprobaste y tus notas',
+      summary: 'Listar las lecciones, cuáles aprobaste y tus notas con sus puntos',
       args: {},
       strings: {
         title: '{passed} de {count} lecciones aprobadas',
@@ -40,12 +41,11 @@ export default defineCommand({
 
     const required = listRequired(lessons)
     const passed = required.filter((lesson) => hasPassed(progress, lesson))
+    const hasExamGrade = markExam(progress)?.grade !== undefined
     return answer({
       title: translate('title', { passed: passed.length, count: required.length }),
-      text: [translate('jump'), ...describeOpenChallenges(progress, lessons, language)].join('\n\n'),
-      fields: listTotals(progress, lessons, language),
-      table: lessonsTable(progress, lessons, language),
-      actions: learnButtons(['start'], language),
+      ...summarizeProgress(progress, lessons, [translate('jump')], language),
+      actions: learnButtons(hasExamGrade ? ['start', 'exam result'] : ['start'], language),
     })
   },
 })

@@ -13,12 +13,14 @@ import type { Language } from '../../core/language.ts'
 import { conversationOf, isCourseChannel } from '../../features/course/classroom/conversation.ts'
 import {
   abbreviateEntry,
+  describeResult,
   type Entry,
   explainSigns,
   gradebookStrings,
   gradeStudent,
 } from '../../features/course/classroom/gradebook.ts'
 import { countPassed, countRequired, numberTitles, progressTable } from '../../features/course/classroom/results.ts'
+import { isPassing, passMark } from '../../features/course/grades.ts'
 import { viewOpenPart } from '../../features/course/parts/open-part.ts'
 import { complete } from '../../syntax/complete.ts'
 import { admit, type ClassKeys, teacherIdentity } from './admission.ts'
@@ -112,7 +114,13 @@ function createClassroomPorts(registry: Registry): ClassroomPorts {
       const students = registry.students()
       const personalPins = students.flatMap(({ name, personalPin }) => (personalPin ? [[name, personalPin]] : []))
       const table = progressTable(students, registry.lessons, language)
-      return { size: registry.size, table, personalPins, identities: students.map(({ identity }) => identity) }
+      const identities = students.map(({ identity }) => identity)
+      const notJoined = students
+        .filter(({ listing, personalPin }) => listing && !personalPin)
+        .map(({ identity }) => identity)
+      const exam = registry.exam.state()
+      const examText = gradebookStrings[language].examStates[exam]
+      return { size: registry.size, table, personalPins, identities, notJoined, exam, examText }
     },
     gradebook(language) {
       if (!registry.isOpen) throw new ApiFault('class-elsewhere')
@@ -127,15 +135,21 @@ function createClassroomPorts(registry: Registry): ClassroomPorts {
 }
 
 function describeGradebook(registry: Registry, language: Language): Gradebook {
-  const describeEntry = (entry: Entry): GradebookEntry => ({
-    ...entry,
-    sign: abbreviateEntry(entry),
-    stageText: gradebookStrings[language].stages[entry.stage],
-  })
+  function describeEntry(entry: Entry): GradebookEntry {
+    const { challenge: _challenge, ...marks } = entry
+    return {
+      ...marks,
+      sign: abbreviateEntry(entry),
+      stageText: gradebookStrings[language].stages[entry.stage],
+      isPassed: entry.grade === undefined ? undefined : isPassing(entry.grade),
+      resultText: describeResult(entry, language),
+    }
+  }
 
   const students = registry.students().map((student) => {
     const row = gradeStudent(student, registry.lessons)
-    return { ...row, lessons: row.lessons.map(describeEntry), exam: describeEntry(row.exam) }
+    const lessons = row.lessons.map(describeEntry)
+    return { ...row, lessons, exam: describeEntry(row.exam), isMeanPassed: isPassing(row.mean) }
   })
-  return { titles: numberTitles(registry.lessons, language), signs: explainSigns(language), students }
+  return { titles: numberTitles(registry.lessons, language), signs: explainSigns(language), passMark, students }
 }

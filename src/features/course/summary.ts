@@ -1,13 +1,47 @@
-/** What a student has achieved, for `learn progress` and the end of the course. */
+/**
+ * What a student has achieved, for `learn progress` and the end of the course.
+ *
+ * A lesson has two results: its guided part is passed or not, and its challenge has a grade, which may fail. The card
+ * names the part beside each.
+ */
 import { interpolate, type Language } from '../../core/language.ts'
-import type { Field, Table } from '../../core/message.ts'
+import type { Abridged, Field, Message, Table } from '../../core/message.ts'
+import { tableOf } from '../../core/table.ts'
 import type { Progress } from './classroom/student.ts'
 import { averageGrade, gradeChallenge, markExam, markLesson } from './grades.ts'
 import type { Lesson } from './lesson.ts'
 import { hasPassed, listRequired, resultOf } from './progress.ts'
 import { courseTexts } from './texts.ts'
+import { describePassMark, describeVerdict, explainChallenge, toneOfGrade } from './verdict.ts'
 
-export function lessonsTable(progress: Progress, lessons: readonly Lesson[], language: Language): Table {
+/** The body of the card. @param advice the paragraphs that follow those about the grades */
+export function summarizeProgress(
+  progress: Progress,
+  lessons: readonly Lesson[],
+  advice: readonly string[],
+  language: Language,
+): Abridged & Pick<Message, 'abridged'> {
+  const texts = courseTexts[language].summary
+  const examGrade = markExam(progress)?.grade
+
+  const paragraphs = [
+    `${texts.parts} ${describePassMark(language)}`,
+    ...describeOpenChallenges(progress, lessons, language),
+  ]
+  if (examGrade !== undefined) {
+    paragraphs.push(interpolate(texts.examResult, { verdict: describeVerdict(examGrade, language) }))
+  }
+
+  const text = [...paragraphs, ...advice].join('\n\n')
+  const fields = listTotals(progress, lessons, language)
+  const table = lessonsTable(progress, lessons, language)
+
+  // Programs find the column of the guided part under the heading "State".
+  const columns = table.columns.map((heading) => (heading === texts.state ? texts.guided : heading))
+  return { text, fields, table, abridged: { text, fields, table: { ...table, columns } } }
+}
+
+function lessonsTable(progress: Progress, lessons: readonly Lesson[], language: Language): Table {
   const texts = courseTexts[language].summary
   const describeState = (lesson: Lesson): string => {
     if (hasPassed(progress, lesson)) return texts.passed
@@ -16,28 +50,34 @@ export function lessonsTable(progress: Progress, lessons: readonly Lesson[], lan
   }
 
   const rows = lessons.map((lesson, index) => {
-    const grade = gradeChallenge(resultOf(progress, lesson).challenge)
-    return [`${index + 1}. ${lesson.title[language]}`, describeState(lesson), grade === undefined ? '-' : `${grade}/10`]
+    const { challenge } = resultOf(progress, lesson)
+    const grade = gradeChallenge(challenge)
+    return [
+      `${index + 1}. ${lesson.title[language]}`,
+      describeState(lesson),
+      grade === undefined ? '-' : { text: `${grade}/10`, tone: toneOfGrade(grade) },
+      explainChallenge(challenge, language) ?? '',
+    ]
   })
-  return { columns: [texts.lesson, texts.state, texts.grade], rows }
+  return tableOf([texts.lesson, texts.state, texts.grade, texts.result], rows)
 }
 
-export function listTotals(progress: Progress, lessons: readonly Lesson[], language: Language): Field[] {
+function listTotals(progress: Progress, lessons: readonly Lesson[], language: Language): Field[] {
   const texts = courseTexts[language].summary
   const marks = Object.values(progress.results).map(markLesson)
-  const outOfTen = (grade: number): string => `${grade}/10`
-  const examGrade = markExam(progress)?.grade
+  const gradeField = (name: string, grade: number | undefined): Field =>
+    grade === undefined ? { name, value: '-' } : { name, value: `${grade}/10`, tone: toneOfGrade(grade) }
 
   return [
-    { name: texts.average, value: outOfTen(averageGrade(progress, lessons)) },
-    { name: texts.exam, value: examGrade === undefined ? '-' : outOfTen(examGrade) },
+    gradeField(texts.average, averageGrade(progress, lessons)),
+    gradeField(texts.exam, markExam(progress)?.grade),
     { name: texts.hints, value: String(marks.reduce((sum, { hintCount }) => sum + hintCount, 0)) },
     { name: texts.minutes, value: String(marks.reduce((sum, { minutes }) => sum + minutes, 0)) },
   ]
 }
 
 /** Names the required challenges that are still to do after their guided parts. It is one paragraph, or none. */
-export function describeOpenChallenges(progress: Progress, lessons: readonly Lesson[], language: Language): string[] {
+function describeOpenChallenges(progress: Progress, lessons: readonly Lesson[], language: Language): string[] {
   const ungraded = listRequired(lessons).filter(
     (lesson) =>
       lesson.drawChallenge && hasPassed(progress, lesson) && !resultOf(progress, lesson).challenge?.firstAnswer,

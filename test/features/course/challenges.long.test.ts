@@ -108,7 +108,7 @@ describe('one challenge', () => {
 
   test('keeps its names after a reset, and after a visit to the guided part', async () => {
     expect((await eva.say('aprender reiniciar')).message.text).toBe(opened.message.text)
-    expect((await eva.say('aprender empezar 1')).message.title).toContain('Lección 1 de 12')
+    expect((await eva.say('aprender empezar 1')).message.title).toContain('Lección 1 de 13')
     expect((await eva.say('aprender reto')).message.text).toBe(opened.message.text)
   })
 
@@ -135,7 +135,7 @@ describe('one challenge', () => {
     expect(graded.message.title).toBe('Reto 1: 5 de 10')
     expect(graded.message.text).toContain('La respuesta correcta: Solo de')
     expect((await eva.say(findLetter(question, 'Solo de'))).message.error?.code).toBe('already-answered')
-    expect((await eva.say('aprender progreso')).message.table!.rows[0]!.at(-1)).toBe('5/10')
+    expect((await eva.say('aprender progreso')).message.table!.rows[0]![2]).toBe('5/10')
   })
 
   test('is followed by a summary that names the challenges still to do, and the exam', async () => {

@@ -139,6 +139,10 @@ export interface Lesson {
   task: string
   formatted?: { explanation?: TextNode[]; task?: TextNode[] }
   isPassed: boolean
+  /** The challenge or the exam has a grade below the pass mark. */
+  isFailed?: boolean
+  /** What it costs to cut the power or the network of a node. Only a running exam has it. */
+  cutWarning?: string
   buttons: { label: string; line: string }[]
 }
 
@@ -148,8 +152,13 @@ export interface Roster {
   table: Table
   /** The account of the student in each row of the table. */
   identities: string[]
+  /** The accounts of those on the class list who have not joined yet. */
+  notJoined: string[]
   /** Rows of a name and its PIN. */
   personalPins: string[][]
+  /** `automatic`: each student's first exam counts, whenever they take it. */
+  exam: 'automatic' | 'open' | 'closed'
+  examText: string
   invitation?: Invitation
 }
 
@@ -159,6 +168,8 @@ export interface Gradebook {
   titles: string[]
   /** Each sign that stands in place of a grade, with its meaning. */
   signs: string[]
+  /** The lowest grade that passes, out of 10. */
+  passMark: number
   students: GradedStudent[]
 }
 
@@ -168,6 +179,7 @@ export interface GradedStudent {
   lessons: GradebookEntry[]
   exam: GradebookEntry
   mean: number
+  isMeanPassed: boolean
 }
 
 export interface GradebookEntry {
@@ -176,6 +188,10 @@ export interface GradebookEntry {
   /** The grade, or the sign of the stage. */
   sign: string
   grade: number | undefined
+  /** Undefined without a grade. */
+  isPassed: boolean | undefined
+  /** Whether the grade passes, and for a challenge how it came about. */
+  resultText: string | undefined
   hintCount: number
   wrongAnswerCount: number
   minutes: number

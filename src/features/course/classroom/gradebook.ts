@@ -5,12 +5,15 @@
  * A lesson has a guided part, which is passed without a grade, and usually a challenge, which is graded from 0 to 10.
  * Until there is a grade, a cell shows a sign for the stage, such as `✓` for a passed guided part.
  */
-import { defineTexts, type Language } from '../../../core/language.ts'
-import type { Table } from '../../../core/message.ts'
-import { averageGrade, type Marks, markExam, markLesson } from '../grades.ts'
+import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
+import type { Message, Table } from '../../../core/message.ts'
+import { tableOf } from '../../../core/table.ts'
+import { explainCountedExam } from '../exam/result-card.ts'
+import { averageGrade, isPassing, type Marks, markExam, markLesson } from '../grades.ts'
 import type { Lesson } from '../lesson.ts'
+import { describePassMark, describeVerdict, explainChallenge, toneOfGrade } from '../verdict.ts'
 import { numberTitles } from './results.ts'
-import type { LessonResult, Progress } from './student.ts'
+import type { ChallengeResult, LessonResult, Progress } from './student.ts'
 import type { StudentRecord } from './student-files.ts'
 
 /**
@@ -23,6 +26,7 @@ export interface Entry extends Marks {
   stage: Stage
   /** ISO 8601: when the guided part was passed. */
   passedAt?: string | undefined
+  challenge?: ChallengeResult | undefined
 }
 
 export interface GradebookRow {
@@ -42,9 +46,18 @@ export const gradebookStrings = defineTexts({
     exam: 'Exam',
     grade: 'Grade',
     grades: 'Grades',
+    result: 'Result',
     hints: 'Hints',
+    allHints: 'Hints, with free ones',
     wrongAnswers: 'Wrong answers',
     minutes: 'Minutes',
+    ofStudent: 'Grades of {name}',
+    meanRule: 'The mean is that of the required challenges, without the exam. One that is not done counts as 0.',
+    examStates: {
+      automatic: "Each student's first exam counts, whenever they take it.",
+      open: 'The exam is open.',
+      closed: 'The exam is closed, so a new attempt is practice unless you have allowed a retake.',
+    },
     stages: {
       'not-begun': 'not begun',
       begun: 'begun',
@@ -61,9 +74,18 @@ export const gradebookStrings = defineTexts({
     exam: 'Examen',
     grade: 'Nota',
     grades: 'Notas',
+    result: 'Resultado',
     hints: 'Pistas',
+    allHints: 'Pistas, con las gratis',
     wrongAnswers: 'Respuestas incorrectas',
     minutes: 'Minutos',
+    ofStudent: 'Notas de {name}',
+    meanRule: 'El promedio es el de los retos obligatorios, sin el examen. Un reto sin nota cuenta como 0.',
+    examStates: {
+      automatic: 'Cuenta el primer examen de cada estudiante, sin importar cuándo lo dé.',
+      open: 'El examen está abierto.',
+      closed: 'El examen está cerrado: un intento nuevo es práctica, salvo que hayas permitido repetirlo.',
+    },
     stages: {
       'not-begun': 'sin empezar',
       begun: 'en curso',
@@ -93,7 +115,8 @@ function buildLessonEntry({ results, lessonId }: Progress, { id, drawChallenge }
 
   const marks = markLesson(result)
   const isComplete = !drawChallenge && result.passedAt !== undefined && marks.grade === undefined
-  return { ...marks, stage: isComplete ? 'passed' : findStage(result, marks), passedAt: result.passedAt }
+  const stage = isComplete ? 'passed' : findStage(result, marks)
+  return { ...marks, stage, passedAt: result.passedAt, challenge: result.challenge }
 }
 
 function findStage({ challenge, passedAt }: LessonResult, { grade }: Marks): Stage {
@@ -108,6 +131,12 @@ function buildExamEntry(progress: Progress): Entry {
   return { ...marks, stage: marks.grade === undefined ? 'begun' : 'graded' }
 }
 
+/** Says whether the grade passes, and for a challenge how it came about. Without a grade there is nothing to say. */
+export function describeResult({ grade, challenge }: Entry, language: Language): string | undefined {
+  if (grade === undefined) return undefined
+  return explainChallenge(challenge, language) ?? describeVerdict(grade, language)
+}
+
 const stageSigns = { 'not-begun': '–', begun: '…', 'guided-passed': '✓', 'in-challenge': '▸', graded: '', passed: '✓' }
 
 /** The grade, or the sign of the stage before it. */
@@ -119,27 +148,59 @@ export function explainSigns(language: Language): string[] {
   return stages.map((stage) => `${stageSigns[stage]} ${gradebookStrings[language].stages[stage]}`)
 }
 
-/** The lessons share one column, because a phone has no room for more, and Slack takes 20 at most. */
-export function classGradesTable(rows: readonly GradebookRow[], language: Language): Table {
+/**
+ * The lessons share one column, because a phone has no room for more, and Slack takes 20 at most.
+ * @param failedSign follows each grade below the pass mark. Programs read the table without one.
+ */
+export function classGradesTable(rows: readonly GradebookRow[], language: Language, failedSign = ''): Table {
   const strings = gradebookStrings[language]
+  const signOf = (grade: number | undefined): string => (grade === undefined || isPassing(grade) ? '' : failedSign)
+  const writeEntry = (entry: Entry): string => abbreviateEntry(entry) + signOf(entry.grade)
+
   return {
     columns: [strings.student, strings.mean, strings.exam, strings.grades],
     rows: rows.map(({ name, mean, exam, lessons }) => [
       name,
-      mean.toFixed(1),
-      abbreviateEntry(exam),
-      lessons.map(abbreviateEntry).join(' '),
+      mean.toFixed(1) + signOf(mean),
+      writeEntry(exam),
+      lessons.map(writeEntry).join(' '),
     ]),
   }
 }
 
-export function studentGradesTable(row: GradebookRow, lessons: readonly Lesson[], language: Language): Table {
+/** All grades of one student, and how each came about. */
+export function studentGradesCard(student: StudentRecord, lessons: readonly Lesson[], language: Language): Message {
+  const strings = gradebookStrings[language]
+  const row = gradeStudent(student, lessons)
+  const exam = explainCountedExam(student.progress, language)
+
+  const paragraphs = [`${strings.meanRule} ${describePassMark(language)}`]
+  if (exam) paragraphs.unshift(`${exam.title}\n${quoteCommands(exam.text)}`)
+
+  const text = paragraphs.join('\n\n')
+  const fields = [{ name: strings.mean, value: row.mean.toFixed(1), tone: toneOfGrade(row.mean) }]
+  const table = studentGradesTable(row, lessons, language)
+
+  // The hints that cost points are named in the result. Programs find the sum of both parts under the heading "Hints".
+  const columns = table.columns.map((heading) => (heading === strings.hints ? strings.allHints : heading))
+  const title = interpolate(strings.ofStudent, { name: row.name })
+  return { title, state: 'info', text, fields, table, abridged: { text, fields, table: { ...table, columns } } }
+}
+
+/** A repair is meant for the student's simulated cluster. A teacher's click on it could reach a real one. */
+const quoteCommands = (text: string): string => text.replace(/`\/pve ([^`\n]+)`/g, '«$1»')
+
+function studentGradesTable(row: GradebookRow, lessons: readonly Lesson[], language: Language): Table {
   const strings = gradebookStrings[language]
   const titles = [...numberTitles(lessons, language), strings.exam]
 
-  const rows = [...row.lessons, row.exam].map(({ stage, grade, hintCount, wrongAnswerCount, minutes }, index) => {
+  const rows = [...row.lessons, row.exam].map((entry, index) => {
+    const { stage, grade, hintCount, wrongAnswerCount, minutes } = entry
     const counts = [hintCount, wrongAnswerCount, minutes].map((count) => (stage === 'not-begun' ? '' : String(count)))
-    return [titles[index]!, String(grade ?? strings.stages[stage]), ...counts]
+    const gradeCell = grade === undefined ? strings.stages[stage] : { text: String(grade), tone: toneOfGrade(grade) }
+    return [titles[index]!, gradeCell, ...counts, describeResult(entry, language) ?? '']
   })
-  return { columns: [strings.lesson, strings.grade, strings.hints, strings.wrongAnswers, strings.minutes], rows }
+
+  const { lesson, grade, hints, wrongAnswers, minutes, result } = strings
+  return tableOf([lesson, grade, hints, wrongAnswers, minutes, result], rows, [lesson, grade, result])
 }

@@ -5,8 +5,10 @@
 import type { Cell, Row } from 'write-excel-file/node'
 import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
 import { toWallClock } from '../../../core/values/wall-clock.ts'
+import { isPassing } from '../grades.ts'
 import type { Lesson } from '../lesson.ts'
-import { type Entry, type GradebookRow, gradebookStrings } from './gradebook.ts'
+import { describePassMark } from '../verdict.ts'
+import { describeResult, type Entry, type GradebookRow, gradebookStrings } from './gradebook.ts'
 import { numberTitles } from './results.ts'
 
 const sheetStrings = defineTexts({
@@ -37,13 +39,14 @@ export async function writeWorkbook(
     strings.stage,
     ...countHeadings,
     interpolate(strings.passedAt, { tz }),
+    `${strings.result}. ${describePassMark(language)}`,
   ]
   const detailRows = students.flatMap(({ name, lessons: entries, exam }) =>
     [...entries, exam].map((entry, index) => [
       textCell(name),
       textCell(titles[index] ?? strings.exam),
       textCell(strings.stages[entry.stage]),
-      ...entryCells(entry, tz),
+      ...entryCells(entry, { language, tz }),
     ]),
   )
 
@@ -61,15 +64,25 @@ function layOutSheet(sheet: string, headings: string[], rows: Row[], firstWidths
   return { sheet, data: [header, ...rows], columns, stickyRowsCount: 1, stickyColumnsCount: 1 }
 }
 
-function entryCells({ stage, grade, hintCount, wrongAnswerCount, minutes, passedAt }: Entry, tz: string): Row {
+function entryCells(entry: Entry, { language, tz }: Locale): Row {
+  const { stage, grade, hintCount, wrongAnswerCount, minutes, passedAt } = entry
   if (stage === 'not-begun') return []
-  return [gradeCell(grade), hintCount, wrongAnswerCount, minutes, timeCell(passedAt, tz)]
+
+  const result = describeResult(entry, language)
+  const resultCell = result === undefined ? null : textCell(result)
+  return [gradeCell(grade), hintCount, wrongAnswerCount, minutes, timeCell(passedAt, tz), resultCell]
 }
 
 /** The format `@` keeps a name such as `=1+1` or `007` a text also after somebody has edited its cell. */
 const textCell = (value: string): Cell => ({ value, type: String, format: '@' })
 
-const gradeCell = (value: number | undefined): Cell => (value === undefined ? null : { value, format: '0.0' })
+/** Excel's own colours for a bad value. */
+const failedStyle = { textColor: '#9C0006', backgroundColor: '#FFC7CE' }
+
+function gradeCell(value: number | undefined): Cell {
+  if (value === undefined) return null
+  return isPassing(value) ? { value, format: '0.0' } : { value, format: '0.0', ...failedStyle }
+}
 
 /** The times of a workbook have no zone, and the library writes a date as UTC. So it is given what the local clock showed. */
 function timeCell(iso: string | undefined, tz: string): Cell {

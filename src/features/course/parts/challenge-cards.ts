@@ -3,13 +3,14 @@
  * and the grade.
  */
 import { interpolate, type Language } from '../../../core/language.ts'
-import type { Message } from '../../../core/message.ts'
+import type { Field, Message } from '../../../core/message.ts'
 import { describeQuestion, learnButtons } from '../cards.ts'
 import type { ChallengeResult } from '../classroom/student.ts'
-import { countChallengeHints, gradeChallenge, points, scoreGoal } from '../grades.ts'
+import { countChallengeHints, gradeChallenge, isPassing, points, scoreGoal } from '../grades.ts'
 import type { Lesson, Task } from '../lesson.ts'
 import { toCardText } from '../lessons/markdown.ts'
 import { courseTexts } from '../texts.ts'
+import { describePassMark, describeVerdict } from '../verdict.ts'
 
 /** The challenge of one student in one lesson. */
 export interface Challenge {
@@ -39,12 +40,15 @@ export function challengeCard(challenge: Challenge, language: Language): Message
   }
 }
 
-/** Says how many points can still be reached, or that the grade is final. */
+/** Says how many points can still be reached, or that the grade is final, and what the pass mark is. */
 export function describeStanding({ result }: Challenge, language: Language): string {
   const texts = courseTexts[language].challenge
   const grade = result.firstAnswer === undefined ? undefined : gradeChallenge(result)
-  if (grade !== undefined) return interpolate(texts.isGraded, { grade })
-  return interpolate(texts.standing, { used: countChallengeHints(result), best: scoreGoal(result) + points.question })
+  const standing =
+    grade === undefined
+      ? interpolate(texts.standing, { used: countChallengeHints(result), best: scoreGoal(result) + points.question })
+      : interpolate(texts.isGraded, { grade, verdict: describeVerdict(grade, language) })
+  return `${standing} ${describePassMark(language)}`
 }
 
 export function challengeQuestionCard({ number, task }: Challenge, language: Language): Message {
@@ -57,16 +61,17 @@ export function gradeCard({ number, result }: Challenge, paragraphs: readonly st
   const grade = gradeChallenge(result)!
   const goalPoints = scoreGoal(result)
 
-  const fields = [
+  const fields: Field[] = [
     { name: texts.goalField, value: `${goalPoints}/${points.goal}` },
     { name: texts.questionField, value: `${grade - goalPoints}/${points.question}` },
     { name: texts.hintsField, value: String(result.hintCount) },
   ]
   if (result.givenLines.length > 0) fields.push({ name: texts.givenField, value: String(result.givenLines.length) })
+  fields.push({ name: texts.resultField, value: `${describeVerdict(grade, language)}. ${describePassMark(language)}` })
 
   return {
     title: interpolate(texts.gradeTitle, { number, grade }),
-    state: result.firstAnswer === 'right' ? 'ok' : 'warning',
+    state: isPassing(grade) ? 'ok' : 'warning',
     text: paragraphs.filter(Boolean).join('\n\n'),
     fields,
     actions: learnButtons(['next', 'progress'], language),

@@ -108,6 +108,15 @@ test('grades are numbers in the workbook, and a lesson without one is empty', as
   expect(cells.F2).toBeUndefined()
 })
 
+test('the workbook names the pass mark, and says whether each grade passes and how it came about', async () => {
+  const cells = await exportCells(studentWith('Ana', { results: { l1: gradedResult(2, 1) } }), 2)
+  expect(cells).toMatchObject({
+    D2: 6,
+    I1: 'Resultado. La nota mínima es 7 de 10.',
+    I2: 'no aprobado: meta 3/7 (pistas: 2), pregunta 3/3',
+  })
+})
+
 test("a time in the workbook is a date on the teacher's clock", async () => {
   const cells = await exportCells(finishedStudent('Ana', lessons), 2, 'America/Guayaquil')
   const daysSince1900 = (Date.UTC(2026, 2, 3, 21, 5) - Date.UTC(1899, 11, 30)) / 86_400_000

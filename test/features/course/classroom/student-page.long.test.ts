@@ -40,7 +40,7 @@ async function enter({ name, ...viewport }: (typeof screens)[number], suffix: st
 }
 
 /** A phone shows one tab at a time. */
-async function show(page: Page, tab: 'Chat' | 'Lección'): Promise<void> {
+async function show(page: Page, tab: 'Chat' | 'Lección' | 'Clúster'): Promise<void> {
   if (page.viewportSize()!.width < 760) await page.locator('.tabs').getByText(tab).click()
 }
 
@@ -95,7 +95,7 @@ describe.skipIf(!hasBrowser)("a student's page", () => {
     '$width px wide shows a lesson once, with its picture, and grades its challenge',
     async (screen) => {
       const page = await enter(screen, 'Lección')
-      const lesson = await type(page, 'aprender empezar', 'Lección 1 de 13')
+      const lesson = await type(page, 'aprender empezar', /Lección 1 de \d+/)
       await page.locator('.panel h2', { hasText: 'Por qué converger' }).waitFor({ state: 'attached' })
       expect(await page.getByText('Una tienda pequeña').filter({ visible: true }).count()).toBe(1)
       expect(await lesson.getByRole('img', { name: /web1/ }).isVisible()).toBe(true)
@@ -127,30 +127,66 @@ describe.skipIf(!hasBrowser)("a student's page", () => {
       const letter = /^(\w)\) Solo de/m.exec(await question.locator('.text').innerText())![1]!
       await question.getByRole('button', { name: letter, exact: true }).click()
       await findCard(page, 'Reto 1: 10 de 10').waitFor()
+      await page.locator('.passed', { hasText: 'Aprobada' }).waitFor({ state: 'attached' })
+      await (await type(page, 'aprender progreso', 'lecciones aprobadas')).getByText('meta 7/7, pregunta 3/3').waitFor()
       await expectReadable(page)
     },
   )
 
-  test.for(screens)('$width px wide keeps the exam through a reload, and shows its result', async (screen) => {
-    const page = await enter(screen, 'Examen')
-    await (await type(page, 'examen', 'Empezar el examen')).getByRole('button', { name: 'Confirmar' }).click()
-    const exam = findCard(page, 'Examen: una noche de guardia')
-    const [, vm] = /sin bloqueos: (\w+)/.exec((await exam.locator('.text').first().textContent())!)!
-    await expectReadable(page)
-    await type(page, `aprender reportar congelada ${vm}`, 'Anotado')
+  test.for(screens)(
+    '$width px wide keeps an exam through a reload, asks before a cut, and fails it',
+    async (screen) => {
+      const page = await enter(screen, 'Examen')
+      await (await type(page, 'examen', 'Empezar el examen')).getByRole('button', { name: 'Confirmar' }).click()
+      const exam = findCard(page, 'Examen: una noche de guardia')
+      const [, vm] = /sin bloqueos: (\w+)/.exec((await exam.locator('.text').first().textContent())!)!
+      await expectReadable(page)
+      await type(page, `aprender reportar congelada ${vm}`, 'Anotado')
 
-    await page.reload()
-    await show(page, 'Lección')
-    await page.locator('.panel').getByText(vm!).first().waitFor()
-    await expectReadable(page)
-    await page.locator('.panel').getByRole('button', { name: 'Entregar' }).click()
-    await show(page, 'Chat')
-    await page.getByRole('button', { name: 'Confirmar' }).click()
-    await findCard(page, /Resultado del examen: [\d.,]+ de 10/)
-      .getByText(/Encontradas: [01] de 3/)
-      .waitFor()
-    await expectReadable(page)
-  })
+      await page.reload()
+      await show(page, 'Lección')
+      await page.locator('.panel').getByText(vm!).first().waitFor()
+      await expectReadable(page)
+
+      await show(page, 'Clúster')
+      const cutPower = page.getByRole('button', { name: /: Cortar energía$/ }).first()
+      const question = page.getByRole('group', { name: (await cutPower.getAttribute('aria-label'))! })
+
+      // The cut does not reach the cluster, which could not be read and handed in right after one.
+      const changes: string[] = []
+      await page.route(/\/lab\/nodes\//, (route) => {
+        changes.push(route.request().postData()!)
+        return route.fulfill({ json: {} })
+      })
+
+      await cutPower.click()
+      expect(await question.getByRole('alert').textContent()).toMatch(/punto/)
+      await question.getByRole('button', { name: 'Cancelar' }).click()
+      await question.waitFor({ state: 'hidden' })
+      expect(changes).toEqual([])
+
+      await cutPower.click()
+      await Promise.all([
+        page.waitForResponse(/\/lab\/nodes\//),
+        question.getByRole('button', { name: 'Cortar energía de todos modos' }).click(),
+      ])
+      expect(changes).toEqual([expect.stringContaining('"power":"off"')])
+
+      await show(page, 'Lección')
+      await page.locator('.panel').getByRole('button', { name: 'Entregar' }).click()
+      await show(page, 'Chat')
+      await page.getByRole('button', { name: 'Confirmar' }).click()
+      await findCard(page, /Resultado del examen: [\d.,]+ de 10/)
+        .getByText(/Encontradas: [01] de 3/)
+        .waitFor()
+      await expectReadable(page)
+
+      await show(page, 'Lección')
+      await page.locator('.not-passed', { hasText: 'No aprobada' }).waitFor()
+      expect(await page.locator('.passed').count()).toBe(0)
+      await expectReadable(page)
+    },
+  )
 
   test("shows the Markdown of a teacher's lesson, and its HTML as text", async () => {
     const page = await enter(screens[0]!, 'Propia')

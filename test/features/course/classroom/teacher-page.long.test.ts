@@ -5,19 +5,21 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startClass } from '../../../../src/app/bot/class.ts'
 import { readEnvironment } from '../../../../src/config.ts'
+import type { Listing } from '../../../../src/features/course/class-list/listing.ts'
 import { StudentFiles } from '../../../../src/features/course/classroom/student-files.ts'
 import { readBuiltInLessons } from '../../../../src/features/course/lessons/lesson-folder.ts'
 import { hasBrowser, startBrowser } from '../../../chat/web/browser.ts'
 import { findFreePort } from '../../../fixtures/free-port.ts'
 import { barriers } from '../../../fixtures/readable.ts'
 import { TestRedis } from '../../../fixtures/test-redis.ts'
-import { finishedStudent } from './graded-students.ts'
+import { finishedStudent, studentWith } from './graded-students.ts'
 
 const lessons = readBuiltInLessons()
 
 const laptop = { width: 1366, height: 768 }
 const phone = { width: 390, height: 844 }
 const longName = 'María Fernanda Peñaherrera Villavicencio'
+const namesakes = ['Eva Paz (0102)', 'Eva Paz (0103)']
 
 let testRedis: TestRedis
 let running: Awaited<ReturnType<typeof startClass>>
@@ -46,8 +48,13 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
     testRedis = await TestRedis.start()
     const files = new StudentFiles(join(testRedis.folder, 'students'), () => {})
     await files.readRecords()
-    const names = [longName, ...Array.from({ length: 27 }, (_, index) => `Estudiante ${index + 1}`)]
+    const names = [longName, ...Array.from({ length: 25 }, (_, index) => `Estudiante ${index + 1}`)]
     for (const name of names) await files.saveRecord(finishedStudent(name, lessons))
+
+    const listed = (name: string, listing: Listing) => ({ ...studentWith(name, { results: {} }), listing })
+    await files.saveRecord(listed(namesakes[0]!, { name: 'Eva Paz', idNumber: '0102' }))
+    await files.saveRecord(listed(namesakes[1]!, { name: 'Eva Paz', idNumber: '0103' }))
+    await files.saveRecord(listed('Ana', { name: 'Ana', idNumber: '0104' }))
 
     // This student's counts are wider than their columns.
     const slow = finishedStudent('Luis', lessons)
@@ -87,9 +94,15 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
     expect(await measureHiddenWidth('.progress-sheet')).toBe(0)
     expect(await barriers(teacher)).toEqual([])
 
+    for (const name of namesakes) await teacher.getByRole('rowheader', { name: `${name} aún no entra` }).waitFor()
+    expect(await teacher.getByText('aún no entra').count()).toBe(namesakes.length)
+
     await teacher.getByRole('button', { name: 'Notas', exact: true }).click()
     const row = teacher.getByRole('row', { name: longName })
     await row.getByRole('cell', { name: 'nota 8; pistas: 2, respuestas incorrectas: 2, minutos: 26' }).waitFor()
+    const failed = row.getByRole('cell', { name: 'no aprobado: meta 3/7 (pistas: 2), pregunta 3/3' }).first()
+    expect(await failed.locator('strong').textContent()).toBe('6✗')
+    expect(await teacher.locator('.legend').textContent()).toContain('✗ no llega a la nota mínima de 7')
     expect(await row.getByRole('cell').count()).toBe(lessons.length + 2)
     expect(await measureHiddenWidth('.grade-sheet')).toBe(0)
     expect(await barriers(teacher)).toEqual([])
@@ -114,6 +127,11 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
     expect(download.suggestedFilename()).toBe('notas.xlsx')
     expect(texts).toContain(longName)
     expect(texts).toContain('America/Guayaquil')
+  })
+
+  test.each(['Moodle', 'Canvas'])('a button asks for the export to %s', async (platform) => {
+    await teacher.getByRole('button', { name: `Exportar para ${platform}` }).click()
+    await teacher.locator('.said', { hasText: `class export ${platform.toLowerCase()}` }).waitFor()
   })
 
   test.each([laptop, phone])("at $width px a student's chat is shown live, with nothing to click", async (viewport) => {
@@ -150,5 +168,18 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
 
     await news.getByRole('button', { name: 'Cerrar' }).click()
     await news.waitFor({ state: 'hidden' })
+  })
+
+  test('the exam is opened and closed with buttons, and its state is shown', async () => {
+    await showPanel(laptop)
+    const state = teacher.locator('.panel').getByRole('status')
+    await state.getByText('Cuenta el primer examen').waitFor()
+
+    await teacher.locator('.panel').getByRole('button', { name: 'Abrir el examen' }).click()
+    await state.getByText('El examen está abierto').waitFor()
+
+    await teacher.locator('.panel').getByRole('button', { name: 'Cerrar el examen' }).click()
+    await teacher.getByRole('button', { name: 'Confirmar' }).click()
+    await state.getByText('El examen está cerrado').waitFor()
   })
 })

@@ -81,8 +81,16 @@ test('the grades are shown for the class and for one student', async () => {
   ])
 
   const { message } = await teacher.say('clase notas ana')
-  expect(message.table?.columns).toEqual(['Lección', 'Nota', 'Pistas', 'Respuestas incorrectas', 'Minutos'])
-  expect(message.table?.rows.at(-1)).toEqual(['Examen', 'sin empezar', '', '', ''])
+  expect(message.table?.columns).toEqual([
+    'Lección',
+    'Nota',
+    'Pistas',
+    'Respuestas incorrectas',
+    'Minutos',
+    'Resultado',
+  ])
+  expect(message.table?.rows.at(-1)).toEqual(['Examen', 'sin empezar', '', '', '', ''])
+  expect((await teacher.say('class progress')).message.text).toMatch(/first exam counts|primer examen/)
 })
 
 test('a message reaches every student unchanged, names the teacher, and starts no cluster', async () => {

@@ -4,7 +4,7 @@
  * which real clusters are drawn. A cluster is "quorate" while a majority of its nodes' votes is present.
  */
 import type { VNode } from 'preact'
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { html } from '../html.ts'
 import { usePage } from '../page-context.ts'
 import { Segments } from '../sidebar.ts'
@@ -47,16 +47,44 @@ function getCondition({ power, network, online }: LabNode): PanelNode['condition
   return online ? 'online' : 'offline'
 }
 
+interface SwitchesProps {
+  node: LabNode
+  /** With it, a cut shows this price and asks first. */
+  cutWarning: string | undefined
+  changeLab: ChangeLab
+}
+
 /** Cuts and restores the power and the network of a simulated node. */
-export function Switches({ node, changeLab }: { node: LabNode; changeLab: ChangeLab }): VNode {
+export function Switches({ node, cutWarning, changeLab }: SwitchesProps): VNode {
   const strings = useClusterStrings()
-  const button = (icon: ClusterIconName, label: string, change: object) =>
+  const { cancel } = usePage().strings
+  const [askedCut, setAskedCut] = useState<{ label: string; change: object }>()
+
+  // A question must not come back with the next exam.
+  useEffect(() => setAskedCut(undefined), [cutWarning === undefined])
+
+  const apply = (change: object): void => {
+    setAskedCut(undefined)
+    changeLab(`nodes/${encodeURIComponent(node.name)}`, change)
+  }
+  const button = (icon: ClusterIconName, label: string, onClick: () => void): VNode =>
     html`<button type="button" class="button small" aria-label="${node.name}: ${label}"
-      onClick=${() => changeLab(`nodes/${encodeURIComponent(node.name)}`, change)}><${ClusterIcon} name=${icon} />${label}</button>`
+      onClick=${onClick}><${ClusterIcon} name=${icon} />${label}</button>`
+  const cutButton = (icon: ClusterIconName, label: string, change: object): VNode =>
+    button(icon, label, () => (cutWarning ? setAskedCut({ label, change }) : apply(change)))
+
   return html`<div class="switches">
-    ${node.power === 'on' ? button('power', strings.cutPower, { power: 'off' }) : button('power', strings.powerOn, { power: 'on' })}
-    ${node.network === 'up' ? button('network', strings.cutNetwork, { network: 'cut' }) : button('network', strings.mendNetwork, { network: 'up' })}
-  </div>`
+    ${node.power === 'on' ? cutButton('power', strings.cutPower, { power: 'off' }) : button('power', strings.powerOn, () => apply({ power: 'on' }))}
+    ${node.network === 'up' ? cutButton('network', strings.cutNetwork, { network: 'cut' }) : button('network', strings.mendNetwork, () => apply({ network: 'up' }))}
+  </div>
+  ${
+    askedCut &&
+    html`<div class="cut-question" role="group" aria-label="${node.name}: ${askedCut.label}">
+      <p role="alert">${cutWarning}</p>
+      <button type="button" class="button small danger" onClick=${() => apply(askedCut.change)}>${strings.anyway(askedCut.label)}</button>
+      <button type="button" class="button small" onClick=${() => setAskedCut(undefined)}>${cancel}</button>
+    </div>`
+  }`
 }
 
 /** Cuts and restores the mains that feed the UPS of all nodes. */

@@ -52,7 +52,7 @@ export function LabPanel({ polled: { value: lab, link, refresh }, speaker, addre
       html`<${QuorumLine} quorum=${describeLabQuorum(lab)} />
         <${Nodes}>${lab.nodes.map(
           (node) =>
-            html`<${NodeCard} key=${node.name} node=${describeLabNode(node, lab)} onShow=${showGuest}><${Switches} node=${node} changeLab=${changeLab} /><//>`,
+            html`<${NodeCard} key=${node.name} node=${describeLabNode(node, lab)} onShow=${showGuest}><${Switches} node=${node} cutWarning=${lab.course?.lesson?.cutWarning} changeLab=${changeLab} /><//>`,
         )}<//>
         <${Tasks} tasks=${lab.tasks} /><${Controls} lab=${lab} changeLab=${changeLab} />`
     }

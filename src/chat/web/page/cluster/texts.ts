@@ -10,6 +10,7 @@ const en = {
   cutPower: 'Cut power',
   powerOn: 'Power on',
   cutNetwork: 'Cut network',
+  anyway: (cut: string) => `${cut} anyway`,
   mendNetwork: 'Restore network',
   mains: {
     on: { state: 'UPS on mains power', action: 'Cut the mains' },
@@ -75,6 +76,7 @@ const es: typeof en = {
   cutPower: 'Cortar energía',
   powerOn: 'Encender',
   cutNetwork: 'Cortar red',
+  anyway: (cut) => `${cut} de todos modos`,
   mendNetwork: 'Restablecer red',
   mains: {
     on: { state: 'UPS con red eléctrica', action: 'Cortar la luz' },

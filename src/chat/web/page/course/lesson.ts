@@ -8,7 +8,7 @@ import { Bar } from '../bar.ts'
 import { html } from '../html.ts'
 import { Icon } from '../icons.ts'
 import { usePage } from '../page-context.ts'
-import type { CourseState } from '../wire.ts'
+import type { CourseState, Lesson } from '../wire.ts'
 import { FormattedText } from './formatted-text.ts'
 import { courseStrings } from './texts.ts'
 
@@ -44,7 +44,7 @@ export function LessonPanel({ course, personalPin, send }: LessonProps): VNode {
     </header>
     <h2>${lesson.title}</h2>
     <div class="lesson-task">
-      <h3>${strings.task}${lesson.isPassed && html`<span class="passed"><${Icon} name="ok" />${strings.passed}</span>`}</h3>
+      <h3>${strings.task}<${Verdict} lesson=${lesson} /></h3>
       <${FormattedText} text=${lesson.task} nodes=${lesson.formatted?.task} />
     </div>
     <div class="actions">${lesson.buttons.map(
@@ -52,4 +52,10 @@ export function LessonPanel({ course, personalPin, send }: LessonProps): VNode {
     )}</div>
     <${FormattedText} text=${lesson.explanation} nodes=${lesson.formatted?.explanation} />
     <footer><button type="button" class="button small" onClick=${() => send('learn reset')}>${strings.reset}</button>${pin}</footer>`
+}
+
+function Verdict({ lesson }: { lesson: Lesson }): VNode | null {
+  const strings = courseStrings[usePage().language]
+  if (lesson.isFailed) return html`<span class="not-passed"><${Icon} name="warning" />${strings.failed}</span>`
+  return lesson.isPassed ? html`<span class="passed"><${Icon} name="ok" />${strings.passed}</span>` : null
 }

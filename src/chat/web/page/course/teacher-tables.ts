@@ -15,7 +15,10 @@ import { useReading } from './teacher-reading.ts'
 import { teacherStrings } from './teacher-texts.ts'
 
 /** So many fit on a laptop's screen. Further lessons get another table, so that no column is hidden there. */
-const lessonsPerTable = 13
+const lessonsPerTable = 14
+
+/** Follows a grade below the pass mark, so that its colour is not the only sign. */
+const failedSign = '✗'
 
 type Choose = (student: ChosenStudent) => void
 
@@ -25,8 +28,9 @@ export function ProgressTable({ roster, onChoose }: { roster: Roster; onChoose: 
 
   const renderRow = ([first, ...cells]: (typeof rows)[number], index: number): VNode => {
     const student = { identity: roster.identities[index]!, name: first!.text }
+    const note = roster.notJoined.includes(student.identity) ? strings.notJoined : undefined
     return html`<tr key=${student.identity}>
-      <${NameCell} student=${student} onChoose=${onChoose} />
+      <${NameCell} student=${student} note=${note} onChoose=${onChoose} />
       ${cells.map((cell) => html`<td><${MarkedValue} mark=${cell} text=${cell.text}>${cell.text}<//></td>`)}
     </tr>`
   }
@@ -43,7 +47,8 @@ export function GradebookTables({ speaker, onChoose }: { speaker: Speaker; onCho
   if (fault) return html`<${ErrorPart} error=${fault} alert=${true} />`
   if (!gradebook) return null
 
-  const { titles, signs } = gradebook
+  const { titles, passMark } = gradebook
+  const signs = [...gradebook.signs, `${failedSign} ${strings.belowPassMark(passMark)}`]
   const firstIndexes = [...titles.keys()].filter((index) => index % lessonsPerTable === 0)
   return html`<p class="none legend"><strong>${strings.cellLegend}</strong>${signs.map((sign) => html`<span>${sign}</span>`)}</p>
     ${firstIndexes.map((first) => html`<${GradeTable} gradebook=${gradebook} first=${first} onChoose=${onChoose} />`)}
@@ -60,7 +65,7 @@ function GradeTable({ gradebook, first, onChoose }: { gradebook: Gradebook; firs
 
   const renderRow = (student: GradedStudent): VNode => html`<tr key=${student.identity}>
     <${NameCell} student=${student} onChoose=${onChoose} />
-    ${hasTotals && html`<td class="mean">${student.mean.toFixed(1)}</td><${EntryCell} entry=${student.exam} />`}
+    ${hasTotals && html`<${MeanCell} student=${student} /><${EntryCell} entry=${student.exam} />`}
     ${student.lessons.slice(first, first + lessonsPerTable).map((entry) => html`<${EntryCell} entry=${entry} />`)}
   </tr>`
 
@@ -74,22 +79,35 @@ function GradeTable({ gradebook, first, onChoose }: { gradebook: Gradebook; firs
   <//>`
 }
 
+function MeanCell({ student }: { student: GradedStudent }): VNode {
+  const strings = teacherStrings[usePage().language]
+  const mean = student.mean.toFixed(1)
+  if (student.isMeanPassed) return html`<td class="mean">${mean}</td>`
+
+  const description = `${mean}; ${strings.notPassed}`
+  return html`<td class="mean below" title=${description} aria-label=${description}>${mean}${failedSign}</td>`
+}
+
 function EntryCell({ entry }: { entry: GradebookEntry }): VNode {
   const strings = teacherStrings[usePage().language]
-  const { stage, stageText, sign, hintCount, wrongAnswerCount, minutes } = entry
+  const { stage, stageText, sign, isPassed, resultText, hintCount, wrongAnswerCount, minutes } = entry
   if (stage === 'not-begun') return html`<td class="not-begun" title=${stageText} aria-label=${stageText}>${sign}</td>`
 
   const state = stage === 'graded' ? strings.grade(sign) : stageText
-  const description = `${state}; ${strings.effort(hintCount, wrongAnswerCount, minutes)}`
-  return html`<td title=${description} aria-label=${description}>
-    <strong>${sign}</strong><small>${hintCount}·${wrongAnswerCount}·<wbr />${minutes}</small>
+  const description = [state, strings.effort(hintCount, wrongAnswerCount, minutes), resultText]
+    .filter(Boolean)
+    .join('; ')
+  const isFailed = isPassed === false
+  return html`<td class=${isFailed ? 'below' : undefined} title=${description} aria-label=${description}>
+    <strong>${sign}${isFailed && failedSign}</strong><small>${hintCount}·${wrongAnswerCount}·<wbr />${minutes}</small>
   </td>`
 }
 
-function NameCell({ student, onChoose }: { student: ChosenStudent; onChoose: Choose }): VNode {
+function NameCell({ student, note, onChoose }: { student: ChosenStudent; note?: string; onChoose: Choose }): VNode {
   const strings = teacherStrings[usePage().language]
   return html`<th scope="row">
     <button type="button" class="student-name" title=${strings.chatOf(student.name)} onClick=${() => onChoose(student)}>${student.name}</button>
+    ${note && html`<div class="none">${note}</div>`}
   </th>`
 }
 

@@ -1,6 +1,6 @@
 /**
- * The teacher's panel of the course: the invitation, a message to all, the students' progress or grades, and switches
- * that cut a node in every student's simulated cluster.
+ * The teacher's panel of the course: the invitation, a message to all, the students' progress or grades, the
+ * exports, the exam's state, and switches that cut a node in every student's simulated cluster.
  *
  * The panel only reads through the API. Its actions are ordinary `class …` commands sent to the chat, so they pass the
  * same checks as typed ones.
@@ -47,7 +47,7 @@ export function TeacherPanel({ speaker, send, post }: TeacherProps): VNode {
   const faultPart = html`${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}`
   if (!roster) return faultPart
 
-  const { invitation, table, size, personalPins } = roster
+  const { invitation, table, size, personalPins, examText } = roster
   const { timeZone } = Intl.DateTimeFormat().resolvedOptions()
   const renderButton = (label: string, line: string): VNode =>
     html`<button type="button" class="button" onClick=${() => send(line)}>${label}</button>`
@@ -73,6 +73,12 @@ export function TeacherPanel({ speaker, send, post }: TeacherProps): VNode {
     ${renderStudents()}
     <div class="actions">
       ${renderButton(strings.exportGrades, `class export grades tz:${timeZone}`)}${renderButton(strings.exportResults, 'class export')}
+      ${renderButton(strings.exportFor('Moodle'), 'class export moodle')}${renderButton(strings.exportFor('Canvas'), 'class export canvas')}
+    </div>
+    <h3>${strings.exam}</h3>
+    <p role="status">${examText}</p>
+    <div class="actions">
+      ${renderButton(strings.openExam, 'class exam open')}${renderButton(strings.closeExam, 'class exam close')}
     </div>
     <h3>${strings.forAll}</h3>
     <div class="node-switches">${nodes.map(
