@@ -79,10 +79,10 @@ const impossible = codes(`
   network-which no-free-slot no-images-storage no-import no-install-listener no-links no-node no-node-large-enough
   no-online-node no-other-node no-own-cluster no-qcow2 no-size-limit no-storage no-storage-for no-such-iso no-such-lun
   no-wake-address no-zone node-offline node-too-small not-a-decision not-for-images not-on-target nothing-selected
-  other-first raw-disk-without-snapshots rescue-nothing snapshots-unsupported start-left-process storage-differs
-  storage-gone storage-of-kind storage-under-ha storages-unread template-in-vmids template-under-ha
+  other-first raw-disk-without-snapshots rescue-nothing retake-of-whom snapshots-unsupported start-left-process
+  storage-differs storage-gone storage-of-kind storage-under-ha storages-unread template-in-vmids template-under-ha
   template-without-disk too-little-memory twice two-storages unknown-backup unknown-guest unknown-person
-  unknown-schedule unknown-storage unknown-vmids user-from-snippet which-schedule which-unused-disk
+  unknown-schedule unknown-storage unknown-vmids user-from-snippet which-schedule which-unused-disk whole-class
 `)
 
 export const refusalsThatGuardNeither: string[] = [...results, ...rights, ...availability, ...impossible]

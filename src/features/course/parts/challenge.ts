@@ -10,7 +10,6 @@ import { type Answer, answer, type Plan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
 import { describeSolution, learnButtons, listCommands, notDoneCard, requireAnswer, viewButtons } from '../cards.ts'
-import { normalizeLine } from '../classroom/offered-lines.ts'
 import type { ChallengeResult, LessonView, Progress, Student } from '../classroom/student.ts'
 import { gradeChallenge, isPassing, points } from '../grades.ts'
 import type { AnswerLetter, Lesson } from '../lesson.ts'
@@ -40,6 +39,7 @@ import {
   gradeCard,
   writeGoal,
 } from './challenge-cards.ts'
+import { normalizeLine } from './normalize-line.ts'
 import type { CoursePart, PartContext } from './part.ts'
 
 export const challengePart: CoursePart = {

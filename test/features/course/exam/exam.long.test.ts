@@ -103,7 +103,7 @@ test('what can cost points names its price before it is confirmed, and only in t
 
   expect(await student.say(`drill run ${node} kind:power accept:${others}`)).toContain('with two VMs that is 3')
   expect(await student.say(`vm reboot ${name}`)).toContain('without need costs 1 point')
-  expect(await student.say(`vm delete ${name}`)).toContain('costs 2 points')
+  expect(await student.say(`vm delete ${crashed}`)).toContain('costs 2 points')
   expect(await student.say(`vm resume ${frozen}`)).not.toContain('In the exam')
   expect((await student.web.get('classroom/lab')).course.lesson.cutWarning).toContain('that is 3')
 
