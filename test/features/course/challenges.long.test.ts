@@ -112,18 +112,17 @@ describe('one challenge', () => {
     expect((await eva.say('aprender reto')).message.text).toBe(opened.message.text)
   })
 
-  test('counts a pressed button as a hint, but not the answer to a sentence', async () => {
+  test('charges nothing for a pressed button', async () => {
     const [one, left, two, right] = readDraw(opened, 1)
     const offer = await eva.say(`mover ${one} a ${left}`)
     await eva.click(offer, offer.message.actions![0]!.id)
     await eva.run(`vm migrar ${two} ${right}`)
-    expect(challenge().givenLines).toEqual([])
 
     const stopped = (await eva.say('vm listar')).message.table!.rows.find(
       (row) => /detenid/.test(row.join()) && !/template/.test(row.join()),
     )!
     await eva.press(await eva.say(`vm ver ${stopped[0]}`), 'Iniciar')
-    expect(challenge().givenLines).toHaveLength(1)
+    expect(challenge().givenLines).toEqual([])
   })
 
   test('grades only the first answer, and none that is meant for the guided question', async () => {
@@ -132,16 +131,18 @@ describe('one challenge', () => {
     expect((await eva.say('d')).message.error?.code).toBe('no-such-answer')
 
     const graded = await eva.press(question, findLetter(question, 'De los tres'))
-    expect(graded.message.title).toBe('Reto 1: 5 de 10')
+    expect(graded.message.title).toBe('Reto 1: 7 de 10')
+    expect(graded.message.state).toBe('ok')
     expect(graded.message.text).toContain('La respuesta correcta: Solo de')
     expect((await eva.say(findLetter(question, 'Solo de'))).message.error?.code).toBe('already-answered')
-    expect((await eva.say('aprender progreso')).message.table!.rows[0]![2]).toBe('5/10')
+    expect((await eva.say('aprender progreso')).message.table!.rows[0]![2]).toBe('7/10')
   })
 
   test('is followed by a summary that names the challenges still to do, and the exam', async () => {
-    const { text, fields } = (await eva.say('aprender siguiente')).message
+    const { state, text, fields } = (await eva.say('aprender siguiente')).message
+    expect(state).toBe('info')
     expect(commandsIn(text)).toEqual(['/pve aprender reto 2', '/pve aprender examen'])
-    expect(fields![0]).toMatchObject({ name: 'Promedio de los retos', value: '0.4/10' })
+    expect(fields![0]).toMatchObject({ name: 'Promedio de los retos', value: '0.6/10' })
   })
 })
 
