@@ -2,11 +2,13 @@
  * Lets the teacher decide when the exam counts. While it is closed, a student's exam is practice. Closing it is the
  * deadline: it hands in the exams that count, as they are at that moment.
  */
+
 import { z } from 'zod'
 import { answerPrivately, defineCommand, type Plan, planAction } from '../../src/core/command.ts'
 import { commandButton, optionalField } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findStudent, studentErrors } from '../../src/features/course/classroom/find-student.ts'
+import { gradebookStrings } from '../../src/features/course/classroom/gradebook.ts'
 import type { Progress } from '../../src/features/course/classroom/student.ts'
 import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
 import { findCountedAttempt, isInCountedExam, willCount } from '../../src/features/course/exam/attempt.ts'
@@ -28,7 +30,7 @@ export default defineCommand({
       summary: 'Open or close the exam that counts, or give a student another try',
       args: { action: 'open, close or retake. Default: show the state', student: 'For a retake: name or account' },
       strings: {
-        automatic: 'The first exam of each student counts',
+        title: 'The exam of the class',
         open: 'The exam is open',
         closed: 'The exam is closed',
         whileOpen: 'The next exam of each student without a grade counts. `/pve class exam close` is the deadline.',
@@ -59,7 +61,7 @@ export default defineCommand({
       summary: 'Abrir o cerrar el examen que cuenta, o dar otro intento a un estudiante',
       args: { action: 'open, close o retake. Por defecto: ver el estado', student: 'Para repetir: nombre o cuenta' },
       strings: {
-        automatic: 'El primer examen de cada estudiante cuenta',
+        title: 'El examen de la clase',
         open: 'El examen está abierto',
         closed: 'El examen está cerrado',
         whileOpen:
@@ -114,12 +116,11 @@ export default defineCommand({
 
     function showState(): Plan {
       const state = exam.state()
-      const isClosed = state === 'closed'
-      const next = isClosed ? 'open' : 'close'
+      const next = state === 'closed' ? 'open' : 'close'
       const withoutGrade = listNames(translate('withoutGrade'), (progress) => !findCountedAttempt(progress))
       return answerPrivately({
-        title: translate(state),
-        text: translate(isClosed ? 'whileClosed' : 'whileOpen'),
+        title: translate('title'),
+        text: gradebookStrings[caller.language].examStates[state],
         fields: [...unfinished, ...withoutGrade],
         actions: [commandButton(`class exam ${next}`, translate(`${next}Button`))],
       })

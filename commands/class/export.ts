@@ -61,7 +61,7 @@ export default defineCommand({
     es: {
       summary: 'Exportar los resultados de la clase en CSV, o sus notas para una hoja de cálculo, Moodle o Canvas',
       args: {
-        what: 'results (resultados): CSV para programas. grades (notas): en .xlsx. moodle, canvas: notas para importar allí',
+        what: 'results (resultados): CSV para programas. grades (notas): en .xlsx. moodle, canvas: para importar',
         tz: 'Zona horaria de las notas. Por defecto: la tuya',
       },
       strings: {

@@ -93,7 +93,8 @@ const rooms: Record<string, string[]> = {
   'commands/class/say': ['src/features/course/classroom/teaching'],
   'commands/class/export': ['src/features/course/classroom/teaching'],
   'commands/class/progress': ['src/features/course/classroom/teaching'],
-  'commands/class/remove': ['src/features/course/classroom/teaching'],
+  'commands/class/remove': ['src/features/course/classroom/teaching', 'src/features/course/classroom/find-student'],
+  'commands/class/exam': ['src/features/course/classroom/teaching', 'src/features/course/classroom/find-student'],
   'commands/team/add': [
     'src/cluster/access/granted-in-file',
     'src/cluster/access/find-colleague',

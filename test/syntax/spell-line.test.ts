@@ -80,7 +80,7 @@ describe('a line for a Spanish reader', () => {
       pool portal root thinpool tokens url vg vlan vmid vmids wakeonlan
       a b c d ad ldap ldaps ldap+starttls markdown json zfs failover bond broadcast active-backup balance-rr balance-xor balance-tlb
       balance-alb nfs cifs iscsi lvm lvmthin zfspool dir rbd cephfs pbs vztmpl snippets rootdir linux scsi virtio sata ide raw
-      enter esc tab shift ctrl-c`
+      enter esc tab shift ctrl-c moodle canvas`
     const englishWords = [
       ...catalogue.entries.flatMap((entry) =>
         spellPath(entry, 'es', catalogue)

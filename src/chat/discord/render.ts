@@ -63,7 +63,7 @@ const limits = {
   says: 800,
   raw: 1200,
   hint: 500,
-  text: 1500,
+  text: 2500,
   label: 200,
   fieldName: 100,
   field: 900,

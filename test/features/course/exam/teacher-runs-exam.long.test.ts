@@ -34,7 +34,7 @@ test('a class that has students is not closed at its next start, and its stored 
 
   closeExamOfNewClass(course.parts.environment.dataDir)
 
-  expect(await teach('class exam')).toContain('The first exam of each student counts')
+  expect(await teach('class exam')).toContain("Each student's first exam counts")
   expect(await gradeOf(old)).toBe(0)
   expect(await old.say('learn exam result')).toMatch(/^Exam result: 0 of 10.+prefer-pay8.+practice exam gave 9/s)
   await course.remove('old')

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { runStartingStep } from '../../src/app/classroom/run-step.ts'
-import type { ApiCall, StartingStep } from '../../src/features/course/classroom/starting-state.ts'
-import { call, createVm, startVm } from '../../src/features/course/starting-steps.ts'
-import { CommandHarness } from './fixtures/harness.ts'
+import { runStartingStep } from '../../../src/app/classroom/run-step.ts'
+import type { ApiCall, StartingStep } from '../../../src/features/course/classroom/starting-state.ts'
+import { call, createVm, startVm } from '../../../src/features/course/starting-steps.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
 
 const connected = 'virtio,bridge=vmbr0'
 const disconnected = `${connected},link_down=1`
