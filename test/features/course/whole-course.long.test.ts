@@ -71,7 +71,8 @@ describe.each(readers)('a student who knows only what the cards say ($language)'
   })
 
   test('passes the optional lesson that the last card offers', async () => {
-    const end = await pass(await student().say(commandsIn(shown.message.text)[0]!))
+    const offer = commandsIn(shown.message.text).find((line) => line.endsWith(' 13'))
+    const end = await pass(await student().say(offer!))
     expect(end.message.table!.rows.map(([, state]) => state!.at(0))).toEqual(Array(14).fill('✅'))
   })
 })
