@@ -23,6 +23,9 @@ export default defineCommand({
       summary: 'Cut the power or the network of a node in your simulated cluster, or pull a disk',
       args: { node: 'Node', what: 'What it loses' },
       strings: {
+        'will-power': 'Cut the power of {node}',
+        'will-network': 'Cut the network of {node}',
+        'will-disk': 'Pull a data disk out of {node}',
         power: '{node} has no power',
         network: '{node} has no network',
         disk: 'One data disk of {node} is pulled out',
@@ -35,6 +38,9 @@ export default defineCommand({
       summary: 'Cortar la energía o la red de un nodo de tu clúster simulado, o sacarle un disco',
       args: { node: 'Nodo', what: 'Qué pierde: power (energía), network (red) o disk (un disco)' },
       strings: {
+        'will-power': 'Cortar la energía de {node}',
+        'will-network': 'Cortar la red de {node}',
+        'will-disk': 'Sacar un disco de datos de {node}',
         power: '{node} está sin energía',
         network: '{node} está sin red',
         disk: 'Un disco de datos de {node} está fuera',
@@ -56,11 +62,10 @@ export default defineCommand({
   plan({ args, translate, services }) {
     const { cluster } = requireStudent(services)
     const node = findAnyNode(cluster.nodes(), args.node, practiceCluster).name
-    const title = translate(args.what, { node })
-    return changeLab(title, async () => {
+    return changeLab(translate(`will-${args.what}`, { node }), async () => {
       cluster.change({ kind: `cut-${args.what}`, node })
       return {
-        title,
+        title: translate(args.what, { node }),
         state: 'ok',
         text: translate('watch', { node }),
         actions: [commandButton(`learn restore ${node}`, translate('restore', { node }))],

@@ -175,7 +175,7 @@ export function studentGradesCard(student: StudentRecord, lessons: readonly Less
   const exam = explainCountedExam(student.progress, language)
 
   const paragraphs = [`${strings.meanRule} ${describePassMark(language)}`]
-  if (exam) paragraphs.unshift(`${exam.title}\n${quoteCommands(exam.text)}`)
+  if (exam) paragraphs.unshift(`${exam.title}\n${exam.text}`)
 
   const text = paragraphs.join('\n\n')
   const fields = [{ name: strings.mean, value: row.mean.toFixed(1), tone: toneOfGrade(row.mean) }]
@@ -186,9 +186,6 @@ export function studentGradesCard(student: StudentRecord, lessons: readonly Less
   const title = interpolate(strings.ofStudent, { name: row.name })
   return { title, state: 'info', text, fields, table, abridged: { text, fields, table: { ...table, columns } } }
 }
-
-/** A repair is meant for the student's simulated cluster. A teacher's click on it could reach a real one. */
-const quoteCommands = (text: string): string => text.replace(/`\/pve ([^`\n]+)`/g, '«$1»')
 
 function studentGradesTable(row: GradebookRow, lessons: readonly Lesson[], language: Language): Table {
   const strings = gradebookStrings[language]

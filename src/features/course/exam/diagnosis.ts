@@ -132,9 +132,9 @@ export function judgeDiagnosis(
   if (wasTakenDown && cause === 'stopped') return 'consequence'
 
   const needsNoHa = cause === 'no-ha' && service?.isCritical === false
-  const isBehindCutCable = cause === 'unplugged' && wasTakenDown && outage?.kind === 'cut-cable'
+  const isCutOff = cause === 'unplugged' && outage?.subjects.includes(service?.node ?? subject)
   const isOwnDamage = damage.some((problem) => problem.subject === subject && causeByDamage[problem.kind] === cause)
-  return needsNoHa || isBehindCutCable || isOwnDamage ? 'true' : 'wrong'
+  return needsNoHa || isCutOff || isOwnDamage ? 'true' : 'wrong'
 }
 
 /**

@@ -19,7 +19,7 @@ import { describeFault, type ExamScenario, type Fault, scenarioOf } from './scen
 /** @param attempt one of the student's attempts that is handed in */
 export function resultCard(attempt: ExamAttempt, progress: Progress, language: Language): Message & { text: string } {
   const texts = resultTexts[language]
-  const paragraphs = listExplanations(attempt, language)
+  const paragraphs = listExplanations(attempt, 'student', language)
 
   const counted = findCountedAttempt(progress)
   if (counted?.grade === undefined) paragraphs.push(texts.noGradeYet)
@@ -54,7 +54,10 @@ export function findResultCard(
   }
 }
 
-/** The result that counts, for the teacher. There is none until such an exam is handed in. */
+/**
+ * The result that counts, for the teacher. There is none until such an exam is handed in. It has no repairs, because a
+ * teacher's click on one could reach a real cluster.
+ */
 export function explainCountedExam(
   progress: Progress,
   language: Language,
@@ -62,7 +65,10 @@ export function explainCountedExam(
   const attempt = findCountedAttempt(progress)
   if (!attempt || !isHandedIn(attempt)) return undefined
 
-  const paragraphs = [...listExplanations(attempt, language), ...describeReplacedGrades(attempt, progress, language)]
+  const paragraphs = [
+    ...listExplanations(attempt, 'teacher', language),
+    ...describeReplacedGrades(attempt, progress, language),
+  ]
   return { title: titleOfResult(attempt, progress, language), text: paragraphs.join('\n\n') }
 }
 
@@ -71,9 +77,13 @@ export function titleOfResult(attempt: ExamAttempt, progress: Progress, language
   return interpolate(isPractice(attempt, progress) ? practiceTitle : title, { grade: attempt.grade! })
 }
 
-function listExplanations(attempt: ExamAttempt, language: Language): string[] {
+function listExplanations(attempt: ExamAttempt, reader: 'student' | 'teacher', language: Language): string[] {
   const scenario = scenarioOf(attempt)
-  const outcomes = scenario.faults.map((fault, index) => describeOutcome(fault, index + 1, attempt, language))
+  const outcomes = scenario.faults.map((fault, index) => {
+    const outcome = describeOutcome(fault, index + 1, attempt, language)
+    const repair = interpolate(resultTexts[language].repair, { repair: describeFault(fault, 'repair', language) })
+    return reader === 'student' ? `${outcome}\n${repair}` : outcome
+  })
   const adjustments = listAdjustments(scenario, attempt, language)
 
   const paragraphs = [summarizeResult(attempt, language), ...outcomes]
@@ -116,7 +126,6 @@ function describeOutcome(fault: Fault, number: number, attempt: ExamAttempt, lan
 
   const diagnosis = describeDiagnosis({ cause: fault.causes[0], subject: fault.subjects[0]! }, language)
   if (!wasFound) lines.push(interpolate(texts.report, { diagnosis: `«${diagnosis}»` }))
-  lines.push(interpolate(texts.repair, { repair: describeFault(fault, 'repair', language) }))
   return lines.join('\n')
 }
 

@@ -10,6 +10,10 @@ test.for([
   ['mail3 sin red', 'unplugged mail3'],
   ['mail3 está en pausa', 'frozen mail3'],
   ['pve2 fuera de línea', 'offline pve2'],
+  ['pve2 sin red', 'offline pve2'],
+  ['apagado pve2', 'offline pve2'],
+  ['unplugged pve2', 'unplugged pve2'],
+  ['NASAccess apagado', 'disabled NASAccess'],
   ['Sin HA Web2', 'no-ha Web2'],
   ['NASAccess sin espacio', 'full NASAccess'],
   ['145 is off', 'stopped 145'],
@@ -17,6 +21,11 @@ test.for([
   ['mail3 ninguno', 'none mail3'],
 ])('«%s» is the report %s', ([typed, arranged]) => {
   expect(arrangeReport(`/pve aprender reportar ${typed}`)).toBe(`aprender reportar ${arranged}`)
+})
+
+test('a report needs no "learn" before it', () => {
+  expect(arrangeReport('reportar mail3 apagada')).toBe('aprender reportar stopped mail3')
+  expect(arrangeReport('report of the last drill')).toBe('report of the last drill')
 })
 
 test.for(causes)('%s is understood in both languages and both orders', (cause) => {

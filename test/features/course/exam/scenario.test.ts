@@ -57,6 +57,13 @@ test('a stored grade that a true report has lowered is explained as it was given
   expect(explain(0)).toContain('«no-ha files4» is true')
 })
 
+test('a node without power has no network either', () => {
+  const night = scenarioOf({ seed: 42 })
+
+  expect(judgeDiagnosis(night, { cause: 'unplugged', subject: 'pve1' })).toBe('true')
+  expect(judgeDiagnosis(night, { cause: 'unplugged', subject: 'pve3' })).toBe('wrong')
+})
+
 test('a report of what the student has broken is true', () => {
   const night = scenarioOf({ seed: 42 })
   const report = { cause: 'locked', subject: 'files4' } as const
