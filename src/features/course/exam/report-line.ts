@@ -51,7 +51,7 @@ export function arrangeReport(line: string): string {
 /** The exam's list calls a node without power or network offline, and a storage that is switched off disabled. */
 function fitToSubject(cause: Cause | 'none', name: string): Cause | 'none' {
   const subject = name.toLowerCase()
-  if (nodeNames.includes(subject) && (cause === 'stopped' || cause === 'unplugged')) return 'offline'
+  if (nodeNames.some((node) => node === subject) && (cause === 'stopped' || cause === 'unplugged')) return 'offline'
   return subject === backupStorage.toLowerCase() && cause === 'stopped' ? 'disabled' : cause
 }
 
