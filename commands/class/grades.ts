@@ -63,7 +63,9 @@ export default defineCommand({
       return answerPrivately(studentGradesCard(findStudent(teaching, args.student), lessons, language))
     }
 
-    const rows = teaching.students().map((student) => gradeStudent(student, lessons))
+    // The lesson that prepares for the exam has no grade, so it takes no place among the grades.
+    const listed = lessons.filter(({ isBuiltIn, drawChallenge }) => !isBuiltIn || drawChallenge)
+    const rows = teaching.students().map((student) => gradeStudent(student, listed))
     if (rows.length === 0) return answerPrivately({ title: translate('title'), text: translate('none') })
 
     const text = [

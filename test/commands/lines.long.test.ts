@@ -69,7 +69,7 @@ const outsideOfChat: Record<string, string[]> = {
   'the tokens cannot read the addresses of a host that has not joined': ['same-link-address'],
   "Proxmox's own messages are no next steps": ['src/proxmox/known-ceph-errors.ts'],
   'Quorum has no command for the display of a VM': ['screen-serial', 'screen-none'],
-  'no API unlocks a container': ['container-lock', 'src/features/health/checks/locks.ts'],
+  'no API unlocks a container': ['container-lock', 'stale-container-lock', 'src/features/health/checks/locks.ts'],
   'no API renews a certificate without ACME, and private keys stay out of chat': [
     'no-acme',
     'src/features/health/checks/certificates.ts',
