@@ -41,7 +41,7 @@ describe('the first attempts of a Spanish-speaking student', () => {
     ['¿qué isos hay?', 'debian-12.iso'],
     ['¿qué pasa si apago pve1?', 'web1'],
     ['vm crear nombre:tienda memoria:3G núcleos:2 disco:8G --explain', '3 GiB'],
-    ['aprender cortar pve3 red --explain', 'sin red'],
+    ['aprender cortar pve3 red --explain', 'Cortar la red de pve3'],
   ])('%s is answered', async (line, expected) => {
     const card = await say(line)
     expect(card.error).toBeUndefined()

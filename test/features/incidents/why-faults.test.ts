@@ -78,7 +78,10 @@ test.each([
   ['unmanaged', 'ha add 209'],
   ['tied', 'scsi0 is on storage local-lvm'],
 ])('why %s neither says "Nothing to do" nor calls for a repair of what may be meant', async (name, text) => {
-  expect(await askWhy(name)).toMatchObject({ text: expect.stringContaining(text), action: undefined })
+  expect(await askWhy(name)).toMatchObject({
+    text: expect.stringContaining(text),
+    action: expect.stringContaining('unless it is meant'),
+  })
 })
 
 test('one connected network device is enough', async () => {

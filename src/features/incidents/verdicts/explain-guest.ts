@@ -104,6 +104,7 @@ const en = {
   askAgain: 'Ask again in 10 seconds.',
   also: 'Also',
   repair: 'To repair it:',
+  unlessMeant: 'Correct what this card names, unless it is meant to be so.',
   unknown: 'The reason is unknown: neither HA nor its last tasks say anything about it. See: vm show {vmid}',
   isSlow: 'Slow? Show its load',
 } as const
@@ -125,6 +126,7 @@ const texts = defineTexts({
     askAgain: 'Pregunta otra vez en 10 segundos.',
     also: 'Además',
     repair: 'Para repararlo:',
+    unlessMeant: 'Corrige lo que señala esta tarjeta, salvo que sea intencional.',
     unknown: 'El motivo es desconocido: ni HA ni sus últimas tareas dicen nada. Mira: vm show {vmid}',
     isSlow: '¿Hay lentitud? Ver su carga',
   },
@@ -328,8 +330,7 @@ function listAdviceFields(
   reasons: readonly { code: ReasonCode; repair: string | undefined }[],
   { strings, language }: RenderContext,
 ): Field[] {
-  const { nothingToDo, labels } = strings.ha.outlook
-  const hasAdvice = outlook.action !== nothingToDo
+  const hasAdvice = outlook.action !== strings.ha.outlook.nothingToDo
   const repairs = reasons.flatMap(({ repair }) => repair ?? [])
 
   if (repairs.length > 0) {
@@ -337,9 +338,8 @@ function listAdviceFields(
     return outlookFields({ ...outlook, action, commands: [...repairs, ...outlook.commands] }, strings)
   }
 
-  const fields = outlookFields(outlook, strings)
   const isContradicted = !hasAdvice && reasons.some(({ code }) => reasonsToAct.includes(code))
-  return isContradicted ? fields.filter(({ name }) => name !== labels.action) : fields
+  return outlookFields(isContradicted ? { ...outlook, action: texts[language].unlessMeant } : outlook, strings)
 }
 
 type TitleKey = 'running' | 'notRunning' | 'notWorking' | 'diskLost' | 'paused' | 'busy' | 'isTemplate' | 'unclear'
