@@ -11,7 +11,8 @@ import { findStudent, studentErrors } from '../../src/features/course/classroom/
 import { gradebookStrings } from '../../src/features/course/classroom/gradebook.ts'
 import type { Progress } from '../../src/features/course/classroom/student.ts'
 import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
-import { findCountedAttempt, isInCountedExam, willCount } from '../../src/features/course/exam/attempt.ts'
+import { findCountedAttempt, isInCountedExam } from '../../src/features/course/exam/attempt.ts'
+import { afterConfirmation } from '../../src/features/course/plans.ts'
 
 const noExplanation = { shell: [], clicks: [] }
 
@@ -111,7 +112,7 @@ export default defineCommand({
     }
     const unfinished = [
       ...listNames(translate('working'), isInCountedExam),
-      ...listNames(translate('retakes'), (progress) => willCount(progress, 'closed')),
+      ...listNames(translate('retakes'), ({ mayRetake }) => mayRetake === true),
     ]
 
     function showState(): Plan {
@@ -140,12 +141,10 @@ export default defineCommand({
 
     // The plan has no state: students hand in all the time near the deadline, and each would ask the teacher again.
     function planClosing(): Plan {
-      return planAction({
+      return afterConfirmation({
         title: translate('closeButton'),
         fields: unfinished,
         warnings: [translate('closeWarning')],
-        risk: 'endangers',
-        explain: noExplanation,
         async act(once) {
           const { handedInNames, failedNames } = await exam.close({ teacher, once })
           const card = {

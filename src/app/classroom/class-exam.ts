@@ -7,7 +7,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Identity } from '../../core/roles.ts'
-import type { StudentRecord } from '../../features/course/classroom/student-files.ts'
+import { type StudentRecord, studentsFolder } from '../../features/course/classroom/student-files.ts'
 import { examClosedCard, examNoticeCard, type TeacherCard } from '../../features/course/classroom/teacher-cards.ts'
 import type { ClosingResult, ExamControl, TeacherAct } from '../../features/course/classroom/teaching.ts'
 import { type ExamState, findRunningAttempt, isInCountedExam, willCount } from '../../features/course/exam/attempt.ts'
@@ -16,7 +16,6 @@ import { inspectExamCluster } from '../../features/course/exam/inspect.ts'
 import { scenarioOf } from '../../features/course/exam/scenario.ts'
 import type { Seat } from './seat.ts'
 
-const studentsFolder = (folder: string): string => join(folder, 'students')
 const statePath = (folder: string): string => join(studentsFolder(folder), 'exam.state')
 
 /** A damaged file reads as closed, so that no exam counts by accident. */

@@ -8,7 +8,6 @@
  * is enrolled.
  */
 
-import { join } from 'node:path'
 import type { Config } from '../../config.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import type { ListedMessage } from '../../core/message.ts'
@@ -24,6 +23,7 @@ import {
   type NewStudent,
   StudentFiles,
   type StudentRecord,
+  studentsFolder,
   teacherIdentity,
 } from '../../features/course/classroom/student-files.ts'
 import { announcementCard, switchCard, type TeacherCard } from '../../features/course/classroom/teacher-cards.ts'
@@ -70,7 +70,7 @@ export class Registry implements Teaching {
     this.#host = host
     this.#courseAccess = new Access(grants, config.people, membership)
     this.#enrolledKey = `${prefix}:classroom:students`
-    this.#files = new StudentFiles(join(host.folder, 'students'), (file, error) =>
+    this.#files = new StudentFiles(studentsFolder(host.folder), (file, error) =>
       log.error({ file, error: error.name }, 'the file of a student cannot be read; renamed to .damaged'),
     )
   }

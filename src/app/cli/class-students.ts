@@ -2,14 +2,18 @@
  * Prepares the students of `quorum class` before it opens: reads the class list, merges it with those that the class has,
  * and tells the teacher what needs their attention.
  */
-import { join } from 'node:path'
 import { classSizes } from '../../config/schema.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { ListFault } from '../../features/course/class-list/list-faults.ts'
 import { hasClassList, isListed, type Listing, listIdentifiers } from '../../features/course/class-list/listing.ts'
 import { mergeClassList } from '../../features/course/class-list/merge-list.ts'
 import { type ListEntry, readClassList } from '../../features/course/class-list/read-list.ts'
-import { StudentFiles, type StudentRecord, teacherIdentity } from '../../features/course/classroom/student-files.ts'
+import {
+  StudentFiles,
+  type StudentRecord,
+  studentsFolder,
+  teacherIdentity,
+} from '../../features/course/classroom/student-files.ts'
 import { listUnloadedLessons } from '../../features/course/classroom/unloaded-lessons.ts'
 import type { Lesson } from '../../features/course/lesson.ts'
 import { CliError } from '../cli-error.ts'
@@ -81,7 +85,7 @@ export async function prepareStudents(
   { list, lessons, size, language }: Options & { list: ClassList | undefined; lessons: readonly Lesson[] },
 ): Promise<number> {
   const strings = texts[language]
-  const files = new StudentFiles(join(folder, 'students'), (file) =>
+  const files = new StudentFiles(studentsFolder(folder), (file) =>
     console.error(interpolate(strings.damaged, { file })),
   )
   const records = await files.readRecords()

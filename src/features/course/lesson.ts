@@ -19,6 +19,9 @@ export type AnswerLetter = (typeof answerLetters)[number]
 /** The built-in lessons and those of a teacher together. */
 export const maxLessons = 61
 
+/** Begins the id of a teacher's lesson, to keep its progress apart from that of a built-in one with the same name. */
+export const ownLessonPrefix = 'own:'
+
 /** A lesson in one language has the same text for every reader. */
 export type Text = Record<Language, string>
 

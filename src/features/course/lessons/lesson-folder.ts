@@ -9,7 +9,7 @@ import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { readTextFile } from '../../../config/text-file.ts'
-import { type Lesson, maxLessons } from '../lesson.ts'
+import { type Lesson, maxLessons, ownLessonPrefix } from '../lesson.ts'
 import { type ParsedLesson, parseLesson, toLessonFault } from './parse-lesson.ts'
 import type { LessonFaultCode } from './texts.ts'
 import { describeLessonFault, type FaultArguments } from './values.ts'
@@ -72,8 +72,7 @@ export function readOwnLessons(folder: string): LessonFileResult[] {
     const duplicate = files.slice(0, index).find((other) => toLessonName(other) === toLessonName(name))
     if (duplicate) return rejectFile(file, 'same-name', { file: duplicate })
 
-    // The prefix keeps the progress apart from that of a built-in lesson with the same name.
-    return { file, ...readLessonFile(file, { id: `own:${toLessonName(name)}`, isBuiltIn: false }) }
+    return { file, ...readLessonFile(file, { id: ownLessonPrefix + toLessonName(name), isBuiltIn: false }) }
   })
 }
 

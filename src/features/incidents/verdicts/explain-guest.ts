@@ -5,6 +5,7 @@
  * `findReasons` turns these facts into reasons, of which the first is the main text. Three cases take precedence: a
  * guest that has died, is frozen or is silent, a node that does not answer, and an outage of Ceph, the distributed storage.
  */
+
 import { describeOutage, findCephOutage } from '../../../cluster/ceph/storage-outages.ts'
 import { describeCondition } from '../../../cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
@@ -20,8 +21,8 @@ import {
 import { withKnownNames } from '../../../cluster/guests/known-names.ts'
 import { describeUnread } from '../../../cluster/guests/prediction.ts'
 import type { OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
-import { describeOutlook, type Outlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
-import type { ReasonCode, Reason as WhyReason } from '../../../cluster/ha/why/reason.ts'
+import { describeOutlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
+import type { ReasonCode } from '../../../cluster/ha/why/reason.ts'
 import { findReasons } from '../../../cluster/ha/why/why.ts'
 import { readWhyFacts, type WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
 import type { Who } from '../../../core/audit.ts'
@@ -41,53 +42,15 @@ import { explainFault, explainSilence } from '../faults/explain-fault.ts'
 import type { Incident } from '../incidents.ts'
 import { readMuteFields } from '../mutes.ts'
 import { findStartRestrictions, outlookCluster, outlookGuest, outlookNode } from '../outlook-facts.ts'
+import { leadWithFault, listAdviceFields, normalReasons } from './guest-advice.ts'
 
 const maxIncidents = 50
-
-/** Nobody has to care about these reasons. */
-const normalReasons: readonly ReasonCode[] = [
-  'runs-as-wanted',
-  'on-favourite',
-  'follows',
-  'off-as-wanted',
-  'off-disabled',
-  'runs-unmanaged',
-  'off-unmanaged',
-  'stopped-by',
-  'never-started',
-  'is-template',
-]
 
 /** These are a problem even if Proxmox lists the guest as running. */
 const severeReasons: readonly ReasonCode[] = ['disk-lost', 'no-quorum', 'error', 'gave-up', 'wrong-node']
 
 /** The text of these reasons names the next step itself. */
 const reasonsWithNextStep: readonly ReasonCode[] = ['disk-lost', 'disarmed', 'template', 'is-template', 'clearing']
-
-/** These are faults of a guest that runs, and Proxmox's state of the guest does not show them. */
-const hiddenFaults: readonly ReasonCode[] = [
-  'stale-lock',
-  'stale-container-lock',
-  'unplugged',
-  'pinned',
-  'rule-ignored',
-  'storage-lacking',
-  'replica-lacking',
-  'snippet-lacking',
-  'device-lacking',
-  'bridge-lacking',
-  'mapping-lacking',
-]
-
-/** "Nothing to do" would contradict these reasons. */
-const reasonsToAct: readonly ReasonCode[] = [
-  ...hiddenFaults,
-  'off-disabled',
-  'runs-unmanaged',
-  'ignored',
-  'start-unknown',
-  'last-failure',
-]
 
 const en = {
   running: '{guest} is running on {node}',
@@ -103,8 +66,6 @@ const en = {
   ifFailed: 'If {node} has failed: {next}',
   askAgain: 'Ask again in 10 seconds.',
   also: 'Also',
-  repair: 'To repair it:',
-  unlessMeant: 'Correct what this card names, unless it is meant to be so.',
   unknown: 'The reason is unknown: neither HA nor its last tasks say anything about it. See: vm show {vmid}',
   isSlow: 'Slow? Show its load',
 } as const
@@ -125,8 +86,6 @@ const texts = defineTexts({
     ifFailed: 'Si {node} falló: {next}',
     askAgain: 'Pregunta otra vez en 10 segundos.',
     also: 'Además',
-    repair: 'Para repararlo:',
-    unlessMeant: 'Corrige lo que señala esta tarjeta, salvo que sea intencional.',
     unknown: 'El motivo es desconocido: ni HA ni sus últimas tareas dicen nada. Mira: vm show {vmid}',
     isSlow: '¿Hay lentitud? Ver su carga',
   },
@@ -315,31 +274,6 @@ function describeGuest(
   if (card.state === 'info' && !isDown && (hasAdvice || outage)) card.state = 'warning'
   if (card.state === 'info' && titleKey === 'running') card.actions = [commandButton(`top ${vmid}`, guestTexts.isSlow)]
   return card
-}
-
-/** A fault of a running guest says more than the ordinary reason for its node. */
-function leadWithFault(reasons: readonly WhyReason[], { guest }: WhyFacts): readonly WhyReason[] {
-  const fault = reasons.find(({ code }) => hiddenFaults.includes(code))
-  if (!fault || guest?.status !== 'running' || !normalReasons.includes(reasons[0]!.code)) return reasons
-  return [fault, ...reasons.filter((reason) => reason !== fault)]
-}
-
-/** The outlook knows only whether the guest runs, so the repairs of its other faults are added here. */
-function listAdviceFields(
-  outlook: Outlook,
-  reasons: readonly { code: ReasonCode; repair: string | undefined }[],
-  { strings, language }: RenderContext,
-): Field[] {
-  const hasAdvice = outlook.action !== strings.ha.outlook.nothingToDo
-  const repairs = reasons.flatMap(({ repair }) => repair ?? [])
-
-  if (repairs.length > 0) {
-    const action = hasAdvice ? outlook.action : texts[language].repair
-    return outlookFields({ ...outlook, action, commands: [...repairs, ...outlook.commands] }, strings)
-  }
-
-  const isContradicted = !hasAdvice && reasons.some(({ code }) => reasonsToAct.includes(code))
-  return outlookFields(isContradicted ? { ...outlook, action: texts[language].unlessMeant } : outlook, strings)
 }
 
 type TitleKey = 'running' | 'notRunning' | 'notWorking' | 'diskLost' | 'paused' | 'busy' | 'isTemplate' | 'unclear'

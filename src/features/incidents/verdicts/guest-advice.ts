@@ -1,0 +1,87 @@
+/**
+ * Decides what `why` puts first for a guest that runs, and what it advises.
+ *
+ * Proxmox calls a VM running although its network is disconnected or a lock blocks its backups. Such a fault leads the
+ * card, and its repair takes the place of "Nothing to do".
+ */
+import { type Outlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
+import type { Reason, ReasonCode } from '../../../cluster/ha/why/reason.ts'
+import type { WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
+import { defineTexts } from '../../../core/language.ts'
+import type { Field } from '../../../core/message.ts'
+import type { RenderContext } from '../cards/incident-lines.ts'
+
+/** Nobody has to care about these reasons. */
+export const normalReasons: readonly ReasonCode[] = [
+  'runs-as-wanted',
+  'on-favourite',
+  'follows',
+  'off-as-wanted',
+  'off-disabled',
+  'runs-unmanaged',
+  'off-unmanaged',
+  'stopped-by',
+  'never-started',
+  'is-template',
+]
+
+/** These are faults of a guest that runs, and Proxmox's state of the guest does not show them. */
+const hiddenFaults: readonly ReasonCode[] = [
+  'stale-lock',
+  'stale-container-lock',
+  'unplugged',
+  'pinned',
+  'rule-ignored',
+  'storage-lacking',
+  'replica-lacking',
+  'snippet-lacking',
+  'device-lacking',
+  'bridge-lacking',
+  'mapping-lacking',
+]
+
+/** "Nothing to do" would contradict these reasons. */
+const reasonsToAct: readonly ReasonCode[] = [
+  ...hiddenFaults,
+  'off-disabled',
+  'runs-unmanaged',
+  'ignored',
+  'start-unknown',
+  'last-failure',
+]
+
+const texts = defineTexts({
+  en: {
+    repair: 'To repair it:',
+    unlessMeant: 'Correct what this card names, unless it is meant to be so.',
+  },
+  es: {
+    repair: 'Para repararlo:',
+    unlessMeant: 'Corrige lo que señala esta tarjeta, salvo que sea intencional.',
+  },
+})
+
+/** A fault of a running guest says more than the ordinary reason for its node. */
+export function leadWithFault(reasons: readonly Reason[], { guest }: WhyFacts): readonly Reason[] {
+  const fault = reasons.find(({ code }) => hiddenFaults.includes(code))
+  if (!fault || guest?.status !== 'running' || !normalReasons.includes(reasons[0]!.code)) return reasons
+  return [fault, ...reasons.filter((reason) => reason !== fault)]
+}
+
+/** The outlook knows only whether the guest runs, so the repairs of its other faults are added here. */
+export function listAdviceFields(
+  outlook: Outlook,
+  reasons: readonly { code: ReasonCode; repair: string | undefined }[],
+  { strings, language }: RenderContext,
+): Field[] {
+  const hasAdvice = outlook.action !== strings.ha.outlook.nothingToDo
+  const repairs = reasons.flatMap(({ repair }) => repair ?? [])
+
+  if (repairs.length > 0) {
+    const action = hasAdvice ? outlook.action : texts[language].repair
+    return outlookFields({ ...outlook, action, commands: [...repairs, ...outlook.commands] }, strings)
+  }
+
+  const isContradicted = !hasAdvice && reasons.some(({ code }) => reasonsToAct.includes(code))
+  return outlookFields(isContradicted ? { ...outlook, action: texts[language].unlessMeant } : outlook, strings)
+}
