@@ -12,7 +12,6 @@ import { gradebookStrings } from '../../src/features/course/classroom/gradebook.
 import type { Progress } from '../../src/features/course/classroom/student.ts'
 import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
 import { findCountedAttempt, isInCountedExam } from '../../src/features/course/exam/attempt.ts'
-import { afterConfirmation } from '../../src/features/course/plans.ts'
 
 const noExplanation = { shell: [], clicks: [] }
 
@@ -141,10 +140,12 @@ export default defineCommand({
 
     // The plan has no state: students hand in all the time near the deadline, and each would ask the teacher again.
     function planClosing(): Plan {
-      return afterConfirmation({
+      return planAction({
         title: translate('closeButton'),
         fields: unfinished,
         warnings: [translate('closeWarning')],
+        risk: 'endangers',
+        explain: noExplanation,
         async act(once) {
           const { handedInNames, failedNames } = await exam.close({ teacher, once })
           const card = {
