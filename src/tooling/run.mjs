@@ -1,5 +1,5 @@
 /**
- * `node src/tooling/run.mjs lab|test|bench|proof|build [arguments]`: installs and builds what is missing, then runs the command with its
+ * `node src/tooling/run.mjs lab|test|bench|proof|pictures|build [arguments]`: installs and builds what is missing, then runs the command with its
  * arguments and exits with its code. Plain JavaScript without dependencies, since it runs before packages are installed.
  */
 
@@ -25,6 +25,7 @@ const commands = {
   },
   bench: { needs: ['redis'], run: ['dist/test/bench/run.js'] },
   proof: { needs: ['redis'], run: ['dist/test/proof/run.js'] },
+  pictures: { needs: ['redis', 'chromium'], run: ['dist/test/pictures/run.js'] },
   build: { needs: [], run: undefined },
 }
 

@@ -78,7 +78,9 @@ describe('what cannot run says so in one sentence', () => {
   test.each([[['labb']], [[]], [['toString']]])('the command %j', async (args) => {
     const { code, out, err } = await run(...args)
     expect({ code, out }).toEqual({ code: 1, out: '' })
-    expect(err).toBe(`Unknown command "${args[0] ?? ''}": use one of lab, test, test:long, bench, proof, build.\n`)
+    expect(err).toBe(
+      `Unknown command "${args[0] ?? ''}": use one of lab, test, test:long, bench, proof, pictures, build.\n`,
+    )
   })
 })
 
