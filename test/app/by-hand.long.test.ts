@@ -1,8 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { readLine } from '../../src/orders/read-order.ts'
-import { convertArguments, readArguments } from '../../src/syntax/parse.ts'
-import { catalogue } from '../commands/fixtures/harness.ts'
 import { readTours, startLab, typeLine } from '../fixtures/lab-tour.ts'
+import { readOrder } from './read-order.ts'
 
 const labOptions = '--scenario empty'
 
@@ -10,13 +8,6 @@ function readGuide(page: string): string[] {
   const tours = readTours(page)
   expect([...tours.keys()]).toEqual([labOptions])
   return tours.get(labOptions)!
-}
-
-function readOrder(line: string) {
-  const { entry, rest } = readLine(line, catalogue)
-  const { given, faults } = readArguments(rest, entry.command)
-  expect(faults, line).toEqual([])
-  return { command: entry.file, args: convertArguments(given, entry.command) }
 }
 
 test('the lines of docs/es/by-hand.md lead from three hosts to a passed drill', async () => {
