@@ -35,6 +35,7 @@ const programs: Record<string, () => Promise<{ main(): void }>> = {
   'bare-bullmq': () => import('./bare-bullmq.ts'),
   'bare-bolt': () => import('./bare-bolt.ts'),
   'bare-https': () => import('./bare-https.ts'),
+  'bare-start': () => import('./bare-start.ts'),
   'first-sentence': () => import('./resolver.ts'),
 }
 

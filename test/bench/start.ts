@@ -6,15 +6,17 @@ import { promisify } from 'node:util'
 import { startSim } from '../../src/simulator/sim.ts'
 import { startDiscord } from '../stand-ins/discord/index.ts'
 import { startSlack } from '../stand-ins/slack/index.ts'
+import type { StartOrders } from './bare-start.ts'
 import { type Figure, median, round } from './figures.ts'
-import { type BenchInstallation, cli, ended, lineWith } from './installation.ts'
+import { type BenchInstallation, cli, ended, lineWith, told } from './installation.ts'
+import { findStartLibraries } from './start-libraries.ts'
 
-const runCount = 3
+const runCount = 5
 const idleMs = 20_000
-const targetMs = 2000
+const targetTimesFloor = 1.5
 const targetMb = 220
 
-/** How long `quorum start` takes with each chat, and the memory of all its processes when nothing happens. */
+/** How long `quorum start` takes with each chat beside its floor, and the memory of all its processes when nothing happens. */
 export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const sim = await startSim({ port: 0 })
   const slack = await startSlack({ users: [], channels: [] })
@@ -27,6 +29,9 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
     discord: { token: discord.token, guilds: [discord.guildId], apiUrl: discord.apiUrl },
   }
   const startMs: Record<string, number> = {}
+  const floorMs: Record<string, number> = {}
+  const timesFloor: Record<string, number> = {}
+  const libraries: Record<string, string[]> = {}
   const idleMb: Record<string, number> = {}
   for (const [name, chat] of Object.entries(chats)) {
     const folder = await bench.folder()
@@ -37,8 +42,15 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       env.QUORUM_CONFIG,
       JSON.stringify({ clusters, chat: { [name]: chat }, http: { ...anyPort, monitoring: anyPort } }),
     )
+    libraries[name] = await findStartLibraries(bench, env)
+    const floorOrders = { folder: await bench.folder(), libraries: libraries[name] }
+
+    // The two take turns, so that other load on the machine slows both.
     const timesMs: number[] = []
+    const floorTimesMs: number[] = []
     for (let run = 1; run <= runCount; run++) {
+      floorTimesMs.push(await timeFloorMs(bench, floorOrders))
+
       const startedAt = performance.now()
       const quorum = bench.spawn([cli, 'start'], env)
       await lineWith(quorum, 'Quorum is ready')
@@ -49,8 +61,11 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       }
       await ended(quorum)
     }
+
     startMs[name] = median(timesMs)
-    bench.say(`${name}: ready after ${startMs[name]} ms, ${idleMb[name]} MB`)
+    floorMs[name] = median(floorTimesMs)
+    timesFloor[name] = round(startMs[name] / floorMs[name])
+    bench.say(`${name}: ready after ${startMs[name]} ms, floor ${floorMs[name]} ms, ${idleMb[name]} MB`)
   }
   return [
     {
@@ -59,8 +74,10 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       unit: 'ms',
       samples: runCount,
       measured: startMs,
-      target: `< ${targetMs}`,
-      holds: Math.max(...Object.values(startMs)) < targetMs,
+      floor: floorMs,
+      target: `at most ${targetTimesFloor} × a process that only imports the same libraries and starts Redis`,
+      holds: Math.max(...Object.values(timesFloor)) <= targetTimesFloor,
+      details: { timesFloor, libraries },
     },
     {
       name: 'idle-memory',
@@ -72,6 +89,16 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       holds: Math.max(...Object.values(idleMb)) < targetMb,
     },
   ]
+}
+
+async function timeFloorMs(bench: BenchInstallation, orders: StartOrders): Promise<number> {
+  const startedAt = performance.now()
+  const floor = bench.fork('bare-start', orders)
+  await told(floor)
+  const timeMs = performance.now() - startedAt
+
+  await ended(floor)
+  return timeMs
 }
 
 /** Of a process and all that it has started. */
