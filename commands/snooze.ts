@@ -1,5 +1,6 @@
 /**
- * Hides findings of the last check for a time. Later findings, and one that becomes critical, are not hidden.
+ * Hides findings of the last check for a time, or for good if they may be intended. Later findings,
+ * and one that becomes critical, are not hidden.
  *
  * A finding is one result of a check of `health`, such as a guest without a backup. Snoozes are stored by the id of
  * each finding and not for the whole check, so a snooze for web1 does not hide the same problem on another guest.
@@ -12,7 +13,7 @@ import { arg } from '../src/core/values/args.ts'
 import { listSubjects } from '../src/features/health/cards.ts'
 import { type Finding, getSubjectOwner } from '../src/features/health/check.ts'
 import { checkIds } from '../src/features/health/checks.ts'
-import { listFindings } from '../src/features/health/report.ts'
+import { foreverMs, listFindings } from '../src/features/health/report.ts'
 import { checkNow } from '../src/features/health/run-checks.ts'
 
 const isAbout = (finding: Finding, names: readonly string[]): boolean =>
@@ -30,6 +31,7 @@ export default defineCommand({
     about: arg.text().optional(),
     for: arg.lifetime().prefault('7d'),
     end: arg.boolean().optional(),
+    forever: arg.boolean().optional(),
   }),
   positionals: ['check', 'about'],
   text: {
@@ -40,13 +42,18 @@ export default defineCommand({
         about: 'Guests, nodes or storages, with commas. Default: all',
         for: 'Such as 12h or 30d',
         end: 'Show them again now',
+        forever: 'Hide for good what is intended, such as a disk without backup',
       },
       strings: {
         title: 'Snoozed until {time}: {check} ({subjects})',
+        hidden: 'Hidden for good: {check} ({subjects})',
         ended: 'No longer snoozed: {check} ({subjects})',
         undo: 'To show the findings of this check again: `/pve snooze {id} end:true`',
       },
-      errors: { 'no-such-finding': { says: 'The last check had no such finding.', hint: 'health {check}' } },
+      errors: {
+        'no-such-finding': { says: 'The last check had no such finding.', hint: 'health {check}' },
+        'not-for-good': { says: 'These findings can only be hidden for a time.', hint: 'health {check}' },
+      },
     },
     es: {
       summary: 'Ocultar por un tiempo hallazgos del informe de salud',
@@ -55,13 +62,18 @@ export default defineCommand({
         about: 'Guests, nodos o almacenamientos, con comas. Por defecto: todos',
         for: 'Por ejemplo 12h o 30d',
         end: 'Mostrarlos de nuevo ahora',
+        forever: 'Ocultar para siempre lo que es a propósito, como un disco sin respaldo',
       },
       strings: {
         title: 'Pospuesto hasta el {time}: {check} ({subjects})',
+        hidden: 'Oculto para siempre: {check} ({subjects})',
         ended: 'Ya no está pospuesto: {check} ({subjects})',
         undo: 'Para mostrar de nuevo los hallazgos de esta comprobación: `/pve snooze {id} end:true`',
       },
-      errors: { 'no-such-finding': { says: 'La última comprobación no tuvo ese hallazgo.', hint: 'health {check}' } },
+      errors: {
+        'no-such-finding': { says: 'La última comprobación no tuvo ese hallazgo.', hint: 'health {check}' },
+        'not-for-good': { says: 'Estos hallazgos solo se pueden ocultar por un tiempo.', hint: 'health {check}' },
+      },
     },
   },
   phrases: {
@@ -71,6 +83,7 @@ export default defineCommand({
   examples: [
     { input: 'snooze backups web1 for:30d', answers: true },
     { input: 'snooze backups end:true', answers: true },
+    { input: 'snooze backups web1 forever:true', refuses: 'not-for-good' },
     { input: 'snooze disks pve1', refuses: 'no-such-finding' },
   ],
   async plan(context) {
@@ -79,11 +92,14 @@ export default defineCommand({
     const report = (await health.report(cluster)) ?? (await checkNow(context))
 
     const names = args.about?.toLowerCase().match(/[^\s,]+/g)
-    const findings = listFindings(report).filter(
+    const named = listFindings(report).filter(
       ({ check, finding }) => check.id === args.check && (!names || isAbout(finding, names)),
     )
+    if (named.length === 0) throw userError('no-such-finding', { check: args.check })
+
+    const findings = args.forever ? named.filter(({ kind }) => kind.mayBeIntended) : named
     const [first] = findings
-    if (!first) throw userError('no-such-finding', { check: args.check })
+    if (!first) throw userError('not-for-good', { check: args.check })
 
     const ids = new Set(findings.map(({ id }) => id))
     const values = {
@@ -106,8 +122,10 @@ export default defineCommand({
       })
     }
 
-    const untilMs = health.now() + args.for * 1000
-    const title = translate('title', { ...values, time: timestampMarkup(untilMs, caller) })
+    const untilMs = args.forever ? foreverMs : health.now() + args.for * 1000
+    const title = args.forever
+      ? translate('hidden', values)
+      : translate('title', { ...values, time: timestampMarkup(untilMs, caller) })
     return planAction({
       ...plan,
       title,

@@ -74,6 +74,10 @@ const outsideOfChat: Record<string, string[]> = {
     'no-acme',
     'src/features/health/checks/certificates.ts',
   ],
+  'Quorum does not enroll Secure Boot keys, since BitLocker must be suspended first': [
+    'src/features/health/checks/secure-boot.ts',
+  ],
+  'Quorum has no command that starts a service of a node': ['src/features/health/checks/services.ts'],
   'no API replaces a disk of a ZFS pool': ['src/features/health/checks/zfs.ts'],
   'Quorum creates no replication jobs': ['no-replication'],
   'the login to a new guest': ['src/cluster/guests/create/first-start.ts fields'],

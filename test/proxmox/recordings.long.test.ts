@@ -118,6 +118,7 @@ const calls: [path: RegExp, ask: Ask, needed: string[]][] = [
     ['memory', 'memory.total', 'rootfs', 'rootfs.total'],
   ],
   [/^\/nodes\/(\w+)\/version$/, ([node]) => proxmox.nodeVersion(node!), ['version']],
+  [/^\/nodes\/(\w+)\/services$/, ([node]) => proxmox.serviceStates(node!), ['*.service']],
   [/^\/nodes\/(\w+)\/hosts$/, ([node]) => proxmox.hostsFile(node!), ['data']],
   [/^\/nodes\/(\w+)\/config$/, ([node]) => proxmox.wakeAddress(node!), []],
   [

@@ -143,19 +143,12 @@ const checks = {
       ? createResult('pass', 'links', values)
       : createResult('warn', 'links', values, 'second-link')
   },
-  votes(_, { corosync, qdevice }) {
-    if (!corosync || corosync.length === 0 || qdevice === 'unknown') return notReadable
-    const deviceVotes = qdevice?.isConnected ? qdevice.votes : 0
-    const values = { nodes: corosync.length, votes: corosync.reduce((sum, { votes }) => sum + votes, deviceVotes) }
-    if (qdevice && !qdevice.isConnected) return createResult('warn', 'votes', values, 'qdevice')
-    if (corosync.length + deviceVotes >= minVoteCount) return createResult('pass', 'votes', values)
-    return createResult(corosync.length === 1 ? 'fail' : 'warn', 'votes', values, 'third-node')
-  },
+  votes: (_, cluster) => checkVotes(cluster),
   clock({ clockOffset }, { hosts }) {
     if (clockOffset === undefined || hosts.filter(({ online }) => online).length < 2) return notReadable
     const values = { seconds: Math.round(Math.abs(clockOffset)) }
     const found = clockOffset < 0 ? 'behind' : 'ahead'
-    if (values.seconds <= clockOffsetSeconds.warnAbove) return createResult('pass', 'in-step', {})
+    if (!areClocksApart(clockOffset)) return createResult('pass', 'in-step', {})
     return createResult(values.seconds > clockOffsetSeconds.failAbove ? 'fail' : 'warn', found, values, 'chrony')
   },
   version({ status }, { hosts }) {
@@ -205,6 +198,18 @@ function createResult<FoundKey extends Found, TodoKey extends Todo = never>(
 ): Result {
   return todo === undefined ? { verdict, found, values } : { verdict, found, values, todo }
 }
+
+export function checkVotes({ corosync, qdevice }: Pick<ClusterFacts, 'corosync' | 'qdevice'>): Result {
+  if (!corosync || corosync.length === 0 || qdevice === 'unknown') return notReadable
+  const deviceVotes = qdevice?.isConnected ? qdevice.votes : 0
+  const values = { nodes: corosync.length, votes: corosync.reduce((sum, { votes }) => sum + votes, deviceVotes) }
+  if (qdevice && !qdevice.isConnected) return createResult('warn', 'votes', values, 'qdevice')
+  if (corosync.length + deviceVotes >= minVoteCount) return createResult('pass', 'votes', values)
+  return createResult(corosync.length === 1 ? 'fail' : 'warn', 'votes', values, 'third-node')
+}
+
+export const areClocksApart = (offsetSeconds: number): boolean =>
+  Math.round(Math.abs(offsetSeconds)) > clockOffsetSeconds.warnAbove
 
 /** Proxmox VE needs 1 GB; recommended are 2 GB plus 1 GB for each TB of Ceph or ZFS. Guests need theirs in addition. */
 function checkMemory({ status, served, promised }: NodeFacts) {

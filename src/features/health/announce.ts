@@ -14,7 +14,7 @@ import { checkCard, healthCard, type Summary, summarize } from './cards.ts'
 import { daySeconds } from './check.ts'
 import { failingToken } from './checks/tokens.ts'
 import type { Announced } from './health-store.ts'
-import { groupFindings, type ListedFinding, type Report } from './report.ts'
+import { foreverMs, groupFindings, type ListedFinding, type Report } from './report.ts'
 import { texts } from './texts.ts'
 
 export interface Channel extends Locale {
@@ -23,6 +23,9 @@ export interface Channel extends Locale {
 
 /** A finding that returns sooner is not new. So a storage that crosses its limit every night is posted once. */
 const forgetAfterMs = 1.5 * daySeconds * 1000
+
+/** News of more checks share a card, as after an upgrade of Quorum that brings new checks. */
+const maxCardsPerRound = 2
 
 /**
  * Findings that were last read before `roundBeganAtMs` may have been fixed since, so they wait until they are read
@@ -63,20 +66,28 @@ export async function announceFindings(
   )
   for (const { id } of [...summary.active, ...summary.snoozed, ...postedEarlier]) lastSeenAtMsById[id] = nowMs
 
-  await removeEndedSnoozes(health, summary, lastSeenAtMsById)
+  await removeEndedSnoozes(health, summary, report, lastSeenAtMsById)
   await health.saveAnnounced(cluster, { roundCount: announced.roundCount + 1, lastSeenAtMsById })
 }
 
-/** A snooze is over when its finding was posted again, or is forgotten: its VMID may come to mean another guest. */
+/**
+ * A snooze is over when its finding was posted again, or is forgotten: its VMID may come to mean another guest. What is
+ * hidden for good stays so while its guest exists, even if another finding takes its place for a time.
+ */
 async function removeEndedSnoozes(
   health: DispatchServices['health'],
   { cluster, active, snoozes }: Summary,
+  { ofGuests }: Report,
   lastSeenAtMsById: Announced['lastSeenAtMsById'],
 ): Promise<void> {
   const activeIds = new Set(active.map(({ id }) => id))
+  const vmids = new Set(Object.keys(ofGuests).map((key) => key.split(' ')[0]))
   function isOver([id, untilMs]: [string, number]): boolean {
     const wasChangedMeanwhile = untilMs !== snoozes[id]
     if (wasChangedMeanwhile) return false
+
+    const vmid = /^\S+ (\d+)(?:\/|$)/.exec(id)?.[1]
+    if (untilMs === foreverMs && (vmid === undefined || vmids.has(vmid))) return false
     return activeIds.has(id) || !(id in lastSeenAtMsById)
   }
 
@@ -98,24 +109,24 @@ function buildCardsByTopic(summary: Summary, announced: Announced, locale: Local
     return !wasPosted && !kind.isPostedElsewhere
   }
 
-  const groups = groupFindings(summary.active.filter(isNews), 'check')
+  const news = summary.active.filter(isNews)
+  const groups = groupFindings(news, 'check')
   if (isFirst && groups.length > 1) {
     const card = healthCard(summary, locale)
     const hint = interpolate(strings.snoozeHint, { check: summary.active.at(-1)!.check.id })
     return [['all', { ...card, text: `${card.text ?? ''} ${hint}`.trim() }]]
   }
 
-  return groups.map((active) => {
-    const { check } = active[0]!
-    const newFindingsSummary = {
-      ...summary,
-      active,
-      snoozed: [],
-      unknowns: [],
-      guestReadings: [],
-      fileSystemReadings: {},
-    }
-    const card = checkCard(newFindingsSummary, check, locale)
-    return [check.id, { ...card, title: interpolate(strings.titleOfNew, { title: card.title }) }]
+  const markAsNew = (card: Message): Message => ({
+    ...card,
+    title: interpolate(strings.titleOfNew, { title: card.title }),
+  })
+  const newsOnly = { ...summary, active: news, snoozed: [], unknowns: [], guestReadings: [], fileSystemReadings: {} }
+  if (groups.length > maxCardsPerRound)
+    return [['all', markAsNew(healthCard({ ...newsOnly, signals: undefined }, locale))]]
+
+  return groups.map((group) => {
+    const { check } = group[0]!
+    return [check.id, markAsNew(checkCard(newsOnly, check, locale))]
   })
 }

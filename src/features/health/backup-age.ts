@@ -5,11 +5,11 @@
 import { maxPauseDays } from '../../cluster/backups/schedule-days.ts'
 import type { Guest, Proxmox } from '../../proxmox/port.ts'
 
-type BackupJob = Awaited<ReturnType<Proxmox['backupJobs']>>[number]
+export type BackupJob = Awaited<ReturnType<Proxmox['backupJobs']>>[number]
 
 const maxAgeDaysWithoutJob = 7
 
-function includesGuest(job: BackupJob, { vmid, node, pool }: Guest): boolean {
+export function includesGuest(job: BackupJob, { vmid, node, pool }: Guest): boolean {
   if (!job.enabled || (job.node ?? node) !== node) return false
   if (job.all) return !job.exclude.includes(String(vmid))
   return job.pool === undefined ? job.vmid.includes(String(vmid)) : job.pool === pool

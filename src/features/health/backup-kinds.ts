@@ -54,4 +54,38 @@ export const backupKinds = {
       saysOfMany: '{count} guests solo tienen respaldos antiguos: {names}.',
     },
   }),
+  noJob: defineFindingKind({
+    id: 'backup-no-job',
+    severity: 'warning',
+    mayBeIntended: true,
+    en: {
+      says: '{guest} is in no enabled backup job.',
+      advice: 'To see the jobs or add one: `/pve backup schedule`',
+      saysOfMany:
+        '{count} guests are in no enabled backup job: {names}. To see the jobs or add one: `/pve backup schedule`',
+    },
+    es: {
+      says: '{guest} no está en ningún trabajo de respaldo activo.',
+      advice: 'Para ver los trabajos o agregar uno: `/pve backup schedule`',
+      saysOfMany:
+        '{count} guests no están en ningún trabajo de respaldo activo: {names}. Para ver los trabajos o agregar uno: `/pve backup schedule`',
+    },
+  }),
+  onlyLocal: defineFindingKind({
+    id: 'backup-only-local',
+    severity: 'notice',
+    mayBeIntended: true,
+    en: {
+      says: '{guest} is backed up only to {storage} on its own node {node}, so both can be lost together.',
+      advice: 'Add a job for a storage elsewhere: `/pve backup schedule`',
+      saysOfMany:
+        '{count} guests are backed up only on their own node, and can be lost with it: {names}. Add a job for a storage elsewhere: `/pve backup schedule`',
+    },
+    es: {
+      says: '{guest} solo se respalda en {storage}, en su propio nodo {node}, así que pueden perderse juntos.',
+      advice: 'Agrega un trabajo con un almacenamiento externo: `/pve backup schedule`',
+      saysOfMany:
+        '{count} guests solo se respaldan en su propio nodo, y pueden perderse con él: {names}. Agrega un trabajo con un almacenamiento externo: `/pve backup schedule`',
+    },
+  }),
 }

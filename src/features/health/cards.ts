@@ -6,14 +6,16 @@
  * something that could not be checked. A card is green only without active findings and with nothing unknown. Chat
  * platforms limit a message's size, so what does not fit is attached as a file.
  */
+
 import { describeTokenFault, tokenTexts } from '../../cluster/access/token-faults.ts'
 import { asDetail } from '../../core/cards/marks.ts'
-import { interpolate, type Locale } from '../../core/language.ts'
+import { interpolate, type Language, type Locale } from '../../core/language.ts'
 import { commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
+import type { Template } from '../../core/placeholders.ts'
 import { timestampMarkup, timestampsAsText } from '../../core/time.ts'
 import { describeSignalCoverage, isCurrent } from '../watch/signals/describe.ts'
 import type { ClusterSignals } from '../watch/signals/signals.ts'
-import type { Check } from './check.ts'
+import type { Check, FindingKind } from './check.ts'
 import { findingId } from './check.ts'
 import { fileSystems } from './checks/file-systems.ts'
 import { findSilentGuests, silentGuests } from './checks/silent-guests.ts'
@@ -24,6 +26,7 @@ import { countedFindings, describeFinding, showFindings } from './finding-lines.
 import type { HealthStore } from './health-store.ts'
 import {
   type FileSystemReadings,
+  foreverMs,
   groupFindings,
   isSnoozed,
   type ListedFinding,
@@ -35,6 +38,7 @@ import {
   type Snoozes,
 } from './report.ts'
 import { texts } from './texts.ts'
+import type { Unknown } from './unknown.ts'
 
 /** A report as people see it. */
 export interface Summary {
@@ -59,7 +63,11 @@ const maxNamedSubjects = 6
 const maxLinesInFile = 1000
 const maxSubjectListLength = 1500
 
-export async function summarize(health: HealthStore, cluster: string, report: Report): Promise<Summary> {
+export async function summarize(
+  health: Pick<HealthStore, 'now' | 'snoozes' | 'tokens' | 'signals'>,
+  cluster: string,
+  report: Report,
+): Promise<Summary> {
   const [snoozes, { faults }, signals] = await Promise.all([
     health.snoozes(cluster),
     health.tokens(cluster),
@@ -85,21 +93,31 @@ export async function summarize(health: HealthStore, cluster: string, report: Re
   }
 }
 
-const isComplete = ({ unknowns, guestReadings, fileSystemReadings }: Summary): boolean =>
+export const isComplete = ({ unknowns, guestReadings, fileSystemReadings }: Summary): boolean =>
   unknowns.length === 0 &&
   guestReadings.every(({ readAtMs }) => readAtMs > 0) &&
   Object.values(fileSystemReadings).every(({ gap }) => gap === undefined)
 
 /** Counts the findings in words, such as `3 findings (1 critical)`. */
 export function describeCount(summary: Summary, locale: Locale): string {
-  const strings = texts[locale.language]
   const counted = countedFindings(summary.active, { ...locale, checkedAtMs: summary.checkedAtMs })
+  return describeFindingCount(
+    counted.map(({ kind }) => kind),
+    { isComplete: isComplete(summary), language: locale.language },
+  )
+}
+
+export function describeFindingCount(
+  counted: readonly Pick<FindingKind, 'severity'>[],
+  { isComplete, language }: { isComplete: boolean; language: Language },
+): string {
+  const strings = texts[language]
   const count = counted.length
-  const criticalCount = counted.filter(({ kind }) => kind.severity === 'critical').length
+  const criticalCount = counted.filter(({ severity }) => severity === 'critical').length
 
   let findings = interpolate([strings.none, strings.one][count] ?? strings.many, { count })
   if (criticalCount > 0) findings = interpolate(strings.critical, { findings, count: criticalCount })
-  return isComplete(summary) ? findings : interpolate(strings.partlyUnknown, { findings })
+  return isComplete ? findings : interpolate(strings.partlyUnknown, { findings })
 }
 
 function chooseState(summary: Summary): State {
@@ -201,14 +219,21 @@ export function checkCard(fullSummary: Summary, check: Check, locale: Locale): M
   }
   if (summary.active.length === 0) return card
 
-  const subjects = summary.active.map(({ finding }) => finding.subject).join(',')
-  const canBeTyped = subjects.length <= maxSubjectListLength && /^[\w./,-]+$/.test(subjects)
-  const snooze = canBeTyped ? `snooze ${check.id} ${subjects}` : `snooze ${check.id}`
+  const snooze = writeSnoozeLine(check, summary.active)
   const buttons = [
     commandButton(`${snooze} for:7d`, strings.snoozeWeek),
     commandButton(`${snooze} for:30d`, strings.snoozeMonth),
   ]
+  const hideable = summary.active.filter(({ kind }) => kind.mayBeIntended)
+  if (hideable.length > 0)
+    buttons.push(commandButton(`${writeSnoozeLine(check, hideable)} forever:true`, strings.hideForGood))
   return { ...card, actions: [...card.actions!.slice(0, maxButtons - buttons.length), ...buttons] }
+}
+
+function writeSnoozeLine({ id }: Check, findings: readonly ListedFinding[]): string {
+  const subjects = findings.map(({ finding }) => finding.subject).join(',')
+  const canBeTyped = subjects.length <= maxSubjectListLength && /^[\w./,-]+$/.test(subjects)
+  return canBeTyped ? `snooze ${id} ${subjects}` : `snooze ${id}`
 }
 
 const isEveryGuestWatched = (signals: ClusterSignals | undefined): boolean =>
@@ -229,7 +254,11 @@ export function listSubjects(subjects: readonly string[]): string {
 }
 
 /** One line for each reason, missing privileges first. */
-function describeUnknowns({ unknowns }: Summary, { language }: Locale): string[] {
+export function describeUnknowns(
+  { unknowns }: Summary,
+  { language }: Locale,
+  reasons: Record<Unknown['reason'], Template<'detail'>> = texts[language].reasons,
+): string[] {
   const privilegesFirst = [
     ...unknowns.filter(({ reason }) => reason === 'privilege'),
     ...unknowns.filter(({ reason }) => reason !== 'privilege'),
@@ -237,7 +266,7 @@ function describeUnknowns({ unknowns }: Summary, { language }: Locale): string[]
 
   const byReason = new Map<string, Summary['unknowns']>()
   for (const unknown of privilegesFirst) {
-    const reason = interpolate(texts[language].reasons[unknown.reason], { detail: unknown.detail })
+    const reason = interpolate(reasons[unknown.reason], { detail: unknown.detail })
     if (!byReason.has(reason)) byReason.set(reason, [])
     byReason.get(reason)!.push(unknown)
   }
@@ -251,13 +280,19 @@ function describeUnknowns({ unknowns }: Summary, { language }: Locale): string[]
 }
 
 function describeSnoozed({ snoozed, snoozes }: Summary, locale: Locale): string {
-  const describe = (group: ListedFinding[]): string =>
-    interpolate(texts[locale.language].snoozedUntil, {
-      check: group[0]!.check.title[locale.language],
-      subjects: listSubjects(group.map(({ finding }) => finding.subject)),
-      time: timestampMarkup(Math.min(...new Set(group.map(({ id }) => snoozes[id]!))), locale),
-    })
-  return groupFindings(snoozed, 'check').map(describe).join('; ')
+  const strings = texts[locale.language]
+  const isForGood = ({ id }: ListedFinding): boolean => snoozes[id] === foreverMs
+  function describe(group: ListedFinding[]): string {
+    const check = group[0]!.check.title[locale.language]
+    const subjects = listSubjects(group.map(({ finding }) => finding.subject))
+    if (group.every(isForGood)) return interpolate(strings.hiddenForGood, { check, subjects })
+
+    const untilMs = Math.min(...new Set(group.map(({ id }) => snoozes[id]!)))
+    return interpolate(strings.snoozedUntil, { check, subjects, time: timestampMarkup(untilMs, locale) })
+  }
+
+  const forATime = snoozed.filter((listed) => !isForGood(listed))
+  return [forATime, snoozed.filter(isForGood)].flatMap((part) => groupFindings(part, 'check').map(describe)).join('; ')
 }
 
 /** Says how many guests were read and when, unless all were read now. */

@@ -23,7 +23,10 @@ interface KindStrings {
   button?: string
   /** What to do about a finding that no command fixes. */
   advice?: string
-  /** Replaces `says` on a line for many findings, with `{count}` and `{names}`. */
+  /**
+   * Replaces `says` and `advice` on a line for many findings, with `{count}` and `{names}`. A finding is named by its
+   * value `label`, or else `name`.
+   */
   saysOfMany?: Template<'count' | 'names'>
 }
 
@@ -33,6 +36,10 @@ export interface FindingKind extends Record<Language, KindStrings> {
   severity: (typeof severities)[number]
   /** It has an incident or a message of its own, so it is not posted as a new finding too. */
   isPostedElsewhere?: true
+  /** People often choose this on purpose, so they can hide it for good. */
+  mayBeIntended?: true
+  /** It adds nothing, and is not listed, while the same guest or node has a finding of one of these kinds. */
+  isCoveredBy?: readonly { id: string }[]
   /** One command that fixes the findings of all these subjects. */
   fixMany?(subjects: string[]): string
 }
@@ -65,7 +72,9 @@ export type Result = Finding | Unknown
 
 export interface CheckContext {
   proxmox: Proxmox
-  services: Services
+  services: Pick<Services, 'volumes' | 'isLeftOut'>
+  /** For the checks of Quorum's own tokens and records. `quorum check` runs without an installation, and has neither. */
+  installation?: Services
   cluster: string
   signal: AbortSignal
   resources: Resources
@@ -117,7 +126,7 @@ export const findingWithFix = <Kind extends FindingKind>(
   fix: string,
 ): Finding => ({ kind: id, subject, values, fix })
 
-export const findingId = ({ kind, subject }: Finding): string => `${kind} ${subject}`
+export const findingId = ({ kind, subject }: Pick<Finding, 'kind' | 'subject'>): string => `${kind} ${subject}`
 
 /** The VMID, node or storage that a result is about. */
 export const getSubjectOwner = ({ subject }: Result): string => subject.split('/')[0]!

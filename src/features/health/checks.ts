@@ -1,7 +1,9 @@
 import type { Check, FindingKind } from './check.ts'
+import { backupDisks } from './checks/backup-disks.ts'
 import { backups } from './checks/backups.ts'
 import { ceph } from './checks/ceph.ts'
 import { certificates } from './checks/certificates.ts'
+import { clocks } from './checks/clocks.ts'
 import { disks } from './checks/disks.ts'
 import { fileSystems } from './checks/file-systems.ts'
 import { ha } from './checks/ha.ts'
@@ -10,6 +12,8 @@ import { reboots } from './checks/reboots.ts'
 import { replication } from './checks/replication.ts'
 import { repositories } from './checks/repositories.ts'
 import { restoreTests } from './checks/restore-tests.ts'
+import { secureBoot } from './checks/secure-boot.ts'
+import { services } from './checks/services.ts'
 import { silentGuests } from './checks/silent-guests.ts'
 import { snapshots } from './checks/snapshots.ts'
 import { storage } from './checks/storage.ts'
@@ -17,6 +21,7 @@ import { tokens } from './checks/tokens.ts'
 import { unusedDisks } from './checks/unused-disks.ts'
 import { versions } from './checks/versions.ts'
 import { visibility } from './checks/visibility.ts'
+import { votes } from './checks/votes.ts'
 import { zfs } from './checks/zfs.ts'
 
 /** Findings of the same severity are shown in this order. */
@@ -30,14 +35,19 @@ export const checks: readonly Check[] = [
   fileSystems,
   silentGuests,
   backups,
+  backupDisks,
   restoreTests,
   replication,
   ha,
+  services,
+  votes,
+  clocks,
   locks,
   certificates,
   repositories,
   versions,
   reboots,
+  secureBoot,
   snapshots,
   unusedDisks,
 ]

@@ -1,8 +1,8 @@
 /**
  * Turns the findings of the health checks into the numbered lines and fix buttons of one chat message.
  *
- * A cluster can have thousands of findings, and a message has room for 2,400 characters of them. So findings that one
- * command can fix share a line, as in "12 guests have no backup", and the kinds take turns for the remaining room.
+ * A cluster can have thousands of findings, and a message has room for 2,400 characters of them. So findings with one
+ * fix or the same advice share a line, as in "12 guests have no backup", and the kinds take turns for the remaining room.
  */
 import { interpolate, interpolateUnchecked, type Locale } from '../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../core/message.ts'
@@ -25,7 +25,7 @@ interface Line {
 /** Discord takes 4,000 characters in a message, and the card has further parts. */
 const maxCharacters = 2400
 const maxLinesPerKind = 10
-/** This many findings of one kind share a line, if one command can fix them all. */
+/** This many findings of one kind share a line, if their kind has a text for that. */
 const minFindingsToMerge = 4
 const maxNamesPerLine = 15
 const icons = { critical: '❌', warning: '⚠️', notice: 'ℹ️' }
@@ -58,17 +58,23 @@ function buildLinesForKind(findings: readonly ListedFinding[], context: LineCont
     fix: findFix(listed),
   })
 
-  const fixable = findings.filter(findFix)
+  // A shared line has no date, so an older finding stays on its own.
+  const { saysOfMany } = kind[context.language]
+  const sharesAdvice = saysOfMany !== undefined && !kind.fixMany
+  const isMergeable = (listed: ListedFinding): boolean =>
+    sharesAdvice ? listed.readAtMs >= context.checkedAtMs : findFix(listed) !== undefined
+
+  const mergeable = findings.filter(isMergeable)
   const lines: Line[] = []
-  while (kind.fixMany && fixable.length >= minFindingsToMerge && lines.length < maxLinesPerKind) {
-    const merged = fixable.splice(0, maxNamesPerLine)
-    const fix = kind.fixMany(merged.map(({ finding }) => finding.subject))
-    const names = merged.map(({ finding }) => finding.values.name).join(', ')
-    const says = interpolate(kind[context.language].saysOfMany!, { count: merged.length, names })
-    lines.push({ findings: merged, text: `${says} \`/pve ${fix}\``, fix })
+  while (saysOfMany && mergeable.length >= minFindingsToMerge && lines.length < maxLinesPerKind) {
+    const merged = mergeable.splice(0, maxNamesPerLine)
+    const fix = kind.fixMany?.(merged.map(({ finding }) => finding.subject))
+    const names = merged.map(({ finding: { values } }) => values.label ?? values.name).join(', ')
+    const says = interpolate(saysOfMany, { count: merged.length, names })
+    lines.push({ findings: merged, text: fix === undefined ? says : `${says} \`/pve ${fix}\``, fix })
   }
 
-  const unmerged = [...fixable, ...findings.filter((listed) => !findFix(listed))]
+  const unmerged = [...mergeable, ...findings.filter((listed) => !isMergeable(listed))]
   return [...lines, ...unmerged.slice(0, maxLinesPerKind - lines.length).map(toSingleLine)]
 }
 

@@ -5,7 +5,7 @@
  * consists of "readings", one for each guest and for each check of a node or of the cluster, and each has its own time.
  * A failed attempt keeps the earlier findings, so that a problem does not seem fixed because it could not be read.
  */
-import { type Check, type Finding, type FindingKind, findingId, severities } from './check.ts'
+import { type Check, type Finding, type FindingKind, findingId, getSubjectOwner, severities } from './check.ts'
 import { kindsById } from './checks.ts'
 import type { Unknown } from './unknown.ts'
 
@@ -68,6 +68,9 @@ export interface ListedFinding {
 /** Finding id → the end of its snooze, in milliseconds. */
 export type Snoozes = Record<string, number>
 
+/** The end of a snooze that hides a finding for good. It is the latest time that a `Date` can hold. */
+export const foreverMs = 8.64e15
+
 export const isSnoozed = ({ id }: ListedFinding, snoozes: Snoozes, nowMs: number): boolean => (snoozes[id] ?? 0) > nowMs
 
 export const listReadings = ({ ofChecks, ofGuests, ofFileSystems = {} }: Report): Reading[] => [
@@ -76,7 +79,7 @@ export const listReadings = ({ ofChecks, ofGuests, ofFileSystems = {} }: Report)
   ...Object.values(ofFileSystems),
 ]
 
-/** Worst first, each once. A kind that only another version of Quorum knows is left out. */
+/** Worst first, each once. It leaves out what another finding covers, and kinds that only another version of Quorum knows. */
 export function listFindings(report: Report): ListedFinding[] {
   const byId = new Map<string, ListedFinding>()
   for (const { findings, readAtMs } of listReadings(report)) {
@@ -87,10 +90,13 @@ export function listFindings(report: Report): ListedFinding[] {
     }
   }
 
+  const isCovered = ({ kind, finding }: ListedFinding): boolean =>
+    kind.isCoveredBy?.some(({ id }) => byId.has(findingId({ kind: id, subject: getSubjectOwner(finding) }))) ?? false
+
   const kindIds = [...kindsById.keys()]
   const rank = ({ kind }: ListedFinding): number =>
     severities.indexOf(kind.severity) * kindIds.length + kindIds.indexOf(kind.id)
-  return [...byId.values()].sort((a, b) => rank(a) - rank(b))
+  return [...byId.values()].filter((listed) => !isCovered(listed)).sort((a, b) => rank(a) - rank(b))
 }
 
 /** The findings of each kind, or of each check, in the order of the list. */

@@ -17,6 +17,7 @@ import {
   NodeVersionReply,
   RepositoriesReply,
   ServiceStateReply,
+  ServicesReply,
   SubscriptionReply,
   type SyslogPage,
   SyslogReply,
@@ -34,11 +35,24 @@ export const hostReads = ({ api, read }: Client) => ({
     read(NodeVersionReply, api(options).nodes.$(node).version.$get()),
   /** The node's own clock, seconds. */
   nodeTime: (node: string, options?: CallOptions) => read(TimeReply, api(options).nodes.$(node).time.$get()),
-  /** The same clock with its time zone. */
+  /**
+   * A node's clock between two readings of another node's, in seconds. It is one call, so that a caller that paces its
+   * calls puts no pause between the three requests.
+   */
+  async nodeTimeBetween(node: string, reference: string, options?: CallOptions) {
+    const readTime = (name: string) => read(TimeReply, api(options).nodes.$(name).time.$get())
+    const beganAtMs = performance.now()
+    const times = { before: await readTime(reference), time: await readTime(node), after: await readTime(reference) }
+    return { ...times, tookMs: performance.now() - beganAtMs }
+  },
+  /** The node's clock with its time zone. */
   nodeClock: (node: string, options?: CallOptions) => read(ClockReply, api(options).nodes.$(node).time.$get()),
   /** The state of the time service as systemd names it, such as `running` or `dead`. */
   chronyState: (node: string, options?: CallOptions) =>
     read(ServiceStateReply, api(options).nodes.$(node).services.$('chrony').state.$get()),
+  /** The same for all services that Proxmox lists. It asks systemd about each in turn. */
+  serviceStates: (node: string, options?: CallOptions) =>
+    read(ServicesReply, api(options).nodes.$(node).services.$get()),
   /** The output of `journalctl`, oldest first. Proxmox requires `Sys.Syslog` for this, which PVEAuditor lacks. */
   syslog: (node: string, page: SyslogPage, options?: CallOptions) =>
     read(

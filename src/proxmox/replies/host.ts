@@ -148,6 +148,12 @@ export const HostsFileReply: z.ZodType<string> = z.object({ data: z.string() }).
 
 export const ServiceStateReply: z.ZodType<string> = z.object({ state: Text }).transform(({ state }) => state)
 
+export const ServicesReply: z.ZodType<{ name: string; state: string }[]> = z.array(
+  z
+    .object({ service: Text, state: Text.default('unknown') })
+    .transform(({ service, state }) => ({ name: service, state })),
+)
+
 export const NodeVersionReply: z.ZodType<string> = z.object({ version: Text }).transform(({ version }) => version)
 
 export const TimeReply: z.ZodType<number> = z.object({ time: Num }).transform(({ time }) => time)

@@ -71,11 +71,15 @@ const listPools = (ctx: Context) =>
     .filter(({ poolid }) => ctx.can(`/pool/${poolid}`, 'Pool.Audit'))
     .map(({ poolid }) => ({ id: `/pool/${poolid}`, pool: poolid, type: 'pool' }))
 
+/** Without Pool.Audit, a guest seems to be in no pool. */
 const listGuests = (ctx: Context) =>
   [...ctx.config.guests.values()]
     .filter((guest) => ctx.can(`/vms/${guest.vmid}`, 'VM.Audit'))
     .sort((a, b) => a.vmid - b.vmid)
     .map((guest) => guestEntry(ctx, guest))
+    .map((entry) =>
+      entry.pool && !ctx.can(`/pool/${entry.pool}`, 'Pool.Audit') ? { ...entry, pool: undefined } : entry,
+    )
 
 /** Also used for the members of a pool. The name and the figures come from pvestatd. */
 export function guestEntry(ctx: Context, guest: GuestConfig) {

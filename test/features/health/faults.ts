@@ -6,6 +6,7 @@ import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { publishUpdates } from '../../../src/simulator/model/packages.ts'
 import type { DiskPool } from '../../../src/simulator/model/storages.ts'
 import type { MemoryRestoreTests } from '../restore-tests/memory-restore-tests.ts'
+import { addVmWithLocalBackup, addVmWithoutJob, oldEfiDisk } from './common-faults.ts'
 import {
   addBackup,
   addBareVm,
@@ -430,7 +431,64 @@ export const faults: Fault[] = [
       configOf(sim).ha.rules.set('only', { rule: 'only', type: 'node-affinity', order: 1, keys })
     },
   },
+  {
+    kind: 'disk-not-backed-up',
+    says: /Backups of VM 119 \(app119\) leave out scsi1/,
+    plant: (sim) => addSoundVm(sim, 119, { keys: { scsi1: 'Storage:vm-119-disk-1,backup=0,size=1G' } }),
+  },
+  { kind: 'backup-no-job', says: /app120\) is in no enabled backup job/, plant: (sim) => addVmWithoutJob(sim, 120) },
+  {
+    kind: 'backup-only-local',
+    says: /app121\) is backed up only to local on its own node pve1/,
+    plant: (sim) => addVmWithLocalBackup(sim, 121),
+  },
+  {
+    kind: 'support-ended',
+    says: /Proxmox VE 8 ended on 2026-08-31.* `pve8to9`/,
+    plant: (sim) => answerWith(sim, /pve\d\/version/, { version: '8.4.21' }),
+  },
+  {
+    kind: 'secure-boot-old',
+    says: /still boots.* BitLocker first.* `qm enroll-efi-keys 122` on pve1/,
+    plant: (sim) => addSoundVm(sim, 122, { keys: oldEfiDisk(122) }),
+  },
+  {
+    kind: 'secure-boot-needs-update',
+    says: /pve1 first needs Proxmox VE 9\.1\.7/,
+    plant(sim) {
+      addSoundVm(sim, 123, { keys: oldEfiDisk(123) })
+      answerWith(sim, /pve\d\/version/, { version: '9.0.11' })
+    },
+  },
+  {
+    kind: 'scheduler-stopped',
+    says: /no backup job or replication starts there.* `systemctl start pvescheduler`/,
+    plant: (sim) => sim.nodes[1]!.services.set('pvescheduler', 'stopped'),
+  },
+  { kind: 'ha-lrm-stopped', says: /pve-ha-lrm is not running on pve3/, plant: (sim) => stopWithHa(sim, 'pve-ha-lrm') },
+  { kind: 'ha-crm-stopped', says: /pve-ha-crm is not running on pve3/, plant: (sim) => stopWithHa(sim, 'pve-ha-crm') },
+  {
+    kind: 'votes-too-few',
+    says: /only two nodes and no QDevice/,
+    plant: (sim) => answerWith(sim, /config\/nodes/, [{ node: 'pve1' }, { node: 'pve2' }]),
+  },
+  {
+    kind: 'qdevice-disconnected',
+    says: /QDevice is not connected/,
+    plant: (sim) => Object.assign(configOf(sim).corosync!, { qdevice: { isConnected: false } }),
+  },
+  {
+    kind: 'clock-apart',
+    says: /clocks of pve3 and pve[12] are (89|90) s apart/,
+    fix: 'node sync-time pve3',
+    plant: (sim) => Object.assign(sim.nodes[2]!, { clockAhead: 90 }),
+  },
 ]
+
+function stopWithHa(sim: SimCluster, service: string): void {
+  addSoundVm(sim, 124, { state: 'ha' })
+  sim.nodes[2]!.services.set(service, 'stopped')
+}
 
 const deadService = { status: 'pve1 (old timestamp - dead?, Sun Nov 22 21:18:12 2026)' }
 

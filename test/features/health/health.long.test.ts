@@ -66,11 +66,11 @@ describe('findings', () => {
     expect((await kinds())[0]).toBe('ceph-critical')
   })
 
-  test.each(['7.2', '8.4'] as const)('a healthy cluster of version %s has none', async (pve) => {
+  test.each(['7.2', '8.4'] as const)('a healthy cluster of version %s has only the end of its support', async (pve) => {
     const { sim, health } = await open({ pve })
     addSoundVm(sim, 100, { state: 'ha' })
     const text = expect.stringContaining('Unknown: 1 on Proxmox VE before 9.')
-    expect(await health()).toMatchObject({ state: 'info', fields: [], text })
+    expect(await health()).toMatchObject({ fields: [{ value: expect.stringMatching(/^Support for/) }], text })
   })
 
   test('the worst comes first, guests without a backup share a button, and status has the count', async () => {

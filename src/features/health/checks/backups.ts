@@ -1,5 +1,6 @@
 /**
- * Health check: finds guests whose newest backup is missing, old or damaged, and backups that have failed.
+ * Health check: finds guests whose newest backup is missing, old or damaged, and backups that have failed. A guest
+ * with none of these is checked for its backup jobs (backup-coverage.ts), so that each has one finding at most.
  *
  * An empty list does not prove that there is no backup. Proxmox lists none, without an error, to a token that lacks the
  * privileges, and a storage may be disabled or unreadable. In those cases the guest's result is unknown instead of a
@@ -15,12 +16,12 @@ import { quote } from '../../../core/observed.ts'
 import type { Guest, StorageOnNode } from '../../../proxmox/port.ts'
 import { toShortTaskId } from '../../../proxmox/tasks/task-history.ts'
 import { maxBackupAgeDays } from '../backup-age.ts'
+import { judgeCoverage } from '../backup-coverage.ts'
 import { type GuestFailure, readBackupFailures } from '../backup-failures.ts'
 import { backupKinds } from '../backup-kinds.ts'
 import { type Check, daySeconds, type Finding, finding, type Result } from '../check.ts'
 import { hasPrivilege, type Unknown, unknown } from '../unknown.ts'
 
-/** Finds guests whose newest backup is missing, old or damaged, and backups that have failed. */
 export const backups: Check = {
   id: 'backups',
   title: { en: 'Backups', es: 'Respaldos' },
@@ -35,25 +36,27 @@ export const backups: Check = {
       proxmox.permissions(),
     ])
 
-    const newestByVmid = new Map<number, Backup>()
-    for (const backup of list.backups) {
-      if (!newestByVmid.has(backup.vmid)) newestByVmid.set(backup.vmid, backup)
-    }
+    const backupsByVmid = new Map(resources.guests.map(({ vmid }): [number, Backup[]] => [vmid, []]))
+    for (const backup of list.backups) backupsByVmid.get(backup.vmid)?.push(backup)
     const failureByVmid = new Map(failures.ofGuests.map((failure) => [failure.vmid, failure]))
     const seesAllStorages = hasPrivilege(readPermissions, '/storage/{storage}', 'Datastore.Audit')
     const backupStorages = resources.storages.filter(({ content }) => content.includes('backup'))
 
     const checkGuest = (guest: Guest): Result[] => {
       const { vmid, node, lock } = guest
+      const backups = backupsByVmid.get(vmid)!
+      const storages = backupStorages.filter((storage) => storage.node === node)
+      const checkCoverage = (): Result[] =>
+        judgeCoverage(guest, { jobs, backups, storages, permissions: readPermissions })
+
       const facts = {
-        newest: newestByVmid.get(vmid),
+        newest: backups[0],
         failure: failureByVmid.get(vmid),
         maxAgeDays: maxBackupAgeDays(guest, jobs, nowSeconds),
       }
       const backupFinding = judgeBackups(guest, facts, nowSeconds)
-      if (!backupFinding) return []
+      if (!backupFinding) return checkCoverage()
 
-      const storages = backupStorages.filter((storage) => storage.node === node)
       const blindSpots = findUnseenBackups(guest, storages, list.unread, permissions)
       for (const { storage, nodes = [node] } of list.disabled) {
         if (nodes.includes(node)) blindSpots.push(unknown('disabled-storage', vmid, storage))
@@ -61,7 +64,8 @@ export const backups: Check = {
       if (!seesAllStorages) blindSpots.push(unknown('privilege', vmid, 'Datastore.Audit (/storage)'))
 
       // The failure of a task is certain. That a backup is missing is not, while some are out of sight.
-      if (blindSpots.length > 0 && backupFinding.kind !== backupKinds.failed.id) return blindSpots
+      if (blindSpots.length > 0 && backupFinding.kind !== backupKinds.failed.id)
+        return [...blindSpots, ...checkCoverage()]
 
       const canBackUpNow = !lock && storages.length > 0 && onlineNodes.includes(node)
       return canBackUpNow ? [{ ...backupFinding, fix: `backup run ${vmid}` }] : [backupFinding]

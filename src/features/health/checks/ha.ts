@@ -62,7 +62,7 @@ const noManager = defineFindingKind({
   en: { says: 'HA has no working manager, so it recovers nothing.', advice: 'Details: `/pve ha status`' },
   es: { says: 'HA no tiene un gestor que funcione, así que no recupera nada.', advice: 'Detalles: `/pve ha status`' },
 })
-const deadLrm = defineFindingKind({
+export const deadLrm = defineFindingKind({
   id: 'ha-dead-lrm',
   severity: 'warning',
   isPostedElsewhere: true,

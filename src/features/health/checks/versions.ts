@@ -1,9 +1,9 @@
 /**
  * Health check: finds nodes that run an older Proxmox VE than the newest node of their cluster. An update is offered
- * only within the same major version.
+ * only within the same major version. It also says, once for the cluster, when a major version is no longer supported.
  */
 import { requestEach } from '../../../core/parallel.ts'
-import { type Check, defineFindingKind, finding, type Result } from '../check.ts'
+import { type Check, defineFindingKind, type Finding, finding, type Result } from '../check.ts'
 import { unknownAfter } from '../unknown.ts'
 
 const behind = defineFindingKind({
@@ -21,13 +21,42 @@ const behind = defineFindingKind({
   },
 })
 
-const parseMajorVersion = (version: string): number => Number.parseInt(version, 10)
+const unsupported = defineFindingKind({
+  id: 'support-ended',
+  severity: 'warning',
+  en: {
+    says: 'Support for Proxmox VE {major} ended on {lastDay}, so it gets no more security updates.',
+    advice: "Run `{tool}` on each node with that version, and follow Proxmox's upgrade guide.",
+  },
+  es: {
+    says: 'El soporte de Proxmox VE {major} terminó el {lastDay}, así que ya no recibe actualizaciones de seguridad.',
+    advice: 'Ejecuta `{tool}` en cada nodo con esa versión y sigue la guía de actualización de Proxmox.',
+  },
+})
+
+/** Oldest first. The days are those of the notice in Proxmox's web interface (Workspace.js), which has none for 9 yet. */
+const supportEnds = [
+  { major: 7, lastDay: '2024-07-31', tool: 'pve7to8' },
+  { major: 8, lastDay: '2026-08-31', tool: 'pve8to9' },
+]
+
+export const parseMajorVersion = (version: string): number => Number.parseInt(version, 10)
+
+export const compareVersions = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true })
+
+/** Only the oldest major version is reported, since it must be upgraded first. */
+function findEndedSupport(installed: readonly string[], cluster: string, nowSeconds: number): Finding[] {
+  const majors = installed.map(parseMajorVersion)
+  const today = new Date(nowSeconds * 1000).toISOString().slice(0, 10)
+  const ended = supportEnds.find(({ major, lastDay }) => majors.includes(major) && lastDay < today)
+  return ended ? [finding(unsupported, cluster, ended)] : []
+}
 
 export const versions: Check = {
   id: 'versions',
   title: { en: 'Versions', es: 'Versiones' },
-  kinds: [behind],
-  async checkCluster({ onlineNodes, readNodeVersion }) {
+  kinds: [behind, unsupported],
+  async checkCluster({ onlineNodes, readNodeVersion, cluster, nowSeconds }) {
     const results: Result[] = []
     const versionByNode = new Map<string, string>()
     await requestEach(onlineNodes, async (node) => {
@@ -37,7 +66,9 @@ export const versions: Check = {
         results.push(unknownAfter(error, node))
       }
     })
-    const [newest = ''] = [...versionByNode.values()].sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))
+
+    const installed = [...versionByNode.values()].sort(compareVersions)
+    const newest = installed.at(-1) ?? ''
     for (const [node, version] of versionByNode) {
       if (version === newest) continue
       const versionFinding = finding(behind, node, { node, version, newest })
@@ -47,6 +78,6 @@ export const versions: Check = {
           : versionFinding,
       )
     }
-    return results
+    return [...results, ...findEndedSupport(installed, cluster, nowSeconds)]
   },
 }

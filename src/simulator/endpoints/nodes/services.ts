@@ -1,8 +1,9 @@
 /**
  * A node's systemd services.
  *
- * Stopping a service mostly changes only its listed state. There are two exceptions: the daemons of high availability
- * really stop and start, and a restart of pveproxy creates the node's certificate if it is missing.
+ * Stopping a service mostly changes only its listed state. There are three exceptions: the daemons of high availability
+ * really stop and start, a restart of pveproxy creates the node's certificate if it is missing, and one of chrony sets
+ * the clock.
  */
 
 import { emit, type SimNode } from '../../model/model.ts'
@@ -72,6 +73,7 @@ function control(ctx: Context, action: 'start' | 'stop' | 'restart' | 'reload') 
       await renewCertificate(node)
       emit(sim, { kind: 'certificate', node })
     }
+    if (service === 'chrony' && action === 'restart') delete node.clockAhead
     node.services.set(service, action === 'stop' ? 'stopped' : 'running')
   })
 }

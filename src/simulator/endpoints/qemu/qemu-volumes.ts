@@ -9,7 +9,7 @@ import { fail } from '../../base/fault.ts'
 import { KIB, MIB } from '../../base/sizes.ts'
 import { type Drive, driveValue, isDisk, isDriveKey, isEmptyCdrom, parseDrive, printDrive } from '../../model/drives.ts'
 import type { ConfigKeys } from '../../model/guests.ts'
-import type { NodeContext } from '../../model/model.ts'
+import { isPve9, type NodeContext } from '../../model/model.ts'
 import type { Volume } from '../../model/storages.ts'
 import type { Worker } from '../../system/tasks.ts'
 import { newCloudinit, newDisk } from '../guests/guest-values.ts'
@@ -90,6 +90,9 @@ async function makeDisk(
     const command = 'virt-fw-vars --input /usr/share/pve-edk2-firmware/OVMF_VARS_4M.ms.fd --print --verbose'
     throw fail(`command '${command}' failed: exit code 1`)
   }
+
+  // The firmware of 9.2 has Microsoft's certificates of 2023, and `create_efidisk` notes that.
+  if (isPve9(place.sim) && keptOptions['pre-enrolled-keys'] === '1' && !imported) keptOptions['ms-cert'] = '2023k'
 
   await worker.sleep(imported ? copySeconds(size) : 0.5)
   if (imported) volume.used = imported.size
