@@ -11,9 +11,7 @@
  */
 
 import { randomBytes, randomUUID } from 'node:crypto'
-import { readdirSync } from 'node:fs'
-import { basename, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { basename } from 'node:path'
 import type { Logger } from 'pino'
 import { Team } from '../cluster/access/team.ts'
 import type { Config, Environment } from '../config.ts'
@@ -63,6 +61,9 @@ export function loadCatalogue(): Promise<Catalogue> {
  * named by its file alone, because stored jobs carry that name: workers/guests/vm-create.ts is `vm-create`.
  */
 async function readCatalogue(): Promise<Catalogue> {
+  // In the bundle this file brings all commands with it, which a program without a catalogue does not need.
+  const { importFolder } = await import('./import-folder.ts')
+
   const commands = new Map<string, Command>()
   const groups = new Map<string, Group>()
   const workers = new Map<string, Worker>()
@@ -74,17 +75,6 @@ async function readCatalogue(): Promise<Catalogue> {
   for (const { path, loaded } of await importFolder('workers')) workers.set(basename(path), loaded as Worker)
 
   return new Catalogue({ commands, groups, workers })
-}
-
-async function importFolder(folder: string): Promise<{ path: string; loaded: unknown }[]> {
-  const root = fileURLToPath(new URL(`../../${folder}/`, import.meta.url))
-  const files = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) => /(?<!\.d)\.[jt]s$/.test(file))
-  return Promise.all(
-    files.sort().map(async (file) => {
-      const { default: loaded } = (await import(join(root, file))) as { default: unknown }
-      return { path: file.replaceAll('\\', '/').replace(/\.[jt]s$/, ''), loaded }
-    }),
-  )
 }
 
 /** What a bot and a worker both need: Redis, the key, stored jobs and cards, and who may do what. */

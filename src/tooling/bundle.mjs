@@ -8,8 +8,7 @@ const bundleFolder = join(built, 'bundle')
 
 /** These have native code, or are loaded in a thread of their own. */
 const external = /^(?:@resvg\/resvg-js|echarts|msgpackr-extract|zlib-sync|bufferutil|utf-8-validate)/
-/** What bot and worker both load. */
-const shared = /\/dist\/src\/(?!app\/|chat\/|simulator\/|cli|version)/
+const folderImporter = /\/dist\/src\/app\/import-folder\.js$/
 
 /** @type {(folder: string) => string[]} */
 export const scriptsBelow = (folder) =>
@@ -29,7 +28,7 @@ export async function ensureBundle() {
 export const removeBundle = () => rm(bundleFolder, { recursive: true, force: true })
 
 /**
- * Merges programs of dist/ into few files. Commands and workers stay files of their own, since their paths are their names.
+ * Merges programs of dist/ into few files, which are split where a program imports something only when it needs it.
  * @param {string} folder directly below dist/
  * @param {string[]} programs
  * @returns {Promise<void>}
@@ -37,14 +36,16 @@ export const removeBundle = () => rm(bundleFolder, { recursive: true, force: tru
 export async function writeBundle(folder, programs) {
   // Loaded here, since this file also runs before packages are installed.
   const { rolldown } = await import('rolldown')
-  const entries = [...programs, ...scriptsBelow('commands'), ...scriptsBelow('workers')]
   const bundle = await rolldown({
-    input: Object.fromEntries(entries.map((file) => [file.replace(/\.js$/, ''), join(built, file)])),
+    input: Object.fromEntries(programs.map((file) => [file.replace(/\.js$/, ''), join(built, file)])),
     cwd: root,
     platform: 'node',
     logLevel: 'silent',
     external: [external],
-    plugins: [{ name: 'keep-location', transform: { filter: { code: 'import.meta.url' }, handler: keepLocation } }],
+    plugins: [
+      { name: 'list-folders', load: { filter: { id: folderImporter }, handler: writeFolderImporter } },
+      { name: 'keep-location', transform: { filter: { code: 'import.meta.url' }, handler: keepLocation } },
+    ],
   })
   const unfinished = `${folder}.${process.pid}`
   await bundle.write({
@@ -53,13 +54,35 @@ export async function writeBundle(folder, programs) {
     charset: 'ascii',
     comments: { legal: true, annotation: false, jsdoc: false },
     entryFileNames: '[name].js',
-    // As deep as the files of src/app, which look for commands and for the executable from where they are.
+    // As deep as the files of src/app, which look for the executable from where they are.
     chunkFileNames: 'src/app/[name]-[hash].js',
-    codeSplitting: { groups: [{ name: 'shared', test: shared }] },
   })
   await bundle.close()
   // Another run may have been faster.
   await rename(unfinished, folder).catch(() => rm(unfinished, { recursive: true, force: true }))
+}
+
+/**
+ * The source that replaces src/app/import-folder.ts. It names each command and worker, so that they are merged too:
+ * as files of their own they would be hundreds, and each would share its code with others through further files.
+ * @returns {string}
+ */
+function writeFolderImporter() {
+  const imports = []
+  const lists = []
+
+  for (const folder of ['commands', 'workers']) {
+    const rows = []
+    for (const file of scriptsBelow(folder).sort()) {
+      const name = `file${imports.length}`
+      const path = relative(folder, file).replace(/\.js$/, '')
+      imports.push(`import ${name} from ${JSON.stringify(join(built, file))}`)
+      rows.push(`{ path: ${JSON.stringify(path)}, loaded: ${name} }`)
+    }
+    lists.push(`${folder}: [${rows.join(', ')}]`)
+  }
+
+  return [...imports, `export const importFolder = async (folder) => ({ ${lists.join(', ')} })[folder]`].join('\n')
 }
 
 /**

@@ -1,0 +1,20 @@
+/**
+ * Imports every file of commands/ or workers/, so that adding a command needs no entry in a list.
+ *
+ * The bundle has no such folders. There, src/tooling/bundle.mjs replaces this file with one that imports each by name.
+ */
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+/** @returns the default export of each file with its path in the folder, such as `vm/create`, sorted by file name */
+export async function importFolder(folder: 'commands' | 'workers'): Promise<{ path: string; loaded: unknown }[]> {
+  const root = fileURLToPath(new URL(`../../${folder}/`, import.meta.url))
+  const files = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) => /(?<!\.d)\.[jt]s$/.test(file))
+  return Promise.all(
+    files.sort().map(async (file) => {
+      const { default: loaded } = (await import(join(root, file))) as { default: unknown }
+      return { path: file.replaceAll('\\', '/').replace(/\.[jt]s$/, ''), loaded }
+    }),
+  )
+}
