@@ -6,11 +6,9 @@
  * compares the loss of each node, and `impact STORAGE` lists the guests that depend on that storage.
  */
 import { z } from 'zod'
-import { readCephLosses } from '../src/cluster/ceph/loss.ts'
 import { disarmedState } from '../src/cluster/guests/ha-state.ts'
 import { type PlacementFacts, readPlacementFacts } from '../src/cluster/guests/prediction.ts'
-import { modelCluster } from '../src/cluster/ha/cluster-model.ts'
-import { judgeStop, readNodeStop } from '../src/cluster/ha/node-stop.ts'
+import { readEachNodeStop, readNodeStop } from '../src/cluster/ha/node-stop.ts'
 import { anyNodeImpactCard } from '../src/cluster/ha/prediction/any-node-card.ts'
 import { drillKinds } from '../src/cluster/ha/prediction/impact.ts'
 import { type NodeFacts, nodeImpactCard, storageImpactCard } from '../src/cluster/ha/prediction/impact-card.ts'
@@ -126,19 +124,9 @@ export default defineCommand({
     const named = args.what ?? args.storage
     if (named === undefined && kind !== 'storage' && remainingNodes.length > 0) {
       const vmids = chooseGuestsToRead(guests)
-      const [placement, cephLosses] = await Promise.all([
-        readPlacementFacts(proxmox, ({ vmid }) => vmids.has(vmid), signal),
-        readCephLosses(
-          proxmox,
-          remainingNodes.map((node) => ({ node })),
-          { signal },
-        ),
-      ])
-      const model = modelCluster(placement)
-      const losses = remainingNodes.map(async (node, index) => ({
-        stop: judgeStop(model, cephLosses[index]!, { node, kind }),
-        facts: await readFacts(placement, node),
-      }))
+      const needsConfig = ({ vmid }: Guest): boolean => vmids.has(vmid)
+      const { stops, snapshot } = await readEachNodeStop(proxmox, { nodes: remainingNodes, kind }, needsConfig, signal)
+      const losses = stops.map(async (stop) => ({ stop, facts: await readFacts(snapshot, stop.impact.node) }))
       return answer(anyNodeImpactCard(await Promise.all(losses), context))
     }
 

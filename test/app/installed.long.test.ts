@@ -2,22 +2,59 @@ import { execFile } from 'node:child_process'
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { CheckResult } from '../../src/app/check/result.ts'
+import { plantCommonFaults } from '../features/health/common-faults.ts'
 import { followGuide } from '../fixtures/guides.ts'
 import { until } from '../until.ts'
+import { asRoot, runQuorumCheck, startWatchedSim, trusting } from './check/run-quorum-check.ts'
 
 const checkout = join(import.meta.dirname, '../..')
 const prefix = mkdtempSync(join(tmpdir(), 'quorum-installed-'))
 const npm = (cwd: string, ...words: string[]) => promisify(execFile)('npm', words, { cwd })
 
+const install = (folder: string, source: string) =>
+  npm(prefix, 'install', '--global', '--prefix', folder, '--prefer-offline', '--no-audit', source)
+
 beforeAll(async () => {
   await npm(checkout, 'pack', '--silent', '--pack-destination', prefix)
   const [tarball] = readdirSync(prefix)
-  await npm(prefix, 'install', '--global', '--prefix', prefix, '--prefer-offline', '--no-audit', `./${tarball}`)
+  await install(prefix, `./${tarball}`)
 }, 600_000)
 
 afterAll(() => rmSync(prefix, { recursive: true, force: true }))
+
+async function expectPlantedFaults(installed: string, pve: '7.2' | '8.4' | '9.2', account: 'root' | 'auditor') {
+  const sim = await startWatchedSim({ pve })
+  const faults = plantCommonFaults(sim.cluster)
+  const args = [...trusting(sim), '--json', ...(account === 'auditor' ? ['--token-id', sim.readToken.id] : [])]
+  const secret = account === 'auditor' ? { PVE_TOKEN_SECRET: sim.readToken.secret } : asRoot(sim)
+  const { code, stdout } = await runQuorumCheck(join(installed, 'bin/quorum'), args, secret)
+
+  expect(code).toBe(1)
+  const { findings, impact }: CheckResult = JSON.parse(stdout)
+  expect(findings.map(({ kind }) => kind).sort()).toEqual(faults.map(({ kind }) => kind).sort())
+  for (const { kind, says } of faults) expect(findings.find((found) => found.kind === kind)!.text).toMatch(says)
+  expect(impact.map(({ text }) => text)).toEqual(Array(3).fill(expect.stringMatching(/quorum/i)))
+
+  const writes = new Set(sim.requests.filter((request) => !request.startsWith('GET ')))
+  expect([...writes]).toEqual(account === 'root' ? ['POST /access/ticket'] : [])
+}
+
+const versions = ['7.2', '8.4', '9.2'] as const
+
+test.each(versions)('installed from its package, `quorum check` reports the faults of %s and only reads', (pve) =>
+  expectPlantedFaults(prefix, pve, 'root'),
+)
+
+// This installs the last commit, without changes that are not committed.
+test('installed from a git URL, it reports them to an auditor', async () => {
+  const installed = join(prefix, 'from-git')
+  await install(installed, `git+${pathToFileURL(checkout)}`)
+  for (const pve of versions) await expectPlantedFaults(installed, pve, 'auditor')
+})
 
 test.each(['slack', 'discord'] as const)(
   'installed from its package and set up by the guide for %s, Quorum passes its doctor, creates a VM and reports a node failure',

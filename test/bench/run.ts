@@ -21,6 +21,7 @@ const parts: Record<string, () => Promise<Part>> = {
   pager: () => import('./pager.ts'),
   'ceph-watch': () => import('./ceph-watch.ts'),
   health: () => import('./health.ts'),
+  check: () => import('./check.ts'),
   'guest-signals': () => import('./guest-signals.ts'),
   screen: () => import('./screen.ts'),
   'on-call': () => import('./on-call.ts'),
@@ -34,6 +35,7 @@ const parts: Record<string, () => Promise<Part>> = {
 const programs: Record<string, () => Promise<{ main(): void }>> = {
   'bare-bullmq': () => import('./bare-bullmq.ts'),
   'bare-bolt': () => import('./bare-bolt.ts'),
+  'bare-reads': () => import('./bare-reads.ts'),
   'bare-https': () => import('./bare-https.ts'),
   'bare-start': () => import('./bare-start.ts'),
   'first-sentence': () => import('./resolver.ts'),

@@ -23,6 +23,12 @@ interface Subcommand {
 /** Every subcommand of `quorum`. To add one, add a row and a file that exports `configure`. */
 const subcommands: readonly Subcommand[] = [
   {
+    usage: 'check [address]',
+    summary: 'Look at a Proxmox cluster once, without changing or saving anything',
+    needs: 'nothing',
+    load: () => import('./check.ts'),
+  },
+  {
     usage: 'setup',
     summary: 'Connect Proxmox and a chat: writes quorum.yaml and quorum.env',
     needs: 'nothing',

@@ -12,11 +12,10 @@ export type Platform = (typeof platforms)[number]
 export const soloChoices = ['5m', 'name'] as const
 export type Solo = (typeof soloChoices)[number]
 
-/** The flags of `quorum setup`, which src/app/cli/setup.ts describes. */
-export interface SetupFlags {
+/** The flags that `quorum setup` and `quorum check` share, which src/app/cli/access-options.ts describes. */
+export interface AccessFlags {
   language: Language
-  node?: string[]
-  cluster?: string
+  yes?: boolean
   fingerprint?: string[]
   ca?: string
   user?: string
@@ -24,6 +23,12 @@ export interface SetupFlags {
   tfa?: string
   tokenId?: string
   tokenSecret?: string
+}
+
+/** The flags of `quorum setup`, which src/app/cli/setup.ts describes. */
+export interface SetupFlags extends AccessFlags {
+  node?: string[]
+  cluster?: string
   screens?: boolean
   chat?: Platform
   slackBotToken?: string
@@ -38,11 +43,16 @@ export interface SetupFlags {
   solo?: Solo
 }
 
-/** What each step of the setup works with. */
-export interface SetupContext {
-  flags: SetupFlags
+/** What the steps work with that reach a node and log in. They read no file of an installation. */
+export interface AccessContext {
+  flags: AccessFlags
   dialog: Dialog
   translate: Translate
+}
+
+/** What each step of the setup works with. */
+export interface SetupContext extends AccessContext {
+  flags: SetupFlags
   installation: Installation
 }
 

@@ -82,7 +82,7 @@ async function reachNodes(
 }
 
 /** Also reads what people copy from the browser, such as `https://pve1:8006/#v1:0:18`, and an IPv6 address without brackets. */
-function readAddress(address: string, translate: Translate): string {
+export function readAddress(address: string, translate: Translate): string {
   try {
     return endpointOrigin(isIPv6(address) ? `[${address}]` : address.replace(/\/(?:[#?].*|api2\/json\/?)$/, ''))
   } catch {

@@ -13,7 +13,7 @@ import type { Auth } from '../../proxmox/http/credentials.ts'
 import { sendPassword, sendSecondFactor, type TrustedNode } from '../../proxmox/http/login.ts'
 import { type ApiToken, withSetupClient } from '../../proxmox/setup-client.ts'
 import { CliError } from '../cli-error.ts'
-import { readToken, refuseWith, type SetupContext } from './context.ts'
+import { type AccessContext, readToken, refuseWith, type SetupContext } from './context.ts'
 import type { ClusterNodes } from './nodes.ts'
 import type { TextName, Translate } from './texts.ts'
 
@@ -77,11 +77,11 @@ async function findValidTokens(
   return valid
 }
 
-function readLoginUser({ flags: { user = 'root' } }: SetupContext): string {
+export function readLoginUser({ flags: { user = 'root' } }: AccessContext): string {
   return user.includes('@') ? user : `${user}@pam`
 }
 
-async function logIn(node: TrustedNode, context: SetupContext): Promise<Auth> {
+export async function logIn(node: TrustedNode, context: AccessContext): Promise<Auth> {
   const { flags, dialog, translate } = context
   const user = readLoginUser(context)
   const question = {
@@ -106,7 +106,10 @@ async function logIn(node: TrustedNode, context: SetupContext): Promise<Auth> {
   })
 }
 
-async function askForToken(node: TrustedNode, { flags, dialog, translate }: SetupContext): Promise<ProxmoxAccess> {
+export async function askForToken(
+  node: TrustedNode,
+  { flags, dialog, translate }: AccessContext,
+): Promise<ProxmoxAccess> {
   const id = await dialog.ask(
     { message: translate('tokenId'), flag: '--token-id', answer: flags.tokenId },
     async (typed) => {
@@ -124,21 +127,23 @@ async function askForToken(node: TrustedNode, { flags, dialog, translate }: Setu
     // People also paste the whole header, `PVEAPIToken=ID=SECRET`.
     const secret = readToken(pasted.replace('PVEAPIToken=', '').replace(`${id}=`, ''), translate)
     const token = { id, secret: new Secret(secret) }
-    await requireReadAccess(node, token, translate)
+    await requireReadAccess(node, { token }, translate)
     return { method: 'token', auth: { token }, tokens: { read: token, act: token } }
   })
 }
 
-/** Proxmox answers a token without permissions with empty lists, so a request that succeeds proves too little. */
-export async function requireReadAccess(node: TrustedNode, token: ApiToken, translate: Translate): Promise<void> {
-  const permissions = await withSetupClient(node, { token }, (client) => client.permissions()).catch(
+/** Proxmox answers an account without permissions with empty lists, so a request that succeeds proves too little. */
+export async function requireReadAccess(node: TrustedNode, auth: Auth, translate: Translate): Promise<void> {
+  const permissions = await withSetupClient(node, auth, (client) => client.permissions()).catch(
     explainRefusal(translate, 'tokenRefused'),
   )
   if (missingAudits(permissions).length === 0) return
 
-  const [user = ''] = token.id.split('!')
-  const line = `pveum acl modify / ${shellOptions({ users: user, tokens: token.id, roles: 'PVEAuditor' })}`
-  throw new CliError(translate('tokenCannotRead', { token: token.id, line }))
+  const id = 'token' in auth ? auth.token.id : (auth.root.user ?? '')
+  const [user = ''] = id.split('!')
+  const accounts = id === user ? { users: user } : { users: user, tokens: id }
+  const line = `pveum acl modify / ${shellOptions({ ...accounts, roles: 'PVEAuditor' })}`
+  throw new CliError(translate('tokenCannotRead', { token: id, line }))
 }
 
 const isUnauthorized = (error: unknown): boolean => error instanceof PveError && error.status === 401

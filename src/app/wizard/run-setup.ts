@@ -102,7 +102,7 @@ function applyPlan({ context, cluster, node, access, wantsScreens, draft }: Plan
     try {
       const tokens =
         access.method === 'login' ? await provideAccount(client, access.validTokens, rollback) : access.tokens
-      await requireReadAccess(node, tokens.read, translate)
+      await requireReadAccess(node, { token: tokens.read }, translate)
       if (wantsScreens) await provideScreens({ node, access, tokens, client, rollback }, context)
       await warnOfMissingPrivileges(node, tokens.act, context)
       await warnOfUnreadableLogs(node, tokens.read, context)

@@ -303,4 +303,6 @@ export type TextName<Supplied extends string> = {
   [Name in keyof typeof es]: Placeholders<(typeof es)[Name]> extends Supplied ? Name : never
 }[keyof typeof es]
 
-export const textsIn = (language: Language): Translate => createTranslate<typeof es>({ en, es }[language])
+/** @param replacements for another command that shares steps of the setup */
+export const textsIn = (language: Language, replacements: Partial<Record<keyof typeof es, string>> = {}): Translate =>
+  createTranslate({ ...{ en, es }[language], ...replacements } as typeof es)

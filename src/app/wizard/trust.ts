@@ -13,7 +13,7 @@ import type { TlsTrust } from '../../proxmox/http/tls.ts'
 import { withSetupClient } from '../../proxmox/setup-client.ts'
 import { CliError } from '../cli-error.ts'
 import { readTlsTrust } from '../clusters.ts'
-import type { SetupContext } from './context.ts'
+import type { AccessContext, SetupContext } from './context.ts'
 import { readText } from './installation.ts'
 import { type ClusterNodes, connectTimeoutMs, type OnlineNode } from './nodes.ts'
 
@@ -29,8 +29,8 @@ const systemAuthorities: TlsTrust = {}
 /** Shows the certificate of a node and has it confirmed, before any secret is sent there. */
 export async function confirmCertificate(
   node: OnlineNode,
-  cluster: ClusterNodes,
-  context: SetupContext,
+  cluster: Pick<ClusterNodes, 'configured'>,
+  context: AccessContext,
 ): Promise<TrustedNode> {
   const { flags, dialog, translate } = context
   const { endpoint } = node
@@ -85,12 +85,12 @@ export async function chooseTrust(
 /** Also reads the line of openssl, `sha256 Fingerprint=AB:CD:…`. */
 const toHexDigits = (fingerprint: string): string => fingerprint.replace(/^.*=|[\s:]/g, '').toUpperCase()
 
-function readConfiguredTrust({ configured }: ClusterNodes): TlsTrust {
+function readConfiguredTrust({ configured }: Pick<ClusterNodes, 'configured'>): TlsTrust {
   if (!configured || (configured.tls.ca && !existsSync(configured.tls.ca))) return systemAuthorities
   return readTlsTrust(configured)
 }
 
-async function readAuthorityFile(path: string, nodes: OnlineNode[], { translate }: SetupContext): Promise<string> {
+async function readAuthorityFile(path: string, nodes: OnlineNode[], { translate }: AccessContext): Promise<string> {
   // The copy is readable by everybody, so a private key in the same file is left out.
   const certificates = readText(path).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
   const pem = `${certificates.join('\n')}\n`

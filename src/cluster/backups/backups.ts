@@ -21,6 +21,10 @@ import { parseConfigFile } from '../guests/config/file.ts'
 import { findStorage, storagesFor } from '../guests/create/choose-storage.ts'
 import { readVolumes, storageLabel } from '../storage/volumes.ts'
 
+export interface BackupContext extends Pick<CommonPlanContext, 'proxmox' | 'cluster' | 'signal'> {
+  services: Pick<CommonPlanContext['services'], 'volumes'>
+}
+
 /** An archive of vzdump, or a snapshot on a Proxmox Backup Server. */
 export interface Backup {
   volid: string
@@ -56,7 +60,7 @@ const maxNotesLength = 255
 
 /** The finished backups of a cluster, with one request for each storage that holds backups. */
 export async function readBackups(
-  { proxmox, services, cluster, signal }: Pick<CommonPlanContext, 'proxmox' | 'services' | 'cluster' | 'signal'>,
+  { proxmox, services, cluster, signal }: BackupContext,
   { storages, nodes }: Resources,
 ): Promise<BackupList> {
   const backupStorages = markOfflineStorages(storages, nodes).filter(({ content }) => content.includes('backup'))
@@ -90,7 +94,7 @@ export const backupId = ({ volid }: Pick<Backup, 'volid'>): string =>
 
 /** The configuration of the guest in a backup, if it can be read. */
 export async function readBackupConfig(
-  { services, cluster, signal }: Pick<CommonPlanContext, 'services' | 'cluster' | 'signal'>,
+  { services, cluster, signal }: Omit<BackupContext, 'proxmox'>,
   { storage, volid }: Backup,
 ): Promise<GuestConfig | undefined> {
   try {

@@ -9,7 +9,6 @@
  * backup counts as another guest's if it is older than the VM's creation time, or if both the name and the hardware ids
  * in it differ. docs/guide/backups.md has the limits, under "Reused VMIDs".
  */
-import type { CommonPlanContext } from '../../core/command.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { isSameGuestSince, readVmidEvents, type VmidEvent } from '../../core/guests/guest-history.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -17,9 +16,7 @@ import { requestEach } from '../../core/parallel.ts'
 import type { Guest, GuestConfig, Resources } from '../../proxmox/port.ts'
 import { parseOptions } from '../guests/config/grammar.ts'
 import { parseConfig } from '../guests/config/parse.ts'
-import { type Backup, type BackupList, readBackupConfig, readBackups } from './backups.ts'
-
-type Context = Pick<CommonPlanContext, 'proxmox' | 'services' | 'cluster' | 'signal'>
+import { type Backup, type BackupContext, type BackupList, readBackupConfig, readBackups } from './backups.ts'
 
 export interface OwnedBackups extends BackupList {
   /** The backups of deleted guests whose VMID is in use again. They are not among `backups`. */
@@ -66,7 +63,7 @@ export const looksLikeOtherGuest = (a: GuestConfig, b: GuestConfig): boolean =>
   (a.name ?? a.hostname) !== (b.name ?? b.hostname) && hasOtherHardware(a, b)
 
 /** The backups that are of this guest according to the configurations, for a guest that is older than the task lists. */
-async function selectByConfig(context: Context, guest: Guest, backups: readonly Backup[]): Promise<Backup[]> {
+async function selectByConfig(context: BackupContext, guest: Guest, backups: readonly Backup[]): Promise<Backup[]> {
   const config = await context.proxmox.guestConfig(guest, { signal: context.signal })
   const { createdAtSeconds = 0 } = parseConfig(config)
   const candidates = backups.filter(({ kind, madeAt }) => kind === guest.kind && madeAt >= createdAtSeconds)
@@ -82,7 +79,11 @@ async function selectByConfig(context: Context, guest: Guest, backups: readonly 
 export const isOnOnlineNode = ({ nodes }: Resources, { node }: Guest): boolean => listUpNodes(nodes).includes(node)
 
 /** The backups of the guest that has this VMID. If none has it, all backups of the VMID. */
-export async function readGuestBackups(context: Context, resources: Resources, vmid: number): Promise<GuestBackups> {
+export async function readGuestBackups(
+  context: BackupContext,
+  resources: Resources,
+  vmid: number,
+): Promise<GuestBackups> {
   const { backups: allBackups, unread, disabled } = await readBackups(context, resources)
   const vmidBackups = allBackups.filter((backup) => backup.vmid === vmid)
   const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
@@ -102,7 +103,7 @@ export async function readGuestBackups(context: Context, resources: Resources, v
 }
 
 /** The same for all guests. Configurations are read only where the newest backup gives reason to doubt. */
-export async function readAllBackups(context: Context, resources: Resources): Promise<AllBackups> {
+export async function readAllBackups(context: BackupContext, resources: Resources): Promise<AllBackups> {
   const { backups, unread, disabled } = await readBackups(context, resources)
 
   const backupsByVmid = new Map(resources.guests.map(({ vmid }): [number, Backup[]] => [vmid, []]))
@@ -120,7 +121,7 @@ export async function readAllBackups(context: Context, resources: Resources): Pr
 }
 
 async function selectForEachGuest(
-  context: Context,
+  context: BackupContext,
   resources: Resources,
   backupsByVmid: ReadonlyMap<number, Backup[]>,
 ): Promise<{ ofCurrentGuests: Set<Backup>; unchecked: Guest[] }> {

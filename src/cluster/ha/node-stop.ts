@@ -8,8 +8,8 @@
  */
 import type { Language } from '../../core/language.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
-import type { Proxmox } from '../../proxmox/port.ts'
-import { type CephLoss, isSafeLoss, readCephLoss, requireSafeLoss } from '../ceph/loss.ts'
+import type { Guest, Proxmox } from '../../proxmox/port.ts'
+import { type CephLoss, isSafeLoss, readCephLoss, readCephLosses, requireSafeLoss } from '../ceph/loss.ts'
 import { type PlacementFacts, readPlacementFacts } from '../guests/prediction.ts'
 import type { Voters } from '../hosts/quorum.ts'
 import { type ClusterModel, modelCluster, votersOf } from './cluster-model.ts'
@@ -100,6 +100,22 @@ export async function readNodeStop(
     readCephLoss(proxmox, { node: loss.node }, { signal }),
   ])
   return { snapshot, ...judgeStop(modelCluster(snapshot), cephLoss, loss) }
+}
+
+/** Reads the cluster and Ceph once for the loss of each of the nodes. A guest whose configuration is not read is unknown. */
+export async function readEachNodeStop(
+  proxmox: Proxmox,
+  { nodes, kind }: { nodes: readonly string[]; kind: LossKind },
+  needsConfig: (guest: Guest) => boolean,
+  signal: AbortSignal,
+): Promise<{ stops: NodeStop[]; snapshot: PlacementFacts }> {
+  const targets = nodes.map((node) => ({ node }))
+  const [snapshot, cephLosses] = await Promise.all([
+    readPlacementFacts(proxmox, needsConfig, signal),
+    readCephLosses(proxmox, targets, { signal }),
+  ])
+  const model = modelCluster(snapshot)
+  return { snapshot, stops: nodes.map((node, index) => judgeStop(model, cephLosses[index]!, { node, kind })) }
 }
 
 /** The last check before the command, since a plan may be hours old. @throws UserError `ceph-unsafe` */

@@ -51,23 +51,35 @@ export async function checkNow(target: Target): Promise<Report> {
 }
 
 /** Runs every check and stores the report. What is not read this time keeps its earlier findings, with their date. */
-export async function runChecks(
-  { proxmox, services, cluster }: Target,
-  { maxGuests, agents, gate, signal }: Budget,
-): Promise<Report> {
+export async function runChecks({ proxmox, services, cluster }: Target, budget: Budget): Promise<Report> {
   const { health } = services
   const checkedAtMs = health.now()
-  const [previous, resources, nowSeconds] = await Promise.all([
-    health.report(cluster),
-    readResources(proxmox),
-    proxmox.nodeTime('localhost').catch(() => Math.floor(checkedAtMs / 1000)),
-  ])
+  const [previous, resources] = await Promise.all([health.report(cluster), readResources(proxmox)])
+  const subject = { proxmox, services, installation: services, cluster, resources }
+  let report = await readReport(subject, budget, checkedAtMs, previous)
+
+  // Another run may have stored its report while this one was reading.
+  const stored = await health.report(cluster)
+  if (stored && stored.checkedAtMs !== previous?.checkedAtMs) report = mergeReports(stored, report)
+  await health.saveReport(cluster, report)
+  return report
+}
+
+/** Runs every check, and stores nothing. */
+export async function readReport(
+  subject: Pick<CheckContext, 'proxmox' | 'services' | 'installation' | 'cluster' | 'resources'>,
+  { maxGuests, agents, gate, signal }: Budget,
+  checkedAtMs: number,
+  previous?: Report,
+): Promise<Report> {
+  const { proxmox, services, resources } = subject
+  const nowSeconds = await proxmox.nodeTime('localhost').catch(() => Math.floor(checkedAtMs / 1000))
 
   const gatedProxmox = gateCalls(proxmox, gate)
   const context: CheckContext = {
+    ...subject,
     proxmox: gatedProxmox,
     services: { ...services, volumes: (name) => gateCalls(services.volumes(name), gate) },
-    cluster,
     signal,
     resources: { ...resources, guests: resources.guests.filter((guest) => !isTestCopy(guest)) },
     onlineNodes: listRemainingNodes(resources.nodes),
@@ -82,13 +94,7 @@ export async function runChecks(
 
   // A process that is stopping has learned nothing about the cluster. After a timeout, the rest is rightly unknown.
   if (signal.reason?.name === 'AbortError') throw signal.reason
-
-  // Another run may have stored its report while this one was reading.
-  let report: Report = { checkedAtMs, seenAtSeconds: nowSeconds, ofChecks, ofGuests, ofFileSystems }
-  const stored = await health.report(cluster)
-  if (stored && stored.checkedAtMs !== previous?.checkedAtMs) report = mergeReports(stored, report)
-  await health.saveReport(cluster, report)
-  return report
+  return { checkedAtMs, seenAtSeconds: nowSeconds, ofChecks, ofGuests, ofFileSystems }
 }
 
 function shareNodeVersions(proxmox: Proxmox): CheckContext['readNodeVersion'] {

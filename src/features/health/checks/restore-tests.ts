@@ -5,9 +5,11 @@
  * Only a guest that a schedule covers can be overdue. A cluster that has never tested a backup has no finding, and costs
  * no request.
  */
+
 import { readAllBackups } from '../../../cluster/backups/ownership.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { observe } from '../../../core/observed.ts'
+import type { Services } from '../../../core/services.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import { nextRunAfter } from '../../drills/schedules/schedule.ts'
 import { readCopyState } from '../../restore-tests/copy.ts'
@@ -89,15 +91,17 @@ export const restoreTests: Check = {
   title: { en: 'Restore tests', es: 'Pruebas de restauración' },
   kinds: [failed, noLongerBoots, noLongerStarts, neverBooted, overdue, copyLeft],
   async checkCluster(context) {
-    const { proxmox, services, cluster, resources } = context
-    const histories = await services.restoreTests.store.histories(cluster)
+    const { proxmox, installation, cluster, resources } = context
+    if (!installation) return []
+
+    const histories = await installation.restoreTests.store.histories(cluster)
     const testsByVmid = await readOwnTests(proxmox, resources, histories)
 
     const ofResults = resources.guests.flatMap((guest) => judgeResults(guest, testsByVmid.get(guest.vmid) ?? []) ?? [])
-    const ofGuests = [...ofResults, ...(await findOverdue(context, testsByVmid, histories))]
+    const ofGuests = [...ofResults, ...(await findOverdue(context, installation, testsByVmid, histories))]
     return [
       ...ofGuests.map((found) => ({ ...found, fix: `backup verify ${found.subject}` })),
-      ...(await findLeftCopies(context)),
+      ...(await findLeftCopies(context, installation)),
     ]
   },
 }
@@ -131,10 +135,11 @@ function computeOverdueSeconds(schedule: TestSchedule): number {
 
 async function findOverdue(
   context: CheckContext,
+  services: Services,
   testsByVmid: ReadonlyMap<number, RestoreTest[]>,
   histories: readonly TestHistory[],
 ): Promise<Finding[]> {
-  const { services, cluster, resources, nowSeconds } = context
+  const { cluster, resources, nowSeconds } = context
   const schedules = (await services.restoreTests.schedules(cluster)).map((schedule) => ({
     ...schedule,
     overdueSeconds: computeOverdueSeconds(schedule),
@@ -168,7 +173,7 @@ async function findOverdue(
   })
 }
 
-async function findLeftCopies({ proxmox, services, cluster }: CheckContext): Promise<Finding[]> {
+async function findLeftCopies({ proxmox, cluster }: CheckContext, services: Services): Promise<Finding[]> {
   const findings: Finding[] = []
   for (const copy of await services.restoreTests.store.copies(cluster)) {
     const { vmid, node, job } = copy

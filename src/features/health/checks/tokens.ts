@@ -32,11 +32,13 @@ export const tokens: Check = {
   id: 'tokens',
   title: { en: 'API tokens', es: 'Tokens de API' },
   kinds: [failingToken, expiring],
-  async checkCluster({ proxmox, services, cluster, nowSeconds }) {
+  async checkCluster({ proxmox, installation, cluster, nowSeconds }) {
+    if (!installation) return []
+
     const [users, own, { faults }] = await Promise.all([
       proxmox.users(),
-      services.ownTokens(cluster),
-      services.health.tokens(cluster),
+      installation.ownTokens(cluster),
+      installation.health.tokens(cluster),
     ])
 
     // A date that is hidden from the token is no fault of the cluster. `doctor` says that it cannot be read.

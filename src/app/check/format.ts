@@ -1,0 +1,52 @@
+/** Lays out the result of `quorum check` for a person: findings, then the failure of each node, then what was not read. */
+import { interpolate, type Language } from '../../core/language.ts'
+import { marks } from '../../features/doctor/report.ts'
+import { describeFindingCount } from '../../features/health/cards.ts'
+import { texts as healthTexts } from '../../features/health/texts.ts'
+import type { CheckFinding, CheckResult } from './result.ts'
+import { texts } from './texts.ts'
+
+const severityMarks = { critical: marks.fail, warning: marks.warn, notice: '·' } as const
+const stateMarks = { failed: marks.fail, warning: marks.warn, ok: marks.pass } as const
+
+/** A large cluster has thousands of findings of one kind, which would hide the others. */
+const maxLinesPerKind = 10
+
+export function formatResult(result: CheckResult, language: Language): string[] {
+  const { cluster, version, nodeCount, guestCount, findings, impact, unread } = result
+  const strings = texts[language]
+  const count = describeFindingCount(findings, { isComplete: unread.length === 0, language })
+  const section = (title: string, lines: string[]): string[] => (lines.length > 0 ? ['', title, ...lines] : [])
+
+  return [
+    interpolate(healthTexts[language].title, { cluster, count }),
+    interpolate(strings.size, { version, nodeCount, guestCount }),
+    ...(findings.length > 0 ? ['', ...formatFindings(findings, language)] : []),
+    ...section(
+      strings.impact,
+      impact.map(({ node, state, text }) => `${stateMarks[state]} ${node}: ${text.replaceAll('\n', '. ')}`),
+    ),
+    ...section(
+      strings.unread,
+      unread.map((line) => `${marks.unknown} ${line}`),
+    ),
+    '',
+    strings.next,
+  ]
+}
+
+function formatFindings(findings: readonly CheckFinding[], language: Language): string[] {
+  const kinds = new Set(findings.map(({ kind }) => kind))
+  return [...kinds].flatMap((kind) => {
+    const ofKind = findings.filter((finding) => finding.kind === kind)
+    const lines = ofKind
+      .slice(0, maxLinesPerKind)
+      .map(({ severity, topic, text }) => `${severityMarks[severity]} ${topic}: ${text}`)
+    const count = ofKind.length - lines.length
+    return count > 0 ? [...lines, `  ${interpolate(texts[language].more, { count })}`] : lines
+  })
+}
+
+/** Names and errors come from the cluster, and a control character in them could rewrite the terminal. */
+export const toTerminalText = (lines: readonly string[]): string =>
+  lines.map((line) => line.replace(/[\p{Cc}\p{Cf}]/gu, ' ')).join('\n')

@@ -1,0 +1,134 @@
+/**
+ * Judges what `quorum check` has read, and words it. The result is printed as it is with `--json`, so its fields are
+ * promised to programs; docs/reference/check.md describes them.
+ *
+ * A cluster is `sound` only without findings and with nothing unread. What the failure of a node would do is a
+ * prediction and no finding, since a guest without HA is often meant to stay down.
+ */
+import { anyNodeImpactCard, type NodeLoss } from '../../cluster/ha/prediction/any-node-card.ts'
+import { rateSurvival } from '../../cluster/ha/prediction/impact-card.ts'
+import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
+import { interpolate, type Locale } from '../../core/language.ts'
+import { timestampsAsText } from '../../core/time.ts'
+import { describeUnknowns, isComplete, listSubjects } from '../../features/health/cards.ts'
+import type { FindingKind } from '../../features/health/check.ts'
+import { describeFileSystemCoverage } from '../../features/health/file-systems/coverage.ts'
+import { describeFinding } from '../../features/health/finding-lines.ts'
+import { texts as healthTexts } from '../../features/health/texts.ts'
+import { en } from '../../text/en.ts'
+import { es } from '../../text/es.ts'
+import type { ClusterReading } from './read-cluster.ts'
+import { texts } from './texts.ts'
+
+export const exitCodes = { sound: 0, findings: 1, failed: 2, incomplete: 3 } as const
+
+export interface CheckFinding {
+  kind: string
+  severity: FindingKind['severity']
+  /** A VMID, node or storage, and after a slash the part of it. */
+  subject: string
+  topic: string
+  text: string
+}
+
+export interface NodeImpact {
+  node: string
+  state: ReturnType<typeof rateSurvival>
+  text: string
+  guests: { sid: string; outcome: string }[]
+}
+
+export interface CheckResult {
+  result: Exclude<keyof typeof exitCodes, 'failed'>
+  cluster: string
+  version: string
+  nodeCount: number
+  guestCount: number
+  /** Worst first. */
+  findings: CheckFinding[]
+  /** Worst first. */
+  impact: NodeImpact[]
+  unread: string[]
+}
+
+export function judgeCluster(reading: ClusterReading, version: string, locale: Locale): CheckResult {
+  const { health, resources, losses } = reading
+  const lineContext = { ...locale, checkedAtMs: health.checkedAtMs }
+  const findings = [
+    ...findOutages(reading, locale),
+    ...health.active.map((listed) => ({
+      kind: listed.kind.id,
+      severity: listed.kind.severity,
+      subject: listed.finding.subject,
+      topic: listed.check.title[locale.language],
+      text: timestampsAsText(describeFinding(listed, lineContext)),
+    })),
+  ]
+
+  const unread = listUnread(reading, locale)
+  const withoutFindings = unread.length === 0 && isComplete(health) ? 'sound' : 'incomplete'
+  return {
+    result: findings.length > 0 ? 'findings' : withoutFindings,
+    cluster: health.cluster,
+    version,
+    nodeCount: resources.nodes.length,
+    guestCount: resources.guests.filter(({ template }) => !template).length,
+    findings,
+    impact: losses.isKnown ? describeLosses(losses.value, locale) : [],
+    unread,
+  }
+}
+
+/** `health` leaves these to `status` and the incidents, which the check does not have. */
+function findOutages({ node, status, resources }: ClusterReading, { language }: Locale): CheckFinding[] {
+  const strings = texts[language]
+  const outages = listAbsentNodes(resources.nodes).map((absent) => ({
+    kind: 'node-offline',
+    subject: absent,
+    topic: strings.nodes,
+    text: interpolate(strings.nodeOffline, { node: absent }),
+  }))
+  if (status.cluster?.quorate === false) {
+    const text = interpolate(strings.noQuorum, { node })
+    outages.unshift({ kind: 'no-quorum', subject: node, topic: strings.quorum, text })
+  }
+  return outages.map((outage) => ({ ...outage, severity: 'critical' }))
+}
+
+function describeLosses(losses: readonly NodeLoss[], { language }: Locale): NodeImpact[] {
+  if (losses.length === 0) return []
+
+  const { fields = [] } = anyNodeImpactCard(losses, { language, strings: { en, es }[language] })
+  return fields.map(({ name: node, value: text }) => {
+    const { stop, facts } = losses.find((loss) => loss.stop.impact.node === node)!
+    const guests = stop.impact.predictions.map(({ sid, outcome }) => ({ sid, outcome }))
+    return { node, state: rateSurvival(stop, facts), text, guests }
+  })
+}
+
+function listUnread({ health, losses }: ClusterReading, locale: Locale): string[] {
+  const strings = texts[locale.language]
+  // The chat's text for a missing privilege sends people to `doctor`, which needs an installation.
+  const reasons = { ...healthTexts[locale.language].reasons, privilege: strings.privilege }
+  const lines = describeUnknowns(health, locale, reasons)
+
+  const { fileSystemReadings, checkedAtMs } = health
+  if (Object.values(fileSystemReadings).some(({ gap }) => gap !== undefined)) {
+    lines.push(describeFileSystemCoverage(fileSystemReadings, checkedAtMs, locale).join(' '))
+  }
+
+  if (!losses.isKnown) {
+    const reason = interpolate(reasons[losses.reason.kind], { detail: losses.reason.detail })
+    return [...lines, interpolate(strings.unreadImpact, { subjects: health.cluster, reason })]
+  }
+  const uncertainNodes = losses.value.filter(isUncertain).map(({ stop }) => stop.impact.node)
+  if (uncertainNodes.length === 0) return lines
+
+  const values = { subjects: listSubjects(uncertainNodes), reason: strings.unreadPrediction }
+  return [...lines, interpolate(strings.unreadImpact, values)]
+}
+
+const isUncertain = ({ stop: { impact, cephLoss, objections } }: NodeLoss): boolean =>
+  objections.includes('quorum-unknown') ||
+  cephLoss.verdict === 'unknown' ||
+  impact.predictions.some(({ outcome }) => outcome === 'unknown')

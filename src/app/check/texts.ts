@@ -1,0 +1,60 @@
+import { defineTexts } from '../../core/language.ts'
+
+/** These replace the texts of `quorum setup` that name that command or what it creates. */
+export const accessTexts = defineTexts({
+  en: {
+    intro: 'Quorum check. It only reads, and saves nothing.',
+    flagMissing: 'Missing {flag}: {message}\nAll options: quorum check --help',
+    authorityDiffers:
+      '{path} does not verify the certificate. Give --ca the PEM file of its issuer, and as the address a name that the certificate has.',
+    method: 'How do you want to log in?',
+    methodLogin: 'With the password of {user}',
+    methodToken: 'With an API token that has the role PVEAuditor',
+  },
+  es: {
+    intro: 'Comprobación de Quorum. Solo lee, y no guarda nada.',
+    flagMissing: 'Falta {flag}: {message}\nTodas las opciones: quorum check --help',
+    authorityDiffers:
+      '{path} no verifica el certificado. Pasa a --ca el archivo PEM de su emisor, y como dirección un nombre que figure en el certificado.',
+    method: '¿Cómo quieres iniciar sesión?',
+    methodLogin: 'Con la contraseña de {user}',
+    methodToken: 'Con un token de API que tenga el rol PVEAuditor',
+  },
+})
+
+export const texts = defineTexts({
+  en: {
+    cancelled: 'Cancelled.',
+    reading: 'Reading the cluster',
+    size: 'Proxmox VE {version}. Nodes: {nodeCount}. Guests: {guestCount}.',
+    quorum: 'Quorum',
+    noQuorum:
+      '{node} has no quorum, so it can start and change nothing, and what it reports may be out of date. Check another node too.',
+    nodes: 'Nodes',
+    nodeOffline: '{node} is offline, or cut off from the node that answered. Check its power and its network.',
+    more: '{count} more of this kind. To see all: --json',
+    impact: 'If a node fails',
+    unread: 'Not checked',
+    unreadImpact: 'What a failure would do ({subjects}): {reason}',
+    unreadPrediction: 'not everything that decides it could be read.',
+    privilege: 'this account lacks {detail}. A login as root has it.',
+    next: 'To have Quorum watch this cluster, and to type the lines that begin with /pve in a chat: quorum setup',
+  },
+  es: {
+    cancelled: 'Cancelado.',
+    reading: 'Leyendo el clúster',
+    size: 'Proxmox VE {version}. Nodos: {nodeCount}. Guests: {guestCount}.',
+    quorum: 'Quórum',
+    noQuorum:
+      '{node} no tiene quórum, así que no puede iniciar ni cambiar nada, y lo que informa puede estar desactualizado. Comprueba también otro nodo.',
+    nodes: 'Nodos',
+    nodeOffline: '{node} está fuera de línea, o aislado del nodo que respondió. Revisa su energía y su red.',
+    more: '{count} más de este tipo. Para verlos todos: --json',
+    impact: 'Si falla un nodo',
+    unread: 'Sin comprobar',
+    unreadImpact: 'Qué causaría una falla ({subjects}): {reason}',
+    unreadPrediction: 'no se pudo leer todo lo que lo determina.',
+    privilege: 'a esta cuenta le falta {detail}. Una sesión de root lo tiene.',
+    next: 'Para que Quorum vigile este clúster, y para escribir en un chat las líneas que empiezan con /pve: quorum setup',
+  },
+})

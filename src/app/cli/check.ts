@@ -1,0 +1,24 @@
+/**
+ * `quorum check ADDRESS` looks at a cluster once, before anything is installed. It needs no Redis, chat or file, and sends
+ * nothing but reads and the login. The report goes to standard output; questions, progress and errors go to standard error.
+ */
+import type { Command } from 'commander'
+import { exitCodes } from '../check/result.ts'
+import { runCheck } from '../check/run-check.ts'
+import { addAccessOptions } from './access-options.ts'
+
+const help = `
+Exit codes: ${exitCodes.sound} sound, ${exitCodes.findings} findings, ${exitCodes.failed} could not check,
+${exitCodes.incomplete} no findings in what could be read, but not everything could be.`
+
+export function configure(command: Command): void {
+  command.option('--json', 'print the result as JSON, with every finding')
+  addAccessOptions(command, 'who logs in')
+    .option('--node <address>', 'another way to give the address')
+    .addHelpText('after', help)
+    // Commander ends with 1 after a mistyped option, which here means findings.
+    .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : exitCodes.failed))
+    .action(async (address: string | undefined, flags) => {
+      process.exitCode = await runCheck(address ?? flags.node, flags)
+    })
+}

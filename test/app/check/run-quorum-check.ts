@@ -1,0 +1,47 @@
+import { execFile } from 'node:child_process'
+import { mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished } from 'vitest'
+import { type RunningSim, type SimOptions, startSim } from '../../../src/simulator/sim.ts'
+import { childEnv } from '../../fixtures/child-env.ts'
+
+export interface WatchedSim extends RunningSim {
+  /** Each request that has arrived, as `GET /version`. */
+  requests: string[]
+}
+
+export async function startWatchedSim(options: SimOptions = {}): Promise<WatchedSim> {
+  const sim = await startSim({ port: 0, seed: 1, ...options })
+  onTestFinished(() => sim.close())
+  const requests: string[] = []
+  sim.cluster.intercept = ({ method, path }, carryOut) => {
+    requests.push(`${method} ${path}`)
+    return carryOut()
+  }
+  return Object.assign(sim, { requests })
+}
+
+export const trusting = (sim: RunningSim, node = 0) => [sim.endpoints[node]!, '--fingerprint', sim.fingerprints[node]!]
+export const asRoot = (sim: RunningSim) => ({ PVE_ROOT_PASSWORD: sim.root.password })
+
+function makeFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'quorum-check-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  return folder
+}
+
+/** Runs `quorum check` with nothing but Node on the path, and expects that it leaves its home folder empty. */
+export async function runQuorumCheck(executable: string, args: string[], variables: Record<string, string> = {}) {
+  const [home, bin] = [makeFolder(), makeFolder()]
+  symlinkSync(process.execPath, join(bin, 'node'))
+  const env = { ...childEnv, PATH: bin, HOME: home, LANG: 'C.UTF-8', ...variables }
+
+  const output = await new Promise<{ code: unknown; stdout: string; stderr: string }>((resolve) => {
+    execFile('node', [executable, 'check', ...args], { cwd: home, env }, (error, stdout, stderr) =>
+      resolve({ code: error?.code ?? 0, stdout, stderr }),
+    )
+  })
+  expect(readdirSync(home)).toEqual([])
+  return output
+}
