@@ -1,5 +1,5 @@
 /**
- * `node src/tooling/run.mjs lab|test|bench|proof|pictures|build [arguments]`: installs and builds what is missing, then runs the command with its
+ * `node src/tooling/run.mjs lab|test|bench|proof|pictures|release|build [arguments]`: installs and builds what is missing, then runs the command with its
  * arguments and exits with its code. Plain JavaScript without dependencies, since it runs before packages are installed.
  */
 
@@ -10,6 +10,7 @@ import { Fault, nodeFault } from './fault.mjs'
 import { unlinkTemporaryClone } from './global-install.mjs'
 import { installPackages } from './packages.mjs'
 import { ensureProgram, tryToInstallProgram } from './programs.mjs'
+import { release } from './release.mjs'
 import { namesLongTests } from './test-files.mjs'
 import { buildOnChange } from './watch.mjs'
 
@@ -34,6 +35,9 @@ const testAnyFile = { needs: ['redis', 'chromium'], optional: ['ntfy', 'nut', 'q
 
 async function main([name = '', ...args]) {
   checkPlatform()
+  // Its steps are commands of this file, which install what they need.
+  if (name === 'release') return release(args[0])
+
   const command = chooseCommand(name, args)
 
   const env = { ...process.env }

@@ -2,8 +2,11 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { until } from '../../until.ts'
 import { queuedLines, setPower } from './releases/history.ts'
 import { upgradeFrom } from './releases/installation.ts'
+import { taggedReleases } from './releases/tags.ts'
 
-describe.each(['format-1', 'format-2', 'format-1-then-2', 'format-3'])('after an upgrade from %s', (fixture) => {
+const offices = ['format-1', 'format-2', 'format-1-then-2', 'format-3', ...taggedReleases.map((tag) => `${tag}-office`)]
+
+describe.each(offices)('after an upgrade from %s', (fixture) => {
   let quorum: Awaited<ReturnType<typeof upgradeFrom>>
   beforeAll(async () => {
     quorum = await upgradeFrom(fixture)
@@ -96,17 +99,28 @@ describe.each(['format-1', 'format-2', 'format-1-then-2', 'format-3'])('after an
   })
 })
 
-test.each(['format-1', 'format-2', 'format-3'])('jobs of many kinds that %s queued all run', async (format) => {
-  const quorum = await upgradeFrom(`${format}-queue`)
+test.each(['format-1', 'format-2', 'format-3', ...taggedReleases])(
+  'jobs of many kinds that %s queued all run',
+  async (format) => {
+    const quorum = await upgradeFrom(`${format}-queue`)
+    onTestFinished(quorum.close)
+    for (const [channel, line] of Object.entries(queuedLines)) {
+      const { message } = await quorum.chat.card(
+        ({ state }, { threadId }) => !threadId && !['queued', 'running'].includes(state),
+        line,
+        channel,
+      )
+      expect.soft(message.state, JSON.stringify(message)).toMatch(/^(ok|warning)$/)
+    }
+  },
+)
+
+test.each(taggedReleases)('the restore test and the schedule that %s stored are shown', async (tag) => {
+  const quorum = await upgradeFrom(`${tag}-proofs`)
   onTestFinished(quorum.close)
-  for (const [channel, line] of Object.entries(queuedLines)) {
-    const { message } = await quorum.chat.card(
-      ({ state }, { threadId }) => !threadId && !['queued', 'running'].includes(state),
-      line,
-      channel,
-    )
-    expect.soft(message.state, JSON.stringify(message)).toMatch(/^(ok|warning)$/)
-  }
+  const list = await quorum.ask('backup test list')
+  expect(list).toMatch(/ha1.*started/)
+  expect(list).toContain('03:00')
 })
 
 test('a drill that format 1 began brings its node back', async () => {

@@ -2,6 +2,7 @@
  * Where two releases answer differently, and no answer serves both. Repair a new difference if at all possible: `abridged` and
  * the mark `short` change what people see, and leave the JSON as it was.
  */
+import { taggedReleases } from './tags.ts'
 
 export interface AcceptedDifference {
   /** The newest release that answered in the earlier way. */
@@ -12,7 +13,7 @@ export interface AcceptedDifference {
 }
 
 /** The oldest first. */
-export const releases = ['d4a7ea5', 'd245b1b', '3ba1838', 'da049b8a']
+export const releases = ['d4a7ea5', 'd245b1b', '3ba1838', 'da049b8a', ...taggedReleases]
 
 const asksFirst = /^state: "(?:ok|queued)" is now "waiting"|^key (?:job|incident) is missing/
 

@@ -255,6 +255,14 @@ async function outage({ chat }: Release): Promise<void> {
   await until(() => cluster.nodes.every(({ power }) => power === 'off'), 'the last node')
 }
 
+/** Leaves a backup that a restore test has started, and a schedule of such tests. */
+async function proofs({ chat }: Release): Promise<void> {
+  clock.setSpeed(5)
+  await order(chat, 'backup', 'backup run ha1', 'ok')
+  await order(chat, 'verify', 'backup verify ha1', 'warning')
+  await order(chat, 'schedule', 'backup test schedule all every sunday 03:00', 'ok')
+}
+
 /** Format 2 did not migrate: it fails the jobs of format 1, and writes its own records between the old ones. */
 async function runLaterRelease(folder: string): Promise<void> {
   await installation.expireLocks(prefix)
@@ -273,7 +281,9 @@ try {
     return params.name === 'unanswered' ? new Promise(() => {}) : reply
   }
   clock.setSpeed(1)
-  await { office, queue, drill, records, maintenance, update, team, outage }[story]!(await startRelease(release))
+  await { office, queue, drill, records, maintenance, update, team, outage, proofs }[story]!(
+    await startRelease(release),
+  )
   await killAll()
   if (laterRelease) await runLaterRelease(laterRelease)
   await killAll()

@@ -1,0 +1,96 @@
+/**
+ * `npm run release -- VERSION` makes a release in this checkout: a commit, the tag vVERSION and a packed file. It pushes and
+ * publishes nothing.
+ *
+ * Every later version must open what this one stores, and answer as it does. So the release's own bot and worker are recorded
+ * first, and the checks then run with those recordings. If a step fails, the checkout is put back as it was.
+ */
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { root, step } from './children.mjs'
+import { Fault } from './fault.mjs'
+
+const fixtures = 'test/engine/store/releases'
+
+/** The stories of test/engine/store/releases/record.ts that each release records. */
+const stories = ['office', 'queue', 'proofs']
+
+/**
+ * @param {string | undefined} version such as `0.3.0`
+ * @returns {Promise<void>}
+ * @throws Fault with the step that failed
+ */
+export async function release(version = '') {
+  const tag = `v${version}`
+  const changelog = await requireReadiness(version, tag)
+
+  try {
+    await run('npm', 'version', version, '--no-git-tag-version', '--allow-same-version')
+    const today = new Date().toISOString().slice(0, 10)
+    writeFileSync(join(root, 'CHANGELOG.md'), changelog.replace(headingOf(version), `## ${version}, ${today}`))
+
+    await run('npm', 'run', 'build')
+    for (const story of stories) await run('node', `dist/${fixtures}/record.js`, `${tag}-${story}`, story, root)
+    await run('node', `dist/${fixtures}/record-answers.js`, tag, root)
+    await run('bash', '.ci/run')
+    await run('npm', 'pack', '--silent')
+
+    await run('git', 'add', '--', ...changedPaths)
+    await run(
+      'git',
+      'commit',
+      '-m',
+      `Release ${version}`,
+      '-m',
+      'Later versions are tested against its data and answers.',
+    )
+  } catch (error) {
+    await undoChanges(version)
+    throw error
+  }
+
+  await run('git', 'tag', '--annotate', tag, '-m', `Quorum ${version}`)
+  console.log(`Made the tag ${tag} and quorum-${version}.tgz. To publish the tag: git push --follow-tags`)
+}
+
+const changedPaths = ['package.json', 'package-lock.json', 'CHANGELOG.md', fixtures]
+
+const headingOf = (version) => `## ${version}, unreleased`
+
+/** Returns the changelog. */
+async function requireReadiness(version, tag) {
+  if (!/^\d+\.\d+\.\d+$/.test(version)) throw new Fault('Name the version, such as: npm run release -- 1.2.3')
+
+  const current = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).version
+  if (version.localeCompare(current, 'en', { numeric: true }) < 0) {
+    throw new Fault(`${version} is below ${current}, the version in package.json. Choose a higher one.`)
+  }
+  if ((await step('git', ['tag', '--list', tag])).output !== '') {
+    throw new Fault(`The tag ${tag} exists. Choose a higher version.`)
+  }
+
+  const changes = (await step('git', ['status', '--porcelain'])).output
+  if (changes !== '') throw new Fault(`Commit or remove these changes first:\n${changes}`)
+
+  const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8')
+  if (!changelog.split('\n').includes(headingOf(version))) {
+    throw new Fault(
+      `CHANGELOG.md needs the heading "${headingOf(version)}", with what users gain and how they upgrade.`,
+    )
+  }
+  return changelog
+}
+
+async function run(...words) {
+  const [file, ...args] = words
+  console.log(`$ ${words.join(' ')}`)
+  if (!(await step(file, args, { show: true })).ok)
+    throw new Fault(`No release was made. This failed: ${words.join(' ')}`)
+}
+
+/** Only what the release writes is put back, because somebody may have edited other files while the checks ran. */
+async function undoChanges(version) {
+  await step('git', ['restore', '--staged', '--worktree', '--', ...changedPaths])
+  await step('git', ['clean', '--force', '--', fixtures])
+  rmSync(join(root, `quorum-${version}.tgz`), { force: true })
+}
