@@ -184,7 +184,7 @@ drills:
 # Workers run the checks of the health report, with this pause between two rounds, and post new findings. docs/guide/health.md
 health: { background: on, every: 15m }
 
-# How long each machine keeps the files of the audit trail, 60d to 3650d. Redis has the last 30 days. docs/guide/running.md
+# How long each machine keeps the files of the audit trail, 60d to 3650d. Redis has the last 30 days. docs/reference/running.md
 audit: { keep: 400d }
 
 redis: { prefix: quorum }                   # keys begin with it; where Redis is stands in REDIS_URL

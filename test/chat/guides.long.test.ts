@@ -20,14 +20,14 @@ const quorum = (...words: string[]) => promisify(execFile)(process.execPath, [cl
 
 test.each(['slack', 'discord'])('the Spanish guide for %s has the same commands', (platform) => {
   const spanish = blocksOf(`es/${platform}.md`).map((block) => block.replace(' --language es', ''))
-  expect(spanish).toEqual(blocksOf(`guide/${platform}.md`).slice(0, 3))
+  expect(spanish).toEqual(blocksOf(`guide/${platform}.md`))
 })
 
 test('the pages explain every scope of the Slack app and every option of the setup', () => {
-  expect(botScopes.filter((scope) => !readPage('guide/slack.md').includes(`\`${scope}\``))).toEqual([])
+  expect(botScopes.filter((scope) => !readPage('reference/slack.md').includes(`\`${scope}\``))).toEqual([])
   const setup = new Command()
   configure(setup)
-  expect(setup.options.filter(({ long }) => !readPage('guide/setup.md').includes(`\`${long}\``))).toEqual([])
+  expect(setup.options.filter(({ long }) => !readPage('reference/setup.md').includes(`\`${long}\``))).toEqual([])
 })
 
 test('register slack prints the manifest into a pipe, and with --link the link that carries it', async () => {

@@ -124,8 +124,8 @@ describe('the values of a challenge', () => {
 
 describe('a lesson file', () => {
   test.each([
-    ['docs/guide/teaching.md', 'snapshots'],
-    ['docs/es/teaching.md', 'instantaneas'],
+    ['docs/guide/lesson-files.md', 'snapshots'],
+    ['docs/es/lesson-files.md', 'instantaneas'],
   ])('stands whole in %s', (page, name) => {
     const text = readFileSync(`examples/lessons/${name}.yaml`, 'utf8')
     expect(readFileSync(page, 'utf8')).toContain(`\`\`\`yaml\n${text}\`\`\``)
