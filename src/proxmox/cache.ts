@@ -7,6 +7,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { CallOptions } from './http/call-options.ts'
+import { race } from './http/deadline.ts'
 import type { Proxmox } from './port.ts'
 
 /** The current request for a list, and the last list that arrived. */
@@ -63,18 +64,35 @@ export function withCache(
 }
 
 /**
- * A client that asks for the lists of guests and of tasks once for everybody who wants them at the same moment. Nobody gets a
- * list that was requested before they asked, so a plan always sees what has just been done.
+ * A client that asks for the lists of guests and of tasks, and for the status of HA, once for everybody who wants them at the same
+ * moment. Nobody gets an answer that was requested before they asked, so a job sees what was done before it got its locks, and its
+ * own writes. Callers share the answer's objects and must not change them.
  */
 export function withSharedResources<P extends Proxmox>(proxmox: P): P {
   return {
     ...proxmox,
     resources: coalesceCalls((options) => proxmox.resources(options)),
     clusterTasks: coalesceCalls((options) => proxmox.clusterTasks(options)),
+    haStatus: coalesceWithinLimits((options) => proxmox.haStatus(options)),
+    managerStatus: coalesceWithinLimits((options) => proxmox.managerStatus(options)),
   }
 }
 
-function coalesceCalls<T>(call: (options?: CallOptions) => Promise<T>): (options?: CallOptions) => Promise<T> {
+type Read<T> = (options?: CallOptions) => Promise<T>
+
+/**
+ * A signal ends only its caller's wait. A caller with a time limit, such as a shutdown on battery, gets a request of its own,
+ * because the current one could use up that time.
+ */
+function coalesceWithinLimits<T>(call: Read<T>): Read<T> {
+  const sharedCall = coalesceCalls(call)
+  return (options = {}) => {
+    if (options.timeoutMs !== undefined) return call(options)
+    return options.signal ? race(sharedCall(options), options.signal) : sharedCall(options)
+  }
+}
+
+function coalesceCalls<T>(call: Read<T>): Read<T> {
   let current: Promise<unknown> = Promise.resolve()
   let next: Promise<T> | undefined
   return (options = {}) => {

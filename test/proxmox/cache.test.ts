@@ -1,6 +1,8 @@
-import { expect, test } from 'vitest'
-import { withCache } from '../../src/proxmox/cache.ts'
+import { describe, expect, test } from 'vitest'
+import { withCache, withSharedResources } from '../../src/proxmox/cache.ts'
+import type { CallOptions } from '../../src/proxmox/http/call-options.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
+import { until } from '../until.ts'
 
 test('completion asks once for many keys, and shows the last list while the cluster is slow or gone', async () => {
   const clock = { now: 0 }
@@ -31,3 +33,57 @@ test('completion asks once for many keys, and shows the last list while the clus
   expect(await resources()).toBe('second')
   expect(await resources()).toBe('third')
 })
+
+describe.each(['resources', 'clusterTasks', 'haStatus', 'managerStatus'] as const)('the shared read %s', (name) => {
+  test('answers all who ask during a request with one more, and none of them with the earlier one', async () => {
+    const { read, requests } = shareRead(name)
+    const first = read()
+    await until(() => requests.length === 1, 'the first request')
+
+    const later = Array.from({ length: 300 }, () => read())
+    requests[0]!.answer('before they asked')
+    await until(() => requests.length === 2, 'the second request')
+    requests[1]!.answer('after they asked')
+
+    expect(await first).toBe('before they asked')
+    expect(new Set(await Promise.all(later))).toEqual(new Set(['after they asked']))
+    expect(requests).toHaveLength(2)
+  })
+})
+
+describe.each(['haStatus', 'managerStatus'] as const)('the shared read %s', (name) => {
+  test('ends for a caller who cancels, and still answers the others', async () => {
+    const { read, requests } = shareRead(name)
+    const cancel = new AbortController()
+    const [cancelled, other] = [read({ signal: cancel.signal }), read()]
+    await until(() => requests.length === 1, 'the request')
+
+    cancel.abort(new Error('cancelled'))
+    await expect(cancelled).rejects.toThrow('cancelled')
+    requests[0]!.answer('status')
+    expect(await other).toBe('status')
+    expect(requests[0]!.options).toBeUndefined()
+  })
+
+  test.each([{ timeoutMs: 500 }, { avoid: ['pve1'] }, { prefer: 'pve2' }])(
+    'does not make a caller with %j wait for the current request',
+    async (options) => {
+      const { read, requests } = shareRead(name)
+      void read()
+      await until(() => requests.length === 1, 'the first request')
+
+      void read(options)
+      expect(requests.map((request) => request.options)).toEqual([undefined, options])
+    },
+  )
+})
+
+/** One read of a client whose requests are answered when the test says so. */
+function shareRead(name: 'resources' | 'clusterTasks' | 'haStatus' | 'managerStatus') {
+  const requests: { options: CallOptions | undefined; answer(value: string): void }[] = []
+  const request = (options?: CallOptions) => new Promise((answer) => requests.push({ options, answer }))
+  const read: (options?: CallOptions) => Promise<unknown> = withSharedResources({
+    [name]: request,
+  } as unknown as Proxmox)[name]
+  return { read, requests }
+}

@@ -48,7 +48,8 @@ export function startDeadline(timeoutMs: number, callerSignal?: AbortSignal): De
   }
 }
 
-async function race<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+/** Rejects with the signal's reason when it aborts. `work` itself continues. */
+export async function race<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   work.catch(() => {}) // Otherwise a failure after the abort would be an unhandled rejection.
   signal.throwIfAborted()
   let onAbort = () => {}
