@@ -14,7 +14,9 @@ const prefix = 'overhead'
 const rounds = 20
 const warmUps = 3
 const httpsTimes = 100
-const target = 15
+/** Each change is sent on a new TLS connection, so the time of a bare request on one is the floor. */
+const maxRatioToFloor = 1.5
+const newConnection = 'HTTPS GET, new connection.p50'
 /** Simulated seconds a second, so that a job is over soon after its POST. */
 const speed = 50
 
@@ -58,6 +60,7 @@ type Kind = 'vm-create' | 'guest-power'
 
 function figureOf(kind: Kind, samples: Sample[], bare: number, floor: Record<string, number>): Figure {
   const measured = percentiles(samples.map(({ toPost }) => toPost - bare))
+  const ratioToFloor = round(measured.p50 / floor[newConnection]!)
   const typical = samples.find(({ toPost }) => round(toPost) === median(samples.map((one) => one.toPost)))
   return {
     name: `job-overhead ${kind}`,
@@ -66,9 +69,10 @@ function figureOf(kind: Kind, samples: Sample[], bare: number, floor: Record<str
     samples: samples.length,
     measured,
     floor,
-    target: `p50 < ${target}`,
-    holds: measured.p50 < target,
+    target: `p50 ≤ ${maxRatioToFloor} × a bare request on a new connection`,
+    holds: ratioToFloor <= maxRatioToFloor,
     details: {
+      'p50 as a multiple of that floor': ratioToFloor,
       'whole way': percentiles(samples.map(({ toPost }) => toPost)),
       'of it the simulator at work on the requests before (p50)': median(
         samples.map(({ before, postAt }) => answering(before, postAt)),
@@ -149,6 +153,6 @@ async function bareHttps({ sim }: TestInstallation, bench: BenchInstallation): P
   const times = await told<HttpsTimes>(bench.fork('bare-https', orders))
   return {
     'HTTPS GET, kept connection.p50': median(times.kept),
-    'HTTPS GET, new connection.p50': median(times.fresh),
+    [newConnection]: median(times.fresh),
   }
 }
