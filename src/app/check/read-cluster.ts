@@ -53,12 +53,13 @@ export async function readCluster(client: Proxmox, onProgress: (share: number) =
 
 function withSharedConfigs(proxmox: Proxmox, onRead: (readCount: number) => void): Proxmox {
   const configByVmid = new Map<number, Promise<GuestConfig>>()
+  let readCount = 0
   return {
     ...proxmox,
     guestConfig(guest, options) {
       if (!configByVmid.has(guest.vmid)) {
-        configByVmid.set(guest.vmid, proxmox.guestConfig(guest, options))
-        onRead(configByVmid.size)
+        const reading = proxmox.guestConfig(guest, options).finally(() => onRead(++readCount))
+        configByVmid.set(guest.vmid, reading)
       }
       return configByVmid.get(guest.vmid)!
     },
