@@ -26,8 +26,7 @@ test('the lines of docs/es/by-hand.md lead from three hosts to a passed drill', 
 
 test('the lines of docs/guide/by-hand.md give the same orders', () => {
   const [languageLine, ...spanishLines] = readGuide('docs/es/by-hand.md')
-  const withEnglishName = spanishLines.map((line) => line.replace('oficina', 'office'))
 
   expect(languageLine).toBe('/pve idioma es')
-  expect(readGuide('docs/guide/by-hand.md').map(readOrder)).toEqual(withEnglishName.map(readOrder))
+  expect(readGuide('docs/guide/by-hand.md').map(readOrder)).toEqual(spanishLines.map(readOrder))
 })
