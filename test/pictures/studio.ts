@@ -1,0 +1,95 @@
+/** What the scenes of `npm run pictures` share: pages in one language, a lab with a VM, and the files of docs/images/. */
+
+import { writeFile } from 'node:fs/promises'
+import type { Browser, Locator, Page, ViewportSize } from 'playwright-core'
+import type { Language } from '../../src/core/language.ts'
+import { startLab, typeLine } from '../fixtures/lab-tour.ts'
+import type { Chat } from '../fixtures/web-chat.ts'
+import { encodePng } from './encode.ts'
+
+type CleanUp = () => unknown
+
+const locales = { en: 'en-US', es: 'es-EC' }
+const timeoutMs = 120_000
+
+/** A card is shown 480 px wide. This window is a little wider, and so tall that no card scrolls. */
+export const cardWindow = { width: 560, height: 1600 }
+
+/** The first lines of the README's tour. */
+const web1UnderHa = {
+  en: ['vm create name:web1 node:pve1 iso:debian-12.iso cores:2 memory:4G disk:32G', 'vm start web1', 'ha add web1'],
+  es: [
+    'vm crear nombre:web1 nodo:pve1 iso:debian-12.iso núcleos:2 memoria:4G disco:32G',
+    'vm iniciar web1',
+    'ha agregar web1',
+  ],
+}
+
+export class Studio {
+  readonly language: Language
+  readonly #browser: Browser
+  readonly #cleanUps: CleanUp[] = []
+
+  constructor(browser: Browser, language: Language) {
+    this.#browser = browser
+    this.language = language
+  }
+
+  onClose(cleanUp: CleanUp): void {
+    this.#cleanUps.unshift(cleanUp)
+  }
+
+  async close(): Promise<void> {
+    for (const cleanUp of this.#cleanUps) await cleanUp()
+  }
+
+  /** Starts a lab in which web1 runs on pve1 under HA. Each further line must succeed too. */
+  async startLab(furtherLines: string[] = []): Promise<Chat> {
+    const chat = await startLab('', (cleanUp) => this.onClose(cleanUp as CleanUp))
+    for (const line of [...web1UnderHa[this.language], ...furtherLines]) {
+      const card = await typeLine(chat, line)
+      if (card.state !== 'ok') throw new Error(`${line}: ${JSON.stringify(card)}`)
+    }
+    return chat
+  }
+
+  async open(url: string, viewport: ViewportSize, deviceScaleFactor = 1): Promise<Page> {
+    const locale = locales[this.language]
+    const page = await this.#browser.newPage({ locale, viewport, deviceScaleFactor, reducedMotion: 'reduce' })
+    this.onClose(() => page.close())
+
+    page.setDefaultTimeout(timeoutMs)
+    await page.goto(url)
+    return page
+  }
+
+  async savePng(name: string, ...screenshots: Buffer[]): Promise<void> {
+    await this.save(name, 'png', encodePng(screenshots))
+  }
+
+  async save(name: string, extension: string, bytes: Uint8Array): Promise<void> {
+    const path = `docs/images/${name}${this.language === 'es' ? '-es' : ''}.${extension}`
+    await writeFile(path, bytes)
+    console.log(`${path}: ${Math.round(bytes.length / 1000)} kB`)
+  }
+}
+
+export async function send(page: Page, line: string): Promise<void> {
+  await page.locator('.entry').fill(line)
+  await page.locator('.entry').press('Enter')
+}
+
+/** Waits for the card that a picture claims to show. A card in another state or with another title fails the scene. */
+export async function waitForCard(page: Page, state: string, title: RegExp): Promise<Locator> {
+  const card = page.locator(`.thread > .card.state-${state}`, { has: page.locator('h2', { hasText: title }) }).last()
+  await card.waitFor().catch(async (cause) => {
+    const shown = await page.locator('.messages').innerText()
+    throw new Error(`No ${state} card is titled ${title}. The chat ends with:\n${shown.slice(-2000)}`, { cause })
+  })
+  return card
+}
+
+export async function setSpeed(chat: Chat, speed: number): Promise<void> {
+  const reply = await chat.post('/api/lab/clock', { speed })
+  if (!reply.ok) throw new Error(`The lab refused the speed ${speed}: ${await reply.text()}`)
+}
