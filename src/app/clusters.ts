@@ -10,6 +10,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { hostOf, isLoopback } from '../config/address.ts'
 import type { Config } from '../config.ts'
 import { steadyNow } from '../core/time.ts'
@@ -51,13 +52,16 @@ const openClients = <P extends Proxmox>(
     config.clusters.map((cluster) => create({ ...clientOptions(cluster, token), nodes: nodes.get(cluster.name) })),
   )
 
+/** While many orders are planned at once, each list is requested only this often. */
+const crowdIntervalMs = 1000
+
 /**
  * For commands: reads with the read token, and rejects answers of a node without quorum, since they are out of date.
  */
 export const openQuorumCheckedReaders = (settings: Settings) =>
   openClients(settings, 'read', (options) => {
     const proxmox = withMemberTracking(createProxmox(options), options.nodes)
-    return withSharedResources(withQuorumCheck(proxmox, steadyNow))
+    return withSharedResources(withQuorumCheck(proxmox, steadyNow), () => delay(crowdIntervalMs))
   })
 
 /**

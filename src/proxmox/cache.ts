@@ -67,44 +67,57 @@ export function withCache(
  * A client that asks for the lists of guests and of tasks, and for the status of HA, once for everybody who wants them at the same
  * moment. Nobody gets an answer that was requested before they asked, so a job sees what was done before it got its locks, and its
  * own writes. Callers share the answer's objects and must not change them.
+ * @param pauseAfterCrowd starts with each request that many callers share. The next request waits for its end, and so collects more
+ * callers. Without it, requests follow each other as fast as Proxmox answers.
  */
-export function withSharedResources<P extends Proxmox>(proxmox: P): P {
+export function withSharedResources<P extends Proxmox>(proxmox: P, pauseAfterCrowd?: Pause): P {
   return {
     ...proxmox,
-    resources: coalesceCalls((options) => proxmox.resources(options)),
-    clusterTasks: coalesceCalls((options) => proxmox.clusterTasks(options)),
-    haStatus: coalesceWithinLimits((options) => proxmox.haStatus(options)),
-    managerStatus: coalesceWithinLimits((options) => proxmox.managerStatus(options)),
+    resources: coalesceCalls((options) => proxmox.resources(options), pauseAfterCrowd),
+    clusterTasks: coalesceCalls((options) => proxmox.clusterTasks(options), pauseAfterCrowd),
+    haStatus: coalesceWithinLimits((options) => proxmox.haStatus(options), pauseAfterCrowd),
+    managerStatus: coalesceWithinLimits((options) => proxmox.managerStatus(options), pauseAfterCrowd),
   }
 }
 
 type Read<T> = (options?: CallOptions) => Promise<T>
+type Pause = () => Promise<void>
+
+/** More callers than one command or a few people have, so that those never wait. */
+const crowdSize = 10
 
 /**
  * A signal ends only its caller's wait. A caller with a time limit, such as a shutdown on battery, gets a request of its own,
  * because the current one could use up that time.
  */
-function coalesceWithinLimits<T>(call: Read<T>): Read<T> {
-  const sharedCall = coalesceCalls(call)
+function coalesceWithinLimits<T>(call: Read<T>, pauseAfterCrowd: Pause | undefined): Read<T> {
+  const sharedCall = coalesceCalls(call, pauseAfterCrowd)
   return (options = {}) => {
     if (options.timeoutMs !== undefined) return call(options)
     return options.signal ? race(sharedCall(options), options.signal) : sharedCall(options)
   }
 }
 
-function coalesceCalls<T>(call: Read<T>): Read<T> {
+function coalesceCalls<T>(call: Read<T>, pauseAfterCrowd: Pause | undefined): Read<T> {
   let current: Promise<unknown> = Promise.resolve()
   let next: Promise<T> | undefined
+  let callerCount = 0
+
+  function sendNext(): Promise<T> {
+    const isCrowd = callerCount >= crowdSize
+    next = undefined
+    callerCount = 0
+
+    const request = call()
+    current = Promise.allSettled([request, isCrowd ? pauseAfterCrowd?.() : undefined])
+    return request
+  }
+
   return (options = {}) => {
     if (options.avoid || options.prefer) return call(options)
-    next ??= current
-      .catch(() => {})
-      .then(() => {
-        next = undefined
-        const request = call()
-        current = request
-        return request
-      })
+
+    callerCount += 1
+    next ??= current.then(sendNext)
     return next
   }
 }

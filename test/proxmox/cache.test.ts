@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
 import { withCache, withSharedResources } from '../../src/proxmox/cache.ts'
 import type { CallOptions } from '../../src/proxmox/http/call-options.ts'
@@ -49,6 +50,33 @@ describe.each(['resources', 'clusterTasks', 'haStatus', 'managerStatus'] as cons
     expect(new Set(await Promise.all(later))).toEqual(new Set(['after they asked']))
     expect(requests).toHaveLength(2)
   })
+
+  test('collects the callers that follow a crowd until its pause ends, and never makes a few callers wait', async () => {
+    const pauses: (() => void)[] = []
+    const { read, requests } = shareRead(name, () => new Promise((end) => pauses.push(end)))
+    const readAtOnce = async (callerCount: number) => {
+      const position = requests.length
+      const answers = Promise.all(Array.from({ length: callerCount }, () => read()))
+      const request = await until(() => requests[position], 'the request')
+      request.answer('status')
+      await answers
+    }
+    await readAtOnce(9)
+    expect(pauses).toHaveLength(0)
+    await readAtOnce(10)
+
+    const later: Promise<unknown>[] = []
+    for (let i = 0; i < 100; i++) {
+      later.push(read())
+      await setImmediate()
+    }
+    expect(requests).toHaveLength(2)
+
+    pauses[0]!()
+    await until(() => requests.length === 3, 'the request after the pause')
+    requests[2]!.answer('after the pause')
+    expect(new Set(await Promise.all(later))).toEqual(new Set(['after the pause']))
+  })
 })
 
 describe.each(['haStatus', 'managerStatus'] as const)('the shared read %s', (name) => {
@@ -79,11 +107,10 @@ describe.each(['haStatus', 'managerStatus'] as const)('the shared read %s', (nam
 })
 
 /** One read of a client whose requests are answered when the test says so. */
-function shareRead(name: 'resources' | 'clusterTasks' | 'haStatus' | 'managerStatus') {
+function shareRead(name: 'resources' | 'clusterTasks' | 'haStatus' | 'managerStatus', pause?: () => Promise<void>) {
   const requests: { options: CallOptions | undefined; answer(value: string): void }[] = []
   const request = (options?: CallOptions) => new Promise((answer) => requests.push({ options, answer }))
-  const read: (options?: CallOptions) => Promise<unknown> = withSharedResources({
-    [name]: request,
-  } as unknown as Proxmox)[name]
+  const client = withSharedResources({ [name]: request } as unknown as Proxmox, pause)
+  const read: (options?: CallOptions) => Promise<unknown> = client[name]
   return { read, requests }
 }
