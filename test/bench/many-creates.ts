@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import { type Figure, round } from './figures.ts'
 import type { BenchInstallation } from './installation.ts'
@@ -6,6 +7,8 @@ import { onRequests, type Seen } from './requests.ts'
 const few = 10
 const many = 300
 const windowMs = 2000
+/** Six polls of the watcher, and two of its lists of tasks. */
+const idleMs = 12_000
 const timeoutMs = 120_000
 const prefix = 'many'
 
@@ -49,9 +52,13 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       perJob: round(own.length / count),
       shared: round(shared.length / (tookMs / 1000)),
       worst: round(countBusiestWindow(shared) / (windowMs / 1000)),
+      seconds: round(tookMs / 1000),
       kinds: countByKind(requests),
     }
   }
+
+  await delay(idleMs)
+  const idle = round(requests.filter(isShared).length / (idleMs / 1000))
 
   const small = await create(few)
   const large = await create(many)
@@ -64,10 +71,15 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       unit: 'requests a second',
       samples: many,
       measured: { average: large.shared, [`worst ${windowMs / 1000} s`]: large.worst },
-      floor: { [`with ${few} jobs`]: small.shared },
+      floor: { 'idle watcher': idle, [`with ${few} jobs`]: small.shared },
       target: `average ≤ nodes + 5 = ${limit}; reads for one job as many as with ${few}; ${many} VMs`,
       holds: large.shared <= limit && large.perJob <= small.perJob * 1.2 && large.vms === many,
-      details: { readsPerJob: { [few]: small.perJob, [many]: large.perJob }, vms: large.vms, requests: large.kinds },
+      details: {
+        readsPerJob: { [few]: small.perJob, [many]: large.perJob },
+        vms: large.vms,
+        seconds: large.seconds,
+        requests: large.kinds,
+      },
     },
   ]
 }
