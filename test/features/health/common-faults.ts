@@ -43,7 +43,7 @@ export function plantCommonFaults(sim: SimCluster): { kind: string; says: RegExp
     { kind: version === '9.2' ? 'secure-boot-old' : 'secure-boot-needs-update', says: /VM 604 .*Secure Boot/ },
     { kind: 'scheduler-stopped', says: /pvescheduler is not running on pve2/ },
     { kind: 'qdevice-disconnected', says: /The QDevice is not connected/ },
-    { kind: 'clock-apart', says: /clocks of pve3 and pve\d are \d+ s apart/ },
+    { kind: 'clock-apart', says: /clocks of pve3 and pve\d are at least \d+ s apart/ },
   ]
   if (version !== '9.2') expected.push({ kind: 'support-ended', says: /Support for Proxmox VE \d ended/ })
   return expected

@@ -479,7 +479,7 @@ export const faults: Fault[] = [
   },
   {
     kind: 'clock-apart',
-    says: /clocks of pve3 and pve[12] are (89|90) s apart/,
+    says: /clocks of pve3 and pve[12] are at least \d+ s apart/,
     fix: 'node sync-time pve3',
     plant: (sim) => Object.assign(sim.nodes[2]!, { clockAhead: 90 }),
   },

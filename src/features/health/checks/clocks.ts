@@ -14,8 +14,8 @@ import { unknown, unknownAfter } from '../unknown.ts'
 const apart = defineFindingKind({
   id: 'clock-apart',
   severity: 'warning',
-  en: { says: 'The clocks of {node} and {reference} are {seconds} s apart.', button: 'Sync clock' },
-  es: { says: 'Los relojes de {node} y {reference} difieren en {seconds} s.', button: 'Sincronizar reloj' },
+  en: { says: 'The clocks of {node} and {reference} are at least {seconds} s apart.', button: 'Sync clock' },
+  es: { says: 'Los relojes de {node} y {reference} difieren al menos {seconds} s.', button: 'Sincronizar reloj' },
 })
 
 /** A comparison that takes longer does not show that two clocks agree. */
