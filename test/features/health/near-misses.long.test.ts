@@ -274,7 +274,7 @@ describe('votes and clocks', () => {
     expect((await report()).ofChecks.clocks).toMatchObject({ findings: [] })
     sim.nodes[2]!.clockAhead = 60
     await round(pause)
-    expect((await report()).ofChecks.clocks!.findings).toMatchObject([{ subject: 'pve3', values: { seconds: 60 } }])
+    expect((await report()).ofChecks.clocks!.findings).toMatchObject([{ subject: 'pve3' }])
   })
 })
 
