@@ -1,11 +1,12 @@
 import { compareSnapshot } from '../../src/features/watch/compare.ts'
 import type { ClusterSnapshot } from '../../src/features/watch/snapshot.ts'
 import type { WatchState } from '../../src/features/watch/state.ts'
-import { type Figure, percentiles, round } from './figures.ts'
+import { type Figure, named, percentiles, round } from './figures.ts'
 
 const nodes = 64
 const guests = 10_000
 const rounds = 220
+const warmUps = 20
 const name = (i: number) => `pve${i}`
 
 /** One look at a cluster of that size; each round of the manager some guests move, as in a busy one. */
@@ -50,19 +51,58 @@ function lookAt(round: number): ClusterSnapshot {
   }
 }
 
-/** The watcher's own work on one look, without network and parsing. */
-export async function measure(): Promise<Figure[]> {
-  let state: WatchState | undefined
+/** The floor: counts the guests whose fields differ between two looks. It stores nothing and makes no event. */
+function countChangedRows(before: ClusterSnapshot, now: ClusterSnapshot): number {
+  let changed = 0
+
+  const oldServices = before.manager!.services
+  const { services } = now.manager!
+  for (const sid of Object.keys(services)) {
+    const old = oldServices[sid]!
+    const { node, state, target } = services[sid]!
+    if (old.node !== node || old.state !== state || old.target !== target) changed += 1
+  }
+
+  const oldRows = before.resources!.guests
+  now.resources!.guests.forEach(({ vmid, name, node, status, haState, uptime }, i) => {
+    const old = oldRows[i]!
+    const isSameGuest = old.vmid === vmid && old.name === name && old.node === node
+    if (!isSameGuest || old.status !== status || old.haState !== haState || old.uptime > uptime) changed += 1
+  })
+  return changed
+}
+
+/** Milliseconds of CPU that `work` takes for each new look. The first looks compile the code and fill the state, so they are left out. */
+function timeLooks(work: (look: ClusterSnapshot) => void): number[] {
   const spent: number[] = []
   for (let i = 0; i < rounds; i++) {
     const look = lookAt(i)
     const before = process.cpuUsage()
-    state = compareSnapshot('main', state, look).state
+    work(look)
     const { user, system } = process.cpuUsage(before)
     spent.push((user + system) / 1000)
   }
-  // The first looks compile the code, and fill the state.
-  const kept = spent.slice(20)
+  return spent.slice(warmUps)
+}
+
+/** The watcher's own work on one look, without network and parsing. */
+export async function measure(): Promise<Figure[]> {
+  let state: WatchState | undefined
+  let eventCount = 0
+  const kept = timeLooks((look) => {
+    const comparison = compareSnapshot('main', state, look)
+    state = comparison.state
+    eventCount = comparison.events.length
+  })
+  const rssMB = round(process.memoryUsage().rss / 1e6)
+
+  let lastLook: ClusterSnapshot | undefined
+  let changedRows = 0
+  const bare = timeLooks((look) => {
+    changedRows = countChangedRows(lastLook ?? look, look)
+    lastLook = look
+  })
+
   const measured = percentiles(kept)
   return [
     {
@@ -71,11 +111,13 @@ export async function measure(): Promise<Figure[]> {
       unit: 'ms',
       samples: kept.length,
       measured,
+      floor: named('bare comparison of the rows', percentiles(bare)),
       target: 'p95 < 20 ms',
       holds: measured.p95 < 20,
       details: {
         memoryMB: round(Buffer.byteLength(JSON.stringify(state)) / 1e6),
-        rssMB: round(process.memoryUsage().rss / 1e6),
+        rssMB,
+        lastLook: { changedRows, events: eventCount },
       },
     },
   ]

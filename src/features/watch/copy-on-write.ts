@@ -4,6 +4,7 @@
  * A draft never changes the record that it was made from. If nothing is changed, or a row is set to an equal value,
  * `value` is still the original object. So the watcher can tell with `===` that a poll has nothing to store.
  */
+import { RowIndex } from './row-index.ts'
 
 export type Row = object | string | number | boolean
 
@@ -58,14 +59,38 @@ export const emptyTable: Table<never> = { size: 0, pages: [{}] }
 /** Rows on a page, on average; with more of them the number of pages doubles. */
 const rowsPerPage = 16
 
-/**
- * For thousands of rows: a change copies one page. With 10,000 guests this saves a third of the time of a comparison
- * (`npm run bench -- --only watch-diff`).
- */
+/** All rows of one version of a table. The draft that changes that version takes the index along to the next one. */
+interface Index<T> {
+  pages: Table<T>['pages']
+  readonly rows: RowIndex<T>
+}
+
+/** Indexes are never stored. A table that was read from Redis gets a new one. */
+const indexByPages = new WeakMap<Table<Row>['pages'], Index<Row>>()
+
+/** For thousands of rows: a change copies one page. */
 export class TableDraft<T extends Row> {
   readonly #original: Table<T>
   #size: number
-  #pages: readonly Readonly<Record<string, T>>[]
+  #pages: Table<T>['pages']
+  #index: Index<T> | undefined
+
+  /**
+   * For a pass over all guests. Each page has other keys, so V8 cannot optimize a lookup in it, and finding the stored
+   * row would take longer than comparing it (`npm run bench -- --only watch-diff`).
+   */
+  static indexed<T extends Row>(original: Table<T>): TableDraft<T> {
+    const { pages } = original
+    if (!indexByPages.has(pages)) {
+      const rows = new RowIndex<T>()
+      for (const page of pages) for (const name in page) rows.set(name, page[name]!)
+      indexByPages.set(pages, { pages, rows })
+    }
+
+    const draft = new TableDraft(original)
+    draft.#index = indexByPages.get(pages) as Index<T>
+    return draft
+  }
 
   constructor(original: Table<T>) {
     this.#original = original
@@ -82,9 +107,11 @@ export class TableDraft<T extends Row> {
   }
 
   get(name: string): T | undefined {
-    const row = this.#pages[getPageIndex(name, this.#pages.length)]![name]
-    // A page inherits functions such as `constructor`. `Object.hasOwn` would be a second lookup, four times for each guest.
-    return typeof row === 'function' ? undefined : row
+    const indexedRows = this.#indexedRows
+    if (indexedRows) return indexedRows.get(name)
+
+    const page = this.#pages[getPageIndex(name, this.#pages.length)]!
+    return Object.hasOwn(page, name) ? page[name] : undefined
   }
 
   set(name: string, row: T): void {
@@ -92,11 +119,13 @@ export class TableDraft<T extends Row> {
     if (previous !== undefined && isEqual(previous, row)) return
     if (previous === undefined) this.#grow()
     this.#ensurePageCopy(name)[name] = row
+    this.#indexedRows?.set(name, row)
   }
 
   delete(name: string): void {
     if (this.get(name) === undefined) return
     delete this.#ensurePageCopy(name)[name]
+    this.#indexedRows?.delete(name)
     this.#size -= 1
   }
 
@@ -107,8 +136,22 @@ export class TableDraft<T extends Row> {
     return unwanted
   }
 
+  /** Undefined without an index, and once another draft of the same table has taken it. */
+  get #indexedRows(): RowIndex<T> | undefined {
+    return this.#index?.pages === this.#pages ? this.#index.rows : undefined
+  }
+
+  #replacePages(pages: Table<T>['pages']): void {
+    if (this.#index?.pages === this.#pages) {
+      indexByPages.delete(this.#pages)
+      indexByPages.set(pages, this.#index)
+      this.#index.pages = pages
+    }
+    this.#pages = pages
+  }
+
   #ensurePageCopy(name: string): Record<string, T> {
-    if (this.#pages === this.#original.pages) this.#pages = [...this.#pages]
+    if (this.#pages === this.#original.pages) this.#replacePages([...this.#pages])
     const pages = this.#pages as Record<string, T>[]
     const index = getPageIndex(name, pages.length)
     if (pages[index] === this.#original.pages[index]) pages[index] = { ...pages[index] }
@@ -121,7 +164,7 @@ export class TableDraft<T extends Row> {
     if (this.#size <= oldPages.length * rowsPerPage) return
     const pages: Record<string, T>[] = Array.from({ length: oldPages.length * 2 }, () => ({}))
     for (const page of oldPages) for (const name in page) pages[getPageIndex(name, pages.length)]![name] = page[name]!
-    this.#pages = pages
+    this.#replacePages(pages)
   }
 }
 

@@ -124,7 +124,9 @@ function compareGuestList(rows: readonly ListedGuest[], context: Context): void 
   const { before, guests } = context
   const unlisted = new Set(guests.value.pages.flatMap((page) => Object.keys(page)))
 
-  for (const row of rows) {
+  // `for…of` would allocate an object for each guest, except while V8 has optimized this function.
+  for (let i = 0; i < rows.length; i++) {
+    const row = rows[i]!
     // Fast path: usually no guest is tracked and this one works.
     if (unlisted.size === 0 && isWorking(row)) continue
 

@@ -19,9 +19,11 @@ export function updateInventory(
 ): Table<KnownGuest> {
   if (!resources) return inventory
 
-  const guests = new TableDraft<KnownGuest>(inventory)
+  const guests = TableDraft.indexed<KnownGuest>(inventory)
   let listedCount = 0
-  for (const row of resources.guests) {
+  // `for…of` would allocate an object for each guest, except while V8 has optimized this function.
+  for (let i = 0; i < resources.guests.length; i++) {
+    const row = resources.guests[i]!
     const sid = getCachedSid(row)
     const previous = guests.get(sid)
     if (!previous && row.status === 'unknown') continue

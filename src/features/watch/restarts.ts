@@ -45,13 +45,16 @@ export function compareStartTimes(
   nodes: Readonly<Record<string, NodeState>>,
   collector: EventCollector,
 ): TableDraft<GuestState> {
-  const guests = new TableDraft(before.guests)
+  const guests = TableDraft.indexed(before.guests)
   for (const sid of removed) guests.delete(sid)
   recordTasks(guests, snapshot.tasks)
   recordUnaskedStarts(guests, snapshot.tasks ?? [], nodes)
 
   const requestedAt = snapshot.resources?.watchedMs ?? snapshot.watchedMs
-  for (const row of snapshot.resources?.guests ?? []) {
+  const rows = snapshot.resources?.guests ?? []
+  // `for…of` would allocate an object for each guest, except while V8 has optimized this function.
+  for (let i = 0; i < rows.length; i++) {
+    const row = rows[i]!
     const sid = getCachedSid(row)
     const service = services.get(sid)
     if (!service) continue

@@ -46,12 +46,14 @@ export function compareServices(
   nodes: Draft<NodeState>,
   collector: EventCollector,
 ): ComparedServices {
-  const services = new TableDraft(before.services)
+  const services = TableDraft.indexed(before.services)
   const managedServices = snapshot.manager?.services ?? {}
   const unsettled: string[] = []
 
   const sids = Object.keys(managedServices)
-  for (const sid of sids) {
+  // `for…of` would allocate an object for each guest, except while V8 has optimized this function.
+  for (let i = 0; i < sids.length; i++) {
+    const sid = sids[i]!
     const current = managedServices[sid]!
     let service = services.get(sid)
     if (!service) {
