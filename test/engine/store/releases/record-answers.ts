@@ -1,6 +1,6 @@
 /**
  * Records what a built release answers to the examples of its commands:
- * `node dist/test/engine/store/releases/record-answers.js COMMIT RELEASE_FOLDER`.
+ * `node dist/test/engine/store/releases/record-answers.js TAG_OR_COMMIT RELEASE_FOLDER`.
  *
  * The release's own commands and test harness answer, in front of today's simulator. So a difference from today's answer comes
  * from Quorum, and not from the cluster.
