@@ -2,10 +2,8 @@ import { expect, test } from 'vitest'
 import { faultOf, linesIn, textsOfCode, textsOfPage } from '../syntax/suggested-lines.ts'
 import { catalogue } from './fixtures/harness.ts'
 
-const texts = [
-  ...textsOfCode(),
-  ...['README.md', 'docs/guide/daily-work.md', 'docs/es/daily-work.md'].flatMap((page) => textsOfPage(page)),
-]
+const dailyWorkPages = ['guide', 'reference', 'es', 'es/reference'].map((folder) => `docs/${folder}/daily-work.md`)
+const texts = [...textsOfCode(), ...['README.md', ...dailyWorkPages].flatMap((page) => textsOfPage(page))]
 const suggested = texts.flatMap((text) => linesIn(text, catalogue).map((line) => ({ at: text.at, ...line })))
 
 test('every command line that a text, a hint or a report suggests can be typed', () => {
