@@ -37,6 +37,7 @@ const topicOrder: Readonly<Record<string, readonly string[]>> = {
     'cli',
     'lab',
     'wizard',
+    'check',
     'bot',
     'slack-home',
     'classroom',
