@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { type Comparison, compareSnapshot } from '../../../src/features/watch/compare.ts'
 import { emptyTable, type Table, TableDraft } from '../../../src/features/watch/copy-on-write.ts'
-import type { ClusterSnapshot } from '../../../src/features/watch/snapshot.ts'
+import type { ClusterSnapshot, ListedGuest } from '../../../src/features/watch/snapshot.ts'
 import type { WatchState } from '../../../src/features/watch/state.ts'
 
 const beganSeconds = 1_800_000_000
@@ -16,7 +16,7 @@ const changingGuestCount = 4
 interface Guest {
   vmid: number
   node: string
-  status: string
+  status: ListedGuest['status']
   haState: string | undefined
   isListed: boolean
   startedAtSeconds: number
