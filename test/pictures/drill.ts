@@ -46,6 +46,10 @@ export async function recordDrill(studio: Studio): Promise<void> {
   }
   const holdOnce = async (selector: string, holdMs: number) => {
     await page.locator(selector).waitFor()
+    // If the HA manager happens to run on pve1, one more warning makes the card taller than the window.
+    await page
+      .locator('.thread:last-child > .card > .card-head')
+      .evaluate((head) => head.scrollIntoView({ block: 'nearest' }))
     await hold(holdMs)
   }
 
@@ -67,7 +71,7 @@ export async function recordDrill(studio: Studio): Promise<void> {
 
   const approval = await chat.card(({ actions = [] }) => actions.some(({ id }) => id === 'approve'), 'the approval')
   await waitForCard(page, 'waiting', strings.drill)
-  await hold(2500)
+  await holdOnce('.card.state-waiting .actions', 2500)
   await chat.click('operator', approval.id, 'approve')
 
   await holdOnce('.card.state-running .progress', 2000)
