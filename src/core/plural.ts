@@ -11,7 +11,7 @@ const regularPlurals = `
   abiertos activos actualizados advertencias agregados almacenamientos aprobadas archivos caídos comandos concedidos conectadas
   conservados copias cupos desconocidas desconocidos detenidas detenidos días dígitos discos disponibles eliminados
   entradas estudiantes fallas fallidas fallidos filas fragmentos grupos hallazgos hechos horas incidentes líneas listos
-  minutos nodos núcleos ocupados omitidas pasos plantillas posibles problemas puntos recientes recuperados reglas respaldos
+  migrados minutos nodos núcleos ocupados omitidas pasos plantillas posibles problemas puntos recientes recuperados reglas respaldos
   segundos semanas simulacros tareas trabajos votos`
 
 const singularByPlural = new Map<string, string>([
@@ -29,6 +29,7 @@ const singularByPlural = new Map<string, string>([
     stay: 'stays',
     hang: 'hangs',
     move: 'moves',
+    migrate: 'migrates',
     caracteres: 'carácter',
     clústeres: 'clúster',
     comprobaciones: 'comprobación',
@@ -40,6 +41,7 @@ const singularByPlural = new Map<string, string>([
     volúmenes: 'volumen',
     están: 'está',
     fallaron: 'falló',
+    migran: 'migra',
     pasan: 'pasa',
     quedan: 'queda',
     son: 'es',
@@ -48,7 +50,7 @@ const singularByPlural = new Map<string, string>([
 ])
 
 /** They may stand between a number and the words that agree with it: `1 more HA group`. */
-const invariableWords = new Set(['more', 'open', 'other', 'recent', 'HA', 'Ceph', 'VM', 'OSD', 'no'])
+const invariableWords = new Set(['more', 'open', 'other', 'recent', 'HA', 'Ceph', 'VM', 'OSD', 'no', 'se'])
 
 /** The template with the singular after each place whose value is 1. Values themselves are never changed. */
 export function agreeWithCounts(template: string, values: Readonly<Record<string, unknown>>): string {

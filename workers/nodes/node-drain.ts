@@ -65,7 +65,7 @@ export default defineWorker({
         moved: 'Esperar a que llegue',
         check: 'Revisar qué queda',
       },
-      done: 'Nodo {node}: {moved} guests migrados, quedan {left}',
+      done: 'Nodo {node}: {moved} guests migrados, {left} se quedan',
       strings: {
         left: '{name} ({sid}) no se migró: {why}',
         still: 'sigue en el nodo',

@@ -62,7 +62,7 @@ export async function playTuesday(installation: TestInstallation, person: Person
   expect(guest('web')).toMatchObject({ node: 'pve3', process: { qmpstatus: 'running' } })
   await type('vm show web', 'Last backup', 'Último respaldo')
 
-  await type('node drain pve2 local:true', '3 guests migrated, 0 left', '3 guests migrados, quedan 0')
+  await type('node drain pve2 local:true', '3 guests migrated, 0 left', '3 guests migrados, 0 se quedan')
   expect(guestsOf(installation).filter(({ node }) => node === 'pve2')).toEqual([])
 
   await type('vm start tag:lab', '3 of 3 done', '3 de 3 listos')
