@@ -53,7 +53,7 @@ const openClients = <P extends Proxmox>(
   )
 
 /** While many orders are planned at once, each list is requested only this often. */
-const crowdIntervalMs = 1000
+const crowdIntervalMs = 2000
 
 /**
  * For commands: reads with the read token, and rejects answers of a node without quorum, since they are out of date.
