@@ -46,6 +46,11 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
     )
     const tookMs = performance.now() - start
     const shared = requests.filter(isShared)
+    const kinds = countByKind(requests)
+
+    // A job reads its VM back after that exists. Without this wait, few jobs would seem to read less than many.
+    const countReadBacks = () => requests.filter(({ path }) => /\/qemu\/\d+\/config$/.test(path)).length
+    await until(() => countReadBacks() >= count, 'all jobs to read their VMs', timeoutMs)
     const own = requests.filter((request) => request.method === 'GET' && !isShared(request))
     return {
       vms: guests().filter(({ keys }) => String(keys.name).startsWith(`storm-${count}-`)).length,
@@ -53,7 +58,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       shared: round(shared.length / (tookMs / 1000)),
       worst: round(countBusiestWindow(shared) / (windowMs / 1000)),
       seconds: round(tookMs / 1000),
-      kinds: countByKind(requests),
+      kinds,
     }
   }
 
