@@ -36,8 +36,8 @@ const topicOrder: Readonly<Record<string, readonly string[]>> = {
   app: [
     'cli',
     'lab',
-    'wizard',
     'check',
+    'wizard',
     'bot',
     'slack-home',
     'classroom',
