@@ -1,6 +1,9 @@
 /** Takes the pictures of cards that need no drill: the health report, the plan of a shutdown, and an incident. */
 
 import { clusterStrings } from '../../src/chat/web/page/cluster/texts.ts'
+import type { Lab } from '../../src/chat/web/page/wire.ts'
+import type { Chat } from '../fixtures/web-chat.ts'
+import { until } from '../until.ts'
 import { cardWindow, type Studio, send, setSpeed, waitForCard } from './studio.ts'
 
 const texts = {
@@ -26,6 +29,9 @@ const texts = {
   },
 }
 
+/** Quorum reads in the background whether a new guest could start elsewhere. Until then, an incident says that it is not sure. */
+const guestsReadAfterSeconds = 6 * 60
+
 export async function takeCards(studio: Studio): Promise<void> {
   const strings = texts[studio.language]
   const chat = await studio.startLab()
@@ -41,6 +47,11 @@ export async function takeCards(studio: Studio): Promise<void> {
 export async function takeIncident(studio: Studio): Promise<void> {
   const strings = texts[studio.language]
   const chat = await studio.startLab(strings.db1WithoutHa)
+  const createdAt = await readLabSeconds(chat)
+  await until(
+    async () => (await readLabSeconds(chat)) > createdAt + guestsReadAfterSeconds,
+    'the reading of the guests',
+  )
   const narrow = await studio.open(chat.url, cardWindow, 2)
   const wide = await studio.open(chat.url, { width: 1366, height: 900 })
 
@@ -53,4 +64,9 @@ export async function takeIncident(studio: Studio): Promise<void> {
   await waitForCard(wide, 'failed', strings.incident)
   await studio.savePng('web-chat', await wide.screenshot())
   await studio.savePng('incident', await (await waitForCard(narrow, 'failed', strings.incident)).screenshot())
+}
+
+async function readLabSeconds(chat: Chat): Promise<number> {
+  const lab = (await (await fetch(`${chat.url}/api/lab`)).json()) as Lab
+  return Number(lab.clock.now)
 }
