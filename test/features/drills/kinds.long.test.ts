@@ -166,6 +166,17 @@ test('a network cut: the node resets itself, its guest starts elsewhere, and nob
   const card = await world.orderDrill('drill run pve1 kind:network')
   const pve1 = world.node('pve1')
   await until(() => pve1.network === 'cut', 'the cut')
+
+  // HA still calls the guest started, and the slower clock keeps that state on the card for long enough.
+  const { clock } = world.installation.sim.cluster
+  clock.setSpeed(5)
+  await world.chat.card(
+    (shown, { id }) => id === card && inFields(shown).includes('@ pve1 (offline)'),
+    'the state',
+    'ops',
+  )
+  clock.setSpeed(50)
+
   const { message } = await world.endOf(card)
   expect(message, JSON.stringify(message)).toMatchObject({ state: 'ok' })
   expect([pve1.network, pve1.power]).toEqual(['up', 'on'])

@@ -183,13 +183,19 @@ function addSnapshot(
   }
 }
 
-const showHaStates = ({ addCardFields }: DrillContext, { impact }: Baseline, { services }: Snapshot): Promise<void> =>
-  addCardFields(
+/** HA keeps a guest as `started` on a node that is off until it has fenced that node, so the card says that it is off. */
+function showHaStates(context: DrillContext, { impact }: Baseline, { services, online }: Snapshot): Promise<void> {
+  const { offline } = context.strings.nodeStates
+  return context.addCardFields(
     impact.predictions.flatMap(({ sid, name }) => {
       const service = services[sid]
-      return service ? [{ name: `${name} (${sid})`, value: `${service.state} @ ${service.node}` }] : []
+      if (!service) return []
+
+      const place = online.includes(service.node) ? service.node : `${service.node} (${offline})`
+      return [{ name: `${name} (${sid})`, value: `${service.state} @ ${place}` }]
     }),
   )
+}
 
 /** Looks for something that the drill did not predict, and returns the first that it finds. */
 export function findStopReason(baseline: Baseline, snapshot: Snapshot): StopReason | undefined {
