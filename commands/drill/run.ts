@@ -87,7 +87,12 @@ export default defineCommand({
       'test a node (down|crash)',
       '(fail over|crash test) {node}',
     ],
-    es: ['(hacer un simulacro en|probar la alta disponibilidad con) {node}', 'simular la caída de {node}'],
+    es: [
+      '(hacer un simulacro en|probar la alta disponibilidad con) {node}',
+      'simular la caída de {node}',
+      'apagar {node} para ver si (|la) (ha|alta disponibilidad) funciona',
+      'apagar {node} para ver si funciona (|la) (ha|alta disponibilidad)',
+    ],
   },
   examples: [
     { input: 'drill run pve1 kind:shutdown accept:web1', plans: 'drill' },
