@@ -68,7 +68,7 @@ function checkPlatform() {
 
 function chooseCommand(name, args) {
   if (!Object.hasOwn(commands, name)) {
-    throw new Fault(`Unknown command "${name}": use one of ${Object.keys(commands).join(', ')}.`)
+    throw new Fault(`Unknown command "${name}": use one of ${[...Object.keys(commands), 'release'].join(', ')}.`)
   }
   return name === 'test' && namesLongTests(args) ? testAnyFile : commands[name]
 }
