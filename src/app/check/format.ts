@@ -3,7 +3,8 @@ import { interpolate, type Language } from '../../core/language.ts'
 import { marks } from '../../features/doctor/report.ts'
 import { describeFindingCount } from '../../features/health/cards.ts'
 import { texts as healthTexts } from '../../features/health/texts.ts'
-import type { CheckFinding, CheckResult } from './result.ts'
+import type { CheckFinding } from './outages.ts'
+import type { CheckResult } from './result.ts'
 import { texts } from './texts.ts'
 
 const severityMarks = { critical: marks.fail, warning: marks.warn, notice: '·' } as const

@@ -7,29 +7,18 @@
  */
 import { anyNodeImpactCard, type NodeLoss } from '../../cluster/ha/prediction/any-node-card.ts'
 import { rateSurvival } from '../../cluster/ha/prediction/impact-card.ts'
-import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
 import { timestampsAsText } from '../../core/time.ts'
 import { describeUnknowns, isComplete, listSubjects } from '../../features/health/cards.ts'
-import type { FindingKind } from '../../features/health/check.ts'
+import { severities } from '../../features/health/check.ts'
 import { describeFileSystemCoverage } from '../../features/health/file-systems/coverage.ts'
 import { describeFinding } from '../../features/health/finding-lines.ts'
 import { texts as healthTexts } from '../../features/health/texts.ts'
-import { en } from '../../text/en.ts'
-import { es } from '../../text/es.ts'
+import { type CheckFinding, findOutages } from './outages.ts'
 import type { ClusterReading } from './read-cluster.ts'
-import { texts } from './texts.ts'
+import { chatTexts, texts } from './texts.ts'
 
 export const exitCodes = { sound: 0, findings: 1, failed: 2, incomplete: 3 } as const
-
-export interface CheckFinding {
-  kind: string
-  severity: FindingKind['severity']
-  /** A VMID, node or storage, and after a slash the part of it. */
-  subject: string
-  topic: string
-  text: string
-}
 
 export interface NodeImpact {
   node: string
@@ -55,7 +44,7 @@ export function judgeCluster(reading: ClusterReading, version: string, locale: L
   const { health, resources, losses } = reading
   const lineContext = { ...locale, checkedAtMs: health.checkedAtMs }
   const findings = [
-    ...findOutages(reading, locale),
+    ...findOutages(reading, locale.language),
     ...health.active.map((listed) => ({
       kind: listed.kind.id,
       severity: listed.kind.severity,
@@ -63,7 +52,7 @@ export function judgeCluster(reading: ClusterReading, version: string, locale: L
       topic: listed.check.title[locale.language],
       text: timestampsAsText(describeFinding(listed, lineContext)),
     })),
-  ]
+  ].sort((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity))
 
   const unread = listUnread(reading, locale)
   const withoutFindings = unread.length === 0 && isComplete(health) ? 'sound' : 'incomplete'
@@ -79,26 +68,10 @@ export function judgeCluster(reading: ClusterReading, version: string, locale: L
   }
 }
 
-/** `health` leaves these to `status` and the incidents, which the check does not have. */
-function findOutages({ node, status, resources }: ClusterReading, { language }: Locale): CheckFinding[] {
-  const strings = texts[language]
-  const outages = listAbsentNodes(resources.nodes).map((absent) => ({
-    kind: 'node-offline',
-    subject: absent,
-    topic: strings.nodes,
-    text: interpolate(strings.nodeOffline, { node: absent }),
-  }))
-  if (status.cluster?.quorate === false) {
-    const text = interpolate(strings.noQuorum, { node })
-    outages.unshift({ kind: 'no-quorum', subject: node, topic: strings.quorum, text })
-  }
-  return outages.map((outage) => ({ ...outage, severity: 'critical' }))
-}
-
 function describeLosses(losses: readonly NodeLoss[], { language }: Locale): NodeImpact[] {
   if (losses.length === 0) return []
 
-  const { fields = [] } = anyNodeImpactCard(losses, { language, strings: { en, es }[language] })
+  const { fields = [] } = anyNodeImpactCard(losses, { language, strings: chatTexts[language] })
   return fields.map(({ name: node, value: text }) => {
     const { stop, facts } = losses.find((loss) => loss.stop.impact.node === node)!
     const guests = stop.impact.predictions.map(({ sid, outcome }) => ({ sid, outcome }))

@@ -12,7 +12,7 @@ import { type ClusterReading, readCluster } from './read-cluster.ts'
 import { type CheckResult, exitCodes, judgeCluster } from './result.ts'
 import { accessTexts, texts } from './texts.ts'
 
-interface CheckFlags extends AccessFlags {
+export interface CheckFlags extends AccessFlags {
   json?: boolean
 }
 

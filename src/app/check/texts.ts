@@ -1,4 +1,9 @@
 import { defineTexts } from '../../core/language.ts'
+import { en } from '../../text/en.ts'
+import { es } from '../../text/es.ts'
+
+/** The runtime has these too, but it would load the libraries for Redis. */
+export const chatTexts = { en, es }
 
 /** These replace the texts of `quorum setup` that name that command or what it creates. */
 export const accessTexts = defineTexts({
@@ -32,6 +37,10 @@ export const texts = defineTexts({
       '{node} has no quorum, so it can start and change nothing, and what it reports may be out of date. Check another node too.',
     nodes: 'Nodes',
     nodeOffline: '{node} is offline, or cut off from the node that answered. Check its power and its network.',
+    storage: 'Storage',
+    storageUnreadable: '{storage} cannot be read on {node}. Check its disks, or its server and the network.',
+    guests: 'Guests',
+    guestNotWorking: 'The state of {guest} is: {condition}. `/pve why {vmid}`',
     more: '{count} more of this kind. To see all: --json',
     impact: 'If a node fails',
     unread: 'Not checked',
@@ -49,6 +58,10 @@ export const texts = defineTexts({
       '{node} no tiene quórum, así que no puede iniciar ni cambiar nada, y lo que informa puede estar desactualizado. Comprueba también otro nodo.',
     nodes: 'Nodos',
     nodeOffline: '{node} está fuera de línea, o aislado del nodo que respondió. Revisa su energía y su red.',
+    storage: 'Almacenamiento',
+    storageUnreadable: '{storage} no se puede leer en {node}. Revisa sus discos, o su servidor y la red.',
+    guests: 'Guests',
+    guestNotWorking: 'El estado de {guest} es: {condition}. `/pve why {vmid}`',
     more: '{count} más de este tipo. Para verlos todos: --json',
     impact: 'Si falla un nodo',
     unread: 'Sin comprobar',

@@ -4,7 +4,7 @@
  */
 import type { Command } from 'commander'
 import { exitCodes } from '../check/result.ts'
-import { runCheck } from '../check/run-check.ts'
+import { type CheckFlags, runCheck } from '../check/run-check.ts'
 import { addAccessOptions } from './access-options.ts'
 
 const help = `
@@ -18,7 +18,11 @@ export function configure(command: Command): void {
     .addHelpText('after', help)
     // Commander ends with 1 after a mistyped option, which here means findings.
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : exitCodes.failed))
-    .action(async (address: string | undefined, flags) => {
-      process.exitCode = await runCheck(address ?? flags.node, flags)
+    .action(async (address: string | undefined, flags: CheckFlags & { node?: string }) => {
+      process.exitCode = await runCheck(address ?? flags.node ?? findAddressAfterFingerprint(flags), flags)
     })
 }
+
+/** `--fingerprint` takes several values, so it also takes an address that is typed after it. */
+const findAddressAfterFingerprint = ({ fingerprint = [] }: CheckFlags): string | undefined =>
+  fingerprint.slice(1).at(-1)

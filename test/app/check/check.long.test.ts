@@ -1,10 +1,12 @@
 /** `quorum check` as a process in front of a simulated cluster. app/installed.long.test.ts runs it on each version of Proxmox. */
+
 import { writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import type { CheckResult } from '../../../src/app/check/result.ts'
+import { freezeVm } from '../../../src/simulator/faults/guest-faults.ts'
 import { setPower } from '../../engine/store/releases/history.ts'
 import {
   addBareVm,
@@ -13,6 +15,7 @@ import {
   answerWith,
   configOf,
   makeHealthy,
+  nasOf,
 } from '../../features/health/healthy-cluster.ts'
 import { blocksOf } from '../../fixtures/guides.ts'
 import { program } from '../../fixtures/test-installation.ts'
@@ -88,14 +91,19 @@ test('the node whose failure costs most comes first, with the guests that stay d
   })
 })
 
-test('an offline node and a lost quorum are findings', async () => {
+test('what is broken now is a finding, although `health` leaves it to `status`', async () => {
   const sim = await startSoundCluster()
+  addSoundVm(sim.cluster, 101, { node: 'pve3', state: 'running' })
   const listOutages = async (): Promise<string[]> => {
     await sim.cluster.clock.advance(60)
     const { code, findings } = await readJson(sim)
     expect(code).toBe(1)
     return findings.filter(({ severity }) => severity === 'critical').map(({ kind, subject }) => `${kind} ${subject}`)
   }
+
+  nasOf(sim.cluster).lostBy = new Set(['pve3'])
+  freezeVm(sim.cluster, 101)
+  expect(await listOutages()).toEqual(['storage-unreadable NASAccess/pve3', 'guest-not-working 101'])
 
   await setPower(sim, 'pve3', 'off')
   expect(await listOutages()).toEqual(['node-offline pve3'])
@@ -126,12 +134,15 @@ test('Spanish has the commands in Spanish, and a text of the cluster cannot stee
   expect(stdout.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u)
 })
 
-test("the cluster's authority can stand in for the fingerprint, and --node for the address", async () => {
+test("the cluster's authority can stand in for the fingerprint, and the address can follow either option", async () => {
   const sim = await startSoundCluster()
   const file = join(tmpdir(), `quorum-check-${process.pid}.pem`)
   writeFileSync(file, sim.ca)
   onTestFinished(() => rm(file))
   expect(await check(['--node', sim.endpoints[1]!, '--ca', file], asRoot(sim))).toMatchObject({ code: 0 })
+  expect(await check(['--fingerprint', sim.fingerprints[0]!, sim.endpoints[0]!], asRoot(sim))).toMatchObject({
+    code: 0,
+  })
 })
 
 describe('could not check', () => {

@@ -1,0 +1,72 @@
+/**
+ * Finds what is broken now: a lost quorum, an offline node, a storage that a node cannot read, and a guest that is paused or
+ * halted. `health` leaves these to `status` and the incidents, which `quorum check` does not have.
+ */
+import { describeCondition } from '../../cluster/guests/describe-guest.ts'
+import { guestTitle } from '../../cluster/guests/guest.ts'
+import { isTroubled } from '../../cluster/guests/troubles.ts'
+import { judgeGuest } from '../../core/evidence/guest-condition.ts'
+import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
+import { interpolate, type Language } from '../../core/language.ts'
+import type { FindingKind } from '../../features/health/check.ts'
+import type { Guest, StorageOnNode } from '../../proxmox/port.ts'
+import type { ClusterReading } from './read-cluster.ts'
+import { chatTexts, texts } from './texts.ts'
+
+export interface CheckFinding {
+  kind: string
+  severity: FindingKind['severity']
+  /** A VMID, node or storage, and after a slash the part of it. */
+  subject: string
+  topic: string
+  text: string
+}
+
+export function findOutages({ node, status, resources }: ClusterReading, language: Language): CheckFinding[] {
+  const { quorum, noQuorum, nodes, nodeOffline } = texts[language]
+  const outages: CheckFinding[] = []
+  if (status.cluster?.quorate === false) {
+    const text = interpolate(noQuorum, { node })
+    outages.push({ kind: 'no-quorum', severity: 'critical', subject: node, topic: quorum, text })
+  }
+
+  const absentNodes = listAbsentNodes(resources.nodes)
+  for (const subject of absentNodes) {
+    const text = interpolate(nodeOffline, { node: subject })
+    outages.push({ kind: 'node-offline', severity: 'critical', subject, topic: nodes, text })
+  }
+
+  // The storages and guests of an offline node are unknown, which that node's line covers.
+  const isReachable = (row: { node: string }): boolean => !absentNodes.includes(row.node)
+  const storages = resources.storages.filter((storage) => isReachable(storage) && storage.status !== 'available')
+  const guests = resources.guests.filter((guest) => isReachable(guest) && isTroubled(guest))
+  return [
+    ...outages,
+    ...storages.map((storage) => describeStorage(storage, language)),
+    ...guests.map((guest) => describeGuest(guest, language)),
+  ]
+}
+
+const describeStorage = ({ storage, node }: StorageOnNode, language: Language): CheckFinding => ({
+  kind: 'storage-unreadable',
+  severity: 'critical',
+  subject: `${storage}/${node}`,
+  topic: texts[language].storage,
+  text: interpolate(texts[language].storageUnreadable, { storage, node }),
+})
+
+function describeGuest(guest: Guest, language: Language): CheckFinding {
+  const values = {
+    guest: guestTitle(guest),
+    condition: describeCondition(guest, chatTexts[language]),
+    vmid: guest.vmid,
+  }
+  const isCertainFault = !['paused', 'unfamiliar'].includes(judgeGuest(guest))
+  return {
+    kind: 'guest-not-working',
+    severity: isCertainFault ? 'critical' : 'warning',
+    subject: String(guest.vmid),
+    topic: texts[language].guests,
+    text: interpolate(texts[language].guestNotWorking, values),
+  }
+}
