@@ -26,7 +26,7 @@ const texts = {
   },
 }
 
-/** The three nodes fit beside the chat, and the text can be read when the recording is shown 720 px wide. */
+/** The three nodes fit next to the chat, and the text can be read when the recording is shown 720 px wide. */
 const recordingWindow = { width: 860, height: 620 }
 
 /** A faster clock leaves the drill too few readings to measure the downtime well. */

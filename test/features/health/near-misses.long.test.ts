@@ -98,7 +98,7 @@ describe('disks left out of backups', () => {
     expect((await harness.click(post!.key, hide.id)).reply?.title).toMatch(/^Hidden for good/)
     expect(await health()).toMatchObject({ state: 'ok', fields: [{ value: expect.stringContaining('for good') }] })
 
-    // For two days another finding covers that of VM 100, and VM 103 is gone.
+    // For two days another finding covers that of VM 100, and VM 103 is deleted.
     configOf(sim).guests.delete(103)
     replaceJobs(sim, { all: 1, exclude: '100', schedule: 'monthly' })
     await round()
