@@ -79,6 +79,8 @@ export interface Question {
 export interface LessonFacts extends Resources {
   /** The nodes that have power and network, and that the cluster shows as online. */
   onlineNodes: readonly string[]
+  /** A node that is in no cluster needs no votes, and counts as quorate. */
+  isQuorate: boolean
   history: readonly StudentClusterEvent[]
   progress: Progress
   proxmox: Proxmox

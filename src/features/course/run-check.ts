@@ -81,7 +81,7 @@ export async function readFacts(student: Checked, signal: AbortSignal): Promise<
     .filter(isDisconnected)
     .map(({ name }) => name)
 
-  const [resources, { members }] = await Promise.all([
+  const [resources, { cluster, members }] = await Promise.all([
     proxmox.resources({ signal, avoid }),
     proxmox.clusterStatus({ signal, avoid }),
   ])
@@ -96,5 +96,6 @@ export async function readFacts(student: Checked, signal: AbortSignal): Promise<
     return { ...guest, name: current?.name || guest.name, status: current?.status ?? 'unknown' }
   })
   const history = student.cluster.history()
-  return { ...resources, guests, onlineNodes, history, progress: student.progress(), proxmox, signal }
+  const isQuorate = cluster?.quorate ?? true
+  return { ...resources, guests, onlineNodes, isQuorate, history, progress: student.progress(), proxmox, signal }
 }

@@ -70,8 +70,7 @@ export async function inspectExamCluster(
     const problems = problemLists.flat()
 
     const isAnyNodeJoining = nodes.some((node) => !isDisconnected(node) && !facts.onlineNodes.includes(node.name))
-    const isHaMoving = facts.guests.some(({ haState }) => haState !== undefined && !settledHaStates.includes(haState))
-    return { problems, isSettling: isAnyNodeChanging || isAnyNodeJoining || isHaMoving || isAnyTaskRunning(facts) }
+    return { problems, isSettling: isAnyNodeChanging || isAnyNodeJoining || isAnyWorkAdvancing(facts) }
   } catch (error) {
     if (error instanceof Unavailable || error instanceof PveError || signal.aborted) return 'unreadable'
     throw error
@@ -87,8 +86,14 @@ export function listInterruptions({ services }: ExamCluster, { cluster }: Studen
 const hasStopped = (guest: Pick<Guest, 'vmid'>, history: readonly StudentClusterEvent[]): boolean =>
   history.some(({ kind, vmid }) => vmid === guest.vmid && kind !== 'guest-started')
 
-const isAnyTaskRunning = ({ tasks, onlineNodes }: ExamFacts): boolean =>
-  tasks.some(({ node, endtime }) => endtime === undefined && onlineNodes.includes(node))
+/** Without quorum, HA and a node's start of its guests (`startall`) stand still until the student brings a node back. */
+function isAnyWorkAdvancing({ guests, tasks, onlineNodes, isQuorate }: ExamFacts): boolean {
+  const runningTasks = tasks.filter(({ node, endtime }) => endtime === undefined && onlineNodes.includes(node))
+  if (!isQuorate) return runningTasks.some(({ type }) => type !== 'startall')
+
+  const isHaMoving = guests.some(({ haState }) => haState !== undefined && !settledHaStates.includes(haState))
+  return isHaMoving || runningTasks.length > 0
+}
 
 const listProblemsWithoutNodes = ({ services }: ExamCluster): Problem[] => [
   ...nodeNames.map((subject): Problem => ({ kind: 'offline', subject })),

@@ -40,12 +40,14 @@ const cases = nights.map((night, index) => ({
   title: night.faults.map(({ kind }) => kind).join(' with ') || 'no fault',
 }))
 
-async function judge({ seat }: Examinee, night: ExamScenario) {
-  const { problems } = await until(async () => {
+const inspect = ({ seat }: Examinee, night: ExamScenario) =>
+  until(async () => {
     const inspection = await seat().use(({ student, services }) => inspectExamCluster(night, student, services))
     return inspection !== 'unreadable' && inspection
   }, 'the cluster to answer')
 
+async function judge(student: Examinee, night: ExamScenario) {
+  const { problems } = await inspect(student, night)
   const repaired = night.faults.filter((fault) => isRepaired(fault, night, problems))
   return { repaired: repaired.map(({ kind }) => kind), damage: addDamage(freshAttempt, night, problems) }
 }
@@ -61,6 +63,8 @@ test.for(cases)('$title: the cluster stays as it is until the repairs', async ({
   const student = await seatExaminee(course, user, 'en')
   await student.seat().use((lab) => lab.student.cluster.reset(startingStateOf(night)))
   expect(await judge(student, night)).toEqual({ repaired: [], damage: [] })
+  // Nothing changes by itself, so a student who hands in must not be told to wait.
+  expect(await inspect(student, night)).toMatchObject({ isSettling: false })
 
   await student.seat().use(({ sim }) => sim.cluster.clock.advance(longWaitSeconds))
   expect(await judge(student, night)).toEqual({ repaired: [], damage: [] })
