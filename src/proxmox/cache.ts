@@ -75,8 +75,8 @@ export function withSharedResources<P extends Proxmox>(proxmox: P, pauseAfterCro
     ...proxmox,
     resources: coalesceCalls((options) => proxmox.resources(options), pauseAfterCrowd),
     clusterTasks: coalesceCalls((options) => proxmox.clusterTasks(options), pauseAfterCrowd),
-    haStatus: coalesceWithinLimits((options) => proxmox.haStatus(options), pauseAfterCrowd),
-    managerStatus: coalesceWithinLimits((options) => proxmox.managerStatus(options), pauseAfterCrowd),
+    haStatus: coalesceCalls((options) => proxmox.haStatus(options), pauseAfterCrowd),
+    managerStatus: coalesceCalls((options) => proxmox.managerStatus(options), pauseAfterCrowd),
   }
 }
 
@@ -90,14 +90,6 @@ const crowdSize = 10
  * A signal ends only its caller's wait. A caller with a time limit, such as a shutdown on battery, gets a request of its own,
  * because the current one could use up that time.
  */
-function coalesceWithinLimits<T>(call: Read<T>, pauseAfterCrowd: Pause | undefined): Read<T> {
-  const sharedCall = coalesceCalls(call, pauseAfterCrowd)
-  return (options = {}) => {
-    if (options.timeoutMs !== undefined) return call(options)
-    return options.signal ? race(sharedCall(options), options.signal) : sharedCall(options)
-  }
-}
-
 function coalesceCalls<T>(call: Read<T>, pauseAfterCrowd: Pause | undefined): Read<T> {
   let current: Promise<unknown> = Promise.resolve()
   let next: Promise<T> | undefined
@@ -114,10 +106,10 @@ function coalesceCalls<T>(call: Read<T>, pauseAfterCrowd: Pause | undefined): Re
   }
 
   return (options = {}) => {
-    if (options.avoid || options.prefer) return call(options)
+    if (options.avoid || options.prefer || options.timeoutMs !== undefined) return call(options)
 
     callerCount += 1
     next ??= current.then(sendNext)
-    return next
+    return options.signal ? race(next, options.signal) : next
   }
 }

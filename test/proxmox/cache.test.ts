@@ -77,9 +77,7 @@ describe.each(['resources', 'clusterTasks', 'haStatus', 'managerStatus'] as cons
     requests[2]!.answer('after the pause')
     expect(new Set(await Promise.all(later))).toEqual(new Set(['after the pause']))
   })
-})
 
-describe.each(['haStatus', 'managerStatus'] as const)('the shared read %s', (name) => {
   test('ends for a caller who cancels, and still answers the others', async () => {
     const { read, requests } = shareRead(name)
     const cancel = new AbortController()
