@@ -39,9 +39,14 @@ export function listRepeatedEffects(proof: ProofInstallation): string[] {
 /** An entered password is not kept, so each process that takes over asks for it again. */
 const isPasswordRequest = ({ title }: Listed['message']): boolean => title.startsWith("Quorum needs root's password")
 
-/** Without what differs from run to run: durations, ports, and the id of a schedule. */
+/** A drill's title says this only if the watcher has heard from the guests by then, and otherwise that they have started. */
+const heardFromGuests = 'guests answer again, the slowest started in'
+
+/** Without what differs from run to run: that remark, durations, ports, and the id of a schedule. */
 const comparable = (title: string): string =>
-  title.replace(/\b\d+ (?:s|min)\b|(?<=127\.0\.0\.1:)\d+|\w+(?=, next on)|(?<=\): )\w{6}$/g, '…')
+  title
+    .replace(heardFromGuests, 'guests started, the slowest in')
+    .replace(/\b\d+ (?:s|min)\b|(?<=127\.0\.0\.1:)\d+|\w+(?=, next on)|(?<=\): )\w{6}$/g, '…')
 
 /** Calls that do the same when they are made twice, and those that change nothing. */
 const harmlessTwice = [
