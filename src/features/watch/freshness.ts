@@ -75,8 +75,11 @@ function enterState(next: Freshness, state: Freshness['state'], snapshot: Cluste
 }
 
 function reportSeen(next: Freshness, collector: EventCollector): void {
-  if (next.isUnseenReported) collector.report('cluster.seen', '', {})
+  if (!next.isUnseenReported) return
+
+  collector.report('cluster.seen', '', {})
   next.isUnseenReported = false
+  if (next.state === 'stale') next.isSeenWithoutQuorum = true
 }
 
 function reportQuorumBack(next: Freshness, collector: EventCollector): void {
@@ -86,6 +89,7 @@ function reportQuorumBack(next: Freshness, collector: EventCollector): void {
   next.hasBeenFresh = true
   delete next.lastSeen
   delete next.lostAt
+  delete next.isSeenWithoutQuorum
 }
 
 function reportLostQuorum(next: Freshness, before: Freshness, snapshot: ClusterSnapshot, collector: EventCollector) {

@@ -107,8 +107,8 @@ function checkInitiallyOffline(
 
 /** After a loss of quorum or of all connections, any node may have been off or reset since its beginning. */
 export function noteOutage({ nodes, freshness }: WatchState, { watchedMs }: ClusterSnapshot): WatchState['nodes'] {
-  const { lostAt, isLossReported, isUnseenReported } = freshness
-  const isOutageReported = isLossReported || isUnseenReported
+  const { lostAt, isLossReported, isUnseenReported, isSeenWithoutQuorum } = freshness
+  const isOutageReported = isLossReported || isUnseenReported || isSeenWithoutQuorum
   if (lostAt === undefined || !isOutageReported) return nodes
 
   const next = new Draft(nodes)

@@ -72,6 +72,8 @@ export interface Freshness {
   hasBeenFresh: boolean
   isLossReported: boolean
   isUnseenReported: boolean
+  /** `cluster.seen` has been reported, but no node has had quorum since, so the outage lasts. */
+  isSeenWithoutQuorum?: true
   /** How often `cluster.unseen` was reported lately; each time doubles the silence that is needed for the next one. */
   flaps: number
   flapSince: number

@@ -302,6 +302,14 @@ describe('guests', () => {
     }
   })
 
+  test('a start after an outage is no restart, also if the first node that answers again has no quorum yet', () => {
+    const { poll } = watch()
+    poll(startedAt(-1000), 150)
+    expect(kinds(poll({ ha: undefined, manager: undefined, status: undefined }, 30))).toEqual(['cluster.unseen'])
+    expect(kinds(poll({ manager: { quorate: false } }))).toEqual(['cluster.seen'])
+    expect(poll(startedAt(360), 30)).toEqual([])
+  })
+
   test('the new process after a migration is no restart, however long the migration takes; a later crash is one', () => {
     const { poll } = watch()
     const tasks = [task({ type: 'qmigrate', starttime: t0 + 280, endtime: t0 + 2400, node: 'pve2' })]
