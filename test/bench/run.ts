@@ -39,6 +39,7 @@ const programs: Record<string, () => Promise<{ main(): void }>> = {
   'bare-https': () => import('./bare-https.ts'),
   'bare-start': () => import('./bare-start.ts'),
   'first-sentence': () => import('./resolver.ts'),
+  'watch-diff': () => import('./watch-diff.ts'),
 }
 
 async function main(): Promise<void> {

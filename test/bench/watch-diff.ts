@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { compareSnapshot } from '../../src/features/watch/compare.ts'
 import type { ClusterSnapshot } from '../../src/features/watch/snapshot.ts'
 import type { WatchState } from '../../src/features/watch/state.ts'
@@ -85,8 +86,17 @@ function timeLooks(work: (look: ClusterSnapshot) => void): number[] {
   return spent.slice(warmUps)
 }
 
-/** The watcher's own work on one look, without network and parsing. */
+/** In a process of its own, because the CPU time would include collecting the garbage of the bench's other parts. */
 export async function measure(): Promise<Figure[]> {
+  return JSON.parse(execFileSync(process.execPath, ['dist/test/bench/run.js', '--program', 'watch-diff']).toString())
+}
+
+export function main(): void {
+  console.log(JSON.stringify(measureLooks()))
+}
+
+/** The watcher's own work on one look, without network and parsing. */
+function measureLooks(): Figure[] {
   let state: WatchState | undefined
   let eventCount = 0
   const kept = timeLooks((look) => {
