@@ -11,7 +11,7 @@ import { readHa } from '../../src/cluster/guests/ha-state.ts'
 import { describeHeldGuests, findHeldGuests } from '../../src/cluster/nodes/maintenance/held-guests.ts'
 import { findAnswering, findStrandedGuests } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
+import { hasQuorum, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { type Action, commandButton, type Field } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -98,7 +98,7 @@ export default defineCommand({
     const { name: node, online } = findAnyNode(status.members, args.node, cluster)
     if (online) return answer({ title: translate('online', { node }) })
 
-    const isQuorate = status.cluster?.quorate ?? true
+    const isQuorate = hasQuorum(status)
     const offlineNodes = listAbsentNodes(status.members)
     const hasMajority = 2 * offlineNodes.length < status.members.length
 

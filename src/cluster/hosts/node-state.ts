@@ -5,7 +5,7 @@
  * Another member is asked first, because a node that is cut off reports an outdated view. Membership alone is not
  * enough either: a booting node can be in the cluster before its API answers. So `online` needs both.
  */
-import { isAlive, judgeLiveness, type Liveness, listUpNodes } from '../../core/evidence/node-liveness.ts'
+import { hasQuorum, isAlive, judgeLiveness, type Liveness, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { ClusterStatus } from '../../proxmox/port.ts'
 import { askNode, interpretFailure, isCertificateError } from './node-probe.ts'
@@ -51,7 +51,7 @@ export async function readNodeState(proxmox: ProxmoxPort, node: string, { isAlon
   const state: NodeState = {
     liveness: judgeLiveness({ online: isMember, api: answer.api }),
     online: answer.uptime !== undefined,
-    quorate: status.cluster?.quorate ?? true,
+    quorate: hasQuorum(status),
     votes: quorum.present,
     expected: quorum.expected,
   }

@@ -3,6 +3,7 @@
  * outside voter for small clusters. A failed read of either is returned in `unread`, so that no caller takes the sums
  * for certain.
  */
+import { hasQuorum } from '../../core/evidence/node-liveness.ts'
 import { observe } from '../../core/observed.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { ClusterStatus, Proxmox } from '../../proxmox/port.ts'
@@ -20,7 +21,7 @@ export async function readVotersOf(
   options: CallOptions,
 ): Promise<Voters> {
   const [votes, device] = await Promise.all([observe(proxmox.votes(options)), observe(proxmox.qdevice(options))])
-  const voters: Voters = { quorate: cluster?.quorate ?? true, members, votes: votes.isKnown ? votes.value : [] }
+  const voters: Voters = { quorate: hasQuorum({ cluster }), members, votes: votes.isKnown ? votes.value : [] }
   if (device.isKnown) voters.qdevice = parseQdevice(device.value, members.length)
 
   const failedReading = [votes, device].find((reading) => !reading.isKnown)

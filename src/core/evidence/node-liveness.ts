@@ -60,6 +60,10 @@ export const listRemainingNodes = (nodes: readonly NamedNode[]): string[] =>
 /** Whether the load of a node is current. An online node has none in its first seconds, or while its `pvestatd` hangs. */
 export const hasStatistics = (node: LivenessFacts & { maxMemory: number }): boolean => isUp(node) && node.maxMemory > 0
 
+/** For the answer of `/cluster/status`. A node that is in no cluster needs no votes, and counts as quorate. */
+export const hasQuorum = ({ cluster }: { cluster?: { quorate: boolean } | undefined }): boolean =>
+  cluster?.quorate ?? true
+
 /** Any online node: its clock dates a job that runs on no node in particular. */
 export const pickClockNode = ({ nodes }: { nodes: readonly NamedNode[] }): string =>
   nodes.find(isUp)?.name ?? nodes[0]?.name ?? ''

@@ -6,7 +6,9 @@
  * which would only time out. The result is a list of findings, each with a sentence about what is missing and the
  * commands that would supply it.
  */
+
 import { Unavailable } from '../../core/errors.ts'
+import { hasQuorum } from '../../core/evidence/node-liveness.ts'
 import { readFromNodes } from '../../core/guests/find.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
 import { checkComparison } from './checks/comparison.ts'
@@ -96,6 +98,6 @@ export async function readFacts(student: Checked, signal: AbortSignal): Promise<
     return { ...guest, name: current?.name || guest.name, status: current?.status ?? 'unknown' }
   })
   const history = student.cluster.history()
-  const isQuorate = cluster?.quorate ?? true
+  const isQuorate = hasQuorum({ cluster })
   return { ...resources, guests, onlineNodes, isQuorate, history, progress: student.progress(), proxmox, signal }
 }

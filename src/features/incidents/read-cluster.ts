@@ -18,7 +18,7 @@ import {
   markOpenStarts,
 } from '../../core/evidence/guest-condition.ts'
 import { withHiddenLists } from '../../core/evidence/hidden-lists.ts'
-import { listUpNodes } from '../../core/evidence/node-liveness.ts'
+import { hasQuorum, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { bestEffort, type Observed, observe, type Reason } from '../../core/observed.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
@@ -158,8 +158,6 @@ function isSameProcess(listed: Guest, row: NodeGuest): boolean {
   const hasProcess = listed.status !== 'stopped' && listed.status !== 'unknown'
   return hasProcess && listed.node === row.node && listed.uptime <= row.uptime + uptimeToleranceSeconds
 }
-
-const hasQuorum = ({ cluster }: ClusterStatus): boolean => cluster?.quorate ?? true
 
 const listOnlineNodes = ({ members }: ClusterStatus): string[] => listUpNodes(members)
 

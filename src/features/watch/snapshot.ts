@@ -2,6 +2,7 @@
  * The watcher's input: the answers of Proxmox to one poll. Each node answers with its own view, so a snapshot also
  * shows which node answered and whether that node had quorum (a majority of the cluster's votes).
  */
+import { hasQuorum } from '../../core/evidence/node-liveness.ts'
 import type {
   Guest,
   HaEntry,
@@ -86,7 +87,7 @@ export function isQuorate(snapshot: ClusterSnapshot): boolean | undefined {
   const answers = [
     snapshot.manager?.quorate,
     snapshot.ha?.find(({ type }) => type === 'quorum')?.quorate,
-    snapshot.status && (snapshot.status.cluster?.quorate ?? true),
+    snapshot.status && hasQuorum(snapshot.status),
   ].filter((answer) => answer !== undefined)
   return answers.length === 0 ? undefined : answers.every(Boolean)
 }

@@ -9,7 +9,7 @@
  * another minute. Nothing here is stored, so after a crash a new observer reads everything again.
  */
 import { type GuestCondition, isWorking, judgeGuest, markOpenStarts } from '../../../core/evidence/guest-condition.ts'
-import { isUp, listUpNodes } from '../../../core/evidence/node-liveness.ts'
+import { hasQuorum, isUp, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort, type Observed, observe } from '../../../core/observed.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { isLostForHa } from '../../watch/nodes.ts'
@@ -247,7 +247,7 @@ export async function readSnapshot(proxmox: ProxmoxPort, failingNode: string): P
   ])
   const quorum = entries.find(({ type }) => type === 'quorum')
   return {
-    quorate: (status.cluster?.quorate ?? true) && (quorum?.quorate ?? true),
+    quorate: hasQuorum(status) && (quorum?.quorate ?? true),
     online: listUpNodes(status.members),
     leaving: listLeavingNodes(manager),
     awaitingLock: listNodesAwaitingLock(manager),
