@@ -3,7 +3,7 @@
  * the first sector without a check.
  *
  * A LUN is a disk that a storage array offers over iSCSI; `base:` names the one on which an LVM storage is created. If
- * the plan cannot show that overwriting it is harmless, it also needs `wipe:true`.
+ * the volume group does not exist yet, the LUN is overwritten, which also needs `wipe:true`.
  *
  * Most warnings concern high availability (HA), which can recover a guest only on a node that reaches its disks.
  * Passwords and keys are entered outside of the chat. workers/storage/storage-add.ts adds the storage and then checks
@@ -13,7 +13,7 @@
 import { z } from 'zod'
 import type { PlanDetails } from '../../src/cluster/guests/guest-command.ts'
 import { describeRisk, redundancyRisks } from '../../src/cluster/ha/storage-risks.ts'
-import { inspectLun, type Lun } from '../../src/cluster/storage/lun.ts'
+import { inspectLun, type Lun, paramsForLun } from '../../src/cluster/storage/lun.ts'
 import { hasSameData, listDifferences } from '../../src/cluster/storage/storage-compare.ts'
 import { canHoldDisks, sharingSupport } from '../../src/cluster/storage/storage-features.ts'
 import {
@@ -31,7 +31,7 @@ import {
 import { answer, defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
-import { defineTexts } from '../../src/core/language.ts'
+import { defineTexts, interpolate } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
 import { withTextForPrograms } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -97,7 +97,6 @@ const text = defineTexts({
     strings: {
       title: 'Add storage {id} ({type})',
       there: 'Storage {id} ({type}) already exists with these settings',
-      lunOurs: '{lun} ({size}): already contains {vg}, which is kept',
       lunWiped: '{lun} ({size}): will be erased for {vg}',
       everyNode: 'all',
       secret: 'entered outside of the chat',
@@ -162,7 +161,6 @@ const text = defineTexts({
     strings: {
       title: 'Agregar el almacenamiento {id} ({type})',
       there: 'El almacenamiento {id} ({type}) ya existe con estos ajustes',
-      lunOurs: '{lun} ({size}): ya contiene {vg}, que se conserva',
       lunWiped: '{lun} ({size}): se borrará para {vg}',
       everyNode: 'todos',
       secret: 'se ingresa fuera del chat',
@@ -285,7 +283,8 @@ export default defineCommand({
     const secret = findSecretKind(type, args)
     const job = storageAdd.job({ id, type, params, secret, lun, node })
 
-    const paramFields = Object.entries(params).map(([name, value]) => ({ name, value: String(value) }))
+    const sentParams = paramsForLun(params, lun)
+    const paramFields = Object.entries(sentParams).map(([name, value]) => ({ name, value: String(value) }))
     const fields: Field[] = paramFields.filter(({ name }) => name !== 'base' && name !== 'nodes')
     fields.push({
       name: services.strings[caller.language].labels.node,
@@ -293,7 +292,8 @@ export default defineCommand({
     })
     if (lun) {
       const values = { size: formatSize(lun.size), lun: lun.volid, vg }
-      fields.push({ name: 'LUN', value: translate(wipesLun ? 'lunWiped' : 'lunOurs', values) })
+      const { groupKept } = services.strings[caller.language].storage
+      fields.push({ name: 'LUN', value: wipesLun ? translate('lunWiped', values) : interpolate(groupKept, values) })
     }
     if (secret) fields.push({ name: secret, value: translate('secret') })
 
@@ -306,7 +306,7 @@ export default defineCommand({
       fields,
       warnings: [...warnOfLimits(context, storage), ...(await warnOfMissingRedundancy(context, storage))],
       explain: {
-        shell: [addLine(type, id, params) + secretOption],
+        shell: [addLine(type, id, sentParams) + secretOption],
         clicks: [
           `Datacenter → Storage → Add → ${menuNames[type]}`,
           translate('clickId', { id, fields: paramFields.map(({ name, value }) => `${name} ${value}`).join(', ') }),

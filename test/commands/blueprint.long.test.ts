@@ -95,9 +95,9 @@ describe('a LUN', () => {
     expect(lun(free).holds).toEqual({ filesystem: 'ext4' })
   })
 
-  test('of another volume group is refused with the same text as by storage add', async () => {
-    const { rows } = await planOf(on(used, 'vg_data', ', wipe: true'))
-    expect(rows[1]![2]).toContain('seems to contain the volume group vg_array')
+  test('for a local volume group is refused with the same text as by storage add', async () => {
+    const { rows } = await planOf(on(used, 'pve', ', wipe: true'))
+    expect(rows[1]![2]).toContain('The volume group pve is on the disk /dev/sda3 of pve1')
   })
 
   test('that is to be wiped is shown as that, and wants the approval of another person', async () => {

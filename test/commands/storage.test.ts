@@ -117,12 +117,9 @@ describe('LVM on a LUN', () => {
     expect(lun().holds).toEqual({ filesystem: 'ext4' })
   })
 
-  test('the volume group of another is refused whatever is said', async () => {
-    const used = 'array:0.0.0.scsi-36001405c0ffee000000000000000000'
-    const line = `storage add data type:lvm vg:vg_data base:${used} wipe:true`
-    expect(await refused(line)).toMatchObject({ code: 'lun-of-another', says: expect.stringContaining('vg_array') })
-    const wrong = await refused(`storage add data type:lvm vg:vg_array base:${free} wipe:true`)
-    expect(wrong).toMatchObject({ code: 'vg-elsewhere' })
+  test('a volume group on a disk of the node is refused, and so is a LUN that does not exist', async () => {
+    const local = await refused(`storage add data type:lvm vg:pve base:${free} wipe:true`)
+    expect(local).toMatchObject({ code: 'vg-elsewhere', says: expect.stringContaining('/dev/sda3 of pve1') })
     expect((await refused('storage add data type:lvm vg:x base:array:0.0.9.scsi-0'))?.says).toContain(free)
   })
 
@@ -131,14 +128,6 @@ describe('LVM on a LUN', () => {
     const { needsApproval, job } = await decided(`storage add again type:lvm vg:vg_array base:${used}`)
     expect(needsApproval).toBe(false)
     expect((await runJob(harness, job)).warnings).toEqual([])
-  })
-
-  test('the array below a volume group is not disabled while a VM has a disk there', async () => {
-    const { keys } = cluster().nodes[0]!.config.guests.get(100)!
-    keys.scsi1 = 'again:vm-100-disk-1,size=1G'
-    const error = await refused('storage update array disabled:true')
-    delete keys.scsi1
-    expect(error).toMatchObject({ code: 'storage-used', says: expect.stringContaining('on again: web (100) scsi1') })
   })
 
   test('wiped only with the approval of another person; changed meanwhile, not at all', async () => {
@@ -150,12 +139,21 @@ describe('LVM on a LUN', () => {
     await expect(runJob(harness, job)).rejects.toMatchObject({ code: 'lun-changed' })
     expect(lun().holds).toEqual({ filesystem: 'ext4' })
     lun().size = size
+    lun().holds = { partitionTable: 'dos' }
     const { fields } = await runJob(harness, job)
     expect(fields?.map(({ value }) => value)).toEqual(Array(3).fill('active, 4 TiB of 4 TiB free'))
     expect(lun().holds).toEqual({ vg: 'vg_data' })
     expect(sections().get('data')).toMatchObject({ shared: true, options: { base: free, vgname: 'vg_data' } })
     // Run once more, as after a crash: found, and nothing sent.
     expect((await runJob(harness, job)).warnings).toEqual([])
+  })
+
+  test('the array below a volume group is not disabled while a VM has a disk there', async () => {
+    const { keys } = cluster().nodes[0]!.config.guests.get(100)!
+    keys.scsi1 = 'data:vm-100-disk-1,size=1G'
+    const error = await refused('storage update array disabled:true')
+    delete keys.scsi1
+    expect(error).toMatchObject({ code: 'storage-used', says: expect.stringContaining('on data: web (100) scsi1') })
   })
 
   test('LVM that is not marked as shared warns that HA cannot recover its guests', async () => {

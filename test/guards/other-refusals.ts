@@ -12,14 +12,7 @@ export const guardsByQuickTest: Record<string, string[]> = {
     'room-unknown',
   ],
   'test/commands/read-backs.test.ts': ['update-votes-unread'],
-  'test/commands/storage.test.ts': [
-    'is-base',
-    'lun-changed',
-    'lun-not-proved',
-    'lun-of-another',
-    'storage-other',
-    'vg-elsewhere',
-  ],
+  'test/commands/storage.test.ts': ['is-base', 'lun-changed', 'lun-not-proved', 'storage-other', 'vg-elsewhere'],
   'test/commands/storage-download.test.ts': ['file-there', 'too-big'],
   'test/cluster/nodes/cluster-joining.test.ts': [
     'join-clock',

@@ -11,7 +11,7 @@
 
 import { z } from 'zod'
 import { isStorageThere } from '../../src/cluster/storage/find-storage.ts'
-import { inspectLun } from '../../src/cluster/storage/lun.ts'
+import { inspectLun, type Lun, paramsForLun } from '../../src/cluster/storage/lun.ts'
 import { storageTypes } from '../../src/cluster/storage/storage-params.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
 import { findMissingShare, refuseMissing } from '../../src/cluster/storage/storage-scans.ts'
@@ -100,13 +100,21 @@ export default defineWorker({
         ? undefined
         : await secret('secret', { purpose: `storage-${purpose}`, label: translate(purpose, { who: user, id }) })
 
+    // This is not a step, so that the LUN is read again after a crash.
+    const vg = String(params.vgname)
+    const currentLun = lun && !alreadyExists ? await inspectPlannedLun(proxmox, { id, lun, vg, node }) : undefined
+    const request = {
+      storage: id,
+      type: payload.type,
+      ...paramsForLun(params, currentLun),
+      ...secretParams(payload, user, secretValue),
+    }
+
     await applyOnce('add', {
       call: 'POST /storage',
       id,
       isDone: exists,
       send: async () => {
-        if (lun) await refuseChangedLun(proxmox, { id, lun, vg: String(params.vgname), node })
-        const request = { storage: id, type: payload.type, ...params, ...secretParams(payload, user, secretValue) }
         await proxmox.createStorage(request, { prefer: node }).catch(async (error) => {
           throw (await findMissingShare(proxmox, payload)) ?? error
         })
@@ -122,26 +130,23 @@ export default defineWorker({
 
 interface PlannedVolumeGroup {
   id: string
-  lun: { volid: string; size?: number | undefined; holds: string }
+  lun: { volid: string; size?: number | undefined; holds: Lun['holds'] }
   vg: string
   node: string
 }
 
-/** Refuses a LUN that has changed since the job was planned, or that was not visible then and may contain data. */
-async function refuseChangedLun(proxmox: ProxmoxWriterPort, { id, lun, vg, node }: PlannedVolumeGroup): Promise<void> {
+/** Refuses a LUN that has changed since the job was planned, or that would be erased without consent. */
+async function inspectPlannedLun(proxmox: ProxmoxWriterPort, { id, lun, vg, node }: PlannedVolumeGroup): Promise<Lun> {
   const current = await inspectLun(proxmox, { base: lun.volid, vg, node })
   const values = { base: lun.volid, size: formatSize(current.size) }
 
   const wasVisible = lun.size !== undefined
-  if (wasVisible) {
-    if (current.holds !== lun.holds || current.size !== lun.size) throw lunError('lun-changed', values)
-    return
-  }
-
   const wipesWithoutConsent = current.holds === 'unproved' && lun.holds !== 'unproved'
+  if (wasVisible && (wipesWithoutConsent || current.size !== lun.size)) throw lunError('lun-changed', values)
   if (wipesWithoutConsent) {
     throw new UserError('lun-not-proved', { ...values, line: `storage add ${id} type:lvm vg:${vg} base:${lun.volid}` })
   }
+  return current
 }
 
 /** For RBD Proxmox expects a keyring file, for CephFS only the key. */

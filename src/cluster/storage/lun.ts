@@ -2,30 +2,25 @@
  * Checks a LUN, a disk that a storage array offers over iSCSI, before an LVM volume group is created on it.
  *
  * Proxmox uses an array in two layers: an iSCSI storage lists the LUNs, and an LVM storage names one of them as its
- * `base`. Creating that overwrites the start of a LUN that has no LVM yet, and the API cannot show that a LUN is empty.
- * So a LUN that seems to hold another volume group is refused, and one that shows nothing is only `unproved`, never
- * known to be empty.
+ * `base`. A request with a `base` overwrites the start of a LUN that has no LVM yet, even if it fails afterwards. The
+ * API shows neither what a LUN holds nor on which LUN a group is. So a group that exists is added without `base`, which
+ * writes to no disk, and every other request needs the consent to erase the LUN. Proxmox itself refuses a LUN that
+ * belongs to another group.
  */
 import { UserError } from '../../core/errors.ts'
 import { formatSize } from '../../core/values/args.ts'
-import type { Proxmox, StorageConfig, Volume, VolumeGroup } from '../../proxmox/port.ts'
+import type { Proxmox, StorageConfig, VolumeGroup } from '../../proxmox/port.ts'
+import type { StorageParams } from './storage-params.ts'
 
 /** A LUN, and what is known about its contents. */
 export interface Lun {
   volid: string
   size: number
-  /** `ours`: it contains the volume group of that name. `unproved`: it may contain data. */
+  /** `ours`: the volume group exists, so the LUN is not touched. `unproved`: the LUN is erased, and may contain data. */
   holds: 'ours' | 'unproved'
 }
 
-/** LVM reserves some space and rounds down to extents of 4 MiB. */
-const reservedBytes = 16 * 1024 ** 2
-
-/**
- * Checks a LUN before a volume group is created on it. Proxmox shows existing volume groups, but no file systems. On a
- * LUN without LVM it overwrites the first sector, even if the volume group cannot be created afterwards.
- * @throws UserError `no-such-base`, `no-such-lun`, `lun-in-use`, `vg-elsewhere`, `lun-of-another`
- */
+/** @throws UserError `no-such-base`, `no-such-lun`, `lun-in-use`, `vg-elsewhere` */
 export async function inspectLun(
   proxmox: Proxmox,
   { base, vg, node, signal }: { base: string; vg: string; node: string; signal?: AbortSignal },
@@ -49,32 +44,27 @@ export async function inspectLun(
     const available = luns.map(({ volid, size }) => `${volid} (${formatSize(size)})`).join(', ')
     throw new UserError('no-such-lun', { base, array: baseStorage, luns: available || '-' })
   }
-  return { volid: base, size: lun.size, holds: identifyContents(lun, luns, groups, vg) }
+
+  const group = groups.find(({ name }) => name === vg)
+  if (!group) return { volid: base, size: lun.size, holds: 'unproved' }
+
+  const localDisk = findLocalDisk(group, await proxmox.hostDisks(node, false, options))
+  if (localDisk !== undefined) throw new UserError('vg-elsewhere', { base, vg, node, disk: localDisk })
+  return { volid: base, size: lun.size, holds: 'ours' }
 }
 
-/** Proxmox does not say on which LUN a volume group is, so it is recognized by its size. */
-function identifyContents(
-  lun: Volume,
-  luns: readonly Volume[],
-  groups: readonly VolumeGroup[],
-  vg: string,
-): Lun['holds'] {
-  const fitsLun = ({ disks }: VolumeGroup) => {
-    const spareBytes = lun.size - (disks[0]?.size ?? 0)
-    return disks.length === 1 && spareBytes >= 0 && spareBytes <= reservedBytes
-  }
-  const hasUniqueSize = luns.filter(({ size }) => Math.abs(size - lun.size) <= reservedBytes).length === 1
-  const values = { base: lun.volid, size: formatSize(lun.size), vg }
+/**
+ * A node's list of disks leaves out iSCSI LUNs, so a group on a listed disk is on none. Marked as shared, a local group
+ * such as `pve` would let HA start guests on nodes that lack their disks.
+ */
+function findLocalDisk(group: VolumeGroup, localDisks: readonly { devpath: string }[]): string | undefined {
+  return group.disks.find(({ device }) => localDisks.some(({ devpath }) => devpath === device))?.device
+}
 
-  const namedGroup = groups.find(({ name }) => name === vg)
-  if (namedGroup) {
-    if (fitsLun(namedGroup) && hasUniqueSize) return 'ours'
-    throw new UserError('vg-elsewhere', values)
-  }
-
-  const otherGroup = groups.find(fitsLun)
-  if (otherGroup) throw new UserError('lun-of-another', { ...values, other: otherGroup.name })
-  return 'unproved'
+/** The parameters to send to Proxmox. They have a `base` only if the LUN is to be erased. */
+export function paramsForLun(params: StorageParams, lun: Pick<Lun, 'holds'> | undefined): StorageParams {
+  const { base: _, ...withoutBase } = params
+  return lun?.holds === 'unproved' ? params : withoutBase
 }
 
 /** Whether this storage is a volume group on a LUN of the iSCSI storage `array`. */

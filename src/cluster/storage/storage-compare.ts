@@ -17,7 +17,10 @@ export function hasSameData(a: StorageLocation, b: StorageLocation): boolean {
   if (a.type !== b.type) return false
 
   const locatingKeys = dataKeys(a.type) ?? Object.keys(a.options)
-  return locatingKeys.every((key) => a.options[key] === b.options[key])
+  // The name locates a volume group. A storage has a `base` only if the group was created together with it.
+  const isOmittedBase = (key: string) =>
+    key === 'base' && (a.options.base === undefined || b.options.base === undefined)
+  return locatingKeys.every((key) => isOmittedBase(key) || a.options[key] === b.options[key])
 }
 
 /** The name of a storage, followed by the names of all others with the same data. */

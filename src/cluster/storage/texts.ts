@@ -14,6 +14,8 @@ export const storageEn = {
   allReach: 'available on every node',
   onlyReach: 'available on {nodes}',
   someReach: 'available on {count} of {all} nodes',
+  groupKept:
+    '{lun} ({size}): not written to. The volume group {vg} exists and is used as it is; Proxmox does not show on which LUN it is.',
   risks: {
     local: '{storage} is not shared. If {node} fails, HA cannot recover {guests} on another node.',
     unreplicated:
@@ -44,6 +46,8 @@ export const storageEs = defineTranslation(storageEn, {
   allReach: 'disponible en todos los nodos',
   onlyReach: 'disponible en {nodes}',
   someReach: 'disponible en {count} de {all} nodos',
+  groupKept:
+    '{lun} ({size}): no se escribe en ella. El grupo de volúmenes {vg} ya existe y se usa tal como está; Proxmox no muestra en qué LUN está.',
   risks: {
     local: '{storage} no es compartido. Si falla {node}, HA no puede recuperar {guests} en otro nodo.',
     unreplicated:
@@ -73,12 +77,8 @@ export const storageErrorsEn = {
   },
   'lun-in-use': { says: 'Storage {storage} already uses the LUN {base}.', hint: 'storage list' },
   'vg-elsewhere': {
-    says: 'A volume group {vg} already exists, and it may be on another disk than {base} ({size}). Proxmox would overwrite the first sector of that LUN and then fail, so nothing was changed.',
-    hint: 'pvs -o pv_name,vg_name,pv_size   # in a shell on a node: shows the disk of {vg}; or choose another vg:',
-  },
-  'lun-of-another': {
-    says: 'The LUN {base} ({size}) seems to contain the volume group {other}, not {vg}. Nothing was changed.',
-    hint: 'pvs -o pv_name,vg_name,pv_size   # in a shell on a node; to use {other}: vg:{other}',
+    says: 'The volume group {vg} is on the disk {disk} of {node}, not on the LUN {base}. Nothing was changed.',
+    hint: 'Choose another name with vg:, or leave out base: to use that disk',
   },
   'storage-used': {
     says: 'Guests have disks or CD-ROMs on {storage}: {guests}.',
@@ -210,12 +210,8 @@ export const storageErrorsEs = translateErrors(storageErrorsEn, {
   },
   'lun-in-use': 'El almacenamiento {storage} ya usa la LUN {base}.',
   'vg-elsewhere': {
-    says: 'Ya existe un grupo de volúmenes {vg}, y puede estar en otro disco que {base} ({size}). Proxmox sobrescribiría el primer sector de esa LUN y después fallaría, así que no se cambió nada.',
-    hint: 'pvs -o pv_name,vg_name,pv_size   # en una consola de un nodo: muestra el disco de {vg}; o elige otro vg:',
-  },
-  'lun-of-another': {
-    says: 'La LUN {base} ({size}) parece contener el grupo de volúmenes {other}, no {vg}. No se cambió nada.',
-    hint: 'pvs -o pv_name,vg_name,pv_size   # en una consola de un nodo; para usar {other}: vg:{other}',
+    says: 'El grupo de volúmenes {vg} está en el disco {disk} de {node}, no en la LUN {base}. No se cambió nada.',
+    hint: 'Elige otro nombre con vg:, u omite base: para usar ese disco',
   },
   'storage-used': {
     says: 'Hay guests con discos o CD-ROM en {storage}: {guests}.',

@@ -6,7 +6,7 @@
  * creates a volume group on that LUN, a disk that an iSCSI storage offers, which destroys what was on it. So a LUN that
  * may hold data (`unproved`) is used only if the blueprint says `wipe: true`.
  */
-import type { Lun } from '../../cluster/storage/lun.ts'
+import { type Lun, paramsForLun } from '../../cluster/storage/lun.ts'
 import {
   addLine,
   dataParams,
@@ -73,6 +73,7 @@ function buildJob(wanted: BlueprintStorage, node: string, lun: Lun | undefined):
   // A LUN that is not visible yet is checked by the job before anything is written to it.
   const holds = lun?.holds ?? (wanted.wipe ? 'unproved' : 'ours')
   job.payload = { ...payload, lun: { volid: base, holds, size: lun?.size } }
+  job.shell = addLine(type, id, paramsForLun(params, { holds }))
   if (holds === 'unproved') job.wipes = lun ? `${base} (${formatSize(lun.size)})` : base
   return job
 }
@@ -89,7 +90,7 @@ function compareStorage(wanted: BlueprintStorage, existing: StorageConfig): Step
   const settings: Setting[] = [['type', existing.type, type]]
 
   for (const [name, value] of Object.entries(dataParams(type, wanted))) {
-    // Newer versions of Proxmox store a base where older ones did not; a missing base is no difference.
+    // A volume group that existed before its storage is added without a base.
     if (name === 'base' && existing.options.base === undefined) continue
     settings.push([name, existing.options[name], value])
   }

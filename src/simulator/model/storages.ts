@@ -40,7 +40,9 @@ export interface Volume {
   /** Of a backup that its Proxmox Backup Server has verified. */
   verification?: 'ok' | 'failed'
   /** What is on a LUN that is not empty. */
-  holds?: { vg?: string; filesystem?: string }
+  holds?: { vg?: string; filesystem?: string; partitionTable?: 'dos' }
+  /** Of a LUN: Proxmox has overwritten its first sector. */
+  isOverwritten?: boolean
   /** Of a backup: the guest's configuration as vzdump saved it. */
   archived?: ConfigKeys
 
@@ -69,6 +71,8 @@ export interface Backing {
   unreachable?: boolean
   /** Volumes can be allocated, but the variables of a new EFI disk cannot be written. */
   failsEfiDisks?: boolean
+  /** An NFS export with `root_squash`, on which root cannot create directories. */
+  squashesRoot?: boolean
   /** Nodes that cannot reach it. */
   lostBy?: Set<string>
   /** The login that a CIFS or backup server requires, if any. */
@@ -118,9 +122,8 @@ export function backingKey(entry: StorageEntry): string | undefined {
 /** The disk space behind a storage, if the node has that disk or can reach that storage server. */
 export function findBacking(sim: SimCluster, node: SimNode, entry: StorageEntry): Backing | undefined {
   // A volume group on a LUN is lost together with the storage server.
-  const lun = entry.options.base
-  const lunStorage = lun === undefined ? undefined : getVisibleConfig(node).storages.get(String(lun).split(':')[0]!)
-  if (lunStorage && lunStorage !== entry && !findBacking(sim, node, lunStorage)) return undefined
+  const array = entry.type === 'lvm' ? findArrayBelow(sim, node, entry) : undefined
+  if (array && !findBacking(sim, node, array)) return undefined
 
   const key = backingKey(entry)
   const backing = key === undefined ? node.local.get(entry.storage) : sim.shared.get(key)
@@ -128,6 +131,17 @@ export function findBacking(sim: SimCluster, node: SimNode, entry: StorageEntry)
 
   const isUnreachable = backing.unreachable || backing.lostBy?.has(node.name)
   return isUnreachable || backing.condition === 'no-quorum' ? undefined : backing
+}
+
+/** The iSCSI storage with the LUN of a volume group, whether or not the group's storage names it as its base. */
+function findArrayBelow(sim: SimCluster, node: SimNode, { options }: StorageEntry): StorageEntry | undefined {
+  const arrays = [...getVisibleConfig(node).storages.values()].filter(({ type }) => type === 'iscsi')
+  return arrays.find((array) => {
+    const luns = sim.shared.get(backingKey(array) ?? '')?.volumes ?? []
+    return (
+      String(options.base).startsWith(`${array.storage}:`) || luns.some(({ holds }) => holds?.vg === options.vgname)
+    )
+  })
 }
 
 /** Used bytes. */

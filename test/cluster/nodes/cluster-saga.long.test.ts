@@ -295,8 +295,6 @@ test('NFS, iSCSI, LVM and SMB storages are added, and every node reaches them', 
   const holds = () =>
     installation.sim.cluster.shared.get(`iscsi:172.16.1.30:${target}`)!.volumes.map((lun) => lun.holds)
   const before = JSON.stringify(holds())
-  const another = await order(`storage add Storage type:lvm vg:vg_storage base:${ours} wipe:true`, 'another')
-  expect(another.message.error).toMatchObject({ code: 'lun-of-another', says: expect.stringContaining('vg_array') })
   const unproved = await order(`storage add Storage type:lvm vg:vg_storage base:${foreign}`, 'unproved')
   expect(unproved.message.error).toMatchObject({ code: 'lun-not-proved', says: expect.stringContaining('(4 TiB)') })
   await added(`storage add Storage type:lvm vg:vg_array base:${ours}`, 'lvm')

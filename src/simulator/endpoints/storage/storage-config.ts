@@ -19,7 +19,7 @@ import type { Backing, StorageEntry } from '../../model/storages.ts'
 import { backingKey, isStorageOnNode } from '../../model/storages.ts'
 import { type Context, checkDigest, type Params, type Routes, withCfsLock } from '../../requests/router.ts'
 import { activate, findStorage, folderOn, logIn, newFolder, splitVolid } from './storage-access.ts'
-import { isFixed, isShared, takesProperty, typeFacts, volumePath } from './storage-types.ts'
+import { contentFolder, isFixed, isShared, takesProperty, typeFacts, volumePath } from './storage-types.ts'
 
 export const routes: Routes = {
   'GET /storage': list,
@@ -73,7 +73,11 @@ async function create(ctx: Context): Promise<Json> {
     if (storages.has(entry.storage)) throw fail(`storage ID '${entry.storage}' already defined`)
 
     prepareDisk(ctx, entry)
-    if (isStorageOnNode(entry, ctx.node.name)) logIn(entry, activate(ctx, entry), ctx.optStr('password'))
+    if (isStorageOnNode(entry, ctx.node.name)) {
+      const backing = activate(ctx, entry)
+      logIn(entry, backing, ctx.optStr('password'))
+      if (backing.squashesRoot) throw fail(describeDeniedFolder(entry))
+    }
 
     storages.set(entry.storage, entry)
     markStorageUnreported(ctx.sim, nodesWith(ctx, entry), entry.storage)
@@ -81,6 +85,12 @@ async function create(ctx: Context): Promise<Json> {
     if (local) delete local.options.priority
   })
   return { storage: entry.storage, type: entry.type }
+}
+
+function describeDeniedFolder(entry: StorageEntry): string {
+  const [content = 'images'] = entry.content
+  const advice = 'ensure that you have read and write access to your storage!'
+  return `failed to create content directory '${contentFolder(entry, content)}' for content '${content}' - Permission denied - ${advice}`
 }
 
 const nodesWith = (ctx: Context, entry: StorageEntry): SimNode[] =>
@@ -170,10 +180,15 @@ function makeVolumeGroup(ctx: Context, entry: StorageEntry) {
   if (disk.holds?.vg === vg) return
   if (disk.holds?.vg !== undefined) throw fail(`device '${device}' is already used by volume group '${disk.holds.vg}'`)
 
-  // Proxmox clears the first sector before it calls LVM.
+  // Proxmox clears the first sector before it calls LVM. That ends a partition table, but ext4's signature is further in.
+  disk.isOverwritten = true
+  if (disk.holds?.filesystem !== undefined) {
+    throw fail(`pvcreate '${device}' error:   1 existing signature left on the device.`)
+  }
+
   disk.holds = {}
   if (ctx.sim.shared.has(key)) {
-    throw fail(`vgcreate error:   A volume group called ${vg} already exists.`)
+    throw fail(`vgcreate ${vg} ${device} error:   A volume group called ${vg} already exists.`)
   }
   disk.holds = { vg }
   ctx.sim.shared.set(key, { total: disk.size, baseUsed: 0, volumes: [] })

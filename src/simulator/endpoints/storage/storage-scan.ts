@@ -56,8 +56,9 @@ function groupsOn(sim: SimCluster, node: SimNode, config: ClusterConfig): Group[
   const own = disk ? [{ name: 'pve', device: `${disk.devpath}3`, size: disk.size - 1024 * MIB }] : []
   const arrays = [...config.storages.values()].filter(({ type }) => type === 'iscsi')
   const luns = arrays.flatMap((array) => findBacking(sim, node, array)?.volumes ?? [])
+  const deviceOfLun = (i: number) => `/dev/sd${String.fromCharCode('a'.charCodeAt(0) + node.hardware.disks.length + i)}`
   const held = luns.flatMap(({ holds, size }, i) =>
-    holds?.vg === undefined ? [] : [{ name: holds.vg, device: `/dev/sd${String.fromCharCode(98 + i)}`, size }],
+    holds?.vg === undefined ? [] : [{ name: holds.vg, device: deviceOfLun(i), size }],
   )
   return [...own, ...held].map((group) => ({ ...group, size: Math.floor((group.size - MIB) / EXTENT) * EXTENT }))
 }

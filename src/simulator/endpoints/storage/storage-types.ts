@@ -173,6 +173,9 @@ const FILE_FOLDERS: Record<string, string> = {
 /** Where a file storage is mounted. */
 export const mountPoint = (entry: StorageEntry) => String(entry.options.path ?? `/mnt/pve/${entry.storage}`)
 
+export const contentFolder = (entry: StorageEntry, content: string): string =>
+  `${mountPoint(entry)}/${FILE_FOLDERS[content] ?? 'images'}`
+
 /** The path of a volume, as in `pvesm path`. */
 export function volumePath(entry: StorageEntry, name: string): string {
   const layout = getLayout(entry)
