@@ -40,6 +40,15 @@ describe.each(['8.3', '8.4', '9.0', '9.1', '9.2'])('for an installer of %s', (na
     // Names of udev properties are not changed.
     expect(answer['disk-setup']!.filter).toEqual({ ID_SERIAL_SHORT: 'S4EVNF0M1' })
   })
+
+  test.each(filesystems)('%s: a disk without a WWN is not selected together with the named one', (filesystem) => {
+    const wwn = '0x5002538e40a1b2c3'
+    const answer = parse(
+      buildAnswerFile({ ...install, filesystem, disk: { wwn } }, reportTo, release(name)),
+    ) as Sections
+    const { filesystem: _, zfs: _zfs, btrfs: _btrfs, ...selection } = answer['disk-setup']!
+    expect(selection).toEqual({ filter: { ID_WWN: wwn } })
+  })
 })
 
 /** Each answer has one mistake that the installer would refuse. */

@@ -157,7 +157,7 @@ test('in a window the file is sent once, to the host with the right token, seria
       dns: '10.0.0.1',
       filter: { ID_NET_NAME_MAC: '*bc24110a0b0c' },
     },
-    'disk-setup': { filesystem: 'ext4', filter: { ID_SERIAL_SHORT: 'S4EVNF0M1' }, 'filter-match': 'all' },
+    'disk-setup': { filesystem: 'ext4', filter: { ID_SERIAL_SHORT: 'S4EVNF0M1' } },
     'post-installation-webhook': {
       url: `https://127.0.0.1:${port}/installed/${token}`,
       'cert-fingerprint': expect.stringMatching(/^(?:[\dA-F]{2}:){31}[\dA-F]{2}$/),

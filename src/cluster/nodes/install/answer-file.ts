@@ -4,7 +4,7 @@
  * The file is TOML, and names the host, its root password hash, its network and the disk to erase. The installer
  * fetches it when it boots, and reports to the webhook in the file when it has finished.
  *
- * The spelling of the keys depends on the installer's release (`filter-match` from 9.0, `filter_match` before), and it
+ * The spelling of the keys depends on the installer's release (hyphens from 9.0, underscores before), and it
  * stops at a key that it does not accept. So every file is checked against the schema at the end of this module before
  * it is sent.
  */
@@ -87,12 +87,15 @@ function buildNetworkSection({ cidr, gateway, dns, mac }: Install): Section {
   return { source: 'from-answer', cidr, gateway, dns, filter: { ID_NET_NAME_MAC: `*${mac.replaceAll(':', '')}` } }
 }
 
+/**
+ * `filter-match` keeps its default, `any`. With `all`, an installation on ZFS or Btrfs also erases every disk that lacks
+ * the filter's property, such as a USB disk without a WWN.
+ */
 function buildDiskSection({ filesystem, disk }: Install): Section {
   const [type, raid] = filesystem.split('-') as [string, string | undefined]
   const section: Section = {
     filesystem: type,
     filter: 'serial' in disk ? { ID_SERIAL_SHORT: disk.serial } : { ID_WWN: disk.wwn },
-    'filter-match': 'all',
   }
   if (raid !== undefined) section[type] = { raid }
   return section
@@ -147,7 +150,6 @@ export const answerKeys = {
   'disk-setup': {
     filesystem: z.enum(['ext4', 'xfs', 'zfs', 'btrfs']),
     filter: udevProperties,
-    'filter-match': z.literal('all'),
     zfs: singleDisk.optional(),
     btrfs: singleDisk.optional(),
   },
