@@ -55,7 +55,7 @@ export default defineCommand({
   },
   examples: [{ input: 'blueprint export', answers: true }],
   async plan({ proxmox, cluster, translate, services, signal }) {
-    const facts = await readClusterFacts(proxmox, undefined, signal)
+    const facts = await readClusterFacts({ proxmox, volumes: services.volumes(cluster) }, undefined, signal)
     const { blueprint, omitted } = exportBlueprint(facts)
 
     const yamlLines = services.blueprints.write(blueprint).trimEnd().split('\n')

@@ -273,7 +273,8 @@ export default defineCommand({
 
     // Only the type lvm takes a base, and it requires a volume group.
     const vg = String(params.vgname)
-    const lun = base === undefined ? undefined : await inspectLun(proxmox, { base, vg, node, signal })
+    const readers = { proxmox, volumes: services.volumes(cluster) }
+    const lun = base === undefined ? undefined : await inspectLun(readers, { base, vg, node, signal })
     const wipesLun = lun?.holds === 'unproved'
     if (base !== undefined && wipesLun && args.wipe !== true) {
       const line = `storage add ${id} type:lvm vg:${vg} base:${base}`

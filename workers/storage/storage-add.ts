@@ -137,7 +137,7 @@ interface PlannedVolumeGroup {
 
 /** Refuses a LUN that has changed since the job was planned, or that would be erased without consent. */
 async function inspectPlannedLun(proxmox: ProxmoxWriterPort, { id, lun, vg, node }: PlannedVolumeGroup): Promise<Lun> {
-  const current = await inspectLun(proxmox, { base: lun.volid, vg, node })
+  const current = await inspectLun({ proxmox, volumes: proxmox }, { base: lun.volid, vg, node })
   const values = { base: lun.volid, size: formatSize(current.size) }
 
   const wasVisible = lun.size !== undefined

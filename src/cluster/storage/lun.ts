@@ -20,9 +20,15 @@ export interface Lun {
   holds: 'ours' | 'unproved'
 }
 
+export interface LunReaders {
+  proxmox: Proxmox
+  /** Must use the acting token, because Proxmox gives the read token an empty list of LUNs. */
+  volumes: Pick<Proxmox, 'storageContents'>
+}
+
 /** @throws UserError `no-such-base`, `no-such-lun`, `lun-in-use`, `vg-elsewhere` */
 export async function inspectLun(
-  proxmox: Proxmox,
+  { proxmox, volumes }: LunReaders,
   { base, vg, node, signal }: { base: string; vg: string; node: string; signal?: AbortSignal },
 ): Promise<Lun> {
   const options = signal === undefined ? {} : { signal }
@@ -36,7 +42,7 @@ export async function inspectLun(
   if (storageOnLun) throw new UserError('lun-in-use', { base, storage: storageOnLun.storage })
 
   const [luns, groups] = await Promise.all([
-    proxmox.storageContents(node, baseStorage, undefined, options),
+    volumes.storageContents(node, baseStorage, undefined, options),
     proxmox.volumeGroups(node, options),
   ])
   const lun = luns.find(({ volid }) => volid === base)

@@ -9,7 +9,7 @@
 import { type HaSnapshot, readHa } from '../../cluster/guests/ha-state.ts'
 import { readStartFacts, type StartFacts } from '../../cluster/guests/start-facts.ts'
 import { readConfigs, withoutOfflineNodes } from '../../cluster/guests/storage-users.ts'
-import { inspectLun, type Lun } from '../../cluster/storage/lun.ts'
+import { inspectLun, type Lun, type LunReaders } from '../../cluster/storage/lun.ts'
 import { UserError } from '../../core/errors.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { ClusterStatus, GuestConfig, NetworkAddress, Proxmox, StorageConfig, Version } from '../../proxmox/port.ts'
@@ -44,7 +44,7 @@ type Basics = Pick<ClusterFacts, 'status' | 'ha' | 'storages'>
 
 /** Reads the facts that a blueprint needs, or without a blueprint those for an export. */
 export async function readClusterFacts(
-  proxmox: Proxmox,
+  { proxmox, volumes }: LunReaders,
   blueprint: Blueprint | undefined,
   signal: AbortSignal,
 ): Promise<ClusterFacts> {
@@ -67,7 +67,7 @@ export async function readClusterFacts(
     readConfigs(proxmox, withoutOfflineNodes(guests, ha.nodes), signal),
     readBridges(proxmox, blueprint?.guests ?? [], basics, signal),
     blueprint ? readFiles(proxmox, blueprint, basics, signal) : [],
-    blueprint ? readLuns(proxmox, blueprint, basics, signal) : [],
+    blueprint ? readLuns({ proxmox, volumes }, blueprint, basics, signal) : [],
     blueprint ? readLoneHost(proxmox, blueprint, basics, signal) : readLinks(proxmox, basics, signal),
   ])
 
@@ -112,7 +112,7 @@ async function readFiles(proxmox: Proxmox, { guests, downloads }: Blueprint, { h
 }
 
 /** Inspects the LUN of each storage that is still to be created, if the storage that offers the LUN exists. */
-async function readLuns(proxmox: Proxmox, blueprint: Blueprint, { ha, storages }: Basics, signal: AbortSignal) {
+async function readLuns(readers: LunReaders, blueprint: Blueprint, { ha, storages }: Basics, signal: AbortSignal) {
   const storageExists = (id: string) => storages.some(({ storage }) => storage === id)
   const requests = blueprint.storage.map(async ({ id, base, vg, nodes }): Promise<[string, Lun | UserError][]> => {
     const node = ha.nodes.find((member) => isUp(member) && (nodes?.includes(member.name) ?? true))?.name
@@ -121,7 +121,7 @@ async function readLuns(proxmox: Proxmox, blueprint: Blueprint, { ha, storages }
     const baseStorage = base.slice(0, base.indexOf(':'))
     if (!storageExists(baseStorage)) return []
 
-    const lun = await inspectLun(proxmox, { base, vg, node, signal }).catch((error: unknown) => {
+    const lun = await inspectLun(readers, { base, vg, node, signal }).catch((error: unknown) => {
       if (error instanceof UserError) return error
       throw error
     })

@@ -34,7 +34,7 @@ export async function planBlueprint({ args, proxmox, cluster, services, caller, 
   const hostNames = services.hosts.map(({ name }) => name)
   const blueprint = respellNodes(asWritten, [...memberNames, ...hostNames])
 
-  const current = await readClusterFacts(proxmox, blueprint, signal)
+  const current = await readClusterFacts({ proxmox, volumes: services.volumes(cluster) }, blueprint, signal)
   const cephContext = { blueprint, current, proxmox, cluster, services, signal, language, texts: strings.cephSetup }
   const allSteps = [
     ...clusterSteps(blueprint, current, hostNames),
