@@ -9,10 +9,11 @@
 import { GIB } from './base/sizes.ts'
 import { addCeph, addCephGuests } from './ceph-scenario.ts'
 import type { Directory } from './model/access.ts'
-import type { ClusterConfig, NodeCertificate, SimCluster, SimNode } from './model/model.ts'
+import type { NodeCertificate, SimCluster, SimNode } from './model/model.ts'
 import type { Backing, StorageEntry, Volume } from './model/storages.ts'
 import { addOddStates } from './odd/odd-states.ts'
 import { formCluster, makeHost, writeHostsFiles } from './system/hosts.ts'
+import { addQuorumAccounts, type TokenGrant, type TokenSecrets } from './system/quorum-accounts.ts'
 
 export const SCENARIOS = ['cluster', 'empty', 'azuay', 'odd', 'ceph'] as const
 export type Scenario = (typeof SCENARIOS)[number]
@@ -47,13 +48,17 @@ const HOSTS: HostAddress[] = [
 ]
 
 /** @param ips addresses of the nodes, instead of the default ones */
-export function createScenarioSetup(scenario: Scenario, ips: readonly string[] = []): ScenarioSetup {
+export function createScenarioSetup(
+  scenario: Scenario,
+  ips: readonly string[] = [],
+  grant: TokenGrant = 'setup',
+): ScenarioSetup {
   const hosts = HOSTS.map((host, i) => ({ ...host, ip: ips[i] ?? host.ip }))
   return {
     name: scenario,
     hosts,
     alone: !isClustered(scenario),
-    fill: (sim, identities, secrets) => populate(sim, scenario, hosts, identities, secrets),
+    fill: (sim, identities, secrets) => populate(sim, scenario, hosts, identities, secrets, grant),
   }
 }
 
@@ -61,14 +66,8 @@ export const isClustered = (scenario: Scenario): boolean => ['cluster', 'odd', '
 
 const HOUR_SECONDS = 3600
 
-export interface Secrets {
+export interface Secrets extends TokenSecrets {
   rootPassword: string
-  /** quorum@pve!bot */
-  bot: string
-  /** quorum@pve!read */
-  read: string
-  /** quorum-access@pve!access */
-  access: string
 }
 
 function populate(
@@ -77,6 +76,7 @@ function populate(
   hosts: HostAddress[],
   identities: HostIdentity[],
   secrets: Secrets,
+  grant: TokenGrant,
 ) {
   sim.nodes = hosts.map((host, i) => {
     const uptime = (40 - 7 * i) * HOUR_SECONDS + sim.random.int(HOUR_SECONDS)
@@ -88,7 +88,7 @@ function populate(
   if (isClustered(scenario)) formCluster(sim.nodes, 'pvecluster')
   // The nodes of a cluster share one configuration.
   const nodesWithOwnConfig = isClustered(scenario) ? sim.nodes.slice(0, 1) : sim.nodes
-  for (const node of nodesWithOwnConfig) addBot(node.config, secrets)
+  for (const node of nodesWithOwnConfig) addQuorumAccounts(node.config.access, secrets, grant)
 
   connectShared(sim)
   sim.directories.set('dc1.lab.test', activeDirectory())
@@ -99,50 +99,6 @@ function populate(
     addCeph(sim)
     addCephGuests(sim)
   }
-}
-
-/** The user `quorum@pve`: the token `bot` has all its privileges, the token `read` is an auditor that also reads logs. */
-function addBot({ access }: ClusterConfig, secrets: Secrets) {
-  const botToken = { tokenid: 'bot', secret: secrets.bot, privsep: false, expire: 0 }
-  const readToken = { tokenid: 'read', secret: secrets.read, privsep: true, expire: 0 }
-  access.users.set('quorum@pve', {
-    userid: 'quorum@pve',
-    enable: true,
-    expire: 0,
-    comment: 'Quorum',
-    groups: [],
-    tokens: new Map([
-      ['bot', botToken],
-      ['read', readToken],
-    ]),
-  })
-
-  access.roles.set('QuorumLogs', new Set(['Sys.Syslog']))
-  access.acl.push(
-    { path: '/', type: 'user', ugid: 'quorum@pve', roleid: 'Administrator', propagate: true },
-    { path: '/', type: 'user', ugid: 'quorum@pve', roleid: 'QuorumLogs', propagate: true },
-    { path: '/', type: 'token', ugid: 'quorum@pve!read', roleid: 'QuorumLogs', propagate: true },
-    { path: '/', type: 'token', ugid: 'quorum@pve!read', roleid: 'PVEAuditor', propagate: true },
-  )
-  addAccessBot(access, secrets)
-}
-
-/** A separate user for permissions, with the privileges that docs/reference/least-privilege.md recommends. */
-function addAccessBot(access: ClusterConfig['access'], secrets: Secrets) {
-  const userid = 'quorum-access@pve'
-  const token = { tokenid: 'access', secret: secrets.access, privsep: false, expire: 0 }
-  access.users.set(userid, {
-    userid,
-    enable: true,
-    expire: 0,
-    comment: 'Quorum, access alone',
-    groups: [],
-    tokens: new Map([['access', token]]),
-  })
-
-  const privileges = ['Permissions.Modify', 'Realm.Allocate', 'Realm.AllocateUser', 'Sys.Audit', 'User.Modify']
-  access.roles.set('QuorumAccess', new Set(privileges))
-  access.acl.push({ path: '/', type: 'user', ugid: userid, roleid: 'QuorumAccess', propagate: true })
 }
 
 const makeFile = (sim: SimCluster, content: Volume['content'], name: string, size: number): Volume => ({

@@ -7,6 +7,7 @@
  * For example, `startSim({ port: 0, speed: 10 })` gives three clustered nodes on free ports, whose time runs ten times
  * as fast. The result has their addresses and tokens, and the state itself as `cluster`.
  */
+
 import { randomInt } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { allRoutes } from './api.ts'
@@ -31,6 +32,7 @@ import { loadSchema, type SchemaVersion } from './schema/load.ts'
 import { type NodeServer, startNodeServer } from './server.ts'
 import { notifyOfFencing } from './system/notifications.ts'
 import { makeAuthority, makeNodeCertificate } from './system/pki.ts'
+import type { TokenGrant } from './system/quorum-accounts.ts'
 import { killTasks } from './system/tasks.ts'
 import { runUps } from './ups/battery.ts'
 
@@ -39,6 +41,8 @@ export interface SimOptions {
   pve?: SchemaVersion
   /** A predefined scenario, or your own nodes. @default cluster */
   scenario?: Scenario | ScenarioSetup
+  /** The privileges of `token` in a predefined scenario. @default setup */
+  grant?: TokenGrant
   /** Port of the first node; the others get the next free ones. 0: any free port. @default 8006 */
   port?: number
   /** Loopback addresses of the nodes, each with `port`. Absent: all nodes listen on 127.0.0.1. */
@@ -56,7 +60,7 @@ export interface SimOptions {
 export interface RunningSim {
   /** One per node: `https://127.0.0.1:PORT`, or with the addresses of `ips`. */
   endpoints: string[]
-  /** All permissions, except those that only root@pam has. */
+  /** The acting token, with the privileges of `SimOptions.grant`. */
   token: { id: string; secret: string }
   /** PVEAuditor and Sys.Syslog. */
   readToken: { id: string; secret: string }
@@ -93,9 +97,9 @@ export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
     access: createRandom(seed + 1).uuid(),
   }
 
-  const { scenario = 'cluster', ips } = options
+  const { scenario = 'cluster', ips, grant } = options
   const toSetup = (given: Scenario | ScenarioSetup) =>
-    typeof given === 'object' ? given : createScenarioSetup(given, ips)
+    typeof given === 'object' ? given : createScenarioSetup(given, ips, grant)
   const setup = toSetup(scenario)
 
   const nowMs = Date.now()

@@ -20,7 +20,7 @@ export const size = `${nodeCount} nodes and ${guestCount} guests`
 export const vmids = Array.from({ length: guestCount }, (_, i) => 10_000 + i)
 
 export function largeCluster(): ScenarioSetup {
-  const small = createScenarioSetup('cluster')
+  const small = createScenarioSetup('cluster', [], 'setup-with-screens')
   const hosts = Array.from({ length: nodeCount }, (_, i) => ({
     name: `pve${i + 1}`,
     ip: `172.16.1.${103 + i}`,

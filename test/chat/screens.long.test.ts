@@ -26,7 +26,7 @@ const keysSent: unknown[] = []
 let afterKey = async () => {}
 
 beforeAll(async () => {
-  installation = await TestInstallation.start({ speed: 1 })
+  installation = await TestInstallation.start({ speed: 1, grant: 'setup-with-screens' })
   closers.unshift(() => installation.close())
   const { cluster } = installation.sim
   for (const [index, name] of ['web1', 'web2', 'stalls'].entries()) {

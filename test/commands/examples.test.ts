@@ -7,7 +7,7 @@ import { freezeCluster } from './fixtures/read-each-once.ts'
 let harness: CommandHarness
 
 beforeAll(async () => {
-  harness = await CommandHarness.open()
+  harness = await CommandHarness.open({ grant: 'setup-with-screens' })
   harness.grants.push({ role: 'admin', who: ['web:second-admin'] })
   await prepareExamples(harness.sim.cluster, harness.proxmox)
   harness.incidents.begin('i-4f2a9c', { kind: 'node.lost', node: 'pve3' })

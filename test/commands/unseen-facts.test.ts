@@ -1,7 +1,6 @@
 /** What the lists of Proxmox do not show: hidden guests, snippets and the cache of ZFS. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { replan } from '../../src/orders/replan.ts'
-import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import { Reply } from '../../src/simulator/base/reply.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
@@ -35,7 +34,6 @@ beforeAll(async () => {
 
 afterEach(() => {
   delete harness.sim.cluster.intercept
-  harness.services.clusters.get = () => harness.proxmox
 })
 afterAll(() => harness.close())
 
@@ -43,12 +41,10 @@ describe('a token that may see no guests and no storages', () => {
   test.for(['status', 'down', 'impact pve1', 'node reboot pve1', 'vm list', 'capacity', 'why pve1'])(
     'gets no reassurance from %s',
     async (line, { onTestFinished }) => {
-      const { endpoints, readToken, ca, cluster } = harness.sim
-      const { roles } = cluster.nodes[0]!.config.access
+      const { roles } = harness.sim.cluster.nodes[0]!.config.access
+      const auditor = roles.get('PVEAuditor')!
       roles.set('PVEAuditor', new Set(['Sys.Audit']))
-      const weak = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token: readToken }, tls: { ca } })
-      onTestFinished(() => weak.close())
-      harness.services.clusters.get = () => weak
+      onTestFinished(() => void roles.set('PVEAuditor', auditor))
 
       const card = await say(line)
       expect(card.state).not.toBe('ok')

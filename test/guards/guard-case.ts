@@ -8,12 +8,11 @@ import { expect, onTestFinished } from 'vitest'
 import { UserError } from '../../src/core/errors.ts'
 import { Secret } from '../../src/core/secret.ts'
 import type { JobRequest, Outcome, RunContext, WorkerStrings } from '../../src/core/worker.ts'
-import { createProxmoxWriter } from '../../src/proxmox/client.ts'
+import { createProxmox, createProxmoxWriter } from '../../src/proxmox/client.ts'
 import { KnownNodes } from '../../src/proxmox/http/known-nodes.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import type { Scenario } from '../../src/simulator/scenarios.ts'
-import type { RunningSim } from '../../src/simulator/sim.ts'
 import { CommandHarness, catalogue, type Enqueued, strings } from '../commands/fixtures/harness.ts'
 
 export type Change = (site: Site) => unknown
@@ -34,10 +33,13 @@ export interface GuardCase {
 }
 
 /** Reaches the simulator without sockets, because the TLS handshakes of so many new clusters are slow. */
-function connectInProcess({ endpoints, token, ca, connect }: RunningSim): CommandHarness['proxmox'] {
+function connectInProcess({ sim, reader, proxmox }: CommandHarness): void {
+  const { endpoints, token, readToken, ca, connect } = sim
   // A real machine may have the address that a simulated node names, so none is learned.
   const nodes = Object.assign(new KnownNodes(), { connectInProcess: connect, learn: () => {} })
-  return createProxmoxWriter({ cluster: 'main', endpoints, nodes, auth: { token }, tls: { ca } })
+  const connection = { cluster: 'main', endpoints, nodes, tls: { ca } }
+  Object.assign(reader, createProxmox({ ...connection, auth: { token: readToken } }))
+  Object.assign(proxmox, createProxmoxWriter({ ...connection, auth: { token } }))
 }
 
 /** What a case can do to its cluster. */
@@ -104,7 +106,7 @@ export const inTurn =
 export async function expectRefusal(guard: GuardCase): Promise<void> {
   const { code, line, scenario = 'cluster', given, beforeConfirm, meanwhile, mayWrite } = guard
   const harness = await CommandHarness.open({ scenario, speed: 0 })
-  Object.assign(harness.proxmox, connectInProcess(harness.sim))
+  connectInProcess(harness)
   onTestFinished(() => harness.close())
   harness.grants.push({ role: 'admin', who: ['web:approver'] })
 

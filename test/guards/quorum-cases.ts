@@ -127,7 +127,7 @@ const membershipCases: GuardCase[] = [
   {
     code: 'leave-ceph',
     line: remove,
-    given: inTurn(loseEmptyPve3, ({ harness }) => Object.assign(harness.proxmox, { cephNodes: async () => ['pve3'] })),
+    given: inTurn(loseEmptyPve3, ({ harness }) => Object.assign(harness.reader, { cephNodes: async () => ['pve3'] })),
   },
   {
     code: 'join-lowered-votes',

@@ -14,7 +14,7 @@ afterAll(() => harness.close())
 /** Orders that many VMs at once, then plans their jobs again at once, as a worker does. Counts the requests for HA's status. */
 async function countHaReads(jobCount: number) {
   const managerStatus = vi.fn(harness.proxmox.managerStatus)
-  const reader = withSharedResources({ ...harness.proxmox, managerStatus })
+  const reader = withSharedResources({ ...harness.reader, managerStatus })
   harness.services.clusters.get = () => reader
 
   await Promise.all(Array.from({ length: jobCount }, (_, i) => harness.say(`vm create many${i} disk:1G memory:64M`)))

@@ -96,7 +96,7 @@ export class ProofInstallation {
     prepare: (installation: TestInstallation) => Promise<void> = async () => {},
     readSettings: () => object = () => ({}),
   ) {
-    const installation = await TestInstallation.start({ ...options, speed: 0 })
+    const installation = await TestInstallation.start({ grant: 'setup-with-screens', ...options, speed: 0 })
     installation.isLab = true
     const proof = new ProofInstallation(installation)
     void proof.#tick()

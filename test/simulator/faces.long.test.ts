@@ -11,7 +11,7 @@ describe.each(['8.4', '7.2'] as const)('Proxmox VE %s', (version) => {
   const schema = loadSchema(version)
   let lab: Caller
   beforeAll(async () => {
-    lab = new Caller(await startTestSim({ pve: version, port: 0, seed: 3, speed: 1000 }))
+    lab = new Caller(await startTestSim({ pve: version, port: 0, seed: 3, speed: 1000, grant: 'administrator' }))
     // A running HA manager would try to start the template that these tests add, and put it into the state error.
     lab.sim.cluster.clock.setSpeed(0)
   })
@@ -97,7 +97,7 @@ describe.each(['8.4', '7.2'] as const)('Proxmox VE %s', (version) => {
 describe('Proxmox VE 9.2: what the recordings do not show of HA configuration', () => {
   let lab: Caller
   beforeAll(async () => {
-    lab = new Caller(await startTestSim({ port: 0, seed: 3, speed: 1000 }))
+    lab = new Caller(await startTestSim({ port: 0, seed: 3, speed: 1000, grant: 'administrator' }))
     const { config } = lab.sim.cluster.nodes[0]!
     const template = config.guests.get(9000)!
     for (const vmid of [100, 101, 102]) {

@@ -3,7 +3,7 @@ import { dataOf, loadDaily, Player } from './replay.ts'
 import { startTestSim } from './test-sim.ts'
 
 test('roles, users, tokens and permissions are created and refused as in the recordings', async () => {
-  const sim = await startTestSim({ port: 0, seed: 1 })
+  const sim = await startTestSim({ port: 0, seed: 1, grant: 'administrator' })
   const player = new Player(sim)
   onTestFinished(() => {
     player.close()

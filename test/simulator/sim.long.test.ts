@@ -12,7 +12,7 @@ let sim: RunningSim
 let player: Player
 
 beforeAll(async () => {
-  sim = await startSim({ port: 0, seed: 11, speed: 200 })
+  sim = await startSim({ port: 0, seed: 11, speed: 200, grant: 'administrator' })
   player = new Player(sim)
 })
 afterAll(async () => {

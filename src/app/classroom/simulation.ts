@@ -16,7 +16,7 @@ export class StepFailed extends Error {
 
 /** Starts a simulated cluster on free ports, in the state with which a lesson begins. @throws StepFailed */
 export async function startSimulation({ scenario, steps }: StartingState): Promise<RunningSim> {
-  const sim = await startSim({ ...(await createSharedSimOptions()), scenario })
+  const sim = await startSim({ ...(await createSharedSimOptions()), scenario, grant: 'setup-with-screens' })
 
   for (const [stepIndex, step] of steps.entries()) {
     try {

@@ -7,7 +7,8 @@ import { addSimulatorOptions } from './simulator-options.ts'
 export function configure(command: Command): void {
   addSimulatorOptions(command).action(async (options: SimOptions) => {
     const { startSim } = await import('../../simulator/sim.ts')
-    const sim = await startSim(options)
+    // Other programs need other privileges than Quorum does.
+    const sim = await startSim({ ...options, grant: 'administrator' })
     const { endpoints, token, root, fingerprints, control } = sim
     console.log(JSON.stringify({ endpoints, token, root, fingerprints, control }))
     runUntilSignal(sim)

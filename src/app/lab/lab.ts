@@ -80,7 +80,7 @@ export async function runLab(options: LabOptions): Promise<{ close(): Promise<vo
   mkdirSync(folder, { recursive: true, mode: 0o700 })
 
   const redis = environment.redis ? undefined : await startPrivateRedis({ dir: folder, kind: 'lab' })
-  const sim = await startSim(options.simulator)
+  const sim = await startSim({ ...options.simulator, grant: 'setup-with-screens' })
   for (const node of sim.cluster.nodes) node.updates = nextUpdates(sim.cluster, node)
   const ups = await startUps(sim.cluster, battery)
 

@@ -43,6 +43,7 @@ async function openSite(options: SimOptions = {}) {
   onTestFinished(() => sim.close().then(() => rmSync(folder, { recursive: true })))
   const { access } = sim.cluster.nodes[0]!.config
   access.users.delete('quorum@pve')
+  access.roles.delete('Quorum')
   access.roles.delete('QuorumLogs')
   access.acl = []
   const env = { QUORUM_CONFIG: join(folder, 'quorum.yaml'), QUORUM_DATA: join(folder, 'data') }

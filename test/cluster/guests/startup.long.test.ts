@@ -83,10 +83,10 @@ test('a role that is limited to pools cannot delay the guests of others', async 
 })
 
 test('Proxmox asks for Sys.Modify for a VM, and not for a container', async () => {
-  const grant = config().access.acl.find(({ ugid, roleid }) => ugid === 'quorum@pve' && roleid === 'Administrator')!
+  const grant = config().access.acl.find(({ ugid, roleid }) => ugid === 'quorum@pve' && roleid === 'Quorum')!
   grant.roleid = 'PVEAdmin'
   onTestFinished(() => {
-    grant.roleid = 'Administrator'
+    grant.roleid = 'Quorum'
   })
 
   await expect(carryOut('vm set web1 startup:2')).rejects.toThrow('Sys.Modify')

@@ -118,7 +118,7 @@ describe.each(['9.2', '8.4'] as const)('on Proxmox VE %s', (pve) => {
   })
 
   test('no guest is asked for its configuration', async () => {
-    const guestConfig = vi.spyOn(harness.proxmox, 'guestConfig')
+    const guestConfig = vi.spyOn(harness.reader, 'guestConfig')
     await harness.say('capacity memory:4G')
     expect(guestConfig).not.toHaveBeenCalled()
   })

@@ -22,6 +22,7 @@ beforeAll(async () => {
   closers.push(() => installation.close())
   const { access } = installation.sim.cluster.nodes[0]!.config
   access.users.delete('quorum@pve')
+  access.roles.delete('Quorum')
   access.roles.delete('QuorumLogs')
   access.acl = []
   shell = new Shell(installation.sim)

@@ -32,7 +32,8 @@ export function useCluster(): void {
     folder = await mkdtemp(join(tmpdir(), 'quorum-doctor-'))
     ;[redis, sim] = await Promise.all([
       startPrivateRedis({ dir: folder, kind: 'test' }),
-      startSim({ port: 0, seed: 1 }),
+      // The tests create the role Quorum themselves, each with other privileges.
+      startSim({ port: 0, seed: 1, grant: 'administrator' }),
     ])
     connection = connect(parseRedisUrl(redis.url)!, 'queue', () => {})
     await writeFile(join(folder, 'ca.pem'), sim.ca)

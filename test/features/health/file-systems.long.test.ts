@@ -176,7 +176,7 @@ describe('coverage', () => {
     addVmWithAgent(sim, 100)
     const { roles, acl } = configOf(sim).access
     roles.set('Narrow', new Set(['Sys.Audit', 'VM.Audit', 'Datastore.Audit']))
-    acl.find(({ ugid }) => ugid === 'quorum@pve')!.roleid = 'Narrow'
+    for (const entry of acl) entry.roleid = 'Narrow'
 
     expect(linesOf(await health('health filesystems'))).toEqual([
       'app100 (100): the token lacks VM.GuestAgent.Audit. See `/pve doctor`',

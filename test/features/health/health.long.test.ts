@@ -252,7 +252,7 @@ describe('what cannot be read', () => {
     addSoundVm(sim, 100)
     const { roles, acl } = configOf(sim).access
     roles.set('Narrow', new Set(held))
-    acl.find(({ ugid }) => ugid === 'quorum@pve')!.roleid = 'Narrow'
+    for (const entry of acl) entry.roleid = 'Narrow'
     const card = await health()
     expect(linesOf(card).join()).toContain(`the token lacks ${missing}`)
     expect(card.state).toBe('info')

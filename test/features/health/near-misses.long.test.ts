@@ -140,7 +140,7 @@ describe('backup jobs', () => {
     replaceJobs(sim, { pool: 'own' })
     const { roles, acl } = configOf(sim).access
     roles.set('Narrow', new Set(['Sys.Audit', 'VM.Audit', 'Datastore.Audit', 'Datastore.Allocate']))
-    acl.find(({ ugid }) => ugid === 'quorum@pve')!.roleid = 'Narrow'
+    for (const entry of acl) entry.roleid = 'Narrow'
     expect(linesOf(await health('health backups'))).toEqual([expect.stringContaining('lacks Pool.Audit')])
   })
 

@@ -65,7 +65,7 @@ test('a worker that is killed at each step leaves no copy, and the originals unt
 })
 
 test('a schedule runs through the real bot and worker, and a copy that was left is deleted later', async () => {
-  const installation = await TestInstallation.start({ speed: 50 })
+  const installation = await TestInstallation.start({ speed: 50, grant: 'setup-with-screens' })
   onTestFinished(() => installation.close())
   const { cluster } = installation.sim
   addVm(cluster, 200, 'web')

@@ -17,7 +17,7 @@ import { MemoryRestoreTests } from './memory-restore-tests.ts'
 
 /** A cluster whose clock moves only while a job waits, with the VM 100 `web` and its backup. */
 async function open(keys: Record<string, string | number> = {}) {
-  const harness = await CommandHarness.open({ speed: 0 })
+  const harness = await CommandHarness.open({ speed: 0, grant: 'setup-with-screens' })
   onTestFinished(() => harness.close())
   const site = new Site(harness)
 

@@ -14,7 +14,7 @@ const labelsOf = ({ actions = [] }: { actions?: { label: string }[] }) => action
 const keysSent = () => writes.filter((path) => path.endsWith('/sendkey'))
 
 beforeAll(async () => {
-  harness = await CommandHarness.open({ speed: 1 })
+  harness = await CommandHarness.open({ speed: 1, grant: 'setup-with-screens' })
   const { cluster } = harness.sim
   const guests = {
     web1: {},

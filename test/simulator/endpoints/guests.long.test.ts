@@ -14,7 +14,7 @@ const GIB = 1024 ** 3
 
 let lab: Caller
 beforeEach(async () => {
-  lab = new Caller(await startTestSim({ port: 0, seed: 11, speed: 400 }))
+  lab = new Caller(await startTestSim({ port: 0, seed: 11, speed: 400, grant: 'administrator' }))
 })
 afterEach(() => lab.close())
 
@@ -480,7 +480,7 @@ describe('older releases', () => {
     ['9.2', 'text', 'task'],
   ] as const)('%s shows descriptions and grows disks in its own way', async (pve, description, grown) => {
     await lab.close()
-    lab = new Caller(await startTestSim({ pve, port: 0, seed: 11, speed: 400 }))
+    lab = new Caller(await startTestSim({ pve, port: 0, seed: 11, speed: 400, grant: 'administrator' }))
     await create({ vmid: 100, scsi0: 'Storage:8', description: 'text' })
     expect((await lab.call('GET', vm(100, '/config'))).data).toMatchObject({ description })
     const { data } = await lab.call('PUT', vm(100, '/resize'), { disk: 'scsi0', size: '+1G' })

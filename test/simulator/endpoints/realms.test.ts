@@ -11,7 +11,7 @@ const bind = { bind_dn: 'cn=reader,dc=lab,dc=test', password: 'read-only-1' }
 const access = () => lab.sim.cluster.nodes[0]!.config.access
 
 beforeAll(async () => {
-  lab = new Caller(await startTestSim({ port: 0, seed: 5, speed: 500 }))
+  lab = new Caller(await startTestSim({ port: 0, seed: 5, speed: 500, grant: 'administrator' }))
 })
 afterAll(() => lab.close())
 

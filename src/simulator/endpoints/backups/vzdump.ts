@@ -5,6 +5,7 @@
  * vzdump is Proxmox's backup tool. Only the log says which guest failed. Guests of other nodes are skipped, and if none
  * is left the call answers `OK` instead of a task id. vzdump-guest.ts backs up each guest; old backups are not pruned.
  */
+
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { logTime } from '../../logs/local-time.ts'
@@ -12,6 +13,7 @@ import { guestsOn } from '../../model/guests.ts'
 import type { Context, Routes } from '../../requests/router.ts'
 import { formatDuration, type TaskHandle } from '../../system/tasks.ts'
 import { activate, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
+import { checkVolumeAccess } from '../storage/volume-rights.ts'
 import { backUpGuest } from './vzdump-guest.ts'
 
 export const routes: Routes = {
@@ -44,10 +46,7 @@ export const routes: Routes = {
 /** The configuration file in a backup: the description as comments, the sorted keys, then the raw LXC lines. */
 function extractConfig(ctx: Context): string {
   const { entry, volume } = requireVolume(ctx, ctx.str('volume'))
-  if (!ctx.can(`/storage/${entry.storage}`, 'Datastore.Allocate')) {
-    ctx.check(`/storage/${entry.storage}`, 'Datastore.AllocateSpace')
-    ctx.check(`/vms/${volume.vmid}`, 'VM.Backup')
-  }
+  checkVolumeAccess(ctx, entry.storage, volume)
 
   const { description, lxc, ...keys } = volume.archived ?? {}
   const splitLines = (text: string | number | undefined): string[] => text?.toString().trimEnd().split('\n') ?? []

@@ -5,6 +5,7 @@
  * check whether a guest still uses the volume; only a protected backup and the base of linked clones are refused.
  * Listing a Ceph pool that has too few copies hangs for 30 s and then fails.
  */
+
 import { badParams, fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { GIB, KIB, MIB } from '../../base/sizes.ts'
@@ -15,6 +16,7 @@ import { findTask } from '../../system/tasks.ts'
 import { activate, findVolume, requireEnabledStorage, splitVolid, withStorageLock } from './storage-access.ts'
 import { getLayout, parseVolumeName, stripBaseImage, type VolumeName, volumePath } from './storage-types.ts'
 import { createVolume, freeVolume } from './storage-volumes.ts'
+import { checkVolumeAccess, filterVisibleVolumes } from './volume-rights.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/storage/{storage}/content': list,
@@ -33,18 +35,12 @@ async function list(ctx: Context): Promise<Json> {
   if (findBacking(ctx.sim, ctx.node, entry)?.condition === 'stalled') await ctx.worker.sleep(PROXY_TIMEOUT_SECONDS)
 
   const { volumes } = activate(ctx, entry)
-  return volumes
+  return filterVisibleVolumes(ctx, entry.storage, volumes)
     .filter((volume) => (content === undefined ? isListed(entry, volume) : volume.content === content))
     .filter((volume) => vmid === undefined || volume.vmid === vmid)
-    .filter((volume) => volume.content !== 'backup' || canSeeBackup(ctx, entry, volume))
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .map((volume) => showVolume(entry, volume))
 }
-
-/** An auditor gets a list without backups, and no error. */
-const canSeeBackup = (ctx: Context, { storage }: StorageEntry, { vmid }: Volume) =>
-  ctx.can(`/storage/${storage}`, 'Datastore.Allocate') ||
-  (ctx.can(`/storage/${storage}`, 'Datastore.AllocateSpace') && ctx.can(`/vms/${vmid}`, 'VM.Backup'))
 
 const isListed = (entry: StorageEntry, { content }: Volume) =>
   entry.content.includes(content) || (getLayout(entry) === 'iscsi' && content === 'images')
@@ -88,16 +84,9 @@ function readTarget(ctx: Context): Target {
   return { entry, name, volid, ...parseVolumeName(entry, name) }
 }
 
-function checkAccess(ctx: Context, { entry, vmid, content }: Target) {
-  const path = `/storage/${entry.storage}`
-  if (ctx.can(path, 'Datastore.Allocate')) return
-  if (vmid === undefined) return ctx.checkAny(path, 'Datastore.AllocateSpace', 'Datastore.Audit')
-  ctx.check(`/vms/${vmid}`, content === 'backup' ? 'VM.Backup' : 'VM.Config.Disk')
-}
-
 function read(ctx: Context): Json {
   const target = readTarget(ctx)
-  checkAccess(ctx, target)
+  checkVolumeAccess(ctx, target.entry.storage, target)
   const volume = findVolume(ctx, target.volid)?.volume
   if (!volume) throw fail(`volume_size_info on '${target.volid}' failed - no format`)
 
@@ -139,7 +128,7 @@ async function create(ctx: Context): Promise<Json> {
 async function remove(ctx: Context): Promise<Json> {
   const target = readTarget(ctx)
   const { entry, vmid, content } = target
-  if (content === 'backup') checkAccess(ctx, target)
+  if (content === 'backup') checkVolumeAccess(ctx, target.entry.storage, target)
   else ctx.check(`/storage/${entry.storage}`, 'Datastore.Allocate')
 
   const id = vmid === undefined ? entry.storage : `${vmid}@${entry.storage}`
@@ -185,7 +174,7 @@ async function endsWithinDelay(ctx: Context, upid: string): Promise<boolean> {
 
 function updateAttributes(ctx: Context): null {
   const target = readTarget(ctx)
-  checkAccess(ctx, target)
+  checkVolumeAccess(ctx, target.entry.storage, target)
   const volume = findVolume(ctx, target.volid)?.volume
   if (!volume) throw fail(`volume '${target.volid}' does not exist`)
   if (target.content !== 'backup') {

@@ -90,7 +90,7 @@ describe('on battery', () => {
     const waiting = until(async () => harness.outbox.findCardAfter(cardCount), 'the card that waits')
     const resources = () =>
       waiting.then(() => Promise.reject(new Unavailable('proxmox-slow', { service: 'Proxmox main' })))
-    harness.services.clusters.get = () => ({ ...harness.proxmox, resources })
+    harness.services.clusters.get = () => ({ ...harness.reader, resources })
 
     const card = await harness.say('status')
     expect(card).toMatchObject({ title: cutTitle, error: { code: 'proxmox-slow' } })
