@@ -34,7 +34,35 @@ const addPartitions = setDiskOfPve2({ used: 'partitions' })
 const losePve3: Change = (site) => site.powerOff(3)
 const emptyPve3: Change = ({ config }) => config.guests.delete(100)
 
+/** Stands for the person who pastes the line that destroys osd.2. */
+const destroyStoppedOsd: Change = (site) => {
+  site.beforeStep.set('destroy', () => site.config.ceph!.osds.splice(2, 1))
+}
+
+/** An array shows one LUN to pve2 and pve3. */
+const mapLun: Change = (site) => {
+  for (const number of [2, 3]) insertDisk(site.cluster, site.node(number), '/dev/sdd').serial = 'LUN'
+}
+
+const mapLunByTwoPaths: Change = (site) => {
+  for (const devpath of ['/dev/sdd', '/dev/sde']) insertDisk(site.cluster, site.node(3), devpath).serial = 'LUN'
+}
+
 export const cephCases: GuardCase[] = [
+  { code: 'ceph-disk-unsuited', line: 'ceph setup nodes:pve3 disks:sdd', given: inTurn(threeOsds, mapLun) },
+  { code: 'ceph-disk-unsuited', line: 'ceph setup disks:pve3:sdd', given: inTurn(threeOsds, mapLunByTwoPaths) },
+  {
+    code: 'ceph-disk-no-serial',
+    line: 'ceph setup disks:sdb wipe:yes',
+    given: setDiskOfPve2({ used: 'partitions', serial: 'unknown' }),
+  },
+  {
+    code: 'ceph-no-new-disk',
+    line: replace,
+    given: inTurn(threeOsds, destroyStoppedOsd),
+    meanwhile: mapLun,
+    atStep: 'insert',
+  },
   { code: 'ceph-disk-has-data', line: 'ceph setup disks:sdb', given: addPartitions },
   { code: 'ceph-disk-has-data', line: 'ceph setup disks:sdb', meanwhile: addPartitions },
   { code: 'ceph-wipe-unnamed', line: 'ceph setup wipe:yes' },

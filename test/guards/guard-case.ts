@@ -48,6 +48,8 @@ export class Site {
   readonly writes: string[] = []
   /** Takes the place of ADDRESS in the line. */
   hostAddress = ''
+  /** What happens as expected before a step of the job, by the name of the step. */
+  readonly beforeStep = new Map<string, () => unknown>()
   readonly #rewrites: [path: RegExp, rewrite: (data: never) => unknown][] = []
 
   constructor(harness: CommandHarness) {
@@ -103,8 +105,7 @@ export const inTurn =
     for (const change of changes) await change(site)
   }
 
-export async function expectRefusal(guard: GuardCase): Promise<void> {
-  const { code, line, scenario = 'cluster', given, beforeConfirm, meanwhile, mayWrite } = guard
+export async function openSite(scenario: Scenario): Promise<Site> {
   const harness = await CommandHarness.open({ scenario, speed: 0 })
   connectInProcess(harness)
   onTestFinished(() => harness.close())
@@ -112,15 +113,26 @@ export async function expectRefusal(guard: GuardCase): Promise<void> {
 
   const site = new Site(harness)
   if (scenario === 'cluster') site.addVm()
+  return site
+}
+
+/** Confirms and approves a plan, as far as it needs that, and returns its job. */
+export async function approve({ harness }: Site, card: Awaited<ReturnType<CommandHarness['say']>>): Promise<Enqueued> {
+  expect(card.error).toBeUndefined()
+  if (harness.enqueued.length === 0) await harness.click(card.key, 'confirm', 'admin')
+  if (harness.enqueued.length === 0) await harness.click(card.key, 'approve', 'approver')
+  return harness.enqueued[0]!
+}
+
+export async function expectRefusal(guard: GuardCase): Promise<void> {
+  const { code, line, scenario = 'cluster', given, beforeConfirm, meanwhile, mayWrite } = guard
+  const site = await openSite(scenario)
+  const { harness } = site
   await given?.(site)
   const card = await harness.say(line.replace('ADDRESS', site.hostAddress), 'admin')
 
   if (meanwhile) {
-    expect(card.error).toBeUndefined()
-    if (harness.enqueued.length === 0) await harness.click(card.key, 'confirm', 'admin')
-    if (harness.enqueued.length === 0) await harness.click(card.key, 'approve', 'approver')
-
-    expect(await runToRefusal(site, harness.enqueued[0]!, guard)).toBe(code)
+    expect(await runJob(site, await approve(site, card), guard)).toBe(code)
     expect(site.writes.filter((call) => !mayWrite?.test(call))).toEqual([])
     return
   }
@@ -140,7 +152,12 @@ export async function expectRefusal(guard: GuardCase): Promise<void> {
 const readsPerWait = 3
 const secondsBetweenReads = 20
 
-async function runToRefusal(site: Site, job: Enqueued, { meanwhile, atStep }: GuardCase): Promise<string> {
+/** Returns the code with which the job is refused, or says that it has finished. */
+export async function runJob(
+  site: Site,
+  job: Enqueued,
+  { meanwhile, atStep }: Partial<GuardCase> = {},
+): Promise<string> {
   const { harness } = site
   let hasChanged = false
   async function changeOnce(): Promise<void> {
@@ -156,7 +173,10 @@ async function runToRefusal(site: Site, job: Enqueued, { meanwhile, atStep }: Gu
     proxmox,
     strings: strings.en,
     signal: new AbortController().signal,
-    startTaskOnce: (_name, { send }) => send(),
+    async startTaskOnce(name, { send }) {
+      if (name === atStep) await changeOnce()
+      return send()
+    },
     async applyOnce(_name, { isDone, send }) {
       if (await isDone()) return 'there'
       await send()
@@ -168,6 +188,7 @@ async function runToRefusal(site: Site, job: Enqueued, { meanwhile, atStep }: Gu
     },
     async runStep(step, work) {
       const name = typeof step === 'string' ? step : step.name
+      site.beforeStep.get(name)?.()
       if (name === atStep) await changeOnce()
       return work()
     },

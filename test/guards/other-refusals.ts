@@ -31,7 +31,7 @@ export const guardsByQuickTest: Record<string, string[]> = {
 
 /** These report a failure, or end a wait that has lasted too long. */
 const results = codes(`
-  all-failed apt-disconnected apt-locked apt-unfinished ceph-no-new-disk ceph-no-result chrony-not-running
+  all-failed apt-disconnected apt-locked apt-unfinished ceph-no-result chrony-not-running
   cluster-fell-silent create-failed create-no-quorum device-failed frozen-again guests-still-run ha-not-saved in-error
   join-half-done join-no-vote join-without-certificate move-failed network-not-so network-still-pending never-back
   no-quorum-yet node-not-saved node-without-api none-returned not-back not-rescued not-there-after not-woken

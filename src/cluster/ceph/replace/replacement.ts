@@ -11,21 +11,12 @@ import { z } from 'zod'
 import { UserError } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { Language } from '../../../core/language.ts'
-import { requestEach } from '../../../core/parallel.ts'
 import { formatSize } from '../../../core/values/args.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import { type CephOsd, isLocated, type LocatedOsd } from '../../../proxmox/replies/ceph.ts'
 import { chooseCephNode, readCeph } from '../read.ts'
-import {
-  ChosenDisk,
-  type Disk,
-  describeDisk,
-  findDisks,
-  markSharedDisks,
-  readDisks,
-  requireEmpty,
-} from '../setup/disks.ts'
+import { ChosenDisk, type Disk, describeDisk, findDisks, readClusterDisks, requireEmpty } from '../setup/disks.ts'
 import { osdSizeBytes } from '../setup/sizing.ts'
 import { chooseMethod, methods, readOsdFacts, requirePoolsOn } from './safety.ts'
 
@@ -70,8 +61,8 @@ export async function planReplacement(
   const flag = (await proxmox.cephFlags(options)).find((name) => pausingFlags.includes(name))
   if (flag) throw new UserError('ceph-recovery-paused', { flag })
 
-  const allDisks = await requestEach(onlineNodes, (node) => readDisks(proxmox, node, options))
-  const disks = markSharedDisks(allDisks.flat()).filter(({ node }) => node === osd.node)
+  const allDisks = await readClusterDisks(proxmox, onlineNodes, options)
+  const disks = allDisks.filter(({ node }) => node === osd.node)
   const oldDisk = disks.find(({ osdIds }) => osdIds.includes(osd.id))
   if (oldDisk && oldDisk.osdIds.length > 1)
     throw new UserError('ceph-disk-has-osds', { disk: describeDisk(oldDisk), node: osd.node })

@@ -8,14 +8,25 @@
  * After a crash, `markOut` sends nothing if the OSD is out already, and `stopOsd` finds the task that it has started.
  * The waits keep no state, so an unfinished one starts again with its whole timeout.
  */
+
 import { UserError } from '../../../core/errors.ts'
+import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { shellLine } from '../../../core/shell.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import type { CephOsd, LocatedOsd } from '../../../proxmox/replies/ceph.ts'
 import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'
 import { isSafeLoss, readCephLoss } from '../loss.ts'
 import { describeRedundancy, hasPgState, judgeRedundancy } from '../redundancy.ts'
-import { ChosenDisk, describeDisk, hasUniqueSerial, isSameDisk, readDisks, rereadDisk } from '../setup/disks.ts'
+import {
+  ChosenDisk,
+  type Disk,
+  describeDisk,
+  hasUniqueSerial,
+  isSameDisk,
+  readClusterDisks,
+  readDisks,
+  rereadDisk,
+} from '../setup/disks.ts'
 import { createOsd } from '../setup/osds.ts'
 import { type PastedTask, runPastedTask, runRootTask } from '../setup/root-task.ts'
 import { areAllPgs, readStatus, type StepContext, startTimeoutMs, waitFor } from '../setup/wait.ts'
@@ -211,12 +222,18 @@ export async function waitForNewDisk(context: Context): Promise<ChosenDisk> {
   // A reboot can rename the disks, so the serial number decides where there is one.
   const isKnown = (disk: ChosenDisk): boolean =>
     knownDisks.some((known) => isSameDisk(known, disk) || (hasUniqueSerial(disk) && known.serial === disk.serial))
+  const isNewSpare = (disk: Disk): boolean =>
+    disk.node === node && isSuitedSpare(disk, context.payload) && !isKnown(disk)
 
   const newDisk = await waitFor(context, weekMs, async () => {
     const status = await readStatus(context.proxmox, node)
     if (status) await showRedundancy(context, status)
     const disks = await readDisks(context.proxmox, node)
-    return disks.find((disk) => isSuitedSpare(disk, context.payload) && !isKnown(disk))
+    if (!disks.some(isNewSpare)) return undefined
+
+    // A LUN that was mapped to the nodes meanwhile looks like an inserted disk.
+    const { members } = await context.proxmox.clusterStatus()
+    return (await readClusterDisks(context.proxmox, listUpNodes(members))).find(isNewSpare)
   })
   if (!newDisk) throw new UserError('ceph-no-new-disk', toErrorValues(context.payload))
   return ChosenDisk.parse(newDisk)

@@ -7,8 +7,10 @@
  * A name such as /dev/sdb can belong to another disk after a reboot or a swap. So a confirmed disk is identified by its
  * name, serial number and size together, and `rereadDisk` checks all three before a job touches it.
  */
+
 import { z } from 'zod'
 import { UserError } from '../../../core/errors.ts'
+import { requestEach } from '../../../core/parallel.ts'
 import { formatSize } from '../../../core/values/args.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
@@ -82,12 +84,28 @@ function classifyDisk(disk: DiskRow, partitions: DiskRow[]): DiskState {
 /** Virtual disks have the name of their slot as a serial number, or a counter that starts again in each VM. */
 export const hasUniqueSerial = ({ serial }: ChosenDisk): boolean => !/^(?:unknown$|drive-|QM0)/.test(serial)
 
-/** A LUN of a SAS or Fibre Channel array looks like a local disk, but has the same serial number on several nodes. */
-export function markSharedDisks(disks: Disk[]): Disk[] {
+/**
+ * A LUN of a SAS or Fibre Channel array looks like a local disk, but its serial number appears on several nodes, or
+ * once for each path to it. Proxmox itself leaves the LUNs of iSCSI out of the list.
+ */
+function isOtherPathTo(disk: Disk, other: Disk): boolean {
+  if (!hasUniqueSerial(disk) || other.serial !== disk.serial) return false
+  if (other.node !== disk.node) return true
+
+  // The namespaces of an NVMe drive are separate disks with one serial number.
+  return other.devpath !== disk.devpath && other.sizeBytes === disk.sizeBytes && disk.type !== 'nvme'
+}
+
+/** The disks of these nodes. Only a comparison of all nodes that are online shows which disks are `shared`. */
+export async function readClusterDisks(
+  proxmox: Proxmox,
+  onlineNodes: readonly string[],
+  options: CallOptions = {},
+): Promise<Disk[]> {
+  const disks = (await requestEach(onlineNodes, (node) => readDisks(proxmox, node, options))).flat()
   return disks.map((disk) => {
     const isCandidate = disk.state === 'empty' || disk.state === 'has-data'
-    const isShared =
-      hasUniqueSerial(disk) && disks.some(({ node, serial }) => node !== disk.node && serial === disk.serial)
+    const isShared = disks.some((other) => isOtherPathTo(disk, other))
     return isCandidate && isShared ? { ...disk, state: 'shared' } : disk
   })
 }
@@ -121,6 +139,13 @@ export function requireEmpty(disk: Disk): void {
   if (disk.state === 'has-data') throw new UserError('ceph-disk-has-data', values)
   if (disk.state === 'in-use' || disk.state === 'osd') throw new UserError('ceph-disk-in-use', values)
   throw new UserError('ceph-disk-unsuited', values)
+}
+
+/** @throws UserError unless the disk is empty, or has data and can be told from one that takes its name later */
+export function requireWipeable(disk: Disk): void {
+  if (disk.state !== 'has-data') requireEmpty(disk)
+  else if (disk.serial === 'unknown')
+    throw new UserError('ceph-disk-no-serial', { node: disk.node, disk: describeDisk(disk) })
 }
 
 /**

@@ -13,7 +13,7 @@ import { z } from 'zod'
 import { UserError } from '../../../core/errors.ts'
 import type { StorageConfig } from '../../../proxmox/port.ts'
 import { isInNetwork, networkOf } from '../../hosts/ipv4.ts'
-import { ChosenDisk, type Disk, findDisks, requireEmpty } from './disks.ts'
+import { ChosenDisk, type Disk, findDisks, requireEmpty, requireWipeable } from './disks.ts'
 import type { Survey, SurveyedNode } from './survey.ts'
 
 /** The size of the pool. It is also the number of monitors and managers, and the least number of nodes. */
@@ -112,8 +112,8 @@ export function chooseDisks({ disks, osds }: Survey, request: SetupRequest): Dis
   const chosenDisks = disks.filter((disk) => namedDisks.includes(disk) && !isOsd(disk))
 
   for (const disk of chosenDisks) {
-    const willBeWiped = disk.hasData && request.mayWipe
-    if (!willBeWiped) requireEmpty(disk)
+    if (request.mayWipe) requireWipeable(disk)
+    else requireEmpty(disk)
   }
   return chosenDisks
 }

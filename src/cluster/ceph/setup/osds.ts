@@ -9,7 +9,7 @@
  */
 import type { Permission } from '../../../core/permissions.ts'
 import { shellLine } from '../../../core/shell.ts'
-import { type ChosenDisk, deviceName, requireEmpty, rereadDisk } from './disks.ts'
+import { type ChosenDisk, deviceName, requireEmpty, requireWipeable, rereadDisk } from './disks.ts'
 import { runRootTask } from './root-task.ts'
 import type { StepContext } from './wait.ts'
 
@@ -33,10 +33,7 @@ export function wipeDisk(context: StepContext<'wipe'>, disk: ChosenDisk, iterati
     type: 'wipedisk',
     id: deviceName(disk),
     shellLine: wipeLine(disk),
-    async check(): Promise<void> {
-      const currentDisk = await rereadDisk(context.proxmox, disk)
-      if (currentDisk.state !== 'has-data') requireEmpty(currentDisk)
-    },
+    check: async () => requireWipeable(await rereadDisk(context.proxmox, disk)),
     send: (root) => root.wipeDisk(disk.node, disk.devpath),
     hasBegun: isEmpty,
     isDone: isEmpty,

@@ -6,7 +6,9 @@
  * So the existing parts are read in stages: the configuration only once Ceph is initialized, the daemons only once a
  * monitor runs, and the OSDs (the daemons of the disks) and pools only if the status does not show that there are none.
  */
+
 import { UserError } from '../../../core/errors.ts'
+import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../../core/guests/find.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
@@ -21,7 +23,7 @@ import {
 } from '../../../proxmox/replies/ceph.ts'
 import type { CephState } from '../../../proxmox/replies/ceph-status.ts'
 import { isPlainLayout, readLayout } from '../placement.ts'
-import { type Disk, markSharedDisks, readDisks } from './disks.ts'
+import { type Disk, readClusterDisks } from './disks.ts'
 import { readStatus } from './wait.ts'
 
 export interface SurveyedNode {
@@ -78,23 +80,21 @@ export async function readSurvey(
   const offlineMember = members.find(({ online }) => !online)
   if (offlineMember) throw new UserError('ceph-node-offline', { node: offlineMember.name })
 
-  const nodes = await requestEach(members.map(({ name }) => name).sort(), async (name) => {
+  const nodesReading = requestEach(members.map(({ name }) => name).sort(), async (name) => {
     // Node.js warns about a signal with too many listeners.
     const options = { signal: AbortSignal.any([signal]) }
-    const [ceph, addresses, cards, host, disks] = await Promise.all([
+    const [ceph, addresses, cards, host] = await Promise.all([
       proxmox.cephState(name, options),
       proxmox.addresses(name, options),
       // Older versions of Proxmox show the cards only with Sys.Modify.
       bestEffort(proxmox.hostCards(name, options), 'the speed is then unknown', []),
       proxmox.hostStatus(name, options),
-      readDisks(proxmox, name, options),
     ])
 
     const runningGuests = guests.filter((guest) => guest.node === name && guest.status === 'running')
     return {
       name,
       addresses,
-      disks,
       cephState: ceph.state,
       cardNames: cards.filter(({ isNetwork }) => isNetwork).map((card) => card.name),
       memoryBytes: host.memory,
@@ -102,12 +102,15 @@ export async function readSurvey(
     }
   })
 
+  const disksReading = readClusterDisks(proxmox, listUpNodes(status.members).sort(), { signal })
+  const [nodes, disks] = await Promise.all([nodesReading, disksReading])
+
   const memberNames = status.members.map(({ name }) => name)
   return {
     ...(await readExistingCeph(proxmox, nodes, memberNames, { signal })),
     nodes,
     storages,
-    disks: markSharedDisks(nodes.flatMap(({ disks }) => disks)),
+    disks: disks.filter(({ node }) => members.some(({ name }) => name === node)),
     corosyncAddresses: corosync.flatMap(({ links }) => links),
   }
 }

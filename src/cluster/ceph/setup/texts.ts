@@ -26,7 +26,7 @@ export const cephSetupEn = {
     failing: 'unsuited: failing or worn out',
     usb: 'unsuited: USB',
     small: 'unsuited: under 5 GiB',
-    shared: 'unsuited: several nodes see it',
+    shared: 'unsuited: several nodes see it, or one sees it twice',
   },
   space: '{usable} with 3 copies ({raw} raw), of which Ceph reserves 5 %. Stay below {limit}.',
   recovers: 'No data is lost. Ceph restores the third copy by itself if it stores less than {size}.',
@@ -108,7 +108,7 @@ export const cephSetupEs = defineTranslation(cephSetupEn, {
     failing: 'no apto: con fallas o desgastado',
     usb: 'no apto: USB',
     small: 'no apto: menos de 5 GiB',
-    shared: 'no apto: lo ven varios nodos',
+    shared: 'no apto: lo ven varios nodos, o uno lo ve dos veces',
   },
   space: '{usable} con 3 copias ({raw} en bruto), de los que Ceph reserva el 5 %. No pases de {limit}.',
   recovers: 'No se pierden datos. Ceph repone la tercera copia por sí solo si guarda menos de {size}.',
@@ -197,6 +197,10 @@ export const cephSetupErrorsEn = {
   'ceph-disk-unsuited': { says: 'Disk {disk} on {node} is not suited for Ceph. The plan says why.', hint: 'ceph plan' },
   'ceph-disk-changed': {
     says: 'Disk {disk} on {node} differs from the confirmed plan, so the job stopped.',
+    hint: 'ceph plan',
+  },
+  'ceph-disk-no-serial': {
+    says: 'Disk {disk} on {node} has data and no serial number, so another disk could be mistaken for it. Wipe it in Proxmox, under "Disks".',
     hint: 'ceph plan',
   },
   'ceph-wipe-unnamed': {
@@ -306,6 +310,8 @@ export const cephSetupErrorsEs = translateErrors(cephSetupErrorsEn, {
   },
   'ceph-disk-unsuited': 'El disco {disk} de {node} no es apto para Ceph. El plan dice por qué.',
   'ceph-disk-changed': 'El disco {disk} de {node} no coincide con el plan confirmado, así que el trabajo se detuvo.',
+  'ceph-disk-no-serial':
+    'El disco {disk} de {node} tiene datos y no tiene número de serie, así que podría confundirse con otro. Bórralo en Proxmox, en «Disks».',
   'ceph-wipe-unnamed': 'Solo se borran los discos que nombras, como en disks:pve1:sdb,pve2:sdb,pve3:sdb.',
   'ceph-bad-network': '«{given}» no es una red IPv4 como 10.10.0.0/24.',
   'ceph-other-network': 'Ceph ya usa la red {network}. Cambiarla dejaría incomunicados a sus monitores.',
