@@ -9,6 +9,7 @@
  * (workers/backups/backup-overwrite.ts) cannot be undone: Proxmox deletes the old disks before it restores, so the plan
  * checks first that this backup really belongs to this guest.
  */
+
 import { z } from 'zod'
 import { backupId } from '../../src/cluster/backups/backups.ts'
 import { restoreLine } from '../../src/cluster/backups/restore.ts'
@@ -23,9 +24,12 @@ import {
 } from '../../src/cluster/backups/restore-plan.ts'
 import { isOnOneStorage } from '../../src/cluster/backups/restore-storage.ts'
 import { ChosenDay } from '../../src/cluster/guests/chosen-day.ts'
+import type { VolumeDrive } from '../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { chooseStorage } from '../../src/cluster/guests/create/choose-storage.ts'
 import { refuseTakenVmid } from '../../src/cluster/guests/create/create-guest.ts'
+import { ownerInName } from '../../src/cluster/guests/disks/disk-facts.ts'
+import { checkOtherUsers } from '../../src/cluster/guests/disks/shared-disks.ts'
 import { type GuestFacts, guestTitle, refuseRunning } from '../../src/cluster/guests/guest.ts'
 import { planGuestJob, readUnlockedGuest, warnOfNamesakes } from '../../src/cluster/guests/guest-command.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
@@ -197,6 +201,7 @@ async function planOverwrite(context: Context, plan: RestorePlan, method: Restor
   const warnings = [translate('lost', { time: timestampMarkup(plan.backup.madeAt * 1000, caller) })]
   const hasMountPoints = parseConfig(facts.config).disks.some(({ key }) => key.startsWith('mp'))
   if (hasMountPoints) warnings.push(translate('mounts'))
+  warnings.push(...(await checkOtherUsers(context, facts, listReplacedDisks(plan, facts))))
 
   return planGuestJob(context, facts, backupOverwrite.job(payload), {
     fields: [...plan.fields, ...storageField(payload, plan, strings)],
@@ -204,6 +209,16 @@ async function planOverwrite(context: Context, plan: RestorePlan, method: Restor
     risk: 'destroys',
     shell: restoreLine(payload, vmid, { force: true }),
   })
+}
+
+/** Proxmox deletes only what the guest owns: every volume of a container, and those disks of a VM that the backup has. */
+function listReplacedDisks({ archived }: RestorePlan, { guest, config }: GuestFacts): VolumeDrive[] {
+  const { disks, unusedDisks } = parseConfig(config)
+  const ownDisks = [...disks, ...unusedDisks].filter(({ volid }) => (ownerInName(volid) ?? guest.vmid) === guest.vmid)
+  if (guest.kind === 'lxc') return ownDisks
+
+  const restoredDisks = parseConfig(archived).disks.filter(({ isBackedUp }) => isBackedUp)
+  return ownDisks.filter(({ key }) => restoredDisks.some((restored) => restored.key === key))
 }
 
 function refuseOtherGuest({ args, userError }: Context, plan: RestorePlan, { guest }: GuestFacts): void {

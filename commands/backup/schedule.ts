@@ -16,6 +16,7 @@ import { readAllBackups } from '../../src/cluster/backups/ownership.ts'
 import type { PlanDetails } from '../../src/cluster/guests/guest-command.ts'
 import { findNamedGuests } from '../../src/cluster/guests/ha-state.ts'
 import { filterText, listNames } from '../../src/cluster/guests/selection.ts'
+import { storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { type Answer, answer, defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
@@ -51,6 +52,8 @@ const text = defineTexts({
       except: 'except {vmids}',
       disabled: 'disabled',
       unused: 'No guest has VMID {vmids}. The next one that gets it is backed up or excluded in its place.',
+      prunesUnchecked:
+        'Not all backups on {storage} could be checked. Those of deleted guests with the same VMIDs would be deleted too.',
       prunesEarlier: 'It also deletes the backups of deleted guests that had VMID {vmids}.',
       retention: 'Retention',
       keepsAll: 'all backups are kept; keep: sets a limit',
@@ -84,6 +87,8 @@ const text = defineTexts({
       except: 'excepto {vmids}',
       disabled: 'desactivado',
       unused: 'Ningún guest tiene el VMID {vmids}. El próximo que lo reciba se respalda o se excluye en su lugar.',
+      prunesUnchecked:
+        'No se pudieron revisar todos los respaldos de {storage}. También se eliminarían los de guests eliminados con los mismos VMID.',
       prunesEarlier: 'También elimina los respaldos de los guests eliminados que tenían el VMID {vmids}.',
       retention: 'Retención',
       keepsAll: 'se conservan todos; keep: fija un límite',
@@ -242,7 +247,7 @@ async function listJobs(context: Context, resources: Resources): Promise<Plan> {
 async function warnOfPruning(context: Context, covered: Resources, storage: string): Promise<string[]> {
   const { translate } = context
   const storages = covered.storages.filter((entry) => entry.storage === storage)
-  const { ofEarlierGuests } = await readAllBackups(context, { ...covered, storages })
+  const { ofEarlierGuests, unread, unchecked } = await readAllBackups(context, { ...covered, storages })
 
   // Proxmox prunes the backups of a VM and of a container with the same VMID separately.
   const affectedVmids = covered.guests
@@ -251,5 +256,8 @@ async function warnOfPruning(context: Context, covered: Resources, storage: stri
 
   const warnings = [translate('prunes', { storage })]
   if (affectedVmids.length > 0) warnings.push(translate('prunesEarlier', { vmids: affectedVmids.join(', ') }))
+
+  const isUnread = storages.some((entry) => unread.includes(storageLabel(entry)))
+  if (isUnread || unchecked.length > 0) warnings.push(translate('prunesUnchecked', { storage }))
   return warnings
 }

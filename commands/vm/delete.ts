@@ -7,10 +7,11 @@
  */
 
 import { z } from 'zod'
-import type { Drive } from '../../src/cluster/guests/config/drives.ts'
+import type { Drive, VolumeDrive } from '../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { readOwnership } from '../../src/cluster/guests/disks/disk-facts.ts'
 import { describeDrive } from '../../src/cluster/guests/disks/disks.ts'
+import { checkOtherUsers } from '../../src/cluster/guests/disks/shared-disks.ts'
 import {
   type GuestFacts,
   getConfirmedState,
@@ -44,7 +45,7 @@ const text = defineTexts({
       clonesUnknown: 'Storage {storage} cannot be read: linked clones on it may still need this template.',
       clickSelect: 'Select {vmid} ({name}) under node {node} in the tree on the left',
       clickMore: 'Click "More" at the top right, then "Remove"',
-      clickConfirm: 'Type {vmid}, tick "Purge from job configurations" and "Destroy unreferenced disks", and confirm',
+      clickConfirm: 'Type {vmid}, tick "Purge from job configurations", and confirm',
     },
     errors: {
       'is-running': { says: '{name} is running.', hint: 'vm stop {called}' },
@@ -72,7 +73,7 @@ const text = defineTexts({
         'No se puede leer el almacenamiento {storage}: puede tener clones enlazados que necesitan esta plantilla.',
       clickSelect: 'Selecciona {vmid} ({name}) bajo el nodo {node} en el árbol de la izquierda',
       clickMore: 'Clic en «More», arriba a la derecha, luego en «Remove»',
-      clickConfirm: 'Escribe {vmid}, marca «Purge from job configurations» y «Destroy unreferenced disks», y confirma',
+      clickConfirm: 'Escribe {vmid}, marca «Purge from job configurations» y confirma',
     },
     errors: {
       'is-running': { says: '{name} está en ejecución.', hint: 'vm stop {called}' },
@@ -125,8 +126,9 @@ export default defineCommand({
 
     const volumes = [...disks, ...unusedDisks]
     const ownerships = await requestEach(volumes, (volume) => readOwnership(context, guest, volume))
-    const selectVolumes = (ownership: (typeof ownerships)[number]): Drive[] =>
+    const selectVolumes = (ownership: (typeof ownerships)[number]): VolumeDrive[] =>
       volumes.filter((_, i) => ownerships[i] === ownership)
+    const userWarnings = await checkOtherUsers(context, facts, [...selectVolumes('own'), ...selectVolumes('unknown')])
 
     return planJob(guestDelete.job({ vmid, kind, name, digest: config.digest }), {
       title: translate('title', { guest: guestTitle(guest) }),
@@ -141,10 +143,11 @@ export default defineCommand({
       warnings: [
         translate('forGood'),
         translate('settings'),
+        ...userWarnings,
         ...unread.map((storage) => translate('clonesUnknown', { storage })),
       ],
       explain: {
-        shell: [`${tool} destroy ${vmid} --purge 1 --destroy-unreferenced-disks 1   # ${node}`],
+        shell: [`${tool} destroy ${vmid} --purge 1   # ${node}`],
         clicks: [
           translate('clickSelect', { vmid, name, node }),
           translate('clickMore'),

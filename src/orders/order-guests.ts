@@ -24,12 +24,15 @@ function listArgumentsOfKind({ path, values }: Order, kind: string, { catalogue 
   return Object.keys(values).filter((name) => name in shape && describeArg(shape[name] as z.ZodType).kind === kind)
 }
 
-function findSnapshotName(order: Order, services: DispatchServices): string | undefined {
+const SnapshotPayload = z.object({ snapshot: z.string() })
+
+/** The snapshot that the order names, or else the one that its plan has chosen. */
+function findSnapshotName(order: Order, services: DispatchServices, job?: JobRequest): string | undefined {
   // `vm snapshot` names one that does not exist yet.
   if (order.path.endsWith(' snapshot')) return undefined
 
   const [name] = listArgumentsOfKind(order, 'snapshot', services)
-  return name && order.values[name]
+  return name ? order.values[name] : SnapshotPayload.safeParse(job?.payload).data?.snapshot
 }
 
 /** The existing guests that the arguments name. */
@@ -63,7 +66,7 @@ export async function readPlannedGuests(
 ): Promise<Omit<SeenGuests, 'atSeconds'>> {
   const inPayload = listPayloadVmids(job)
   const vmids = inPayload.length > 0 ? inPayload : await readNamedVmids(order, services)
-  return { vmids, snapshot: findSnapshotName(order, services) }
+  return { vmids, snapshot: findSnapshotName(order, services, job) }
 }
 
 /** The guests of a stored job. One that an earlier release has queued has no `seen`. */

@@ -39,6 +39,20 @@ const addArray: Change = ({ config }) => {
   config.storages.get('Storage')!.options.base = lun
 }
 
+/** Gives the drive to VM 100 and to a second VM. */
+const shareDisk =
+  (scsi0: string): Change =>
+  (site) => {
+    site.addVm({ keys: { scsi0 } })
+    site.addVm({ vmid: 101, name: 'twin', keys: { scsi0 } })
+  }
+
+/** Proxmox lists only the guests that a token may audit. */
+const hideGuest =
+  (hiddenVmid: number): Change =>
+  (site) =>
+    site.rewrite(/cluster\/resources$/, (rows: { vmid?: number }[]) => rows.filter(({ vmid }) => vmid !== hiddenVmid))
+
 const guestCases: GuardCase[] = [
   { code: 'is-protected', line: 'vm delete web', given: protect },
   { code: 'under-ha', line: 'vm delete web', given: (site) => site.addHaVm() },
@@ -61,6 +75,12 @@ const guestCases: GuardCase[] = [
   {
     code: 'another-snapshot',
     line: 'vm rollback web clean',
+    given: inTurn((site) => site.addVm({ keys: { scsi0: 'local-lvm:vm-100-disk-0' } }), takeSnapshot),
+    beforeConfirm: inTurn(deleteSnapshot, takeSnapshot),
+  },
+  {
+    code: 'another-snapshot',
+    line: 'vm rollback web',
     given: inTurn((site) => site.addVm({ keys: { scsi0: 'local-lvm:vm-100-disk-0' } }), takeSnapshot),
     beforeConfirm: inTurn(deleteSnapshot, takeSnapshot),
   },
@@ -89,6 +109,19 @@ const guestCases: GuardCase[] = [
 
 const diskCases: GuardCase[] = [
   { code: 'disk-used-elsewhere', line: 'vm disk delete no-size unused0', scenario: 'odd' },
+  { code: 'disk-used-elsewhere', line: 'vm delete web', given: shareDisk('Storage:vm-100-disk-0,shared=1') },
+  {
+    code: 'disk-used-elsewhere',
+    line: 'vm delete web',
+    given: inTurn(shareDisk('Storage:vm-100-disk-1'), addUnusedDisk),
+  },
+  { code: 'disk-used-elsewhere', line: 'vm disk move web scsi0 local-lvm', given: shareDisk('Storage:vm-999-disk-0') },
+  {
+    code: 'foreign-disk',
+    line: 'vm disk move twin scsi0 local-lvm',
+    given: inTurn(shareDisk('Storage:vm-100-disk-0'), hideGuest(100)),
+  },
+  { code: 'volume-of-hidden-guest', line: 'storage delete Storage:vm-100-disk-0', given: hideGuest(100) },
   { code: 'foreign-disk', line: 'vm disk move physical-disk scsi2 vmfiles', scenario: 'odd' },
   { code: 'not-a-volume', line: 'vm disk resize physical-disk scsi1 +1G', scenario: 'odd' },
   { code: 'has-snapshots', line: 'vm disk move no-parent scsi0 Storage', scenario: 'odd' },
@@ -132,6 +165,23 @@ const backupCases: GuardCase[] = [
       ({ harness }) => harness.proxmox.guestPower({ ...web, node: 'pve1', vmid: 325 }, 'start'),
       (site) => site.wait(20),
     ),
+  },
+  {
+    code: 'guest-changed',
+    line: 'backup restore ledger overwrite:true',
+    scenario: 'odd',
+    meanwhile: (site) => site.setKeys({ scsi0: 'Storage:vm-325-disk-7' }, 325),
+    atStep: 'restore',
+  },
+  {
+    code: 'disk-used-elsewhere',
+    line: 'backup restore ledger overwrite:true',
+    scenario: 'odd',
+    given(site) {
+      const keys = { scsi0: 'Storage:vm-325-disk-7,shared=1,size=1G' }
+      site.addVm({ keys })
+      site.setKeys(keys, 325)
+    },
   },
   { code: 'vmid-taken', line: 'backup restore ledger vmid:324', scenario: 'odd' },
   {

@@ -64,13 +64,18 @@ export default defineWorker({
     const { payload, proxmox, runStep, applyOnce, strings } = context
     const { node, kind, vmid } = payload
     const guest = { node, kind, vmid }
-    const before = await runStep('read', async () => ({
-      expiresAt: parseExpiry((await proxmox.guestConfig(guest)).description),
-    }))
+    const before = await runStep('read', async () => {
+      const { description, digest } = await proxmox.guestConfig(guest)
+      return { expiresAt: parseExpiry(description), digest }
+    })
 
     await withRestoreRights(context, 'restore', async (authorized) => {
       const send = async (): Promise<string> => {
         await findSameGuest(proxmox, payload, context.job.cluster)
+        // The job may have waited for root's password or for a worker. A step of an earlier release has no digest.
+        const { digest } = await proxmox.guestConfig(guest)
+        if (before.digest !== undefined && digest !== before.digest) throw new UserError('guest-changed', { vmid })
+
         return authorized.proxmox.createGuest(node, kind, { vmid, force: true, ...restoreParams(payload) })
       }
       await runTask(authorized, 'restore', { guest, type: taskType(guest, 'restore'), send })

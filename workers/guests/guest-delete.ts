@@ -1,5 +1,6 @@
 /**
- * Deletes a stopped guest, all its disks (also unreferenced ones), and its entries in backup and replication jobs.
+ * Deletes a stopped guest, the disks in its configuration, and its entries in backup and replication jobs. Other
+ * volumes with its VMID stay: they may be those of an earlier guest, or of another cluster on the same storage.
  *
  * This cannot be undone, so the first step checks that the guest is still what a person confirmed: its configuration
  * has the same digest (hash), and HA does not manage it. It may have migrated meanwhile.
@@ -73,7 +74,7 @@ export default defineWorker({
       node,
       types: [kind === 'qemu' ? 'qmdestroy' : 'vzdestroy'],
       id: String(vmid),
-      send: () => proxmox.deleteGuest({ node, kind, vmid }, { purge: true, 'destroy-unreferenced-disks': true }),
+      send: () => proxmox.deleteGuest({ node, kind, vmid }, { purge: true, 'destroy-unreferenced-disks': false }),
     })
     await waitForTask('delete', upid)
 

@@ -5,14 +5,14 @@
  * does not check whether another guest uses the volume, so the plan reads the configurations of all guests whose nodes
  * are online. workers/guests/disk-delete.ts deletes it.
  */
+
 import { z } from 'zod'
-import { sourceOf } from '../../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { refuseDiskInSnapshot } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findUnusedDisk } from '../../../src/cluster/guests/disks/disks.ts'
+import { checkOtherUsers } from '../../../src/cluster/guests/disks/shared-disks.ts'
 import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
-import { readConfigs, withoutOfflineNodes } from '../../../src/cluster/guests/storage-users.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { UserError } from '../../../src/core/errors.ts'
 import { arg } from '../../../src/core/values/args.ts'
@@ -33,7 +33,6 @@ export default defineCommand({
         running: 'Deleting disk {disk} of {guest}',
         click: 'Under "Hardware" or "Resources" select the unused disk, then "Remove"',
         forGood: 'This cannot be undone. Backups that were made while the disk was unused do not have it.',
-        unread: 'Guests that cannot be read: {count}. One of them may use this disk too.',
       },
       errors: {
         'disk-attached': {
@@ -41,7 +40,6 @@ export default defineCommand({
           hint: 'vm disk detach {vmid} {disk}',
           button: 'Detach',
         },
-        'disk-used-elsewhere': { says: 'Guest {other} uses {volid} as {disk}.', hint: 'vm show {other}' },
       },
     },
     es: {
@@ -52,7 +50,6 @@ export default defineCommand({
         running: 'Eliminando el disco {disk} de {guest}',
         click: 'En «Hardware» o «Resources» selecciona el disco sin usar, luego «Remove»',
         forGood: 'No se puede deshacer. Los respaldos hechos mientras el disco estaba sin usar no lo incluyen.',
-        unread: 'Guests que no se pueden leer: {count}. Alguno también podría usar este disco.',
       },
       errors: {
         'disk-attached': {
@@ -60,7 +57,6 @@ export default defineCommand({
           hint: 'vm disk detach {vmid} {disk}',
           button: 'Desconectar',
         },
-        'disk-used-elsewhere': { says: 'El guest {other} usa {volid} como {disk}.', hint: 'vm show {other}' },
       },
     },
   },
@@ -73,7 +69,7 @@ export default defineCommand({
     { input: 'vm disk delete db1 scsi0', refuses: 'disk-attached' },
   ],
   async plan(context) {
-    const { args, proxmox, translate, signal, userError } = context
+    const { args, translate, userError } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, tool } = facts
     const { vmid } = guest
@@ -87,19 +83,7 @@ export default defineCommand({
     if (isProtected) throw new UserError('guest-protected', { vmid })
     await refuseDiskInSnapshot(context, guest, disk)
 
-    // People hand a disk to another guest by detaching it here and attaching it there. Proxmox would delete it all the same.
-    const others = facts.guests.filter((other) => other.vmid !== vmid)
-    const configs = await readConfigs(proxmox, withoutOfflineNodes(others, facts.nodes), signal)
-    for (const other of configs) {
-      const used = parseConfig(other.config).drives.find(
-        (drive) => drive.kind !== 'unused' && sourceOf(drive) === volid,
-      )
-      if (used) throw userError('disk-used-elsewhere', { volid, other: other.guest.vmid, disk: used.key })
-    }
-
-    const warnings = [translate('forGood')]
-    const unreadCount = others.length - configs.length
-    if (unreadCount > 0) warnings.push(translate('unread', { count: unreadCount }))
+    const warnings = [translate('forGood'), ...(await checkOtherUsers(context, facts, [disk]))]
 
     const job = diskDelete.job({ ...toGuestId(guest), disk: key, volid, digest: config.digest })
     return planGuestJob(context, facts, job, {

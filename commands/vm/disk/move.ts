@@ -13,9 +13,11 @@ import { isOn, printOptions } from '../../../src/cluster/guests/config/grammar.t
 import { chooseStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
 import { ownerInName, readDiskBytes, refuseDiskInSnapshot } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findVolumeDrive, readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
+import { checkOtherUsers } from '../../../src/cluster/guests/disks/shared-disks.ts'
 import { type GuestFacts, refuseRunning } from '../../../src/cluster/guests/guest.ts'
 import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
+import { hasGuest } from '../../../src/cluster/guests/storage-users.ts'
 import { prefersQcow2 } from '../../../src/cluster/storage/storage-features.ts'
 import { defineCommand, type PlanContext } from '../../../src/core/command.ts'
 import { UserError } from '../../../src/core/errors.ts'
@@ -133,7 +135,8 @@ export default defineCommand({
     const format = hasFormatChoice ? await chooseFormat(context, disk, target, args.format) : undefined
 
     await refuseDiskInSnapshot(context, guest, drive)
-    refuseForeignDisk(context, facts, drive)
+    await refuseForeignDisk(context, facts, drive)
+    const userWarnings = await checkOtherUsers(context, facts, [drive])
     const mustBeStopped = kind === 'lxc' || drive.kind === 'tpm' || isCloudInit
     if (mustBeStopped) refuseRunning(facts)
 
@@ -154,22 +157,22 @@ export default defineCommand({
           ...optionalField(translate('format'), changesFormat && `${oldFormat} → ${format}`),
         ],
         shell: `${shellCommand} ${vmid} ${disk} ${storage} ${shellOptions({ delete: true, format })}`,
-        warnings,
-        risk,
+        warnings: [...warnings, ...userWarnings],
+        risk: userWarnings.length > 0 ? 'endangers' : risk,
       },
     )
   },
 })
 
-/** A move deletes the old volume, so it must not be named after another guest that exists. */
-function refuseForeignDisk(
-  { userError }: Context,
-  { guest, guests }: GuestFacts,
+/** A move deletes the old volume, so it must not be named after another guest that exists, even one that the token cannot see. */
+async function refuseForeignDisk(
+  { proxmox, signal, userError }: Context,
+  { guest }: GuestFacts,
   { volid, storage }: VolumeDrive,
-): void {
+): Promise<void> {
   const ownerVmid = ownerInName(volid)
-  const belongsToOtherGuest = ownerVmid !== guest.vmid && guests.some(({ vmid }) => vmid === ownerVmid)
-  if (belongsToOtherGuest) throw userError('foreign-disk', { volid, storage })
+  if (ownerVmid === undefined || ownerVmid === guest.vmid) return
+  if (await hasGuest(proxmox, ownerVmid, { signal })) throw userError('foreign-disk', { volid, storage })
 }
 
 /**

@@ -7,12 +7,14 @@
  *
  * That is impossible for the guests of an offline node. If one of them could be affected, the change is refused too.
  */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import { UserError } from '../../core/errors.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
+import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Guest, GuestConfig, Node, Proxmox, StorageConfig } from '../../proxmox/port.ts'
 import { isOnLunOf } from '../storage/lun.ts'
 import { listNamesWithSameData } from '../storage/storage-compare.ts'
@@ -76,7 +78,7 @@ const maxReadAttempts = 3
 const retryDelayMs = 1000
 
 /** Starts again if a guest was deleted or migrated after it was listed, since only a new list says which of the two. */
-async function readAllConfigs(proxmox: Proxmox, signal?: AbortSignal): Promise<AllConfigs> {
+export async function readAllConfigs(proxmox: Proxmox, signal?: AbortSignal): Promise<AllConfigs> {
   for (let attemptCount = 1; ; attemptCount++) {
     try {
       return await readListedConfigs(proxmox, signal)
@@ -194,11 +196,26 @@ async function refuseAffectedGuests(
   refuseUnread(possiblyAffected, section.storage)
 }
 
+/** The ids of a volume on all storages that have the same data, including its own. */
+export function listVolumeAliases(sections: readonly StorageConfig[], volid: string): string[] {
+  const colon = volid.indexOf(':')
+  return listNamesWithSameData(sections, volid.slice(0, colon)).map((storage) => storage + volid.slice(colon))
+}
+
+/** The name of a volume can have any number, but Proxmox answers only about those that a guest can have. */
+const vmidRange = { min: 100, max: 999_999_999 }
+
+/** Whether a guest has this VMID. Unlike the list of guests, the answer does not depend on what the token may see. */
+export async function hasGuest(proxmox: Proxmox, vmid: number, options: CallOptions): Promise<boolean> {
+  if (vmid < vmidRange.min || vmid > vmidRange.max) return false
+  return !(await proxmox.nextId(vmid, options)).free
+}
+
 /**
  * Refuses to delete a disk of an existing guest, even if it is detached, because a snapshot may need it. Also refuses
  * an image in a CD-ROM drive, because the guest could not start without it. Other storages with the same data are
  * checked too.
- * @throws UserError `volume-of-guest`, `volume-used`, `guests-unread`
+ * @throws UserError `volume-of-guest`, `volume-of-hidden-guest`, `volume-used`, `guests-unread`
  */
 export async function refuseUsedVolume(
   proxmox: Proxmox,
@@ -211,8 +228,7 @@ export async function refuseUsedVolume(
     proxmox.storageConfig(options),
   ])
 
-  const colon = volid.indexOf(':')
-  const volids = listNamesWithSameData(sections, volid.slice(0, colon)).map((storage) => storage + volid.slice(colon))
+  const volids = listVolumeAliases(sections, volid)
   const users = listUsers(configs, (drive) => volids.includes(sourceOf(drive)))
 
   const owner = guests.find((guest) => guest.vmid === vmid) ?? users.find(({ kind }) => kind === 'disk')
@@ -220,6 +236,9 @@ export async function refuseUsedVolume(
     const drive = users.find((user) => user.vmid === owner.vmid)?.drive
     const { name, node } = owner
     throw new UserError('volume-of-guest', { volid, name, node, vmid: owner.vmid, drive: drive ? ` (${drive})` : '' })
+  }
+  if (vmid !== undefined && (await hasGuest(proxmox, vmid, options))) {
+    throw new UserError('volume-of-hidden-guest', { volid, vmid })
   }
 
   const [firstUser] = users

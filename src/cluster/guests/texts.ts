@@ -3,6 +3,7 @@ import { translateErrors } from '../../core/translate.ts'
 
 /** Texts that the commands and jobs for VMs, containers and backups share. */
 export const guestsEn = {
+  unreadDiskUsers: 'Guests that cannot be read: {count}. One of them may use {disks} too.',
   clickSelect: 'Select {vmid} ({name}) under node {node} in the tree on the left',
   clickEach: 'Select each guest in the tree on the left',
   alreadySet: '{guest} has these settings already',
@@ -99,6 +100,7 @@ export const guestsEn = {
 } as const
 
 export const guestsEs = defineTranslation(guestsEn, {
+  unreadDiskUsers: 'Guests que no se pueden leer: {count}. Alguno también podría usar {disks}.',
   clickSelect: 'Selecciona {vmid} ({name}) bajo el nodo {node} en el árbol de la izquierda',
   clickEach: 'Selecciona cada guest en el árbol de la izquierda',
   alreadySet: '{guest} ya tiene esa configuración',
@@ -211,6 +213,11 @@ export const guestErrorsEn = {
   'guest-protected': {
     says: 'The guest is protected: its disks cannot be removed or overwritten.',
     hint: 'vm set {vmid} protection:false',
+  },
+  'disk-used-elsewhere': { says: 'Guest {other} uses {volid} as {disk}.', hint: 'vm show {other}' },
+  'volume-of-hidden-guest': {
+    says: '{volid} belongs to guest {vmid}, which the API token may not see.',
+    hint: 'doctor',
   },
   'guest-changed': {
     says: 'Somebody else changed the configuration of this guest meanwhile. Nothing was overwritten.',
@@ -369,6 +376,8 @@ export const guestErrorsEs = translateErrors(guestErrorsEn, {
     button: 'Apagar',
   },
   'guest-protected': 'El guest está protegido: sus discos no se pueden quitar ni sobrescribir.',
+  'disk-used-elsewhere': 'El guest {other} usa {volid} como {disk}.',
+  'volume-of-hidden-guest': '{volid} pertenece al guest {vmid}, que el token de API no puede ver.',
   'guest-changed': {
     says: 'Otra persona cambió la configuración de este guest entretanto. No se sobrescribió nada.',
     hint: 'vm show {vmid}',
