@@ -58,6 +58,10 @@ export interface Directory {
   users: { name: string; firstname?: string; lastname?: string; email?: string; groups: string[] }[]
   groups: string[]
   unreachable?: boolean
+  /** Its certificate is from an authority that the nodes do not trust, as that of a new domain controller is. */
+  hasOwnAuthority?: boolean
+  /** It takes no password over plain LDAP. */
+  requiresEncryption?: boolean
 }
 
 export interface AccessConfig {

@@ -15,6 +15,7 @@ const OPTIONS: [key: string, option: string][] = [
   ['bridge_fd', 'bridge-fd'],
   ['bridge_vids', 'bridge-vids'],
   ['slaves', 'bond-slaves'],
+  ['bond_miimon', 'bond-miimon'],
   ['bond_mode', 'bond-mode'],
   ['bond-primary', 'bond-primary'],
   ['bond_xmit_hash_policy', 'bond-xmit-hash-policy'],

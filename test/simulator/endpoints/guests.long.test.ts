@@ -189,6 +189,8 @@ describe('power', () => {
     await create({ vmid: 100, cores: 64, net0: 'virtio,bridge=vmbr99' })
     expect(ended(await lab.run('POST', vm(100, '/status/start')))).toBe('MAX 24 vcpus allowed per VM on this node')
     await lab.call('PUT', vm(100, '/config'), { cores: 1 })
+    expect(ended(await lab.run('POST', vm(100, '/status/start')))).toBe("bridge 'vmbr99' does not exist")
+    await lab.call('PUT', vm(100, '/config'), { net0: 'e1000,bridge=vmbr99' })
     const task = await lab.run('POST', vm(100, '/status/start'))
     expect(task.lines[0]).toBe("bridge 'vmbr99' does not exist")
     expect(ended(task)).toBe('start failed: QEMU exited with code 1')

@@ -29,8 +29,8 @@ test('adding, changing and removing, refused as Proxmox words it; no answer has 
   expect(await add({ 'issuer-url': 'https://id.lab.test' })).toBe(
     "add auth server failed: unexpected property 'issuer-url'",
   )
-  expect(await add({ ...bind, password: 'wrong', 'check-connection': 1 })).toBe(
-    'add auth server failed: Invalid credentials',
+  expect(await add({ ...bind, password: 'wrong', 'check-connection': 1 })).toMatch(
+    /^add auth server failed: ldap bind failed: .* data 52e/,
   )
   expect(access().realms.has('school')).toBe(false)
   expect(await add({ ...bind, 'check-connection': 1, comment: 'The school' })).toBe('OK')
@@ -62,6 +62,7 @@ test('a sync says line by line who comes and goes; dry it writes nothing', async
   directory.users = directory.users.filter(({ name }) => name !== 'pablo')
   access().acl.push({ path: '/vms', type: 'user', ugid: 'pablo@school', roleid: 'PVEVMUser', propagate: true })
   expect((await sync({})).lines).not.toContain("remove user 'pablo@school'")
+  expect(access().users.get('pablo@school')!.groups).toEqual([])
   const gone = await sync({ 'remove-vanished': 'entry;acl' })
   expect(gone.lines).toEqual(
     expect.arrayContaining([
@@ -73,7 +74,7 @@ test('a sync says line by line who comes and goes; dry it writes nothing', async
   )
   expect(access().acl.some(({ ugid }) => ugid === 'pablo@school')).toBe(false)
   directory.unreachable = true
-  expect((await sync({})).exitstatus).toContain('unable to connect')
+  expect((await sync({})).exitstatus).toBe('Connection refused')
   directory.unreachable = false
   const refused = (realm: string, more = {}) => lab.call('POST', `/access/domains/${realm}/sync`, more)
   expect((await refused('nope')).errors).toEqual({ realm: 'Realm does not exist.' })

@@ -1,10 +1,11 @@
 /**
  * `/access/domains/{realm}/sync`: a task that copies the accounts of an LDAP server to user.cfg. Its log lines are
- * Proxmox's. No recording has the errors of the server itself, so they are LDAP's names for them.
+ * Proxmox's. The errors of the server itself are those of Samba as a domain controller.
  *
  * A realm is a source of accounts. Its sync adds and updates users as `name@realm` and groups as `name-realm`. Those
  * that have vanished from the directory are removed only as `remove-vanished` says. A dry run does the same work on a
- * copy of the configuration, so its log has the same lines.
+ * copy of the configuration, so its log has the same lines. The members of each group are always replaced, and no line
+ * says so.
  *
  * No LDAP is spoken: the directory is an object in `sim.directories`, and search filters are not applied.
  */
@@ -28,16 +29,31 @@ export const routes: Routes = {
 }
 
 const READ_SECONDS = 2
+/** LDAP, LDAPS, and both for the global catalog of Active Directory. */
+const DIRECTORY_PORTS = [389, 636, 3268, 3269]
+
+const isValidGroupName = (name: string): boolean => /^[\w.-]+$/.test(name)
 
 /** Throws if no server of the realm answers, or if it does not accept the realm's account. */
 export function readDirectory(sim: SimCluster, { options, password }: Realm): Directory {
   const servers = [options.server1, options.server2].flatMap((server) => sim.directories.get(String(server)) ?? [])
   const directory = servers.find(({ unreachable }) => !unreachable)
-  if (!directory) throw fail(`unable to connect to LDAP server '${options.server1}'`)
+  const isPortOpen = options.port === undefined || DIRECTORY_PORTS.includes(Number(options.port))
+  if (!directory || !isPortOpen) throw fail('Connection refused')
+
+  const isEncrypted = options.mode === undefined ? Number(options.secure) === 1 : options.mode !== 'ldap'
+  if (isEncrypted && Number(options.verify) === 1 && directory.hasOwnAuthority) {
+    throw fail('SSL connect attempt failed error:0A000086:SSL routines::certificate verify failed')
+  }
+  if (!isEncrypted && directory.requiresEncryption) {
+    throw fail('ldap bind failed: BindSimple: Transport encryption required.')
+  }
 
   const expectedPassword = directory.binds.get(String(options.bind_dn ?? ''))
   if (directory.binds.size > 0 && (expectedPassword === undefined || expectedPassword !== password)) {
-    throw fail('Invalid credentials')
+    throw fail(
+      'ldap bind failed: 80090308: LdapErr: DSID-0C0903A9, comment: AcceptSecurityContext error, data 52e, v1db1',
+    )
   }
   return directory
 }
@@ -69,6 +85,8 @@ function sync(ctx: Context) {
     task.log(`${isDryRun ? '(dry test run) ' : ''}starting sync for realm ${name}`)
     await task.sleep(READ_SECONDS)
     const directory = readDirectory(ctx.sim, realm)
+    const skippedGroups = options.scope === 'users' ? [] : directory.groups.filter((group) => !isValidGroupName(group))
+    for (const group of skippedGroups) task.log(`group name '${group}-${name}' contains invalid characters`)
 
     await withCfsLock(ctx, USER_LOCK, `syncing ${subjects} failed: `, () => {
       task.log(`got data from server, updating ${subjects}`)
@@ -170,19 +188,22 @@ function syncUsers(task: TaskHandle, access: AccessConfig, realm: string, direct
 
 /** A group of the directory is `name-realm` in Proxmox. */
 function syncGroups(task: TaskHandle, access: AccessConfig, realm: string, directory: Directory, options: SyncOptions) {
+  const toGroupIds = (names: string[]) => names.filter(isValidGroupName).map((name) => `${name}-${realm}`)
+  const wanted = toGroupIds(directory.groups)
   syncEntries(task, options, {
     name: 'group',
     existing: [...access.groups.keys()].filter((groupid) => groupid.endsWith(`-${realm}`)),
-    wanted: directory.groups.map((group) => `${group}-${realm}`),
+    wanted,
     write: (groupid) => void access.groups.set(groupid, access.groups.get(groupid) ?? { groupid }),
     remove: (groupid) => removeGroup(access, groupid),
     removeAcl: (groupid) => removeGroupAcl(access, groupid),
   })
 
-  for (const user of directory.users) {
-    const syncedUser = access.users.get(`${user.name}@${realm}`)
-    if (!syncedUser) continue
-    const localGroups = syncedUser.groups.filter((group) => !group.endsWith(`-${realm}`))
-    syncedUser.groups = [...localGroups, ...user.groups.map((group) => `${group}-${realm}`)]
+  // This also takes out a user who has vanished but is kept, and one of another realm who was added by hand.
+  const groupsByUser = new Map(directory.users.map(({ name, groups }) => [`${name}@${realm}`, toGroupIds(groups)]))
+  for (const user of access.users.values()) {
+    const otherGroups = user.groups.filter((group) => !wanted.includes(group))
+    const syncedGroups = wanted.filter((group) => groupsByUser.get(user.userid)?.includes(group))
+    user.groups = [...otherGroups, ...syncedGroups]
   }
 }

@@ -74,7 +74,19 @@ function create(ctx: Context) {
 
   const priority = 1 + Math.max(2, ...all.map((other) => Number(other.priority)))
   const defaults = ctx.str('type') === 'bridge' ? { bridge_ports: '', bridge_stp: 'off', bridge_fd: '0' } : {}
-  ctx.node.pendingInterfaces = [...all, withoutUndefined({ ...defaults, ...readInterface(ctx), priority })]
+  ctx.node.pendingInterfaces = [...all, withImpliedOptions({ ...defaults, ...readInterface(ctx), priority })]
+}
+
+/** Adds what Proxmox writes into the file unasked, and what it reads from a name such as `vmbr1.30`. */
+function withImpliedOptions(iface: NetworkInterface): NetworkInterface {
+  if (iface.type === 'bond') return { bond_miimon: '100', ...iface }
+  if (iface.type === 'bridge') {
+    const vids = iface.bridge_vlan_aware ? (iface.bridge_vids ?? '2-4094') : undefined
+    return withoutUndefined({ ...iface, bridge_vids: vids })
+  }
+
+  const [, device, id] = /^(.+)\.(\d+)$/.exec(iface.iface) ?? []
+  return iface.type === 'vlan' ? withoutUndefined({ 'vlan-id': id, 'vlan-raw-device': device, ...iface }) : iface
 }
 
 const listPorts = (iface: Record<string, unknown>): string[] =>
@@ -108,7 +120,9 @@ function update(ctx: Context) {
   const changed = withoutUndefined({ ...rest, ...readInterface(ctx), ...splitCidr(cidr), active, priority })
   for (const flag of ['autostart', 'bridge_vlan_aware']) if (ctx.optNum(flag) === 0) delete changed[flag]
 
-  ctx.node.pendingInterfaces = allInterfaces(ctx).map((iface) => (iface === before ? changed : iface))
+  ctx.node.pendingInterfaces = allInterfaces(ctx).map((iface) =>
+    iface === before ? withImpliedOptions(changed) : iface,
+  )
 }
 
 const withoutUndefined = (fields: Record<string, unknown>) =>

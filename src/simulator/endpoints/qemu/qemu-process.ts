@@ -17,7 +17,7 @@ import { isCloudinit, isNetKey, isVolume, listDrives, listUsedStorages, parseNet
 import { getSystemState } from '../../model/guest-system.ts'
 import type { ConfigKeys, GuestConfig, GuestProcess } from '../../model/guests.ts'
 import { unmappedDevicesOn } from '../../model/mappings.ts'
-import { emit, getVisibleConfig, isQuorate, type NodeContext, takePid } from '../../model/model.ts'
+import { emit, getVisibleConfig, isPve9, isQuorate, type NodeContext, takePid } from '../../model/model.ts'
 import { countCores, currentName, getMemoryBytes, saveReportedFigures } from '../../model/stats.ts'
 import { backingKey, hasDiskOnFullStorage, isBlockedByStorage, type PoolCondition } from '../../model/storages.ts'
 import { isTaskRunning, stopTask, type TaskHandle, type Worker } from '../../system/tasks.ts'
@@ -219,7 +219,11 @@ function checkNets(place: NodeContext, guest: GuestConfig, task: Pick<TaskHandle
     const bridge = isNetKey(key) ? parseNet(String(value)).options.bridge : undefined
     if (bridge === undefined || bridges.includes(bridge)) continue
 
-    task.log(`bridge '${bridge}' does not exist`)
+    // Since version 9 Proxmox reads the bridge's MTU for a VirtIO card, before it starts QEMU.
+    const message = `bridge '${bridge}' does not exist`
+    if (isPve9(place.sim) && parseNet(String(value)).model === 'virtio') throw fail(message)
+
+    task.log(message)
     failInQemu(
       task,
       `-netdev type=tap,id=${key},ifname=tap${guest.vmid}i${key.slice(3)},script=/usr/libexec/qemu-server/pve-bridge: ` +
