@@ -96,3 +96,9 @@ test('only keys with hyphens are written differently before 9.0', () => {
   expect(changed.every((key) => key.includes('-'))).toBe(true)
   expect(changed).toContain('root-password-hashed')
 })
+
+test('a time zone is written as the installer knows it, or refused', () => {
+  const build = (timezone: string) => buildAnswerFile({ ...install, timezone }, reportTo, release('9.2'))
+  expect(build('Etc/UTC')).toContain('timezone = "UTC"')
+  expect(() => build('Etc/GMT+5')).toThrow(/answer-misfit.*global\.timezone/)
+})

@@ -63,7 +63,7 @@ export function buildAnswerFile(
       country,
       fqdn,
       mailto,
-      timezone,
+      timezone: timezone === 'Etc/UTC' ? 'UTC' : timezone,
       'root-password-hashed': passwordHash.reveal(),
       'reboot-on-error': false,
     },
@@ -124,6 +124,8 @@ export const keyFor = (key: string, release: Release): string => (release.major 
 
 const address = z.union([z.ipv4(), z.ipv6()])
 const udevProperties = z.record(z.string().regex(/^[A-Z][A-Z0-9_]*$/), z.string().min(1))
+/** The installer takes `UTC` and the zones of zone.tab, which has no names such as `US/Eastern` or `Etc/GMT+5`. */
+const installerZone = /^(?:UTC$|(?:Africa|America|Antarctica|Arctic|Asia|Atlantic|Australia|Europe|Indian|Pacific)\/)/
 const singleDisk = z.strictObject({ raid: z.literal('raid0') })
 
 /**
@@ -136,7 +138,7 @@ export const answerKeys = {
     country: z.string().regex(/^[a-z]{2}$/),
     fqdn: z.string().regex(/^(?=.{3,253}$)[a-z0-9-]{1,63}(?:\.[a-z0-9-]{1,63})+$/i),
     mailto: z.string().regex(/^[^\s@]+@[^\s@]+$/),
-    timezone: z.string().refine(isTimeZone),
+    timezone: z.string().regex(installerZone).refine(isTimeZone),
     'root-password-hashed': z.string().regex(/^\$/),
     'reboot-on-error': z.boolean(),
   },
