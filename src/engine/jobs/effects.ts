@@ -35,6 +35,8 @@ const requestLifetimeMs = 30_000
 const appearTimeoutMs = 10_000
 /** With a smaller share of its lock's time left, another process may take the job before Proxmox has the request. */
 const minOwnedShare = 0.3
+/** How often, as a share of the lock's time, an effect that is still reading confirms that it owns the job. */
+const renewalShare = 0.2
 
 interface Options extends RunOptions {
   signal: AbortSignal
@@ -106,7 +108,7 @@ export class Effects {
       await this.#send({
         request: () => effect.send(),
         entry: { effect: { step: field, node: record.node, types: [effect.call], id: effect.id } },
-        prepare: () => this.#storeIntent(field, intent),
+        prepare: () => this.#storeSentIntent(field, intent),
         onRequest: () => requestCount++,
       })
     } catch (error) {
@@ -169,7 +171,7 @@ export class Effects {
       return await this.#send({
         request: () => effect.send(),
         entry: { effect: describeTask(field, effect) },
-        prepare: () => this.#storeIntent(field, intent),
+        prepare: () => this.#storeSentIntent(field, intent),
         onRequest: () => requestCount++,
       })
     } catch (error) {
@@ -198,15 +200,27 @@ export class Effects {
 
     await Promise.all([this.audit('effect', entry), ports.actedJobs?.add(record.id, 'acted')])
 
-    let hasBegunSending = false
-    try {
+    const lockMs = ports.takeoverMs ?? takeover.lockDuration
+    let ownedUntilMs = 0
+    const confirmOwner = async (): Promise<void> => {
       const askedAtMs = performance.now()
-      const ownedUntilMs = askedAtMs + (await prepare())
-      const minOwnedMs = minOwnedShare * (ports.takeoverMs ?? takeover.lockDuration)
+      ownedUntilMs = askedAtMs + (await prepare())
+    }
+
+    let hasBegunSending = false
+    let renewal: NodeJS.Timeout | undefined
+    try {
+      await confirmOwner()
+      const minOwnedMs = minOwnedShare * lockMs
       if (ownedUntilMs - performance.now() < minOwnedMs) throw new LostJob(`job ${record.id} may be lost any moment`)
       if (!isStop) signal.throwIfAborted()
 
+      // An effect may read before it writes, and a slow read can outlast one period of the lock.
+      const renew = () => bestEffort(confirmOwner(), 'without a confirmation the time runs out, and nothing is sent')
+      renewal = setInterval(renew, renewalShare * lockMs)
+
       const checkOwner = () => {
+        clearInterval(renewal)
         if (performance.now() >= ownedUntilMs)
           throw new LostJob(`job ${record.id} was lost before the request was sent`)
         onRequest?.()
@@ -217,6 +231,8 @@ export class Effects {
       const isUnsent = !hasBegunSending || error instanceof LostJob
       if (isUnsent) await this.audit('unsent', entry).catch(() => {})
       throw error
+    } finally {
+      clearInterval(renewal)
     }
   }
 
@@ -234,6 +250,12 @@ export class Effects {
     const { ports, stored, labelOf } = this.#options
     const mayBePartlyDone = mayHaveChanged(stored.read<Intent>(`intent:${field}`))
     return { sentAt: ports.now(), state: 'sent', label: labelOf(field), subject, mayBePartlyDone }
+  }
+
+  /** A later run counts the lifetime of the request from `sentAt`, so that time follows each confirmation. */
+  #storeSentIntent(field: string, intent: Intent): Promise<number> {
+    intent.sentAt = this.#options.ports.now()
+    return this.#storeIntent(field, intent)
   }
 
   /** @returns for how many milliseconds this process still owns the job */
@@ -287,7 +309,7 @@ interface SendOptions<T> {
   request(): Promise<T>
   /** What the audit trail says about the request. */
   entry: Partial<AuditEntry>
-  /** Runs right before the request, and resolves with the milliseconds for which this process still owns the job. */
+  /** Runs repeatedly until the first write leaves, and resolves with the milliseconds for which this process still owns the job. */
   prepare(): Promise<number>
   /** Is called for each write that leaves for Proxmox. */
   onRequest?(): void
