@@ -6,8 +6,8 @@ cluster: { name: pvecluster, first: pve1, join: [pve2, pve3], link0: 172.16.1.0/
 storage:
   - { id: NASAccess, type: nfs, server: 172.16.1.20, export: /volume1/NASAccess, content: [iso, vztmpl, backup] }
   - { id: array, type: iscsi, portal: 172.16.1.30, target: "iqn.2001-05.com.example:array.lun0", content: [none] }
-  # The array keeps the volume group vg_array from its first trial. A LUN that holds nothing of ours wants `wipe: true`,
-  # and the approval of another person: Proxmox clears its first sector without looking.
+  # The volume group vg_array exists on the array already, so nothing is written to the LUN. A new group erases its LUN:
+  # that needs `wipe: true`, and the approval of another person.
   - id: Storage
     type: lvm
     base: array:0.0.0.scsi-36001405c0ffee000000000000000000

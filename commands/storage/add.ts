@@ -12,6 +12,7 @@
 
 import { z } from 'zod'
 import type { PlanDetails } from '../../src/cluster/guests/guest-command.ts'
+import { refuseAttachedLun } from '../../src/cluster/guests/lun-users.ts'
 import { describeRisk, redundancyRisks } from '../../src/cluster/ha/storage-risks.ts'
 import { inspectLun, type Lun, paramsForLun } from '../../src/cluster/storage/lun.ts'
 import { hasSameData, listDifferences } from '../../src/cluster/storage/storage-compare.ts'
@@ -101,7 +102,8 @@ const text = defineTexts({
       everyNode: 'all',
       secret: 'entered outside of the chat',
       twin: '{other} has the same data: a file deleted on one of them is gone on both.',
-      wiped: 'Proxmox will overwrite the first sector of this LUN. Data on it will be lost.',
+      wiped:
+        'Proxmox will overwrite the first sector of this LUN. Data on it will be lost. If it has a file system, Proxmox then fails until you clear it with wipefs.',
       local:
         'Storage {id} is not shared: each node has its own. HA cannot recover guests with a disk on it on another node.',
       notShared:
@@ -165,7 +167,8 @@ const text = defineTexts({
       everyNode: 'todos',
       secret: 'se ingresa fuera del chat',
       twin: '{other} tiene los mismos datos: un archivo borrado en uno desaparece en ambos.',
-      wiped: 'Proxmox sobrescribirá el primer sector de esta LUN. Se perderán los datos que contenga.',
+      wiped:
+        'Proxmox sobrescribirá el primer sector de esta LUN. Se perderán los datos que contenga. Si tiene un sistema de archivos, Proxmox falla después, hasta que lo borres con wipefs.',
       local:
         'El almacenamiento {id} no es compartido: cada nodo tiene el suyo. HA no puede recuperar en otro nodo los guests con un disco ahí.',
       notShared:
@@ -280,6 +283,7 @@ export default defineCommand({
       const line = `storage add ${id} type:lvm vg:${vg} base:${base}`
       throw new UserError('lun-not-proved', { base, size: formatSize(lun.size), line })
     }
+    if (wipesLun) await refuseAttachedLun(proxmox, lun.volid, signal)
 
     const secret = findSecretKind(type, args)
     const job = storageAdd.job({ id, type, params, secret, lun, node })

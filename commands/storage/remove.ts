@@ -6,6 +6,7 @@
  * workers/storage/storage-remove.ts checks again that it is unchanged and unused.
  */
 import { z } from 'zod'
+import { warnOfGroupsOnArray } from '../../src/cluster/guests/lun-users.ts'
 import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { isOnLunOf } from '../../src/cluster/storage/lun.ts'
@@ -63,7 +64,7 @@ export default defineCommand({
     { input: 'storage remove NASAcess', refuses: 'no-storage-near' },
     { input: 'storage remove local-lvm', refuses: 'storage-used' },
   ],
-  async plan({ args, proxmox, cluster, translate, signal, userError }) {
+  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
     const [sections, { nodes }] = await Promise.all([proxmox.storageConfig({ signal }), proxmox.resources({ signal })])
     const section = findStorage(sections, args.storage, cluster)
     const { storage: id, type, options } = section
@@ -71,6 +72,8 @@ export default defineCommand({
     const dependent = sections.find((other) => isOnLunOf(id, other))
     if (dependent) throw userError('is-base', { storage: id, used: dependent.storage })
     await refuseUsedStorage(proxmox, id, { signal })
+    const strings = services.strings[caller.language]
+    const groupWarnings = await warnOfGroupsOnArray(proxmox, id, { sections, strings, signal })
 
     const content = section.content.join(',')
     const params: Record<string, string | boolean> = { ...options, content }
@@ -81,7 +84,7 @@ export default defineCommand({
       title: translate('title', { storage: id }),
       node: pickClockNode({ nodes }),
       fields: Object.entries({ type, content, ...options }).map(([name, value]) => ({ name, value })),
-      warnings: [translate('stays')],
+      warnings: [...groupWarnings, translate('stays')],
       explain: { shell: [`pvesm remove ${id}`], clicks: [translate('clickMenu', { storage: id })] },
       // If these settings change before the job starts, the person must confirm again.
       state: params,

@@ -11,6 +11,7 @@
 import { z } from 'zod'
 import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { readHa } from '../../src/cluster/guests/ha-state.ts'
+import { warnOfGroupsOnArray } from '../../src/cluster/guests/lun-users.ts'
 import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { describeRisk, readStorageRisks } from '../../src/cluster/ha/storage-risks.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
@@ -130,6 +131,9 @@ export default defineCommand({
     const warnings: string[] = []
     if (changed.shared === true) warnings.push(translate('sharedOnly'))
     if (changed.shared === false) warnings.push(translate('sharedNoMore'))
+
+    const takesItFromNodes = changed.disabled === true || Array.isArray(changed.nodes)
+    if (takesItFromNodes) warnings.push(...(await warnOfGroupsOnArray(proxmox, storage, { sections, strings, signal })))
 
     const mayRestrictHa = Array.isArray(changed.nodes) || changed.shared === false
     if (mayRestrictHa) {

@@ -67,6 +67,16 @@ export const knownErrors: readonly [message: RegExp, code: SharedErrorCode, exam
     'vg-of-another',
     "device '/dev/sdb' is already used by volume group 'vg0'",
   ],
+  [
+    /pvcreate '(?<device>[^']+)' error:.*existing signatures? left/i,
+    'lun-has-signature',
+    "pvcreate '/dev/sdb' error: 1 existing signature left on the device.",
+  ],
+  [
+    /(?:failed to create content directory|create storage failed: mkdir) .*(?:Permission denied|Read-only file system)/i,
+    'storage-not-writable',
+    "failed to create content directory '/mnt/pve/nas/dump' for content 'backup' - Permission denied",
+  ],
   [/used as base of another storage/i, 'storage-base-used', 'storage is used as base of another storage'],
   [
     /NT_STATUS_(?:LOGON_FAILURE|ACCESS_DENIED)|mount error\(13\)|error fetching datastores - 401/i,

@@ -232,7 +232,7 @@ export const errorsEn = {
   'rejected-parameters': { says: 'Proxmox rejected these parameters: {fields}.', hint: 'help {command}' },
   'proxmox-refused': {
     says: 'Proxmox rejected the request.',
-    hint: 'The line above is from Proxmox. `doctor` checks the privileges.',
+    hint: 'The line above is from Proxmox. Correct what it names, then try again.',
   },
   'audit-gone': {
     says: 'The audit trail cannot be written, so nothing was done.',

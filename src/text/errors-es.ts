@@ -190,7 +190,7 @@ export const errorsEs = translateErrors(errorsEn, {
   'rejected-parameters': 'Proxmox rechazó estos parámetros: {fields}.',
   'proxmox-refused': {
     says: 'Proxmox rechazó la solicitud.',
-    hint: 'La línea de arriba es de Proxmox. `doctor` revisa los privilegios.',
+    hint: 'La línea de arriba es de Proxmox. Corrige lo que indica e intenta otra vez.',
   },
   'audit-gone': {
     says: 'No se puede escribir la auditoría, así que no se hizo nada.',

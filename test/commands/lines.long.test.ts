@@ -91,6 +91,7 @@ const outsideOfChat: Record<string, string[]> = {
   'no API joins with a second factor': ['root-second-factor'],
   'no API resets the cluster files of a host': ['join-in-cluster', 'join-in-cluster-found', 'join-half-done'],
   'no API for files or ZFS imports': ['workers/cluster/cluster-remove.ts folder', 'no-folder', 'no-zfs-pool'],
+  'no API wipes an iSCSI LUN': ['lun-has-signature'],
   'no API shows a RAID below a storage': ['findRedundancyCheck'],
   'no API tests a connection from a node': ['realm-silent', 'join-unreachable'],
   'the call goes to a node that is offline': ['leave-ceph', 'network-not-back'],

@@ -10,19 +10,22 @@
  */
 
 import { z } from 'zod'
+import { refuseAttachedLun } from '../../src/cluster/guests/lun-users.ts'
 import { isStorageThere } from '../../src/cluster/storage/find-storage.ts'
 import { inspectLun, type Lun, paramsForLun } from '../../src/cluster/storage/lun.ts'
 import { storageTypes } from '../../src/cluster/storage/storage-params.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
 import { findMissingShare, refuseMissing } from '../../src/cluster/storage/storage-scans.ts'
 import { createErrorFactory, UserError } from '../../src/core/errors.ts'
-import { defineTexts } from '../../src/core/language.ts'
+import { defineTexts, interpolate } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import type { Secret } from '../../src/core/secret.ts'
+import { defineStep } from '../../src/core/steps.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { PveError } from '../../src/proxmox/errors/errors.ts'
 
 const text = defineTexts({
   en: {
@@ -36,6 +39,9 @@ const text = defineTexts({
     strings: {
       password: 'the password of {who} for storage {id}',
       keyring: 'the Ceph key of {who} for storage {id} (only the key)',
+      overwritten: 'The first sector of the LUN {base} is overwritten.',
+      perhapsOverwritten: 'The first sector of the LUN {base} may be overwritten.',
+      mounted: 'The share may stay mounted at /mnt/pve/{id} on {node} until that node reboots.',
     },
     errors: {
       'lun-changed': {
@@ -55,6 +61,9 @@ const text = defineTexts({
     strings: {
       password: 'la contraseña de {who} para el almacenamiento {id}',
       keyring: 'la clave de Ceph de {who} para el almacenamiento {id} (solo la clave)',
+      overwritten: 'El primer sector de la LUN {base} quedó sobrescrito.',
+      perhapsOverwritten: 'El primer sector de la LUN {base} puede haber quedado sobrescrito.',
+      mounted: 'El recurso puede seguir montado en /mnt/pve/{id} en {node} hasta que ese nodo se reinicie.',
     },
     errors: {
       'lun-changed': {
@@ -66,6 +75,10 @@ const text = defineTexts({
 })
 
 const lunError = createErrorFactory(text.en.errors)
+
+/** What a request has done although Proxmox refused it. No reading shows that afterwards, so the job stores it. */
+type SideEffect = 'overwritten' | 'perhapsOverwritten' | 'mounted'
+const rememberSideEffect = defineStep('add', 2).returning<SideEffect>()
 
 export default defineWorker({
   payload: z.object({
@@ -116,6 +129,8 @@ export default defineWorker({
       isDone: exists,
       send: async () => {
         await proxmox.createStorage(request, { prefer: node }).catch(async (error) => {
+          const sideEffect = findSideEffect(error, currentLun)
+          if (sideEffect) await runStep(rememberSideEffect, async () => sideEffect)
           throw (await findMissingShare(proxmox, payload)) ?? error
         })
       },
@@ -123,10 +138,31 @@ export default defineWorker({
 
     return runStep('reach', async () => {
       const { summary, fields, warnings } = await checkEveryNode(id, { proxmox, strings, pollUntil })
+      if (currentLun?.holds === 'ours') {
+        const values = { lun: currentLun.volid, size: formatSize(currentLun.size), vg }
+        fields.push({ name: 'LUN', value: interpolate(strings.storage.groupKept, values) })
+      }
       return { verified: known(summary), values: { id, nodes: summary }, fields, warnings }
     })
   },
+  async leftovers({ payload: { id, node, params }, results, translate }) {
+    const sideEffect = results.get(rememberSideEffect)
+    return sideEffect ? [translate(sideEffect, { id, node, base: String(params.base) })] : []
+  },
 })
+
+/** Proxmox stops with one of these before it opens the LUN for writing. */
+const refusalsBeforeWrite =
+  /already used by volume group|already defined|got lock request timeout|no quorum|is not online/
+
+/** Proxmox mounts a share before it creates directories, and clears the first sector of a LUN before it runs LVM. */
+function findSideEffect(error: unknown, lun: Lun | undefined): SideEffect | undefined {
+  if (!(error instanceof PveError) || error.status !== 500) return undefined
+  if (/(?:content directory '|mkdir )\/mnt\/pve\//.test(error.text)) return 'mounted'
+
+  if (lun?.holds !== 'unproved' || refusalsBeforeWrite.test(error.text)) return undefined
+  return /\b(?:pvcreate|vgcreate) /.test(error.text) ? 'overwritten' : 'perhapsOverwritten'
+}
 
 interface PlannedVolumeGroup {
   id: string
@@ -146,6 +182,8 @@ async function inspectPlannedLun(proxmox: ProxmoxWriterPort, { id, lun, vg, node
   if (wipesWithoutConsent) {
     throw new UserError('lun-not-proved', { ...values, line: `storage add ${id} type:lvm vg:${vg} base:${lun.volid}` })
   }
+
+  if (current.holds === 'unproved') await refuseAttachedLun(proxmox, lun.volid)
   return current
 }
 

@@ -76,3 +76,9 @@ export function paramsForLun(params: StorageParams, lun: Pick<Lun, 'holds'> | un
 /** Whether this storage is a volume group on a LUN of the iSCSI storage `array`. */
 export const isOnLunOf = (array: string, { options }: Pick<StorageConfig, 'options'>): boolean =>
   options.base?.startsWith(`${array}:`) === true
+
+/** The shared volume groups that may be on a LUN of `array` without naming it. Proxmox cannot show whether they are. */
+export function listGroupsPerhapsOn(array: string, sections: readonly StorageConfig[]): StorageConfig[] {
+  if (sections.find(({ storage }) => storage === array)?.type !== 'iscsi') return []
+  return sections.filter(({ type, shared, options }) => type === 'lvm' && shared && options.base === undefined)
+}

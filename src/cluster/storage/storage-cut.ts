@@ -4,7 +4,7 @@
  */
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { Node, Proxmox, StorageConfig } from '../../proxmox/port.ts'
-import { isOnLunOf } from './lun.ts'
+import { isOnLunOf, listGroupsPerhapsOn } from './lun.ts'
 import { listNamesWithSameData } from './storage-compare.ts'
 import { readState } from './storage-reach.ts'
 
@@ -19,10 +19,11 @@ export interface StorageCut {
   reachedBy: string[]
 }
 
-/** A storage, others with the same data, and those on a LUN of one of them. */
+/** A storage, others with the same data, and those that are or may be on a LUN of one of them. */
 export function listStoragesLostWith(sections: readonly StorageConfig[], storage: string): string[] {
   const withSameData = listNamesWithSameData(sections, storage)
   const onTheirLuns = sections.filter((section) => withSameData.some((name) => isOnLunOf(name, section)))
+  onTheirLuns.push(...listGroupsPerhapsOn(storage, sections))
   return [
     ...new Set([...withSameData, ...onTheirLuns.flatMap((section) => listStoragesLostWith(sections, section.storage))]),
   ]

@@ -16,6 +16,8 @@ export const storageEn = {
   someReach: 'available on {count} of {all} nodes',
   groupKept:
     '{lun} ({size}): not written to. The volume group {vg} exists and is used as it is; Proxmox does not show on which LUN it is.',
+  mayBeOnArray:
+    'The volume group of {storage} may be on a LUN of {array}; Proxmox does not show that. If so, nodes lose {storage} by their next boot. Guests on it: {guests}',
   risks: {
     local: '{storage} is not shared. If {node} fails, HA cannot recover {guests} on another node.',
     unreplicated:
@@ -48,6 +50,8 @@ export const storageEs = defineTranslation(storageEn, {
   someReach: 'disponible en {count} de {all} nodos',
   groupKept:
     '{lun} ({size}): no se escribe en ella. El grupo de volúmenes {vg} ya existe y se usa tal como está; Proxmox no muestra en qué LUN está.',
+  mayBeOnArray:
+    'El grupo de volúmenes de {storage} puede estar en una LUN de {array}; Proxmox no lo muestra. En ese caso, los nodos pierden {storage} a más tardar al reiniciarse. Guests que lo usan: {guests}',
   risks: {
     local: '{storage} no es compartido. Si falla {node}, HA no puede recuperar {guests} en otro nodo.',
     unreplicated:
@@ -176,6 +180,14 @@ export const storageErrorsEn = {
     says: 'The disk already belongs to the volume group {vg}. Nothing was changed.',
     hint: 'storage contents   # choose another LUN, or use vg:{vg}',
   },
+  'lun-has-signature': {
+    says: 'Proxmox overwrote the first sector of the LUN. LVM then found the signature of a file system or other data on it, and created no volume group.',
+    hint: 'wipefs --all {device}   # in a shell on a node, only if its data can be lost; then try again',
+  },
+  'storage-not-writable': {
+    says: "The node's root may not create directories on this storage. An NFS export forbids that with root_squash, which is Linux's default, or if it is read-only.",
+    hint: 'Allow writing on the server (NFS: rw,no_root_squash), then try again',
+  },
   'storage-base-used': {
     says: 'Another storage uses this one as its base, so it cannot be removed.',
     hint: 'storage list',
@@ -285,6 +297,14 @@ export const storageErrorsEs = translateErrors(storageErrorsEn, {
   'vg-of-another': {
     says: 'El disco ya pertenece al grupo de volúmenes {vg}. No se cambió nada.',
     hint: 'storage contents   # elige otra LUN, o usa vg:{vg}',
+  },
+  'lun-has-signature': {
+    says: 'Proxmox sobrescribió el primer sector de la LUN. Después LVM encontró en ella la firma de un sistema de archivos u otros datos, y no creó el grupo de volúmenes.',
+    hint: 'wipefs --all {device}   # en una consola de un nodo, solo si sus datos se pueden perder; luego intenta otra vez',
+  },
+  'storage-not-writable': {
+    says: 'El root del nodo no puede crear directorios en este almacenamiento. Una exportación NFS lo impide con root_squash, que Linux usa por defecto, o si es de solo lectura.',
+    hint: 'Permite escribir en el servidor (NFS: rw,no_root_squash) e intenta otra vez',
   },
   'storage-base-used': 'Otro almacenamiento usa este como base, así que no se puede quitar.',
   'url-secret': {

@@ -1,9 +1,9 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Volume } from '../../../src/simulator/model/storages.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
-import { Channel } from '../guests/installation.ts'
+import { Channel, fieldOf } from '../guests/installation.ts'
 
 const size = 60 * 1024 ** 3
 const portal = '172.16.1.30'
@@ -101,9 +101,57 @@ describe.each([
 
   test('with wipe, a LUN of another group is still refused', async () => {
     const lun = connectLun({ vg: 'vg_other' })
-    expect((await add('vg_data', true)).error?.says).toContain('vg_other')
+    const card = await add('vg_data', true)
+    expect(card.error?.says).toContain('vg_other')
+    expect(fieldOf(card, 'Left on the cluster')).not.toContain('overwritten')
     expect(lun.isOverwritten).toBeUndefined()
   })
+
+  test('with wipe, a failure on a file system says what was written, and names wipefs', async () => {
+    const lun = connectLun({ filesystem: 'ext4' })
+    const card = await add('vg_data', true)
+    expect(lun.isOverwritten).toBe(true)
+    expect(card.error?.hint).toContain('wipefs --all /dev/disk/by-id/scsi-36001')
+    expect(fieldOf(card, 'Left on the cluster')).toContain(`The first sector of the LUN ${base} is overwritten`)
+  })
+})
+
+function attachToTemplate(volid: string): void {
+  const { keys } = installation.sim.cluster.nodes[0]!.config.guests.get(9000)!
+  keys.scsi1 = `${volid},size=60G`
+  onTestFinished(() => void delete keys.scsi1)
+}
+
+test.each([byCommand, byBlueprint])('a LUN that is the disk of a VM is not erased (%o)', async (add) => {
+  const lun = connectLun({ partitionTable: 'dos' })
+  sections().get('array')!.content = ['images']
+  attachToTemplate(base)
+  expect((await add('vg_data', true)).error?.code).toBe('volume-of-guest')
+  expect(lun.isOverwritten).toBeUndefined()
+})
+
+test('a group that was added without its LUN is named before the array is taken away', async () => {
+  connectLun({ vg: 'vg_data' })
+  await byCommand('vg_data', false)
+  attachToTemplate('data:vm-9000-disk-1')
+
+  for (const line of [
+    'storage remove array',
+    'storage update array disabled:true',
+    'storage update array nodes:pve2',
+  ]) {
+    const card = await channel.type(`${line} --explain`)
+    expect(JSON.stringify(card)).toMatch(/group of data may be on a LUN of array[^"]*debian-12-template \(9000\)/)
+  }
+  expect(fieldOf(await channel.type('impact storage:array'), 'Assumed to fail with it (LUN unknown)')).toContain('data')
+})
+
+test('an export with root_squash is named as the cause, and so is the mount that stays', async () => {
+  const squashed = { total: size, baseUsed: 0, volumes: [], squashesRoot: true }
+  installation.sim.cluster.shared.set('nfs:172.16.1.20:/squashed', squashed)
+  const card = await channel.type('storage add sq type:nfs server:172.16.1.20 export:/squashed')
+  expect(card.error?.hint).toContain('no_root_squash')
+  expect(fieldOf(card, 'Left on the cluster')).toContain('/mnt/pve/sq')
 })
 
 test('adding an existing group a second time changes nothing', async () => {

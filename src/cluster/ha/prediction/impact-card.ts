@@ -20,6 +20,7 @@ import { formatSize } from '../../../core/values/args.ts'
 import { isSafeLoss, lossFields } from '../../ceph/loss.ts'
 import { impactCaveats } from '../../ceph/texts.ts'
 import { describePrediction, describeUnread, type PlacementFacts } from '../../guests/prediction.ts'
+import { listGroupsPerhapsOn } from '../../storage/lun.ts'
 import { listStoragesLostWith } from '../../storage/storage-cut.ts'
 import { modelCluster } from '../cluster-model.ts'
 import type { NodeStop } from '../node-stop.ts'
@@ -232,8 +233,10 @@ export function storageImpactCard(
   const lostStorages = listStoragesLostWith(placement.storages, storage)
 
   const fields: Field[] = []
-  const otherLostStorages = lostStorages.slice(1)
+  const assumed = listGroupsPerhapsOn(storage, placement.storages).map((section) => section.storage)
+  const otherLostStorages = lostStorages.slice(1).filter((name) => !assumed.includes(name))
   if (otherLostStorages.length > 0) fields.push({ name: labels.storageWith, value: otherLostStorages.join(', ') })
+  if (assumed.length > 0) fields.push({ name: labels.storageAssumed, value: assumed.join(', ') })
 
   if (node !== undefined) {
     const { predictions } = storageImpact(model, { storage, gone: lostStorages, node })

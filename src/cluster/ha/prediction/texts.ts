@@ -131,6 +131,7 @@ export const impactEn = {
     storageSeen: 'Used by nodes',
     storageNobody: 'No guest has a disk or an ISO image on it.',
     storageWith: 'Fails with it',
+    storageAssumed: 'Assumed to fail with it (LUN unknown)',
     storageHolds:
       'Only this node is affected: HA neither fences nor moves anything. This is a prediction. To test it: drill plan {node} kind:storage storage:{storage}',
     storageHint: 'HA does not help: no other node can reach the storage, so guests cannot start there either.',
@@ -266,6 +267,7 @@ export const impactEs = defineTranslation(impactEn, {
     storageSeen: 'Lo usan los nodos',
     storageNobody: 'Ningún guest tiene un disco o una imagen ISO en él.',
     storageWith: 'Falla con él',
+    storageAssumed: 'Se supone que falla con él (LUN desconocida)',
     storageHolds:
       'Solo afecta a este nodo: HA no aísla ni mueve nada. Es lo previsto. Para comprobarlo: drill plan {node} kind:storage storage:{storage}',
     storageHint:
