@@ -1,4 +1,7 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'vitest'
+import { parse, stringify } from 'yaml'
 import type { Message } from '../../src/core/message.ts'
 import { cutPower, powerOn } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import type { SimNode } from '../../src/simulator/model/model.ts'
@@ -6,6 +9,7 @@ import { publishUpdates, runningKernel } from '../../src/simulator/model/package
 import { pasteLine } from '../../src/simulator/system/paste.ts'
 import { Channel } from '../cluster/guests/installation.ts'
 import { installOnLoneHost } from '../fixtures/lone-host.ts'
+import { addThesisStorages } from '../fixtures/thesis-site.ts'
 import { until } from '../until.ts'
 
 test.concurrent.for(['8.4', '9.2'] as const)(
@@ -58,10 +62,10 @@ test.concurrent.for(['8.4', '9.2'] as const)(
     )
 
     // A VM from an ISO and one from a template, in an HA group.
-    await succeed('storage add nas type:nfs server:172.16.1.20 export:/volume1/NASAccess content:iso,images')
-    await succeed('vm create db1 iso:debian-12.iso disk:nas:8G node:pve3')
+    for (const line of addThesisStorages) await succeed(line)
+    await succeed('vm create db1 iso:debian-12.iso disk:Storage:8G node:pve3')
     await succeed('vm start db1')
-    await succeed('vm create base disk:nas:8G node:pve1')
+    await succeed('vm create base disk:NASAccess:8G node:pve1')
     await succeed('vm template base')
     await succeed('vm create web1 template:base node:pve3 memory:1G')
     await succeed('ha group create campus nodes:pve3:2,pve1:1,pve2:0')
@@ -99,5 +103,39 @@ test.concurrent.for(['8.4', '9.2'] as const)(
     await pasteOnPve2('node rescue pve3')
     await succeed('vm start db1')
     expect(nodeRunning('db1')).toBe('pve2')
+  },
+)
+
+test.concurrent.for([
+  { how: 'at once', files: ['azuay'] },
+  { how: 'in two halves', files: ['until-array', 'azuay'] },
+])(
+  'after quorum setup, the blueprint of the thesis builds its site $how, and the drill passes',
+  async ({ files }, { expect, onTestFinished }) => {
+    const { sim, chat, blueprints } = await installOnLoneHost({ speed: 20 }, onTestFinished)
+    const [pve1] = sim.cluster.nodes as [SimNode]
+    const channel = new Channel(chat, 'admin', 300_000)
+
+    // These hosts have loopback addresses in place of those of the thesis.
+    const azuay = readFileSync('examples/azuay.yaml', 'utf8').replace('172.16.1.0/24', pve1.ip.replace(/\d+$/, '0/24'))
+    const { cluster, storage } = parse(azuay)
+    writeFileSync(join(blueprints, 'azuay.yaml'), azuay)
+    writeFileSync(join(blueprints, 'until-array.yaml'), stringify({ cluster, storage: storage.slice(0, 2) }))
+
+    for (const file of files) await channel.done(`blueprint apply ${file}`)
+    expect((await channel.type('blueprint plan azuay')).title).toBe('Blueprint azuay: nothing to do')
+    expect(pve1.processes.get(100)?.keys.ide2).toMatch(/^NASAccess:iso\/Win11\.iso/)
+
+    // A blueprint has no key for templates.
+    await channel.done('vm create base disk:Storage:8G node:pve3 memory:1G')
+    await channel.done('vm template base')
+    await channel.done('vm create web1 template:base node:pve3')
+    expect(pve1.config.guests.get(102)?.keys.scsi0).toMatch(/^Storage:vm-102-/)
+
+    const asksForPower = async () =>
+      (await channel.cards()).some(({ message }) => message.title === 'Please power on pve1')
+    const poweredOn = until(asksForPower, 'the request for power', 400_000).then(() => powerOn(sim.cluster, pve1))
+    const [validation] = await Promise.all([channel.done('blueprint validate azuay'), poweredOn])
+    expect(validation.title).toBe('Validation of blueprint azuay: passed')
   },
 )

@@ -8,6 +8,7 @@ import { workspace } from '../chat/slack/installation.ts'
 import { Channel, guestsOf } from '../cluster/guests/installation.ts'
 import { type Person, personInDiscord, personInSlack } from '../fixtures/person.ts'
 import { TestInstallation } from '../fixtures/test-installation.ts'
+import { addThesisStorages } from '../fixtures/thesis-site.ts'
 import { Chat } from '../fixtures/web-chat.ts'
 import { startDiscord } from '../stand-ins/discord/index.ts'
 import { until } from '../until.ts'
@@ -123,10 +124,13 @@ test.for([
   await succeed('cluster join pve3')
   expect(pve3!.config.corosync?.nodes.map(({ name }) => name)).toEqual(['pve1', 'pve2', 'pve3'])
 
-  await succeed('storage add nas type:nfs server:172.16.1.20 export:/volume1/NASAccess content:iso,images')
-  await succeed('vm create web1 disk:nas:8G node:pve2 memory:1G')
-  await succeed('vm start web1')
-  expect(findVm()?.process?.keys.scsi0).toMatch(/^nas:/)
+  for (const line of addThesisStorages) await succeed(line)
+  await succeed('vm create base iso:debian-12.iso disk:Storage:8G node:pve1 memory:1G')
+  expect(guestsOf(installation)[0]?.keys.ide2).toMatch(/^NASAccess:iso\/debian-12\.iso/)
+
+  await succeed('vm template base')
+  await succeed('vm create web1 template:base node:pve2')
+  expect(findVm()?.process?.keys.scsi0).toMatch(/^Storage:vm-101-/)
 
   await succeed('ha group create campus nodes:pve2:2,pve3:1')
   await succeed('ha add web1 group:campus')
