@@ -100,6 +100,12 @@ describe('a LUN', () => {
     expect(rows[1]![2]).toContain('The volume group pve is on the disk /dev/sda3 of pve1')
   })
 
+  test('whose group exists is said to stay untouched', async () => {
+    await planOf(on(free, 'vg_array'))
+    const card = await harness.say('blueprint apply site', 'admin')
+    expect(warningsOf(card)).toEqual([expect.stringContaining(`${free} (4 TiB): not written to`)])
+  })
+
   test('that is to be wiped is shown as that, and wants the approval of another person', async () => {
     await planOf(on(free, 'vg_data', ', wipe: true'))
     expect((await harness.say('blueprint apply site', 'operator')).error?.code).toBe('not-allowed')

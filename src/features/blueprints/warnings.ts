@@ -16,16 +16,27 @@ import { sharingSupport } from '../../cluster/storage/storage-features.ts'
 import { storageParams } from '../../cluster/storage/storage-params.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
+import { formatSize } from '../../core/values/args.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
 
 /** Settings of a blueprint that are possible but risky. */
 export const describeWarnings = (blueprint: Blueprint, current: ClusterFacts, strings: Strings): string[] => [
+  ...listKeptGroups(blueprint, current, strings),
   ...listLinkWarnings(blueprint, strings),
   ...listDiskWarnings(blueprint, current, strings),
   ...listStartWarnings(blueprint, current, strings),
   ...listNodeWarnings(blueprint, current, strings),
 ]
+
+/** An existing volume group is used wherever it is, which a copied entry with another LUN does not intend. */
+function listKeptGroups({ storage }: Blueprint, { luns }: ClusterFacts, strings: Strings): string[] {
+  return storage.flatMap(({ id, vg }) => {
+    const lun = luns.get(id)
+    if (vg === undefined || !lun || 'code' in lun || lun.holds !== 'ours') return []
+    return interpolate(strings.storage.groupKept, { lun: lun.volid, size: formatSize(lun.size), vg })
+  })
+}
 
 /** A blueprint names the node of each guest, so a node that should receive no guests is used anyway, with a warning. */
 function listNodeWarnings({ guests }: Blueprint, { ha }: ClusterFacts, strings: Strings): string[] {
