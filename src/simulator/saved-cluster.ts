@@ -28,7 +28,7 @@ interface SavedCluster {
 export const isIdle = (cluster: SimCluster): boolean => cluster.nodes.every((node) => isNodeIdle(cluster, node))
 
 function isNodeIdle(cluster: SimCluster, node: SimNode): boolean {
-  if (node.power === 'booting' || node.power === 'stopping' || node.isProxyStarting) return false
+  if (node.power === 'booting' || node.power === 'stopping' || node.bootAwaits) return false
 
   // The start of the guests may wait for quorum without end, so it begins again after a restore.
   const waitsForQuorum = (task: TaskRecord) => isBootTask(task) && !isQuorate(cluster, node)

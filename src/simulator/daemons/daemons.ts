@@ -57,6 +57,7 @@ export function runHa(sim: SimCluster): HaStack {
   sim.listeners.add((event: SimEvent) => {
     if (event.kind === 'membership' && event.node.member) locks.joined(event.node, sim.clock.now())
     if (event.kind === 'power') update(event.node)
+    if (event.kind === 'lrm-start') daemons.get(event.node)?.lrm.start()
   })
   for (const node of sim.nodes) update(node)
 
@@ -117,7 +118,8 @@ function startDaemons(sim: SimCluster, node: SimNode, locks: ClusterLocks): Daem
   const crm = crmDaemon(environmentOf('pve-ha-crm'), (round) => repeat(1 + (offset % INTERVALS.crm), round))
   const lrm = lrmDaemon(environmentOf('pve-ha-lrm'), (round) => repeat(2 + (offset % INTERVALS.lrmIdle), round))
   crm.start()
-  lrm.start()
+  // In a boot, systemd starts the LRM after pveproxy. The CRM does not wait for that.
+  if (!node.bootAwaits) lrm.start()
   return {
     crm,
     lrm,

@@ -15,6 +15,7 @@ import type { Clock } from '../base/clock.ts'
 import type { Random } from '../base/random.ts'
 import type { SchemaVersion } from '../schema/load.ts'
 import type { AccessConfig, Directory } from './access.ts'
+import type { BootGaps } from './boot.ts'
 import type { Ceph, CephPackages } from './ceph.ts'
 import type { GuestChange, GuestConfig, GuestProcess, LastSeen } from './guests.ts'
 import { emptyHa, type HaConfig } from './ha.ts'
@@ -114,8 +115,12 @@ export interface SimNode {
   offBy?: 'shutdown' | 'cut'
   /** Nothing switches it on, as with a broken power supply. */
   staysOff?: boolean
-  /** The system runs, and pveproxy does not listen yet. */
-  isProxyStarting?: boolean
+  /** The system runs, and this stage of its boot has not begun yet. */
+  bootAwaits?: 'api' | 'ha' | 'startall'
+  /** These win over the gaps of the cluster. */
+  bootGaps?: Partial<BootGaps>
+  /** `startall-onboot-delay`, from node.cfg. */
+  startallDelaySeconds?: number
   /** The system still runs, and pveproxy has ended. */
   isProxyStopped?: boolean
   network: 'up' | 'cut'
@@ -200,6 +205,7 @@ export type SimEvent =
   | { kind: 'membership'; node: SimNode }
   | { kind: 'certificate'; node: SimNode }
   | { kind: 'proxy'; node: SimNode }
+  | { kind: 'lrm-start'; node: SimNode }
   | { kind: 'watchdog-reset'; node: SimNode }
   | { kind: 'guest'; node: SimNode; vmid: number; change: GuestChange }
   | { kind: 'task'; node: SimNode; task: TaskRecord }
@@ -223,6 +229,8 @@ export interface SimCluster {
   directories: Map<string, Directory>
   /** Called for each event. */
   listeners: Set<(event: SimEvent) => void>
+  /** The gaps that differ from the default, for all nodes. */
+  bootGaps?: Partial<BootGaps>
   /** As in Proxmox, a node that boots has no API until it has quorum, for 84 seconds at most. */
   proxyAwaitsQuorum?: boolean
   /** For how long a node that shuts down stays on without its API. Real ones did for 7 to 9 seconds. */
@@ -311,7 +319,7 @@ export function canReach(from: SimNode, to: SimNode): boolean {
 /** Whether the node's system runs. */
 export const isRunning = (node: SimNode) => node.power === 'on' || node.power === 'stopping'
 
-export const lacksProxy = (node: SimNode): boolean => node.isProxyStarting === true || node.isProxyStopped === true
+export const lacksProxy = (node: SimNode): boolean => node.bootAwaits === 'api' || node.isProxyStopped === true
 
 /** The next free process id of a node, for guests and tasks. */
 export function takePid(node: SimNode): number {

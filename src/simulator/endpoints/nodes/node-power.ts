@@ -23,6 +23,7 @@ import {
   type ShutdownCommand,
   type ShutdownOrigin,
 } from '../../logs/system-messages.ts'
+import { type BootGaps, DEFAULT_BOOT_GAPS } from '../../model/boot.ts'
 import type { SimCluster, SimNode } from '../../model/model.ts'
 import { clusterNodes, emit, isQuorate, isRunning } from '../../model/model.ts'
 import { bootNewestKernel, endAbandonedDpkg } from '../../model/packages.ts'
@@ -34,12 +35,12 @@ import { startGuestsAtBoot, stopGuestsAtShutdown } from '../guests/node-guests.t
 const SECONDS = {
   /** Until the other nodes show a lost node as offline: corosync's token and consensus timeouts. */
   token: 7,
-  /** From power on until the API answers, and until corosync has joined. */
-  boot: 10,
-  join: 12,
+  /** From the start of corosync, or the return of its network, until it has joined. */
+  join: 2,
   /** A shutdown without guests, from the API call until the node is off. */
   halt: 14,
-  reboot: 20,
+  /** From the halt of a reboot until the next boot begins. */
+  reboot: 10,
   /** pveproxy's unit waits up to 80 seconds for quorum. Measured once, on a node that stayed alone. */
   proxyWithoutQuorum: 84,
 }
@@ -58,7 +59,7 @@ function switchOff(sim: SimCluster, node: SimNode, cause: 'shutdown' | 'cut') {
 
   node.power = 'off'
   node.offBy = cause
-  delete node.isProxyStarting
+  delete node.bootAwaits
   delete node.isProxyStopped
   for (const vmid of node.processes.keys()) emit(sim, { kind: 'guest', node, vmid, change: 'lost-with-node' })
   node.processes.clear()
@@ -106,40 +107,74 @@ export function powerOn(sim: SimCluster, node: SimNode) {
   logKernelStart({ sim, node })
   emit(sim, { kind: 'power', node })
 
-  const { bootedAt } = node
-  const isStill = (power: string) => node.power === power && node.bootedAt === bootedAt
-  sim.clock.after(SECONDS.boot, () => {
-    if (!isStill('booting')) return
+  runBootSteps(sim, node, listBootSteps(sim, node))
+}
+
+interface BootStep {
+  /** From the step before. While this is `Infinity`, it is asked again every second. */
+  delaySeconds(): number
+  run?(): void
+}
+
+function listBootSteps(sim: SimCluster, node: SimNode): BootStep[] {
+  const gap = (stage: keyof BootGaps): number =>
+    node.bootGaps?.[stage] ?? sim.bootGaps?.[stage] ?? DEFAULT_BOOT_GAPS[stage]
+  const secondsUntilSystem = (): number => Math.max(0, gap('vote') - SECONDS.join)
+
+  function startSystem(): void {
     node.power = 'on'
+    node.bootAwaits = 'api'
     logServicesStart({ sim, node }, sim.clock.now())
     if (node.config.corosync && node.network === 'cut') freeze(sim, node)
     node.isolated = node.config.corosync !== undefined
-    if (sim.proxyAwaitsQuorum) node.isProxyStarting = true
     emit(sim, { kind: 'power', node })
-  })
-  sim.clock.after(SECONDS.join, () => {
-    if (!isStill('on')) return
-    updateMembership(sim, node)
-    finishBoot(sim, node, bootedAt)
-  })
-}
+  }
 
-/** systemd starts the guests after pveproxy. */
-function finishBoot(sim: SimCluster, node: SimNode, bootedAt: number) {
-  if (node.power !== 'on' || node.bootedAt !== bootedAt) return
+  function isProxyHeldBack(): boolean {
+    const hasWaitedEnough = sim.clock.now() >= node.bootedAt + secondsUntilSystem() + SECONDS.proxyWithoutQuorum
+    return sim.proxyAwaitsQuorum === true && !hasWaitedEnough && !isQuorate(sim, node)
+  }
 
-  if (node.isProxyStarting) {
-    const hasWaitedEnough = sim.clock.now() >= bootedAt + SECONDS.boot + SECONDS.proxyWithoutQuorum
-    if (!hasWaitedEnough && !isQuorate(sim, node)) {
-      sim.clock.after(1, () => finishBoot(sim, node, bootedAt))
-      return
-    }
-
-    delete node.isProxyStarting
+  function startApi(): void {
+    node.bootAwaits = 'ha'
     emit(sim, { kind: 'proxy', node })
   }
 
-  startGuestsAtBoot({ sim, node })
+  function startHa(): void {
+    node.bootAwaits = 'startall'
+    emit(sim, { kind: 'lrm-start', node })
+  }
+
+  function startGuests(): void {
+    delete node.bootAwaits
+    startGuestsAtBoot({ sim, node })
+  }
+
+  return [
+    { delaySeconds: secondsUntilSystem, run: startSystem },
+    { delaySeconds: () => Math.min(gap('vote'), SECONDS.join), run: () => updateMembership(sim, node) },
+    { delaySeconds: () => gap('api') },
+    { delaySeconds: () => (isProxyHeldBack() ? Number.POSITIVE_INFINITY : 0), run: startApi },
+    { delaySeconds: () => gap('ha'), run: startHa },
+    // No task shows the node's delay: systemd sleeps before it calls `startall`.
+    { delaySeconds: () => gap('startall') + (node.startallDelaySeconds ?? 0), run: startGuests },
+  ]
+}
+
+function runBootSteps(sim: SimCluster, node: SimNode, steps: readonly BootStep[]): void {
+  const [step, ...laterSteps] = steps
+  if (!step) return
+
+  const { bootedAt, power } = node
+  const delaySeconds = step.delaySeconds()
+  const isHeld = !Number.isFinite(delaySeconds)
+  sim.clock.after(isHeld ? 1 : delaySeconds, () => {
+    if (node.power !== power || node.bootedAt !== bootedAt) return
+    if (isHeld) return runBootSteps(sim, node, steps)
+
+    step.run?.()
+    runBootSteps(sim, node, laterSteps)
+  })
 }
 
 /** Somebody pulls the cable. */
@@ -173,7 +208,7 @@ export function healNetwork(sim: SimCluster, node: SimNode) {
   if (node.network === 'up') return
   writeLog({ sim, node }, LINK_UP)
   reconnect(sim, node)
-  sim.clock.after(SECONDS.join - SECONDS.boot, () => updateMembership(sim, node))
+  sim.clock.after(SECONDS.join, () => updateMembership(sim, node))
 }
 
 function reconnect(sim: SimCluster, node: SimNode) {
@@ -220,5 +255,5 @@ function halt(sim: SimCluster, node: SimNode, command: ShutdownCommand) {
   logHalt({ sim, node }, command)
   switchOff(sim, node, 'shutdown')
   updateMembership(sim, node)
-  if (command === 'reboot') sim.clock.after(SECONDS.reboot - SECONDS.boot, () => powerOn(sim, node))
+  if (command === 'reboot') sim.clock.after(SECONDS.reboot, () => powerOn(sim, node))
 }

@@ -21,6 +21,7 @@ export const routes: Routes = {
     shutDown(sim, node, params.command === 'reboot' ? 'reboot' : 'shutdown'),
   'GET /nodes/{node}/config': ({ node }) => ({
     wakeonlan: node.wakeonlan,
+    'startall-onboot-delay': node.startallDelaySeconds,
     acmedomain0: node.proxyCertificate?.acmeDomain,
   }),
   'PUT /nodes/{node}/config': configure,
@@ -86,6 +87,10 @@ function configure(ctx: Context) {
   const mac = ctx.optStr('wakeonlan')
   if (mac !== undefined) ctx.node.wakeonlan = mac
   if (ctx.list('delete').includes('wakeonlan')) delete ctx.node.wakeonlan
+
+  const delaySeconds = ctx.optNum('startall-onboot-delay')
+  if (delaySeconds !== undefined) ctx.node.startallDelaySeconds = delaySeconds
+  if (ctx.list('delete').includes('startall-onboot-delay')) delete ctx.node.startallDelaySeconds
 }
 
 /** The node that received the call sends the packet. */
