@@ -9,12 +9,14 @@
  * Each shutdown request is stored under a number made from the VMID, so a crash repeats none, whatever the order of the
  * list.
  */
+import { findBootStart, isByRoot } from '../../core/evidence/node-boot.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { isSameGuestSince, readVmidEvents } from '../../core/guests/guest-history.ts'
 import { requestEach } from '../../core/parallel.ts'
-import type { Guest, GuestRef, Proxmox, Task } from '../../proxmox/port.ts'
+import type { Guest, GuestRef, Proxmox } from '../../proxmox/port.ts'
 import { parseConfig } from '../guests/config/parse.ts'
 import { hasProcess, isStartTask, readGuests, readTasks } from '../guests/guest-states.ts'
+import { readBoot, waitForBoot } from './boot.ts'
 
 /** What the job that has caused the boot contributes. */
 export interface BootUndo {
@@ -36,12 +38,8 @@ export interface UnwantedGuest extends GuestRef {
   name: string
 }
 
-/** A node may be set to wait up to 300 s before it starts its guests (`startall-onboot-delay`). */
-const bootStartBeginsWithinSeconds = 360
-const bootStartTimeoutMs = 20 * 60_000
 /** A guest whose operating system is still booting does not notice the first request. */
 const shutdownTimeoutsSeconds = [60, 180]
-const answerTimeoutMs = 5000
 
 const listVmids = (guests: readonly Guest[]): number[] => guests.map(({ vmid }) => vmid)
 
@@ -83,22 +81,19 @@ export async function findUnwantedGuests(context: BootUndo, before: BeforeBoot):
   return running.filter((_, index) => verdicts[index]).map(({ vmid, kind, node, name }) => ({ vmid, kind, node, name }))
 }
 
-const isByRoot = ({ user, tokenid }: Task): boolean => user === 'root@pam' && tokenid === undefined
-
 /** Waits until the node has started its guests, and returns those that nobody has started again since. */
 async function readStartedByBoot(context: BootUndo, node: string, before: BeforeBoot): Promise<number[]> {
   const { proxmox } = context
   if ((await readBoot(proxmox, node)).atSeconds <= before.seenAtSeconds) return []
 
-  let tasks: Task[] = []
-  let bootStart: Task | undefined
-  const hasBootEnded = async (): Promise<boolean> => {
-    const boot = await readBoot(proxmox, node)
-    tasks = await readTasks(proxmox, node, boot.atSeconds)
-    bootStart = tasks.find((task) => task.type === 'startall' && isByRoot(task))
-    return bootStart ? bootStart.endtime !== undefined : boot.uptimeSeconds > bootStartBeginsWithinSeconds
-  }
-  await context.waitUntil(hasBootEnded, bootStartTimeoutMs)
+  const pollUntil = (read: () => Promise<unknown>, { timeoutMs }: { timeoutMs: number }) =>
+    context.waitUntil(async () => (await read()) !== undefined, timeoutMs)
+  // A boot that stalls may have started some guests. The watcher reports the stall.
+  await waitForBoot({ proxmox, pollUntil }, node)
+
+  const { atSeconds } = await readBoot(proxmox, node)
+  const tasks = await readTasks(proxmox, node, atSeconds - 1)
+  const bootStart = findBootStart({ node, bootedAtSeconds: atSeconds, tasks })
   if (!bootStart) return []
 
   const { starttime: beganAt, endtime: endedAt = Number.POSITIVE_INFINITY } = bootStart
@@ -108,12 +103,4 @@ async function readStartedByBoot(context: BootUndo, node: string, before: Before
     (task) => isByRoot(task) && task.starttime >= beganAt && task.starttime <= endedAt,
   )
   return bootStarts.map(({ id }) => Number(id))
-}
-
-/** When a node has booted, on its own clock. */
-export async function readBoot(proxmox: Proxmox, node: string): Promise<{ atSeconds: number; uptimeSeconds: number }> {
-  // The clock is read first, so that a slow answer never makes the boot look later than it was.
-  const nowSeconds = await proxmox.nodeTime(node, { timeoutMs: answerTimeoutMs })
-  const { uptime } = await proxmox.hostStatus(node, { timeoutMs: answerTimeoutMs })
-  return { atSeconds: nowSeconds - uptime, uptimeSeconds: uptime }
 }

@@ -6,7 +6,7 @@
  * minutes later and so has evidently missed the command.
  */
 import { isCertificateError } from '../../../cluster/hosts/node-probe.ts'
-import { readBoot } from '../../../cluster/nodes/onboot.ts'
+import { readBoot } from '../../../cluster/nodes/boot.ts'
 import { isUp, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { ClusterStatus, Proxmox } from '../../../proxmox/port.ts'
