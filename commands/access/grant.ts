@@ -168,7 +168,7 @@ export default defineCommand({
     if (isApplied(facts.acl, change)) return answer({ title: translate('so', values), state: 'ok' })
 
     const effect = computeAccessDifference(facts, change)
-    const fields = changeFields(change, effect, language)
+    const fields = changeFields(change, effect, facts.groups, language)
     if (choice)
       fields.push({
         name: translate('smallest'),

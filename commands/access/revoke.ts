@@ -123,7 +123,7 @@ export default defineCommand({
     return planJob(accessChange.job({ ...change, ours: args.ours }), {
       title: translate('title', { who, roles: roles.join(', '), path }),
       node: pickClockNode({ nodes }),
-      fields: changeFields(change, effect, language),
+      fields: changeFields(change, effect, facts.groups, language),
       warnings,
       explain: {
         shell: [shellLine`pveum acl delete ${path} --${type}s ${who} --roles ${roles.join(',')}`],

@@ -4,28 +4,41 @@
  *
  * Both begin with a dry run, whose task log lists the changes. A test ends there, and prints a sync command with an id
  * of that list (`seen:`). A sync goes on only if its own dry run gives the same id, so people get what they have
- * reviewed.
+ * reviewed. That list lacks the members of groups, so they are stored with it and compared after the sync.
  *
  * After a crash, each of the two tasks is found again by its type and realm. Once the comparison is stored (`judge`),
  * it is not repeated.
  */
 import { z } from 'zod'
 import { type AccessClient, accessClient, affectsQuorumItself } from '../../src/cluster/access/granting.ts'
+import { compareMembers, type GroupMembers, selectSyncedGroups } from '../../src/cluster/access/realm-members.ts'
 import {
   changesId,
   directoryErrorCode,
   parseRealmChanges,
+  parseSkippedNames,
   type RealmChanges,
+  type SkippedNames,
   syncArgs,
   syncParams,
 } from '../../src/cluster/access/realms.ts'
+import { syncText } from '../../src/cluster/access/sync-plan.ts'
 import { UserError } from '../../src/core/errors.ts'
 import type { Field } from '../../src/core/message.ts'
+import { joinFirstNames } from '../../src/core/name-list.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Longer lists are shortened. */
 const maxNameCount = 20
+/** Active Directory alone has some 30 groups with a space, which must not hide the site's own. */
+const maxSkippedCount = 60
+
+/** A job that an earlier release began has stored only the changes. */
+interface TestResult extends RealmChanges {
+  skipped?: SkippedNames
+  groupsBefore?: GroupMembers[]
+}
 
 export default defineWorker({
   payload: z.object({
@@ -55,6 +68,10 @@ export default defineWorker({
       strings: {
         would: '{adds} would be added, {removes} removed, {keeps} kept. Nothing was changed',
         did: '{adds} added, {removes} removed, {keeps} kept',
+        regrouped: '{accounts}. Users whose groups changed: {userCount}',
+        skippedGroups: 'Skipped groups',
+        skippedUsers: 'Skipped users',
+        skippedWhy: 'Proxmox does not accept these names, for example because of a space: {names}',
         comes: 'Added',
         goes: 'Removed',
         rights: 'Lose their permissions',
@@ -93,6 +110,10 @@ export default defineWorker({
       strings: {
         would: 'se agregarían {adds}, se eliminarían {removes}, se conservan {keeps}. No se cambió nada',
         did: '{adds} agregados, {removes} eliminados, {keeps} conservados',
+        regrouped: '{accounts}. Usuarios cuyos grupos cambiaron: {userCount}',
+        skippedGroups: 'Grupos omitidos',
+        skippedUsers: 'Usuarios omitidos',
+        skippedWhy: 'Proxmox no acepta estos nombres, por ejemplo por un espacio: {names}',
         comes: 'Agregados',
         goes: 'Eliminados',
         rights: 'Pierden sus permisos',
@@ -128,13 +149,19 @@ export default defineWorker({
     const version = await client.version()
 
     const dryRunUpid = await runTask('test')
-    const changes = await runStep('judge', async () => {
-      const dryRunChanges = parseRealmChanges((await proxmox.taskLog(dryRunUpid, { start: 0, limit: 0 })).lines)
-      await refuseOwnAccount(dryRunChanges)
+    const changes = await runStep('judge', async (): Promise<TestResult> => {
+      const { lines } = await proxmox.taskLog(dryRunUpid, { start: 0, limit: 0 })
+      const groups = await client.accessGroups()
+      const dryRunChanges = parseRealmChanges(lines)
+      refuseOwnAccount(dryRunChanges, groups)
       if (seen !== undefined && seen !== changesId(dryRunChanges)) {
         throw userError('realm-changed', { realm, more, ...countChanges(dryRunChanges) })
       }
-      return dryRunChanges
+      return {
+        ...dryRunChanges,
+        skipped: parseSkippedNames(lines, realm),
+        groupsBefore: selectSyncedGroups(groups, realm),
+      }
     })
 
     const warnings = enable || changes.adds.length === 0 ? [] : [translate('disabled')]
@@ -145,7 +172,7 @@ export default defineWorker({
         verified: known(countChanges(changes)),
         values,
         fields: [...listChanges(changes), { name: translate('next'), value: line }],
-        warnings,
+        warnings: [...warnings, syncText[job.language].members],
       }
     }
 
@@ -159,10 +186,13 @@ export default defineWorker({
       const remaining = changes.removes.find((account) => existing.includes(account))
       if (remaining !== undefined) throw userError('realm-still-there', { who: remaining })
 
+      const groupsAfter = selectSyncedGroups(groups, realm)
+      const { userCount, fields } = compareMembers(changes.groupsBefore ?? groupsAfter, groupsAfter, job.language)
+      const accounts = translate('did', countChanges(changes))
       return {
         verified: known({ accountCount: existing.length }),
-        values: { realm, what: translate('did', countChanges(changes)) },
-        fields: listChanges(changes),
+        values: { realm, what: userCount === 0 ? accounts : translate('regrouped', { accounts, userCount }) },
+        fields: [...fields, ...listChanges(changes)],
         warnings,
       }
     })
@@ -184,8 +214,7 @@ export default defineWorker({
     }
 
     /** @throws UserError `realm-ours` for changes that remove an account of Quorum, or its permissions */
-    async function refuseOwnAccount({ removes, purges }: RealmChanges): Promise<void> {
-      const groups = await client.accessGroups()
+    function refuseOwnAccount({ removes, purges }: RealmChanges, groups: GroupMembers[]): void {
       const ownTokens = access.own(job.cluster)
       const lost = [...removes, ...purges].map((account) => account.split(' ')[1]!)
       const who = lost.find((name) =>
@@ -194,7 +223,7 @@ export default defineWorker({
       if (who !== undefined) throw userError('realm-ours', { realm, who })
     }
 
-    function listChanges({ adds, removes, purges, overwrites }: RealmChanges): Field[] {
+    function listChanges({ adds, removes, purges, overwrites, skipped }: TestResult): Field[] {
       const joinNames = (names: readonly string[]) => {
         const first = names.slice(0, maxNameCount).join(', ')
         if (names.length > maxNameCount) return translate('more', { names: first, count: names.length - maxNameCount })
@@ -207,7 +236,18 @@ export default defineWorker({
       ]
       if (purges.length > 0) fields.push({ name: translate('rights'), value: joinNames(purges) })
       if (overwrites.length > 0) fields.push({ name: translate('overwritten'), value: joinNames(overwrites) })
-      return fields
+      return [
+        ...fields,
+        ...listSkipped('skippedGroups', skipped?.groups),
+        ...listSkipped('skippedUsers', skipped?.users),
+      ]
+    }
+
+    function listSkipped(label: 'skippedGroups' | 'skippedUsers', names: readonly string[] = []): Field[] {
+      if (names.length === 0) return []
+      return [
+        { name: translate(label), value: translate('skippedWhy', { names: joinFirstNames(names, maxSkippedCount) }) },
+      ]
     }
   },
 })

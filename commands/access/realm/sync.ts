@@ -34,10 +34,10 @@ export default defineCommand({
       strings: {
         title: 'Synchronize realm {realm} (changes {seen})',
         seen: 'Changes',
-        seenText: '{seen}, as shown by `access realm test`. Nothing else is changed',
+        seenText: '{seen}, as shown by `access realm test`',
         removes:
           'Users that are no longer in the directory lose their account and all permissions. This cannot be undone.',
-        rightless: 'New users have no permissions until somebody gives them or their group a role: access grant.',
+        rightless: 'New users have only the permissions of their groups. To give more: access grant.',
       },
       errors: {
         'realm-look-first': {
@@ -52,11 +52,10 @@ export default defineCommand({
       strings: {
         title: 'Sincronizar el dominio {realm} (cambios {seen})',
         seen: 'Cambios',
-        seenText: '{seen}, como los mostró `access realm test`. No se cambia nada más',
+        seenText: '{seen}, como los mostró `access realm test`',
         removes:
           'Los usuarios que ya no están en el directorio pierden su cuenta y todos sus permisos. Esto no se puede deshacer.',
-        rightless:
-          'Los usuarios nuevos no tienen permisos hasta que alguien les dé un rol, a ellos o a su grupo: access grant.',
+        rightless: 'Los usuarios nuevos solo tienen los permisos de sus grupos. Para dar más: access grant.',
       },
       errors: {
         'realm-look-first': {
@@ -83,7 +82,11 @@ export default defineCommand({
     ])
     if (seen === undefined) throw userError('realm-look-first', { realm, more: syncArgs(args) })
 
-    const warnings = [translate('rightless'), ...tokenWarnings(quorumTokens.access, caller.language)]
+    const warnings = [
+      syncText[caller.language].members,
+      translate('rightless'),
+      ...tokenWarnings(quorumTokens.access, caller.language),
+    ]
     if (remove) warnings.unshift(translate('removes'))
 
     return planJob(realmSync.job({ realm, node: plan.node, remove, enable, seen }), {

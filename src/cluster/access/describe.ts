@@ -4,7 +4,9 @@
  */
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
+import { joinFirstNames } from '../../core/name-list.ts'
 import type { Difference, EntryChange, HeldRole } from './granting.ts'
+import type { GroupMembers } from './realm-members.ts'
 
 /** What the arguments of several `access` commands are. */
 export const accessArgs = {
@@ -22,6 +24,7 @@ export const accessArgs = {
 
 const en = {
   who: 'Who',
+  members: 'Members',
   path: 'Path',
   below: '{path} and everything below it',
   roles: 'Roles on this path',
@@ -37,6 +40,7 @@ const texts = defineTexts({
   en,
   es: {
     who: 'Quién',
+    members: 'Miembros',
     path: 'Ruta',
     below: '{path} y todo lo que está debajo',
     roles: 'Roles en esta ruta',
@@ -65,8 +69,9 @@ export function describeRoles(roles: readonly HeldRole[], language: Language, pa
 
 /** The fields of a plan that changes permissions: the roles before and after, and what that means. */
 export function changeFields(
-  { who, path, propagate, remove }: EntryChange,
+  { type, who, path, propagate, remove }: EntryChange,
   { before, after, gains, loses }: Difference,
+  groups: readonly GroupMembers[],
   language: Language,
 ): Field[] {
   const strings = texts[language]
@@ -76,6 +81,10 @@ export function changeFields(
     { name: strings.roles, value: `${describeRoles(before, language)} → ${describeRoles(after, language)}` },
   ]
 
+  if (type === 'group') {
+    const members = groups.find(({ group }) => group === who)?.members ?? []
+    fields.push({ name: strings.members, value: joinFirstNames(members.toSorted()) || strings.none })
+  }
   if (gains.length > 0) fields.push({ name: strings.gains, value: gains.join(', ') })
   if (loses.length > 0) fields.push({ name: strings.loses, value: loses.join(', ') })
   return fields

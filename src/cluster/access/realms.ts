@@ -3,9 +3,11 @@
  *
  * A sync can remove users together with their permissions, and Proxmox reports its changes only as lines in a task's
  * log. So `access realm test` makes a dry run, whose log is parsed here, and shows a short id of those changes.
- * `access realm sync` asks for that id, so that it applies only what somebody has seen.
+ * `access realm sync` asks for that id, so that it adds and removes only accounts that somebody has seen. The log says
+ * nothing of the members of groups: see realm-members.ts.
  */
 import { UserError } from '../../core/errors.ts'
+import { quote } from '../../core/observed.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 
 /** What a sync would change, read from the log of its dry run. */
@@ -42,6 +44,26 @@ export function parseRealmChanges(log: readonly string[]): RealmChanges {
     }
   }
   return changes
+}
+
+/** Proxmox only warns of a name that it cannot store, such as `Domain Admins`, and the task still ends with OK. */
+const skippedPatterns = {
+  groups: /^group name '(.+)' contains invalid characters$/,
+  users: /^(?:value|user name) '(.+)' (?:does not look like a valid user name|is too long)/,
+}
+
+export type SkippedNames = Record<keyof typeof skippedPatterns, string[]>
+
+/** The names are those of the directory, without the `-realm` or `@realm` that Proxmox appends. */
+export function parseSkippedNames(log: readonly string[], realm: string): SkippedNames {
+  const listNames = (pattern: RegExp, suffix: string): string[] => {
+    const ids = log.flatMap((line) => pattern.exec(line.trim())?.[1] ?? [])
+    return ids.map((id) => quote(id.endsWith(suffix) ? id.slice(0, -suffix.length) : id)).sort()
+  }
+  return {
+    groups: listNames(skippedPatterns.groups, `-${realm}`),
+    users: listNames(skippedPatterns.users, `@${realm}`),
+  }
 }
 
 const fnvOffsetBasis = 0x811c9dc5
@@ -95,11 +117,21 @@ export function syncParams(
 export const syncArgs = ({ remove, enable }: { remove: boolean; enable: boolean }): string =>
   `${remove ? ' remove:true' : ''}${enable ? '' : ' enable:false'}`
 
+/** Active Directory reports a wrong, locked, disabled or expired account as `data` and a number. */
+const directoryErrors = [
+  { code: 'realm-certificate', pattern: /certificate verify failed|hostname verification failed/i },
+  {
+    code: 'realm-encryption',
+    pattern: /(?:encryption|confidentiality|strong\S* authentication) required|requires binds to turn on integrity/i,
+  },
+  { code: 'realm-login', pattern: /invalid[ _]credentials|data (?:52[5e]|53[0-3]|701|77[35])\b/i },
+  {
+    code: 'realm-silent',
+    pattern: /unable to connect|connect(?:ion)? (?:failed|refused|timed out)|no route to host|can't contact/i,
+  },
+] as const
+
 /** The error code for a message of the directory server, when a person can fix the cause. */
-export function directoryErrorCode(line: string): 'realm-login' | 'realm-silent' | undefined {
-  if (/invalid credentials|LDAP_INVALID_CREDENTIALS|data 52e|bind failed/i.test(line)) return 'realm-login'
-  if (/unable to connect|connect(?:ion)? (?:failed|refused|timed out)|no route to host|can't contact/i.test(line)) {
-    return 'realm-silent'
-  }
-  return undefined
+export function directoryErrorCode(line: string): (typeof directoryErrors)[number]['code'] | undefined {
+  return directoryErrors.find(({ pattern }) => pattern.test(line))?.code
 }

@@ -6,6 +6,7 @@ import type { CommonPlanContext } from '../../core/command.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import { shellOptions } from '../../core/shell.ts'
+import { describeSyncedGroups, selectSyncedGroups } from './realm-members.ts'
 import { findDirectory, syncParams } from './realms.ts'
 
 const en = {
@@ -18,6 +19,8 @@ const en = {
   gone: 'Users no longer in the directory',
   removed: 'removed, with their permissions',
   kept: 'kept',
+  members:
+    'The members of each group follow the directory: whoever joined it there gains its permissions, and whoever is not in it there loses them. A test cannot show who; the result of the sync does.',
   click: 'Datacenter → Permissions → Realms: select {realm}, click "Sync", choose the same options, then "{button}"',
 } as const
 
@@ -33,6 +36,8 @@ export const syncText = defineTexts({
     gone: 'Usuarios que ya no están en el directorio',
     removed: 'se eliminan, con sus permisos',
     kept: 'se conservan',
+    members:
+      'Los miembros de cada grupo siguen al directorio: quien entró al grupo allí gana sus permisos, y quien no está en él allí los pierde. Una prueba no puede mostrar quiénes; el resultado de la sincronización sí.',
     click:
       'Datacenter → Permissions → Realms: selecciona {realm}, clic en «Sync», elige las mismas opciones, después «{button}»',
   },
@@ -46,10 +51,12 @@ type Context = CommonPlanContext<{ realm: string; remove: boolean; enable: boole
  */
 export async function planSync({ args, proxmox, caller, signal }: Context, { dry }: { dry: boolean }) {
   const texts = syncText[caller.language]
-  const [realms, { nodes }, version] = await Promise.all([
+  const [realms, { nodes }, version, groups, acl] = await Promise.all([
     proxmox.accessRealms({ signal }),
     proxmox.resources({ signal }),
     proxmox.version({ signal }),
+    proxmox.accessGroups({ signal }),
+    proxmox.accessList({ signal }),
   ])
   const { realm } = findDirectory(args.realm, realms)
   const options = shellOptions(syncParams({ ...args, dry }, version))
@@ -59,6 +66,7 @@ export async function planSync({ args, proxmox, caller, signal }: Context, { dry
     fields: [
       { name: texts.realm, value: realm },
       { name: texts.gone, value: args.remove ? texts.removed : texts.kept },
+      ...describeSyncedGroups(selectSyncedGroups(groups, realm), acl, caller.language),
     ],
     explain: {
       shell: [`pveum realm sync ${realm} ${options}`],

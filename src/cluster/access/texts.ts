@@ -41,6 +41,14 @@ export const accessErrorsEn = {
     says: 'The directory server {server} refused the account {bind} or its password.',
     hint: 'access realm add {realm} …   # asks for the password again',
   },
+  'realm-certificate': {
+    says: 'The node does not trust the certificate of the directory server {server}: it is from an unknown authority, has expired, or is for another name.',
+    hint: 'Copy the certificate of its authority to /usr/local/share/ca-certificates/ on each node, and run update-ca-certificates there. Or add the realm with verify:false, which checks no certificate.',
+  },
+  'realm-encryption': {
+    says: 'The directory server {server} accepts a login only over an encrypted connection.',
+    hint: 'Use mode:ldaps or mode:ldap+starttls for the realm.',
+  },
   'realm-silent': {
     says: 'The directory server {server} does not answer.',
     hint: 'nc -zv {server} 636   # in a shell on a node; 389 for mode:ldap',
@@ -69,6 +77,14 @@ export const accessErrorsEs = translateErrors(accessErrorsEn, {
   'realm-login': {
     says: 'El servidor de directorio {server} rechazó la cuenta {bind} o su contraseña.',
     hint: 'access realm add {realm} …   # pide la contraseña otra vez',
+  },
+  'realm-certificate': {
+    says: 'El nodo no confía en el certificado del servidor de directorio {server}: es de una autoridad desconocida, venció o es para otro nombre.',
+    hint: 'Copia el certificado de su autoridad a /usr/local/share/ca-certificates/ en cada nodo, y ejecuta ahí update-ca-certificates. O agrega el dominio con verify:false, que no revisa ningún certificado.',
+  },
+  'realm-encryption': {
+    says: 'El servidor de directorio {server} solo permite iniciar sesión por una conexión cifrada.',
+    hint: 'Usa mode:ldaps o mode:ldap+starttls para el dominio.',
   },
   'realm-silent': {
     says: 'El servidor de directorio {server} no responde.',

@@ -103,6 +103,35 @@ test('realm add, test and sync: the password reaches Proxmox alone, and only wha
   expect(installation.faults).toEqual([])
 })
 
+test('a sync shows who joined and who left a group, and names the groups that it skipped', async () => {
+  const directory = harness.sim.cluster.directories.get('dc1.lab.test')!
+  directory.groups.push('Domain Admins')
+  const tested = await installation.carryOut('access realm test school')
+  expect(field(tested.card, 'Skipped groups')).toMatch(/: Domain Admins$/)
+  expect(field(tested.card, 'Warning')).toContain('follow the directory')
+
+  directory.users.find(({ name }) => name === 'lucia')!.groups.push('teachers')
+  directory.users = directory.users.filter(({ name }) => name !== 'maria')
+  const { card } = await installation.carryOut(field(tested.card, 'To synchronize')!)
+  expect(card.title).toMatch(/0 added, 0 removed.* groups changed: 2$/)
+  expect(field(card, 'Joined a group')).toBe('teachers-school: lucia@school')
+  expect(field(card, 'Left a group')).toBe('teachers-school: maria@school')
+  expect(field(card, 'Skipped groups')).toMatch(/: Domain Admins$/)
+})
+
+test.each([
+  ['mode:ldaps', 'realm-certificate'],
+  ['mode:ldap', 'realm-encryption'],
+  ['verify:false', 'realm-login'],
+])('a controller that refuses a realm with %s gets its real cause', async (option, code) => {
+  const binds = new Map([['reader@lab.test', 'another password']])
+  const directory = { binds, users: [], groups: [], hasOwnAuthority: true, requiresEncryption: true }
+  harness.sim.cluster.directories.set('dc2.lab.test', directory)
+
+  const line = `access realm add strict type:ad server:dc2.lab.test domain:lab.test bind:reader@lab.test ${option}`
+  expect((await installation.carryOut(line)).card.error?.code).toBe(code)
+})
+
 test('without a token for access nothing is changed, and the card says where it goes', async () => {
   const bare = await simInstallation(harness, { access: { get: () => undefined, own: () => [] } })
   const end = await bare.carryOut('access grant ana@pve role:PVEVMUser path:/vms/100')

@@ -1,0 +1,101 @@
+/**
+ * Shows whose permissions a realm sync changes through groups.
+ *
+ * A sync replaces the members of each group with those in the directory, whatever its options. Neither its log nor a
+ * dry run names them. So the plan shows what each group may do and who is in it now, and the result compares the
+ * members before and after.
+ */
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
+import { type Field, optionalField } from '../../core/message.ts'
+import { joinFirstNames } from '../../core/name-list.ts'
+import type { AclEntry } from '../../proxmox/replies/access.ts'
+
+const maxGroupFields = 8
+const maxGroupLines = 20
+
+const texts = defineTexts({
+  en: {
+    group: 'Group {group}',
+    rights: '{roles}. Members before the sync: {members}',
+    nobody: 'none',
+    moreGroups: 'More groups with permissions',
+    withoutRights: 'Groups without permissions',
+    joined: 'Joined a group',
+    left: 'Left a group',
+  },
+  es: {
+    group: 'Grupo {group}',
+    rights: '{roles}. Miembros antes de sincronizar: {members}',
+    nobody: 'ninguno',
+    moreGroups: 'Más grupos con permisos',
+    withoutRights: 'Grupos sin permisos',
+    joined: 'Entraron a un grupo',
+    left: 'Salieron de un grupo',
+  },
+})
+
+export interface GroupMembers {
+  group: string
+  members: string[]
+}
+
+/** Proxmox calls the directory's group `teachers` of the realm `school` `teachers-school`. */
+export function selectSyncedGroups(groups: readonly GroupMembers[], realm: string): GroupMembers[] {
+  return groups.filter(({ group }) => group.endsWith(`-${realm}`)).sort((a, b) => a.group.localeCompare(b.group))
+}
+
+const nameGroups = (groups: readonly GroupMembers[]): string => joinFirstNames(groups.map(({ group }) => group))
+
+export function describeSyncedGroups(
+  groups: readonly GroupMembers[],
+  acl: readonly AclEntry[],
+  language: Language,
+): Field[] {
+  const strings = texts[language]
+  const described = groups.map(({ group, members }) => {
+    const entries = acl.filter(({ type, who }) => type === 'group' && who === group)
+    return { group, members, roles: entries.map(({ role, path }) => `${role} (${path})`) }
+  })
+  const withRights = described.filter(({ roles }) => roles.length > 0)
+  const withoutRights = described.filter(({ roles }) => roles.length === 0)
+
+  const fields = withRights.slice(0, maxGroupFields).map(({ group, members, roles }) => {
+    const values = { roles: joinFirstNames(roles), members: joinFirstNames(members.toSorted()) || strings.nobody }
+    return { name: interpolate(strings.group, { group }), value: interpolate(strings.rights, values) }
+  })
+  return [
+    ...fields,
+    ...optionalField(strings.moreGroups, nameGroups(withRights.slice(maxGroupFields))),
+    ...optionalField(strings.withoutRights, nameGroups(withoutRights)),
+  ]
+}
+
+/** Who joined and who left, and how many users that are. */
+export function compareMembers(
+  before: readonly GroupMembers[],
+  after: readonly GroupMembers[],
+  language: Language,
+): { userCount: number; fields: Field[] } {
+  const strings = texts[language]
+  const joined = subtractMembers(after, before)
+  const left = subtractMembers(before, after)
+  return {
+    userCount: new Set([...joined, ...left].flatMap(({ members }) => members)).size,
+    fields: [...optionalField(strings.joined, listMembers(joined)), ...optionalField(strings.left, listMembers(left))],
+  }
+}
+
+function subtractMembers(groups: readonly GroupMembers[], others: readonly GroupMembers[]): GroupMembers[] {
+  const othersByGroup = new Map(others.map(({ group, members }) => [group, new Set(members)]))
+  return groups
+    .map(({ group, members }) => ({ group, members: members.filter((user) => !othersByGroup.get(group)?.has(user)) }))
+    .filter(({ members }) => members.length > 0)
+}
+
+function listMembers(groups: readonly GroupMembers[]): string {
+  const lines = groups
+    .slice(0, maxGroupLines)
+    .map(({ group, members }) => `${group}: ${joinFirstNames(members.toSorted())}`)
+  if (groups.length > maxGroupLines) lines.push(nameGroups(groups.slice(maxGroupLines)))
+  return lines.join('\n')
+}
