@@ -4,12 +4,17 @@
  * Proxmox saves a network change as pending and applies it with a reload that it cannot undo, so a mistake can cut a
  * node off. A node that runs guests under high availability (HA) then resets itself after 60 s. So the command refuses
  * nodes that run such guests, and changes an interface that carries the node's management or cluster address only with
- * `console:true`.
+ * `console:true`. It does not remove a bridge that guests use, and names the guests that another change can cut off.
  *
  * workers/nodes/node-network.ts goes on to the next node only when the previous one is back in the cluster.
  */
 import { z } from 'zod'
 import { type HaSnapshot, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
+import {
+  describeAffectedGuests,
+  readGuestBridges,
+  refuseUsedBridge,
+} from '../../src/cluster/nodes/network/bridge-users.ts'
 import { describeInterface } from '../../src/cluster/nodes/network/network.ts'
 import {
   type InterfaceRequest,
@@ -27,6 +32,7 @@ import type { Field } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { arg } from '../../src/core/values/args.ts'
+import type { Guest } from '../../src/proxmox/port.ts'
 import nodeNetwork from '../../workers/nodes/node-network.ts'
 
 const bondModes = [
@@ -65,6 +71,7 @@ const text = defineTexts({
       up: 'Active',
       pending: 'Pending changes on {node}, not applied',
       title: 'Change {iface} on {nodes}',
+      titleRemove: 'Remove {iface} from {nodes}',
       one: 'Proxmox cannot revert a network change by itself. Nodes are changed one after another; the job stops at the first that does not come back.',
       carries:
         '{iface} carries the management or corosync address of {node}. If the change fails, only the console can restore the connection.',
@@ -105,6 +112,7 @@ const text = defineTexts({
       up: 'Activa',
       pending: 'Cambios pendientes en {node}, sin aplicar',
       title: 'Cambiar {iface} en {nodes}',
+      titleRemove: 'Eliminar {iface} de {nodes}',
       one: 'Proxmox no puede revertir por sí solo un cambio de red. Los nodos se cambian uno tras otro; el trabajo se detiene en el primero que no vuelve.',
       carries:
         '{iface} lleva la dirección de administración o de corosync de {node}. Si el cambio falla, solo desde la consola se puede restaurar la conexión.',
@@ -211,7 +219,14 @@ export default defineCommand({
     const mismatch = changes.find(({ change }) => change.type !== first.change.type)
     if (mismatch) throw new UserError('network-other-type', { node: mismatch.node, iface, type: mismatch.change.type })
 
-    const warnings = [translate('one')]
+    const affectedNodes = changes.filter(({ canCutOffGuests }) => canCutOffGuests).map(({ node }) => node)
+    const guestWarnings = await checkGuests(
+      { proxmox, caller, signal },
+      networks.filter(({ node }) => affectedNodes.includes(node)),
+      { iface, isBridgeRemoval: remove && first.change.type === 'bridge' },
+    )
+
+    const warnings = [...guestWarnings, translate('one')]
     for (const { node, isCritical } of changes) {
       if (isCritical) warnings.push(translate('carries', { node, iface }))
     }
@@ -226,7 +241,7 @@ export default defineCommand({
 
     const statesBefore = changes.map(({ node, before }) => ({ node, was: before }))
     return planJob(nodeNetwork.job({ nodes: statesBefore, remove, change: first.change }), {
-      title: translate('title', { iface, nodes: changes.map(({ node }) => node).join(', ') }),
+      title: translate(remove ? 'titleRemove' : 'title', { iface, nodes: changes.map(({ node }) => node).join(', ') }),
       node: first.node,
       fields: changes.map(({ node, before, after }) => ({ name: node, value: `${before} → ${after}` })),
       warnings,
@@ -238,6 +253,29 @@ export default defineCommand({
     })
   },
 })
+
+/**
+ * Returns the warnings that name the affected guests.
+ * @throws UserError as `refuseUsedBridge`
+ */
+async function checkGuests(
+  { proxmox, caller: { language }, signal }: Pick<Context, 'proxmox' | 'caller' | 'signal'>,
+  networks: readonly NodeNetwork[],
+  { iface, isBridgeRemoval }: { iface: string; isBridgeRemoval: boolean },
+): Promise<string[]> {
+  if (networks.length === 0) return []
+
+  // HA may bring a guest of any node here, and it does so with those that were drained for this change.
+  const nodes = networks.map(({ node }) => node)
+  const mayBeAffected = ({ node, haState }: Guest): boolean =>
+    nodes.includes(node) || (isBridgeRemoval && haState !== undefined)
+  const guestBridges = await readGuestBridges(proxmox, mayBeAffected, { signal })
+
+  if (isBridgeRemoval) {
+    for (const node of nodes) refuseUsedBridge(guestBridges, { node, iface }, language)
+  }
+  return describeAffectedGuests(guestBridges, networks, { iface, isBridgeRemoval, language })
+}
 
 function listNetworks(networks: readonly NodeNetwork[], translate: Context['translate'], strings: Strings): Answer {
   const fields: Field[] = []

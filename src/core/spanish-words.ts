@@ -201,6 +201,7 @@ export const spanishValues = wordsOf({
   backups: 'respaldos',
   bridge: 'puente',
   'ceph-disk': 'disco-ceph',
+  bridges: 'puentes',
   certificates: 'certificados',
   challenge: 'reto',
   close: 'cerrar cierra',

@@ -5,6 +5,7 @@ import { publishUpdates } from '../../src/simulator/model/packages.ts'
 import { formCluster } from '../../src/simulator/system/hosts.ts'
 import { pasteLine } from '../../src/simulator/system/paste.ts'
 import { makeHostCertificate, RecordingHost } from '../cluster/nodes/recording-host.ts'
+import { answerWith } from '../features/health/healthy-cluster.ts'
 import { makeShutdownRecord } from '../features/power/shutdown-records.ts'
 import { type Change, type GuardCase, inTurn } from './guard-case.ts'
 
@@ -152,7 +153,15 @@ const membershipCases: GuardCase[] = [
   },
 ]
 
+const removeBridge = 'node network pve3 vmbr1 remove:true'
+const addSecondBridge: Change = (site) => site.node(3).interfaces.push({ iface: 'vmbr1', type: 'bridge' })
+const useSecondBridge: Change = ({ config }) =>
+  Object.assign(config.guests.get(100)!.keys, { net0: 'virtio,bridge=vmbr1' })
+const garbleConfig: Change = ({ cluster }) => answerWith(cluster, /qemu\/100\/config$/, 'nonsense')
+
 const networkCases: GuardCase[] = [
+  { code: 'network-bridge-used', line: removeBridge, given: addSecondBridge, meanwhile: useSecondBridge },
+  { code: 'network-guests-unread', line: removeBridge, given: inTurn(addSecondBridge, garbleConfig) },
   { code: 'no-quorum', line: 'node network pve1 vmbr1 type:bridge', given: loseQuorum },
   { code: 'network-drain-first', line: addBridge, given: addHaVm },
   { code: 'network-pending', line: addBridge, given: editNetwork },

@@ -9,6 +9,7 @@
  */
 import { z } from 'zod'
 import { readNodeState } from '../../src/cluster/hosts/node-state.ts'
+import { readGuestBridges, refuseUsedBridge } from '../../src/cluster/nodes/network/bridge-users.ts'
 import {
   describeInterface,
   hasChange,
@@ -44,12 +45,12 @@ export default defineWorker({
     remove: z.boolean(),
     change: interfaceChange,
   }),
-  permissions: [readPermissions.cluster, { path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
+  permissions: [readPermissions.cluster, readPermissions.guests, { path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ nodes }) => ['ha', ...nodes.map(({ node }) => `node:${node}`)],
   text: {
     en: {
       steps: {
-        before: 'Count the votes',
+        before: 'Check the node',
         note: 'Prepare the change',
         show: 'Show the difference',
         apply: 'Apply it',
@@ -67,7 +68,7 @@ export default defineWorker({
     },
     es: {
       steps: {
-        before: 'Contar los votos',
+        before: 'Revisar el nodo',
         note: 'Preparar el cambio',
         show: 'Mostrar la diferencia',
         apply: 'Aplicarlo',
@@ -86,6 +87,7 @@ export default defineWorker({
   },
   async run({
     payload,
+    job,
     proxmox,
     runStep,
     applyOnce,
@@ -101,7 +103,15 @@ export default defineWorker({
     for (const [index, { node, was: plannedFrom }] of nodes.entries()) {
       const iteration = index + 1
       const nodeChange: NodeChange = { node, plannedFrom, settings, remove }
-      const stateBefore = await runStep('before', () => readNodeState(proxmox, node, { isAlone: true }), iteration)
+      const checkNode = async () => {
+        // A guest may have been connected to the bridge, or moved here, since the plan.
+        if (remove && settings.type === 'bridge') {
+          const guestBridges = await readGuestBridges(proxmox, (guest) => guest.node === node)
+          refuseUsedBridge(guestBridges, { node, iface }, job.language)
+        }
+        return readNodeState(proxmox, node, { isAlone: true })
+      }
+      const stateBefore = await runStep('before', checkNode, iteration)
 
       const request = {
         call: `${chooseHttpMethod(nodeChange)} /nodes/${node}/network`,

@@ -91,10 +91,15 @@ export function planSavingGroup(
   const otherDrafts = draftsAfter(groups, changes).filter(({ name }) => name !== group.name)
   const savedDrafts = snapshot.rules ? [...otherDrafts, toDraft(group)] : []
 
+  const plan = planChanges(snapshot, changes, strings, listWarnings(facts, group))
+  if (currentGroup.sids.length > 0) {
+    plan.fields = [...(plan.fields ?? []), { name: strings.ha.labels.guests, value: nameGuests(snapshot, group.sids) }]
+  }
+
   return planJob(worker.job({ changes, savedDrafts }), {
     title: interpolate(strings.ha.groups.save, { group: group.name }),
     running: interpolate(strings.ha.groups.saving, { group: group.name }),
-    ...planChanges(snapshot, changes, strings, listWarnings(facts, group)),
+    ...plan,
   })
 }
 

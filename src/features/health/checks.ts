@@ -1,6 +1,7 @@
 import type { Check, FindingKind } from './check.ts'
 import { backupDisks } from './checks/backup-disks.ts'
 import { backups } from './checks/backups.ts'
+import { bridges } from './checks/bridges.ts'
 import { ceph } from './checks/ceph.ts'
 import { certificates } from './checks/certificates.ts'
 import { clocks } from './checks/clocks.ts'
@@ -34,6 +35,7 @@ export const checks: readonly Check[] = [
   storage,
   fileSystems,
   silentGuests,
+  bridges,
   backups,
   backupDisks,
   restoreTests,

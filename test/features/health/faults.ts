@@ -410,6 +410,11 @@ export const faults: Fault[] = [
     fix: 'vm cdrom 113 eject drive:ide2',
     plant: (sim) => addSoundVm(sim, 113, { state: 'ha', keys: { ide2: 'local:iso/alpine-virt-3.22.iso,media=cdrom' } }),
   },
+  {
+    kind: 'bridge-missing',
+    says: /net0 of VM 190 .* bridge vmbr7, which is missing on pve1/,
+    plant: (sim) => addSoundVm(sim, 190, { keys: { net0: 'virtio,bridge=vmbr7' } }),
+  },
   { kind: 'ha-no-manager', says: /no working manager/, plant: (sim) => reportHa(sim, { master: deadService }) },
   { kind: 'ha-dead-lrm', says: /starts nothing on pve1/, plant: (sim) => reportHa(sim, { lrm: deadService }) },
   {

@@ -84,6 +84,8 @@ export const reasonsEn = {
   'stale-lock': 'It is locked ({lock}), but no task is running for it. Backups and changes fail until it is unlocked.',
   'stale-container-lock':
     'It is locked ({lock}), but no task is running for it. To unlock it, in the shell of {node}: `pct unlock {vmid}`',
+  'bridge-missing':
+    '{key} uses the bridge {bridge}, which is missing on {node}. Without it, {key} has no link and the guest cannot start. Create the bridge, or choose another: node network {node}',
   unplugged: 'Its network is disconnected ({keys}), so nobody can reach it.',
   pinned: 'The strict rule {rule} allows it only on {node}: if that node fails, HA does not recover it.',
   'last-failure': 'Its last task failed: {type} on {node}. {cause}',
@@ -174,6 +176,8 @@ export const reasonsEs = defineTranslation(reasonsEn, {
     'Está bloqueada ({lock}), pero ninguna tarea trabaja en ella. Los respaldos y los cambios fallan hasta que se desbloquee.',
   'stale-container-lock':
     'Está bloqueado ({lock}), pero ninguna tarea trabaja en él. Para desbloquearlo, en la shell de {node}: `pct unlock {vmid}`',
+  'bridge-missing':
+    '{key} usa el bridge {bridge}, que falta en {node}. Sin él, {key} no tiene enlace y el guest no puede iniciar. Crea el bridge, o elige otro: node network {node}',
   unplugged: 'Su red está desconectada ({keys}), así que no recibe conexiones.',
   pinned: 'La regla estricta {rule} solo la permite en {node}: si ese nodo falla, HA no la recupera.',
   'last-failure': 'Su última tarea falló: {type} en {node}. {cause}',

@@ -18,6 +18,7 @@ import { parseNics } from '../../guests/config/nics.ts'
 import { parseConfig } from '../../guests/config/parse.ts'
 import type { HaSnapshot } from '../../guests/ha-state.ts'
 import { findLockTask } from '../../guests/lock-task.ts'
+import { readNicsWithoutBridge } from '../../guests/missing-bridges.ts'
 import { findStartBlockers, type StartBlocker } from '../../guests/start-blockers.ts'
 import { readStartFacts } from '../../guests/start-facts.ts'
 import { type Affinities, toAffinities } from '../affinity.ts'
@@ -42,6 +43,8 @@ export interface WhyFacts {
   lost?: readonly Disk[]
   /** The keys of its network devices, if it has some and all are disconnected. */
   unpluggedNics?: readonly string[]
+  /** Its network devices whose bridge its node does not have. */
+  nicsWithoutBridge?: readonly { key: string; bridge: string }[]
   /** The guest's last finished task. For a paused VM it is that of the pause. */
   lastTask?: Pick<Task, 'type' | 'node' | 'user'> & Partial<Task>
   /** The same task, if it failed. */
@@ -172,6 +175,10 @@ async function readFromGuestNode(
 
   const nics = config.isKnown ? parseNics(config.value) : []
   if (nics.length > 0 && !nics.some(({ isConnected }) => isConnected)) facts.unpluggedNics = nics.map(({ key }) => key)
+
+  const withoutBridge = await readNicsWithoutBridge(proxmox, guest.node, nics, signal)
+  if (!withoutBridge.isKnown) facts.unread ??= withoutBridge.reason
+  else if (withoutBridge.value.length > 0) facts.nicsWithoutBridge = withoutBridge.value
 
   if (state.isKnown) facts.guest.status = state.value.status
   else if (state.reason.kind !== 'no-answer' && state.reason.kind !== 'offline') facts.unread = state.reason

@@ -224,7 +224,7 @@ function listAdditionalReasons(facts: WhyFacts, mainReasons: readonly Reason[]):
   const { sid, ignored, lastFailed } = facts
 
   // The lock is first, because Proxmox refuses the other repairs while it is there.
-  const reasons = [...explainLock(facts), ...explainNetwork(facts)]
+  const reasons = [...explainLock(facts), ...explainMissingBridges(facts), ...explainNetwork(facts)]
 
   for (const { rule, sids, raw } of ignored) {
     if (sids.includes(sid)) reasons.push({ code: 'rule-ignored', values: { rule }, raw })
@@ -255,6 +255,11 @@ function explainLock(facts: WhyFacts): Reason[] {
   // Proxmox has no API to unlock a container.
   if (facts.sid.startsWith('ct:')) return [reason('stale-container-lock', { lock, node })]
   return [{ ...reason('stale-lock', { lock }), repair: commandFor(facts, 'unlock') }]
+}
+
+function explainMissingBridges({ guest, nicsWithoutBridge = [] }: WhyFacts): Reason[] {
+  if (!guest || guest.template) return []
+  return nicsWithoutBridge.map(({ key, bridge }) => reason('bridge-missing', { key, bridge, node: guest.node }))
 }
 
 function explainNetwork(facts: WhyFacts): Reason[] {

@@ -315,6 +315,14 @@ export const clusterErrorsEn = {
     says: 'HA runs guests on {node} ({sids}). If the change disconnects the node, it fences itself.',
     hint: 'node drain {node}',
   },
+  'network-bridge-used': {
+    says: 'These guests on {node} use {iface}: {guests}. Without it they lose their network and cannot start.',
+    hint: 'First connect them to another bridge with `vm nic set`, or migrate them.',
+  },
+  'network-guests-unread': {
+    says: '{iface} was not removed from {node}, because it is unknown whether guests use it ({subjects}): {reason}',
+    hint: 'why {node}',
+  },
   'network-no-port': { says: 'Node {node} has no interface {port}. Available: {known}.', hint: 'node network {node}' },
   'network-port-taken': { says: '{port} on {node} is already a port of {owner}.', hint: 'node network {node}' },
   'network-other-type': { says: '{iface} on {node} is a {type}.', hint: 'node network {node}' },
@@ -535,6 +543,12 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
   },
   'network-drain-first':
     'HA ejecuta guests en {node} ({sids}). Si el cambio deja el nodo sin conexión, el nodo se aísla solo (fencing).',
+  'network-bridge-used': {
+    says: 'Estos guests de {node} usan {iface}: {guests}. Sin ese bridge se quedan sin red y no pueden iniciar.',
+    hint: 'Primero conéctalos a otro bridge con `vm nic set`, o mígralos.',
+  },
+  'network-guests-unread':
+    'No se eliminó {iface} de {node}, porque no se sabe si hay guests que lo usan ({subjects}): {reason}',
   'network-no-port': 'El nodo {node} no tiene la interfaz {port}. Disponibles: {known}.',
   'network-port-taken': '{port} en {node} ya es un puerto de {owner}.',
   'network-other-type': '{iface} en {node} es un {type}.',

@@ -13,6 +13,7 @@ import type { ProxmoxPort } from '../../../core/ports.ts'
 import { quoteForShell, shellOptions } from '../../../core/shell.ts'
 import type { HostInterface } from '../../../proxmox/replies/network.ts'
 import {
+  affectsTraffic,
   describeInterface,
   hasChange,
   type InterfaceChange,
@@ -69,6 +70,7 @@ export function planInterface(network: NodeNetwork, request: InterfaceRequest, a
     isNew: current === undefined,
     isDone: !remove && hasChange(current, change),
     isCritical,
+    canCutOffGuests: remove || affectsTraffic(current, change),
     shell: writeShellCommand(node, { current, change, remove }),
   }
 }

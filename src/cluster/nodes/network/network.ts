@@ -79,6 +79,16 @@ export function hasChange(current: HostInterface | undefined, change: InterfaceC
   return describeInterface(current) === describeInterface(withChange(current, change))
 }
 
+/** Whether the change can interrupt what passes through the interface. A comment or a first address cannot. */
+export function affectsTraffic(current: HostInterface | undefined, change: InterfaceChange): boolean {
+  if (!current) return false
+
+  // The address of a bridge without ports is the gateway of its guests.
+  const isGateway = current.type === 'bridge' && current.ports.length === 0 && current.cidr !== undefined
+  const cidr = isGateway ? change.cidr : undefined
+  return !hasChange(current, { ...change, cidr, gateway: undefined, comments: undefined })
+}
+
 /** Builds the parameters with which the Proxmox API creates or updates the interface. */
 export function toApiParams(current: HostInterface | undefined, change: InterfaceChange) {
   // An update keeps all settings that it does not name, but removes the addresses unless it repeats them.
@@ -97,6 +107,15 @@ export function toApiParams(current: HostInterface | undefined, change: Interfac
 
 /** Finds all interfaces that these addresses depend on, down to the network cards. */
 export function interfacesCarrying(interfaces: readonly HostInterface[], addresses: readonly string[]): Set<string> {
+  const owners = interfaces.filter(({ cidr, cidr6 }) =>
+    addresses.some((address) => cidr?.startsWith(`${address}/`) || cidr6?.startsWith(`${address}/`)),
+  )
+  const ownerNames = owners.map(({ iface }) => iface)
+  return withLowerInterfaces(interfaces, ownerNames)
+}
+
+/** These interfaces and all that they depend on. */
+export function withLowerInterfaces(interfaces: readonly HostInterface[], upperNames: readonly string[]): Set<string> {
   const names = new Set<string>()
 
   function addWithLowerInterfaces(name: string): void {
@@ -112,9 +131,6 @@ export function interfacesCarrying(interfaces: readonly HostInterface[], address
     else if (name.includes('.')) addWithLowerInterfaces(name.slice(0, name.lastIndexOf('.')))
   }
 
-  for (const { iface, cidr, cidr6 } of interfaces) {
-    const hasAddress = addresses.some((address) => cidr?.startsWith(`${address}/`) || cidr6?.startsWith(`${address}/`))
-    if (hasAddress) addWithLowerInterfaces(iface)
-  }
+  for (const name of upperNames) addWithLowerInterfaces(name)
   return names
 }

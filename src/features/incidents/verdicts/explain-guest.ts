@@ -152,7 +152,8 @@ async function explainSubject(context: Context, clusterFacts: ClusterFacts, subj
   const signals = await services.signals?.read(context.cluster)
   const verdict = findVerdict(signals, subject.sid, guest.uptime)
   // A failure that Proxmox shows, such as a lost disk or network, is the cause of the silence and comes first.
-  const hasKnownCause = card.state === 'failed' || facts.unpluggedNics !== undefined
+  const hasKnownCause =
+    card.state === 'failed' || facts.unpluggedNics !== undefined || facts.nicsWithoutBridge !== undefined
   if (verdict && !hasKnownCause && isSilence(judgeGuest({ ...guest, signal: verdict.signal }))) {
     return explainSilence(guest, verdict, clusterFacts.incidents, renderContext)
   }

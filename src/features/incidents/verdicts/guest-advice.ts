@@ -30,6 +30,7 @@ const hiddenFaults: readonly ReasonCode[] = [
   'stale-lock',
   'stale-container-lock',
   'unplugged',
+  'bridge-missing',
   'pinned',
   'rule-ignored',
   'storage-lacking',
@@ -44,7 +45,6 @@ const hiddenFaults: readonly ReasonCode[] = [
 const reasonsToAct: readonly ReasonCode[] = [
   ...hiddenFaults,
   'off-disabled',
-  'runs-unmanaged',
   'ignored',
   'start-unknown',
   'last-failure',
