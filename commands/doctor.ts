@@ -2,12 +2,17 @@ import { z } from 'zod'
 import { verdictTones } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import type { State } from '../src/core/message.ts'
+import { joinFirstNames } from '../src/core/name-list.ts'
 import { tableOf } from '../src/core/table.ts'
 import { arg } from '../src/core/values/args.ts'
-import { type Check, findWorstVerdict, problemsFirst, type Verdict } from '../src/features/doctor/port.ts'
+import { type Check, findWorstVerdict, listCauses, problemsFirst, type Verdict } from '../src/features/doctor/port.ts'
 
 /** More do not fit into a card; `quorum doctor --all` in a shell prints all of them. */
 const maxNextSteps = 8
+const maxNamedCommands = 6
+
+/** People see `short` in place of `found`, which programs go on reading. */
+type Row = Check & { short?: string }
 
 /** Checks the whole installation, and shows a command for each problem. */
 export default defineCommand({
@@ -29,6 +34,7 @@ export default defineCommand({
         check: 'Check',
         found: 'Result',
         commands: '{count} commands',
+        allowed: 'the tokens have their privileges',
         next: 'Next step: {what}',
         more: 'More',
         moreText: '{count} more next steps. To see all, in a shell: quorum doctor --all',
@@ -45,6 +51,7 @@ export default defineCommand({
         check: 'Comprobación',
         found: 'Resultado',
         commands: '{count} comandos',
+        allowed: 'los tokens tienen sus privilegios',
         next: 'Siguiente paso: {what}',
         more: 'Más',
         moreText: '{count} pasos más. Para ver todos, en una consola: quorum doctor --all',
@@ -63,7 +70,8 @@ export default defineCommand({
     const { labels, verdicts } = services.strings[caller.language]
     const clusters = cluster === '' ? {} : { clusters: [cluster] }
     const all = problemsFirst(await services.doctor.examine({ language: caller.language, ...clusters, signal }))
-    const checks = args.show === 'all' ? all : groupQuietCommands(all, (count) => translate('commands', { count }))
+    const labelsOfGroups = { name: (count: number) => translate('commands', { count }), allowed: translate('allowed') }
+    const checks: Row[] = args.show === 'all' ? all : groupQuietCommands(all, labelsOfGroups)
 
     const count = (verdict: Verdict) => all.filter((check) => check.verdict === verdict).length
     const worst = findWorstVerdict(all)
@@ -80,10 +88,10 @@ export default defineCommand({
       state: states[worst],
       table: tableOf(
         [translate('check'), labels.status, translate('found')],
-        checks.map(({ cluster, what, verdict, found }) => [
+        checks.map(({ cluster, what, verdict, found, short }) => [
           cluster === undefined ? what : `${cluster}: ${what}`,
           { text: verdicts[verdict], tone: verdictTones[verdict] },
-          found,
+          short === undefined ? found : { text: found, short },
         ]),
       ),
       fields,
@@ -94,18 +102,26 @@ export default defineCommand({
 const states: Record<Verdict, State> = { pass: 'ok', unknown: 'info', warn: 'warning', fail: 'failed' }
 
 /** Puts commands without a next step into one row for each result. */
-function groupQuietCommands(checks: readonly Check[], name: (count: number) => string): Check[] {
+function groupQuietCommands(
+  checks: readonly Check[],
+  { name, allowed }: { name(count: number): string; allowed: string },
+): Row[] {
   const groups = new Map<string, Check[]>()
   for (const check of checks) {
     const isQuiet = check.area === 'command' && check.next.length === 0
     const key = isQuiet ? `${check.cluster} ${check.verdict}` : String(groups.size)
     groups.set(key, [...(groups.get(key) ?? []), check])
   }
-  return [...groups.values()].map((group) =>
-    group.length === 1
-      ? group[0]!
-      : { ...group[0]!, what: name(group.length), found: group.map(({ what }) => what).join(', ') },
-  )
+
+  return [...groups.values()].map((group): Row => {
+    const first = group[0]!
+    if (group.length === 1) return first
+
+    const commands = group.map(({ what }) => what)
+    const short =
+      first.verdict === 'pass' ? allowed : `${listCauses(group)}: ${joinFirstNames(commands, maxNamedCommands)}`
+    return { ...first, what: name(group.length), found: commands.join(', '), short }
+  })
 }
 
 /** Problems with the same next step are listed together. */

@@ -61,7 +61,8 @@ function checkCommand(entry: Entry, catalogue: Catalogue, reports: TokenReports,
   const verdicts = missing.map(({ verdict }) => verdict)
   const worst = worstFirst.find((verdict) => verdicts.includes(verdict))!
   const next = new Set(missing.flatMap((check) => check.next))
-  return result(worst, what, missing.map(({ found }) => found).join('; '), ...next)
+  const combined = result(worst, what, missing.map(({ found }) => found).join('; '), ...next)
+  return worst === 'unknown' ? { ...combined, causes: missing.flatMap(({ causes = [] }) => causes) } : combined
 }
 
 const listPrivileges = (permissions: readonly Permission[], major: number): string =>
@@ -83,7 +84,9 @@ function findMissingPrivileges(
 
   if (typeof report === 'string' || !('permissions' in report)) {
     const token = typeof report === 'string' ? translate(tokenStrings[kind]) : report.token
-    return [result('unknown', '', translate('commandUnknown', { privileges: names, token }))]
+    const isOptionalTokenAbsent = kind === 'access' && typeof report === 'string'
+    const cause = isOptionalTokenAbsent ? translate('causeNoAccess') : translate('causeUnreadToken', { token })
+    return [{ ...result('unknown', '', translate('commandUnknown', { privileges: names, token })), causes: [cause] }]
   }
 
   const { token } = report
@@ -112,5 +115,5 @@ const checkRootOnlyCalls = (permissions: readonly Permission[], translate: Trans
   permissions.flatMap((permission) => {
     if (!('rootOnly' in permission)) return []
     const found = `${translate('commandRoot', { call: permission.rootOnly })}; ${translate('rootUnknown')}`
-    return result('unknown', '', found, 'quorum worker --root')
+    return { ...result('unknown', '', found, 'quorum worker --root'), causes: [translate('causeNoRoot')] }
   })

@@ -11,6 +11,8 @@ export interface Check {
   what: string
   verdict: Verdict
   found: string
+  /** Why the check of a command has no result. Unlike `found`, these read the same for all commands with that cause. */
+  causes?: readonly string[]
   /** Commands to paste, in order. A line that starts with `#` describes a manual step. */
   next: readonly string[]
 }
@@ -30,3 +32,7 @@ const worstFirst: readonly Verdict[] = ['fail', 'warn', 'unknown', 'pass']
 
 export const problemsFirst = (checks: readonly Check[]): Check[] =>
   checks.toSorted((a, b) => worstFirst.indexOf(a.verdict) - worstFirst.indexOf(b.verdict))
+
+/** Why these checks have no result, each cause once. */
+export const listCauses = (checks: readonly Check[]): string =>
+  [...new Set(checks.flatMap(({ causes, found }) => causes ?? [found]))].join('; ')

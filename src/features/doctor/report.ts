@@ -3,7 +3,7 @@
  * than a screen holds, so the summary shows the worst problems with their next steps and counts the rest.
  */
 import type { Language } from '../../core/language.ts'
-import { type Check, problemsFirst, type Verdict } from './port.ts'
+import { type Check, listCauses, problemsFirst, type Verdict } from './port.ts'
 import { createTranslator, type Translate } from './say.ts'
 
 export const marks = { pass: '✓', warn: '!', fail: '✗', unknown: '?' } as const
@@ -16,13 +16,32 @@ export const nameOf = ({ cluster, what }: Check): string => (cluster ? `${cluste
 
 /** The worst results with their next steps, as many as fit on one screen, and then the counts. */
 export function summaryLines(checks: readonly Check[], language: Language, columnCount: number): string[] {
-  return [...problemLines(checks, language, columnCount), '', ...countLines(checks, language)]
+  const causeLines = explainUnknownCommands(checks, createTranslator(language))
+  const problems = problemLines(checks, language, columnCount, maxProblemRows - countRows(causeLines, columnCount))
+  return [...problems, ...causeLines, '', ...countLines(checks, language)]
 }
 
-export function problemLines(checks: readonly Check[], language: Language, columnCount: number): string[] {
+const countRows = (lines: readonly string[], columnCount: number): number =>
+  lines.reduce((sum, line) => sum + Math.ceil(line.length / columnCount), 0)
+
+/** One line for the commands without a result, which the counts would otherwise leave unexplained. */
+function explainUnknownCommands(checks: readonly Check[], translate: Translate): string[] {
+  const commands = checks.filter(({ area, verdict }) => area === 'command' && verdict === 'unknown')
+  return commands.length === 0 ? [] : [`${marks.unknown} ${nameGroup(commands, translate)}: ${listCauses(commands)}`]
+}
+
+function nameGroup(commands: readonly Check[], translate: Translate): string {
+  const first = commands[0]!.what
+  return commands.length === 1 ? first : translate('commandGroup', { first, count: commands.length - 1 })
+}
+
+export function problemLines(
+  checks: readonly Check[],
+  language: Language,
+  columnCount: number,
+  maxRows = maxProblemRows,
+): string[] {
   const translate = createTranslator(language)
-  const countRows = (lines: string[]): number =>
-    lines.reduce((sum, line) => sum + Math.ceil(line.length / columnCount), 0)
   const problems = problemsFirst([
     ...checks.filter(({ area, verdict }) => area !== 'command' && verdict !== 'pass'),
     ...groupCommands(checks, 'fail', translate),
@@ -32,7 +51,7 @@ export function problemLines(checks: readonly Check[], language: Language, colum
   for (const [index, check] of problems.entries()) {
     const steps = check.next.map((step) => `    ${step}`).filter((line) => !lines.includes(line))
     const entry = [`${marks[check.verdict]} ${nameOf(check)}: ${check.found}`, ...steps]
-    if (index > 0 && countRows([...lines, ...entry]) > maxProblemRows) {
+    if (index > 0 && countRows([...lines, ...entry], columnCount) > maxRows) {
       lines.push(translate('moreResults', { count: problems.length - index }))
       break
     }
@@ -56,12 +75,10 @@ function groupCommands(checks: readonly Check[], verdict: Verdict, translate: Tr
     const group = commands.filter((check) => check.cluster === cluster)
     const first = group[0]!
     const grants = [...new Set(group.flatMap(({ next }) => next))].filter((line) => line.startsWith('pveum'))
-    const what =
-      group.length === 1 ? first.what : translate('commandGroup', { first: first.what, count: group.length - 1 })
     const [reason = '', ...otherReasons] = new Set(group.flatMap(({ found }) => found.split('; ')))
     return {
       ...first,
-      what,
+      what: nameGroup(group, translate),
       found: otherReasons.length === 0 ? reason : `${reason}; …`,
       next: grants.length <= maxGrantLines ? grants : [translate('updateRole')],
     }
