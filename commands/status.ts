@@ -119,7 +119,7 @@ export default defineCommand({
       tasksLine(tasks, guests, texts),
       jobsLine(jobs, texts),
       incidentsLine(incidents, createRenderContext(services.strings, services.access, caller), texts),
-      await readHealthLine(services.health, cluster, caller),
+      await readHealthLine(services, cluster, caller),
     ]
     const lines = [quorum, ...otherLines]
 

@@ -92,6 +92,9 @@ const commandText = defineTexts({
       noManager: 'none yet; it starts within a minute after the first guest is added',
       offline: 'was on {node}, which is offline',
       unknown: 'on {node}, state unknown',
+      lrmIdle: 'idle',
+      lrmWaiting: 'its HA service waits for its lock',
+      lrmLostLock: 'its HA service has lost its lock',
       lrmDead: 'its HA service does not work',
       unreachable: 'unknown: {node} does not answer',
       differs: '{status}; HA still lists it as started',
@@ -125,6 +128,9 @@ const commandText = defineTexts({
       noManager: 'todavía ninguno; empieza en menos de un minuto desde que se agrega el primer guest',
       offline: 'estaba en {node}, que está fuera de línea',
       unknown: 'en {node}, estado desconocido',
+      lrmIdle: 'inactivo',
+      lrmWaiting: 'su servicio de HA espera su bloqueo',
+      lrmLostLock: 'su servicio de HA perdió su bloqueo',
       lrmDead: 'su servicio de HA no funciona',
       unreachable: 'desconocido: {node} no responde',
       differs: '{status}; en HA todavía figura como started',
@@ -174,10 +180,7 @@ export default defineCommand({
         describeQuorum(status, texts),
         describeManager(status, texts),
         describeFencing(status, texts),
-        {
-          name: strings.ha.labels.nodes,
-          value: snapshot.nodes.map((node) => describeNode(status, node, texts)).join('\n'),
-        },
+        describeNodes(status, texts),
         ...status.faults.map(({ text }): Field => ({ name: strings.common.warning, value: text, tone: 'warning' })),
         asDetail({ name: strings.ha.labels.policy, value: shutdownPolicy }),
       ],
@@ -314,9 +317,30 @@ function describeFencing({ snapshot, haGuests, master }: HaStatus, { strings, tr
   return { name: translate('fencing'), value: interpolate(text, { mode }) }
 }
 
+/** Programs read the LRM's state as Proxmox stores it, and people as its web interface shows it. */
+function describeNodes(status: HaStatus, texts: Texts): Field {
+  const { nodes, manager } = status.snapshot
+  const listNodes = (nameLrmState: (node: string) => string | undefined): string =>
+    nodes.map((node) => describeNode(status, node, nameLrmState(node.name), texts)).join('\n')
+
+  const getStoredState = (node: string): string | undefined => manager?.lrms[node]?.state
+  const getShownState = (node: string): string | undefined => {
+    const state = getStoredState(node)
+    if (state === 'lost_agent_lock') return texts.translate('lrmLostLock')
+    if (state !== 'wait_for_agent_lock') return state
+
+    // An LRM takes its lock only when it has work. Proxmox's own status line says whether it has any.
+    const entry = status.snapshot.entries.find((candidate) => candidate.type === 'lrm' && candidate.node === node)
+    return texts.translate(entry?.status.includes('(idle') ? 'lrmIdle' : 'lrmWaiting')
+  }
+
+  return { name: texts.strings.ha.labels.nodes, value: listNodes(getStoredState), short: listNodes(getShownState) }
+}
+
 function describeNode(
   { snapshot: { manager }, ha }: HaStatus,
   { name, status }: HaSnapshot['nodes'][number],
+  lrmStateName: string | undefined,
   { strings, translate }: Texts,
 ): string {
   const haState = manager?.nodes[name]
@@ -330,7 +354,7 @@ function describeNode(
   if (verdict === 'unknown') return `${name}: ${state} (${strings.common.unknown})`
 
   const lrm = manager?.lrms[name]
-  const lrmState = lrm?.mode !== undefined && lrm.mode !== 'active' ? `${lrm.mode} mode` : lrm?.state
+  const lrmState = lrm?.mode !== undefined && lrm.mode !== 'active' ? `${lrm.mode} mode` : lrmStateName
   return lrmState === undefined ? `${name}: ${state}` : `${name}: ${state} (${lrmState})`
 }
 

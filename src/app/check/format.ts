@@ -14,9 +14,9 @@ const stateMarks = { failed: marks.fail, warning: marks.warn, ok: marks.pass } a
 const maxLinesPerKind = 10
 
 export function formatResult(result: CheckResult, language: Language): string[] {
-  const { cluster, version, nodeCount, guestCount, findings, impact, unread } = result
+  const { cluster, version, nodeCount, guestCount, findings, impact, unread, isComplete } = result
   const strings = texts[language]
-  const count = describeFindingCount(findings, { isComplete: unread.length === 0, language })
+  const count = describeFindingCount(findings, { isComplete, language })
   const section = (title: string, lines: string[]): string[] => (lines.length > 0 ? ['', title, ...lines] : [])
 
   return [

@@ -2,14 +2,15 @@
  * Judges what `quorum check` has read, and words it. The result is printed as it is with `--json`, so its fields are
  * promised to programs; docs/reference/check.md describes them.
  *
- * A cluster is `sound` only without findings and with nothing unread. What the failure of a node would do is a
+ * A cluster is `sound` only without findings and without a failed read. `unread` also names what a healthy cluster
+ * does not show, such as the file systems of a VM without an agent, or the backups to an auditor. What the failure of a node would do is a
  * prediction and no finding, since a guest without HA is often meant to stay down.
  */
 import { anyNodeImpactCard, type NodeLoss } from '../../cluster/ha/prediction/any-node-card.ts'
 import { rateSurvival } from '../../cluster/ha/prediction/impact-card.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
 import { timestampsAsText } from '../../core/time.ts'
-import { describeUnknowns, isComplete, listSubjects } from '../../features/health/cards.ts'
+import { describeUnknowns, isComplete, listSubjects, type Summary } from '../../features/health/cards.ts'
 import { severities } from '../../features/health/check.ts'
 import { describeFileSystemCoverage } from '../../features/health/file-systems/coverage.ts'
 import { describeFinding } from '../../features/health/finding-lines.ts'
@@ -38,6 +39,8 @@ export interface CheckResult {
   /** Worst first. */
   impact: NodeImpact[]
   unread: string[]
+  /** False if a read has failed. */
+  isComplete: boolean
 }
 
 export function judgeCluster(reading: ClusterReading, version: string, locale: Locale): CheckResult {
@@ -54,8 +57,10 @@ export function judgeCluster(reading: ClusterReading, version: string, locale: L
     })),
   ].sort((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity))
 
-  const unread = listUnread(reading, locale)
-  const withoutFindings = unread.length === 0 && isComplete(health) ? 'sound' : 'incomplete'
+  const unreadLosses = listUnreadLosses(reading, locale)
+  const unknowns = health.unknowns.filter((unknown) => !isHiddenFromAuditor(unknown))
+  const hasReadAll = unreadLosses.length === 0 && isComplete({ ...health, unknowns })
+  const withoutFindings = hasReadAll ? 'sound' : 'incomplete'
   return {
     result: findings.length > 0 ? 'findings' : withoutFindings,
     cluster: health.cluster,
@@ -64,8 +69,14 @@ export function judgeCluster(reading: ClusterReading, version: string, locale: L
     guestCount: resources.guests.filter(({ template }) => !template).length,
     findings,
     impact: losses.isKnown ? describeLosses(losses.value, locale) : [],
-    unread,
+    unread: [...listUnreadHealth(health, locale), ...unreadLosses],
+    isComplete: hasReadAll,
   }
+}
+
+/** Proxmox lists backups only to those who may also make and delete them, so no token that only reads can see their age. */
+function isHiddenFromAuditor({ check, reason, detail }: Summary['unknowns'][number]): boolean {
+  return check === 'backups' && reason === 'privilege' && /^(?:VM\.Backup|Datastore\.Allocate)/.test(detail)
 }
 
 function describeLosses(losses: readonly NodeLoss[], { language }: Locale): NodeImpact[] {
@@ -79,26 +90,33 @@ function describeLosses(losses: readonly NodeLoss[], { language }: Locale): Node
   })
 }
 
-function listUnread({ health, losses }: ClusterReading, locale: Locale): string[] {
-  const strings = texts[locale.language]
-  // The chat's text for a missing privilege sends people to `doctor`, which needs an installation.
-  const reasons = { ...healthTexts[locale.language].reasons, privilege: strings.privilege }
-  const lines = describeUnknowns(health, locale, reasons)
+/** The chat's text for a missing privilege sends people to `doctor`, which needs an installation. */
+const getReasonTexts = ({ language }: Locale) => ({
+  ...healthTexts[language].reasons,
+  privilege: texts[language].privilege,
+})
+
+function listUnreadHealth(health: Summary, locale: Locale): string[] {
+  const lines = describeUnknowns(health, locale, getReasonTexts(locale))
 
   const { fileSystemReadings, checkedAtMs } = health
   if (Object.values(fileSystemReadings).some(({ gap }) => gap !== undefined)) {
     lines.push(describeFileSystemCoverage(fileSystemReadings, checkedAtMs, locale).join(' '))
   }
+  return lines
+}
 
+function listUnreadLosses({ health, losses }: ClusterReading, locale: Locale): string[] {
+  const strings = texts[locale.language]
   if (!losses.isKnown) {
-    const reason = interpolate(reasons[losses.reason.kind], { detail: losses.reason.detail })
-    return [...lines, interpolate(strings.unreadImpact, { subjects: health.cluster, reason })]
+    const reason = interpolate(getReasonTexts(locale)[losses.reason.kind], { detail: losses.reason.detail })
+    return [interpolate(strings.unreadImpact, { subjects: health.cluster, reason })]
   }
   const uncertainNodes = losses.value.filter(isUncertain).map(({ stop }) => stop.impact.node)
-  if (uncertainNodes.length === 0) return lines
+  if (uncertainNodes.length === 0) return []
 
   const values = { subjects: listSubjects(uncertainNodes), reason: strings.unreadPrediction }
-  return [...lines, interpolate(strings.unreadImpact, values)]
+  return [interpolate(strings.unreadImpact, values)]
 }
 
 const isUncertain = ({ stop: { impact, cephLoss, objections } }: NodeLoss): boolean =>

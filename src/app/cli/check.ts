@@ -9,7 +9,7 @@ import { addAccessOptions } from './access-options.ts'
 
 const help = `
 Exit codes: ${exitCodes.sound} sound, ${exitCodes.findings} findings, ${exitCodes.failed} could not check,
-${exitCodes.incomplete} no findings in what could be read, but not everything could be.`
+${exitCodes.incomplete} no findings in what could be read, but a read has failed.`
 
 export function configure(command: Command): void {
   command.option('--json', 'print the result as JSON, with every finding')

@@ -3,7 +3,8 @@
  * and as one line in the `status` command.
  *
  * A finding is something that is wrong, such as an old backup; people can snooze it for a time. An "unknown" is
- * something that could not be checked. A card is green only without active findings and with nothing unknown. Chat
+ * something that could not be checked. A card is green only without active findings and without a failed read. What
+ * cannot be read on a healthy cluster either, such as a VM without an agent, is named and leaves it green. Chat
  * platforms limit a message's size, so what does not fit is attached as a file.
  */
 
@@ -11,7 +12,9 @@ import { describeTokenFault, tokenTexts } from '../../cluster/access/token-fault
 import { asDetail } from '../../core/cards/marks.ts'
 import { interpolate, type Language, type Locale } from '../../core/language.ts'
 import { commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
+import { joinFirstNames } from '../../core/name-list.ts'
 import type { Template } from '../../core/placeholders.ts'
+import type { Services } from '../../core/services.ts'
 import { timestampMarkup, timestampsAsText } from '../../core/time.ts'
 import { describeSignalCoverage, isCurrent } from '../watch/signals/describe.ts'
 import type { ClusterSignals } from '../watch/signals/signals.ts'
@@ -21,9 +24,10 @@ import { fileSystems } from './checks/file-systems.ts'
 import { findSilentGuests, silentGuests } from './checks/silent-guests.ts'
 import { toTokenFinding } from './checks/tokens.ts'
 import { checks } from './checks.ts'
-import { describeFileSystemCoverage, listGaps } from './file-systems/coverage.ts'
+import { describeFileSystemCoverage, isUnread, listGaps } from './file-systems/coverage.ts'
 import { countedFindings, describeFinding, showFindings } from './finding-lines.ts'
 import type { HealthStore } from './health-store.ts'
+import { withoutOutdatedFindings } from './outdated-findings.ts'
 import {
   type FileSystemReadings,
   foreverMs,
@@ -93,10 +97,11 @@ export async function summarize(
   }
 }
 
+/** Whether all was read that can be. Disks behind a RAID controller never have SMART data. */
 export const isComplete = ({ unknowns, guestReadings, fileSystemReadings }: Summary): boolean =>
-  unknowns.length === 0 &&
+  unknowns.every(({ reason }) => reason === 'no-smart') &&
   guestReadings.every(({ readAtMs }) => readAtMs > 0) &&
-  Object.values(fileSystemReadings).every(({ gap }) => gap === undefined)
+  !Object.values(fileSystemReadings).some(isUnread)
 
 /** Counts the findings in words, such as `3 findings (1 critical)`. */
 export function describeCount(summary: Summary, locale: Locale): string {
@@ -127,7 +132,7 @@ function chooseState(summary: Summary): State {
 
 /** The line for `status`, from the last check. It asks nothing of the cluster. */
 export async function readHealthLine(
-  health: HealthStore,
+  { health, incidents }: Pick<Services, 'health' | 'incidents'>,
   cluster: string,
   locale: Locale,
 ): Promise<Field & { state: State; problem?: string }> {
@@ -146,8 +151,12 @@ export async function readHealthLine(
   if (!report) return { name: strings.health, value: strings.notChecked, state: 'info' }
 
   const summary = await summarize(health, cluster, report)
+  const storedCount = summary.active.length
+  summary.active = await withoutOutdatedFindings(summary.active, report, { incidents, cluster })
+
   const count = describeCount(summary, locale)
-  const value = interpolate(strings.inStatus, { count, time: timestampMarkup(report.checkedAtMs, locale) })
+  const template = summary.active.length < storedCount ? strings.inStatusWithoutOutdated : strings.inStatus
+  const value = interpolate(template, { count, time: timestampMarkup(report.checkedAtMs, locale) })
   return {
     name: strings.health,
     value,
@@ -212,7 +221,11 @@ export function checkCard(fullSummary: Summary, check: Check, locale: Locale): M
     count: describeCount(summary, locale),
   })
   const card = { ...healthCard(summary, locale), title }
-  card.fields = [...card.fields!, ...buildGapFields(summary, locale)]
+  const gapFields = buildGapFields(summary, locale)
+  card.fields = [...card.fields!, ...gapFields]
+
+  // Here green would be a verdict on the very thing that cannot be seen.
+  if (card.state === 'ok' && (gapFields.length > 0 || summary.unknowns.length > 0)) card.state = 'info'
   if (check === silentGuests) {
     card.text ??= describeSignalCoverage(summary.signals, locale).join(' ')
     if (card.state === 'ok' && !isEveryGuestWatched(summary.signals)) card.state = 'info'
@@ -248,9 +261,7 @@ function buildGapFields({ fileSystemReadings }: Summary, locale: Locale): Field[
 }
 
 export function listSubjects(subjects: readonly string[]): string {
-  const unique = [...new Set(subjects)]
-  const named = unique.slice(0, maxNamedSubjects).join(', ')
-  return unique.length > maxNamedSubjects ? `${named}, +${unique.length - maxNamedSubjects}` : named
+  return joinFirstNames([...new Set(subjects)], maxNamedSubjects)
 }
 
 /** One line for each reason, missing privileges first. */

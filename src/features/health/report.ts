@@ -39,6 +39,8 @@ export type Gap = (typeof gaps)[number]
 export interface FileSystemReading extends Reading {
   gap?: Gap
   isRootOnly?: true
+  /** Proxmox has answered: the agent lists nothing, or it does not run and has not been seen running since the VM's start. */
+  hasNothingToRead?: true | undefined
 }
 
 /** Each key is the VMID, kind and name of a guest, with spaces between them. */

@@ -30,6 +30,7 @@ const en = {
   coverageNever: 'Not checked yet: {count}.',
   inStatusTitle: 'health check with {count}',
   inStatus: '{count}, as of {time}: `/pve health`',
+  inStatusWithoutOutdated: '{count}, as of {time}, apart from what has ended since or is shown above: `/pve health`',
   notChecked: 'not checked yet: `/pve health`',
   overview:
     'Nodes online: {onlineCount} of {nodeCount}. Guests running: {runningCount} of {guestCount}. Open incidents: {incidentCount}.',
@@ -80,6 +81,7 @@ export const texts = defineTexts({
     coverageNever: 'Aún sin comprobar: {count}.',
     inStatusTitle: 'revisión de salud con {count}',
     inStatus: '{count}, al {time}: `/pve health`',
+    inStatusWithoutOutdated: '{count}, al {time}, sin contar lo que ya terminó o figura arriba: `/pve health`',
     notChecked: 'aún sin comprobar: `/pve health`',
     overview:
       'Nodos en línea: {onlineCount} de {nodeCount}. Guests en ejecución: {runningCount} de {guestCount}. Incidentes abiertos: {incidentCount}.',

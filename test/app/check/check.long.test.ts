@@ -55,10 +55,25 @@ test('a sound cluster gets a short answer and the code 0, from the line with whi
   expect((await check(spanish!, asRoot(sim))).stdout).toMatch(/^Salud de \w+: sin hallazgos\n/)
 })
 
-test('a cluster whose backups an auditor cannot list is not called sound', async () => {
-  const { code, stdout } = await checkAsAuditor(await startSoundCluster())
+test('a failed read ends with 3', async () => {
+  const sim = await startSoundCluster()
+  answerWith(sim.cluster, /^\/cluster\/backup$/, 'nonsense')
+
+  const { code, stdout } = await checkAsAuditor(sim)
   expect(code).toBe(3)
   expect(stdout).toContain('no findings, not everything could be checked')
+})
+
+test('an auditor gets 0 for a sound cluster with a VM without an agent, and is told what was not checked', async () => {
+  const sim = await startWatchedSim()
+  makeHealthy(sim.cluster)
+  addSoundVm(sim.cluster, 100, { state: 'running' })
+  await sim.cluster.clock.advance(30)
+
+  const { code, stdout } = await checkAsAuditor(sim)
+  expect(code).toBe(0)
+  expect(stdout).toMatch(/^Health of \w+: no findings\n/)
+  expect(stdout).toContain('1 without a guest agent')
   expect(stdout).toMatch(/^Not checked\n\? Backups \(100\): this account lacks VM\.Backup/m)
   expect(stdout).not.toContain('doctor')
 })

@@ -129,8 +129,8 @@ describe('coverage', () => {
     addVmWithAgent(sim, 104)
     delete sim.nodes[0]!.processes.get(104)!.shutdownSeconds
     expect(await health()).toMatchObject({
-      title: 'Health of main: no findings, not everything could be checked',
-      state: 'info',
+      title: 'Health of main: no findings',
+      state: 'ok',
       text: expect.stringContaining('2 of 4 running guests. Unknown: 1 without a guest agent, 1 whose agent does not'),
     })
     expect((await harness.say('status')).state).toBe('ok')
@@ -190,7 +190,7 @@ describe('coverage', () => {
     const { ofFileSystems: _, ...released } = await report()
     await services.health.saveReport('main', released)
 
-    expect(await readHealthLine(services.health, 'main', { language: 'en', tz: 'UTC' })).toMatchObject({ state: 'ok' })
+    expect(await readHealthLine(services, 'main', { language: 'en', tz: 'UTC' })).toMatchObject({ state: 'ok' })
     expect((await health()).text).toContain('1 of 1 running guest.')
   })
 })

@@ -115,7 +115,7 @@ function summarizeNodeStop(
   if (!isSudden(impact) || objections.includes('quorum-unknown')) return disclaimer
 
   // These are the same sentences that `why` and the incident card show after the failure.
-  const { broken, next } = describeOutlook(
+  const { next } = describeOutlook(
     {
       node: { name: node, state: 'offline', isManager: isMaster, isOff: kind !== 'network' },
       guests: predictions.flatMap(toOutlookGuests),
@@ -124,8 +124,7 @@ function summarizeNodeStop(
     },
     context,
   )
-  const summary = [broken, next].filter(Boolean).join(' ')
-  return summary === '' ? disclaimer : `${summary}\n${disclaimer}`
+  return next === '' ? disclaimer : `${next}\n${disclaimer}`
 }
 
 function listNodeFields(

@@ -102,12 +102,19 @@ async function askAgent(
   nowMs: number,
 ): Promise<FileSystemReading> {
   try {
-    const writable = selectWritable(await proxmox.guestFileSystems(guest, options))
+    const reported = await proxmox.guestFileSystems(guest, options)
+    const writable = selectWritable(reported)
     const findings = findFullFileSystems(guest, writable, reading.findings)
     const answer = { triedAtMs: nowMs, readAtMs: nowMs, findings, unknowns: [] }
+    if (reported.length === 0) return { ...answer, gap: 'no-figures', hasNothingToRead: true }
     return writable.length > 0 ? answer : { ...answer, gap: 'no-figures' }
   } catch (error) {
-    return { ...reading, triedAtMs: nowMs, gap: classifyFailure(error) }
+    const failed = { ...reading, triedAtMs: nowMs, gap: classifyFailure(error) }
+
+    // Many VMs have the option without the agent. Proxmox says the same of an agent that has stopped, so only an earlier answer tells them apart.
+    const isNotRunning = error instanceof PveError && error.text.startsWith('QEMU guest agent is not running')
+    const isNotInstalled = isNotRunning && reading.readAtMs === 0
+    return { ...failed, hasNothingToRead: isNotInstalled ? true : undefined }
   }
 }
 

@@ -7,7 +7,7 @@
  */
 import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
 import { timestampMarkup } from '../../../core/time.ts'
-import { type FileSystemReadings, type Gap, gaps } from '../report.ts'
+import { type FileSystemReading, type FileSystemReadings, type Gap, gaps } from '../report.ts'
 
 interface GapStrings {
   /** Follows a count. */
@@ -88,6 +88,15 @@ const texts = defineTexts({
     },
   },
 })
+
+/** These follow from how the guest or the cluster is set up, so asking again would show no more. */
+const expectedGaps: readonly Gap[] = ['no-agent', 'old-proxmox', 'left-out']
+
+/** Whether the guest has figures that a check should have got. */
+export function isUnread({ gap, hasNothingToRead }: FileSystemReading): boolean {
+  if (gap === 'silent-agent' || gap === 'no-figures') return !hasNothingToRead
+  return gap !== undefined && !expectedGaps.includes(gap)
+}
 
 /** `web1 (100)` for the key of a reading. */
 function formatGuestName(key: string): string {
