@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import { arrangeTable } from '../../../src/core/table.ts'
-import { applyEvents } from '../../../src/features/incidents/grouping.ts'
+import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
 import { fieldOf } from '../../commands/fixtures/ha-harness.ts'
 import { faults } from './faults.ts'
 import { addSoundVm, addVmWithAgent, answerWith } from './healthy-cluster.ts'
