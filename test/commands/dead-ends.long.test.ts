@@ -10,7 +10,7 @@ let harness: CommandHarness
 let oddGuests: { vmid: number; node: string }[]
 
 beforeAll(async () => {
-  harness = await CommandHarness.open()
+  harness = await CommandHarness.open({ grant: 'setup-with-screens' })
   const { cluster } = harness.sim
   await prepareExamples(cluster, harness.proxmox)
   // The odd states come last: while the clock runs fast, a node with HA guests would reset itself on a busy machine.

@@ -73,7 +73,10 @@ export async function tryLines(cluster: string, lines: readonly string[]): Promi
 }
 
 async function openCluster(name: string): Promise<CommandHarness> {
-  const harness = await CommandHarness.open(name === 'ceph' ? { scenario: 'ceph' } : {})
+  const harness = await CommandHarness.open({
+    scenario: name === 'ceph' ? 'ceph' : 'cluster',
+    grant: 'setup-with-screens',
+  })
   const { cluster } = harness.sim
   if (name !== 'ceph') await prepareExamples(cluster, harness.proxmox)
 

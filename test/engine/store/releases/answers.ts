@@ -38,7 +38,7 @@ export async function openExampleCluster(): Promise<{ harness: CommandHarness; c
   Date.now = () => readMs()
 
   Object.defineProperty(performance, 'timeOrigin', { configurable: true, get: () => startMs - performance.now() })
-  const harness = await CommandHarness.open({ speed: 0 })
+  const harness = await CommandHarness.open({ speed: 0, grant: 'setup-with-screens' })
   Reflect.deleteProperty(performance, 'timeOrigin')
 
   const { cluster } = harness.sim
