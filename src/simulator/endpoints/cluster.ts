@@ -13,7 +13,7 @@ import { clusterNodes, isQuorate, seesOnline } from '../model/model.ts'
 import { authId } from '../requests/permissions.ts'
 import { bit, type Context, type Routes, withCfsLock } from '../requests/router.ts'
 import { countVotes } from '../system/paste.ts'
-import { selectBroadcastTasks, taskOwner } from '../system/tasks.ts'
+import { selectBroadcastTasks } from '../system/tasks.ts'
 import { routes as replication } from './backups/replication.ts'
 import { routes as mappings } from './mappings.ts'
 
@@ -67,13 +67,14 @@ function log(ctx: Context) {
   }))
 }
 
+/** A task of a token counts as one of its user here, so a token that may not audit sees none, not even its own. */
 function tasks(ctx: Context) {
+  const canSeeAll = ctx.can('/', 'Sys.Audit')
   return clusterNodes(ctx.sim, ctx.node).flatMap((node) => {
-    const canSeeAll = ctx.can(`/nodes/${node.name}`, 'Sys.Audit')
     const lastKnown = seesOnline(ctx.node, node) ? undefined : ctx.config.lastTasks.get(node.name)
     return selectBroadcastTasks(lastKnown ?? node.tasks)
       .toReversed()
-      .filter((task) => canSeeAll || (task.endtime === undefined ? taskOwner(task) : task.user) === authId(ctx.auth))
+      .filter((task) => canSeeAll || task.user === authId(ctx.auth))
       .map((task) => {
         const { upid, type, id, user, tokenid, starttime } = task
         const base = { upid, type, id, user, tokenid, starttime, node: task.node }

@@ -200,7 +200,7 @@ function requireGroup(ctx: Context) {
 function listGroups(ctx: Context) {
   const maySee = (path: string) => ['User.Modify', 'Sys.Audit', 'Group.Allocate'].some((priv) => ctx.can(path, priv))
   return [...ctx.config.access.groups.values()]
-    .filter(({ groupid }) => maySee('/access/groups') || maySee(`/access/groups/${groupid}`))
+    .filter(({ groupid }) => maySee(`/access/groups/${groupid}`))
     .map((group) => ({ ...group, users: listMembers(ctx, group.groupid).sort().join(',') }))
 }
 

@@ -22,8 +22,13 @@ export const routes: Routes = {
 /** Proxmox's default schedule. */
 const INTERVAL_SECONDS = 15 * 60
 
-function listJobs({ config }: Context): Json {
-  return [...(config.replication ?? [])].map(([id, { guest, target, isDisabled }]) => ({
+function listVisibleJobs(ctx: Context): [id: string, job: ReplicationJob][] {
+  return [...(ctx.config.replication ?? [])].filter(([, { guest }]) => ctx.can(`/vms/${guest}`, 'VM.Audit'))
+}
+
+function listJobs(ctx: Context): Json {
+  const { config } = ctx
+  return listVisibleJobs(ctx).map(([id, { guest, target, isDisabled }]) => ({
     id,
     guest,
     target,
@@ -33,9 +38,10 @@ function listJobs({ config }: Context): Json {
   }))
 }
 
-function listStates({ now, config, node }: Context): Json {
+function listStates(ctx: Context): Json {
+  const { now, config, node } = ctx
   const startOfInterval = (seconds: number): number => Math.floor(seconds / INTERVAL_SECONDS) * INTERVAL_SECONDS
-  return [...(config.replication ?? [])]
+  return listVisibleJobs(ctx)
     .filter(([, job]) => config.guests.get(job.guest)?.node === node.name)
     .map(([id, { guest, target, error, hasNeverSynced, isDisabled, stalledAt, requestedAt = 0 }]) => {
       const failCount = error === undefined ? 0 : 1

@@ -48,10 +48,11 @@ function matches(iface: NetworkInterface, type: string) {
   return type === 'include_sdn' || iface.type === type
 }
 
-/** Only users who may connect guests to a bridge see it. */
+/** Only users who may connect guests to a bridge, or to one of its VLANs, see it. */
 function mayUse(ctx: Context, bridge: string) {
   const path = `/sdn/zones/localnetwork/${bridge}`
-  return ctx.can(path, 'SDN.Audit') || ctx.can(path, 'SDN.Use')
+  const vlanPaths = ctx.config.access.acl.map((entry) => entry.path).filter((other) => other.startsWith(`${path}/`))
+  return [path, ...vlanPaths].some((candidate) => ctx.can(candidate, 'SDN.Audit') || ctx.can(candidate, 'SDN.Use'))
 }
 
 const allInterfaces = ({ node }: Context) => node.pendingInterfaces ?? node.interfaces
