@@ -77,7 +77,7 @@ const pageTexts = defineTexts({
     why: '## Which command needs which privilege',
     columns: ['Privilege of the token `act`', 'On', 'Commands'],
     narrow:
-      'To limit Quorum to some guests, give the role on their pool and their storages instead of on `/` (`pveum acl modify /pool/web --users quorum@pve --roles Quorum`, the same for `/storage/NAME`), and keep `PVEAuditor` on `/`. New guests are in no pool, so `vm create` and `vm clone` do not work then. `quorum doctor` shows on which paths the permissions apply.',
+      'To limit Quorum to some guests, give the role on their pool and their storages instead of on `/` (`pveum acl modify /pool/web --users quorum@pve --roles Quorum,PVEAuditor`, the same for `/storage/NAME`), and keep `PVEAuditor` on `/`. New guests are in no pool, so `vm create` and `vm clone` do not work then. `quorum doctor` shows on which paths the permissions apply.',
     access:
       'The `access` commands (permissions and realms) use a token of their own, which only workers have, under `tokens: { access: { id: quorum-access@pve!access, secret: … } }`. Without it they are refused. `Permissions.Modify` on `/` can give every permission to everybody, this account included. Run these lines only if you want that from chat, or give the role on `/pool/NAME` to limit it to that pool.',
     root: 'Proxmox refuses some calls to every token, even to one of root. They need `quorum start --root` or `quorum worker --root`. That includes restoring a guest with bind mounts, `lxc.*` settings, or USB or PCI devices, and these:',
@@ -96,7 +96,7 @@ const pageTexts = defineTexts({
     why: '## Qué comando necesita qué privilegio',
     columns: ['Privilegio del token `act`', 'En', 'Comandos'],
     narrow:
-      'Para limitar Quorum a algunos guests, da el rol en su pool y en sus almacenamientos en vez de en `/` (`pveum acl modify /pool/web --users quorum@pve --roles Quorum`, y lo mismo con `/storage/NAME`), y deja `PVEAuditor` en `/`. Los guests nuevos no están en ningún pool, así que `vm create` y `vm clone` no funcionan entonces. `quorum doctor` muestra en qué rutas valen los permisos.',
+      'Para limitar Quorum a algunos guests, da el rol en su pool y en sus almacenamientos en vez de en `/` (`pveum acl modify /pool/web --users quorum@pve --roles Quorum,PVEAuditor`, y lo mismo con `/storage/NAME`), y deja `PVEAuditor` en `/`. Los guests nuevos no están en ningún pool, así que `vm create` y `vm clone` no funcionan entonces. `quorum doctor` muestra en qué rutas valen los permisos.',
     access:
       'Los comandos `access` (permisos y dominios) usan un token propio, que solo tienen los workers, en `tokens: { access: { id: quorum-access@pve!access, secret: … } }`. Sin él se rechazan. `Permissions.Modify` en `/` puede dar cualquier permiso a cualquiera, también a esta misma cuenta. Ejecuta estas líneas solo si quieres eso desde el chat, o da el rol en `/pool/NOMBRE` para limitarlo a ese pool.',
     root: 'Proxmox rechaza algunas llamadas a todo token, incluso a uno de root. Necesitan `quorum start --root` o `quorum worker --root`. Eso incluye restaurar un guest con bind mounts, ajustes `lxc.*` o dispositivos USB o PCI, y estas:',
