@@ -175,7 +175,9 @@ function keepNewestOfEachVmid(newestFirst: readonly Backup[]): Backup[] {
   return [...newestByVmid.values()].sort((a, b) => b.madeAt - a.madeAt)
 }
 
-function refuseIfNothingRead({ storages }: Resources, { unread }: OwnedBackups): void {
+function refuseIfNothingRead({ storages }: Resources, { backups, unread }: OwnedBackups): void {
+  if (backups.length > 0) return
+
   const backupStorages = storages.filter(({ content }) => content.includes('backup'))
   const isNothingRead = unread.length > 0 && backupStorages.every((storage) => unread.includes(storageLabel(storage)))
   if (isNothingRead) throw new UserError('storages-unread', { storages: unread.join(', ') })

@@ -15,7 +15,7 @@ import { findLoneMinute, looksLikeCalendarEvent } from '../../src/cluster/backup
 import { readAllBackups } from '../../src/cluster/backups/ownership.ts'
 import type { PlanDetails } from '../../src/cluster/guests/guest-command.ts'
 import { findNamedGuests } from '../../src/cluster/guests/ha-state.ts'
-import { filterText, listNames } from '../../src/cluster/guests/selection.ts'
+import { filterText, listNames, refuseHiddenPool } from '../../src/cluster/guests/selection.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { type Answer, answer, defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -195,6 +195,7 @@ export default defineCommand({
     }
 
     if (keep !== undefined) {
+      await refuseHiddenPool(context, resources.guests, pool)
       const isCovered = (guest: Guest) => coversAll || namedGuests.includes(guest) || (pool && guest.pool === pool)
       plan.risk = 'destroys'
       plan.warnings = await warnOfPruning(

@@ -56,6 +56,7 @@ const text = defineTexts({
         'The API cannot do this. You get lines to run as root on {target}. Quorum then checks which guests can start there.',
       risk: 'Confirm only if you have seen that the power of {node} is off. If only its network has failed, its guests still run, and a second copy destroys their data.',
       noDisks: 'Not moved, because {target} sees none of their disks: {guests}. See: backup list {first}',
+      disksUnread: 'Not moved: {guests}. Their disks may be on storages that cannot be read: {storages}.',
       more: '{count} more guests can follow afterwards: node rescue {node}',
     },
     errors: {
@@ -92,6 +93,7 @@ const text = defineTexts({
         'La API no puede hacerlo. Recibes líneas para ejecutar como root en {target}. Después Quorum revisa qué guests pueden iniciar allí.',
       risk: 'Confirma solo si viste que {node} no tiene energía. Si solo falla su red, sus guests siguen en ejecución, y una segunda copia destruye sus datos.',
       noDisks: 'Sin mover, porque {target} no ve ninguno de sus discos: {guests}. Mira: backup list {first}',
+      disksUnread: 'Sin mover: {guests}. Sus discos pueden estar en almacenamientos que no se pueden leer: {storages}.',
       more: 'Después pueden seguir {count} guests más: node rescue {node}',
     },
     errors: {
@@ -181,7 +183,9 @@ export default defineCommand({
       translate('risk', { node }),
       ...warnOfClosedNode(target, closed, services.strings[caller.language]),
     ]
-    if (stayingValues) warnings.push(translate('noDisks', stayingValues))
+    if (stayingValues && unread.size === 0) warnings.push(translate('noDisks', stayingValues))
+    if (stayingValues && unread.size > 0)
+      warnings.push(translate('disksUnread', { ...stayingValues, storages: [...unread.keys()].sort().join(', ') }))
     if (movable.length > guests.length)
       warnings.push(translate('more', { node, count: movable.length - guests.length }))
 

@@ -165,14 +165,17 @@ async function locateVolume(context: Context): Promise<LocatedVolume> {
     .filter((entry) => entry.storage === storage && entry.status === 'available')
     .filter(({ node }) => nodeName === undefined || node === nodeName)
 
-  const { volumes, unread } = await readVolumes(services.volumes(cluster), readable, { signal })
+  const { volumes, unread, hidden } = await readVolumes(services.volumes(cluster), readable, { signal })
   const [readError] = unread.values()
-  if (readError !== undefined) throw readError
+  const hasFailedRead = unread.size > hidden.length
+  if (hasFailedRead) throw readError
 
   const volid = `${storage}:${name}`
   const matches = volumes.filter(({ volume }) => volume.volid === volid)
   const [match] = matches
   if (!match) {
+    if (hidden.length > 0) throw readError
+
     const existingVolids = volumes.map(({ volume }) => volume.volid)
     const similar = closestMatches(volid, existingVolids)
     if (similar.length > 0) throw userError('no-volume-near', { volid, storage, near: similar.join(', ') })

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { timeCells } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { requireWholeLists } from '../../src/core/evidence/hidden-lists.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
 import { optionalField, type Tone } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -124,6 +125,10 @@ export default defineCommand({
 
     const { tasks, unreadNodes } = await readTasksWithoutScreenshots(proxmox, nodes, { ...filter, errors: args.failed })
     const listed = tasks.slice(0, args.limit)
+
+    // A node lists no tasks to a read token that may not audit it.
+    const hasNodeWithoutTasks = nodes.some(({ name }) => tasks.every(({ node }) => node !== name))
+    if (hasNodeWithoutTasks) await requireWholeLists(proxmox, ['tasks'], signal)
 
     const countTasks = (tone: Tone): number => listed.filter((task) => taskTone(task) === tone).length
     const counts = [

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { guestMemoryCell, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
 import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
-import { filterText, matchesFilters } from '../../src/cluster/guests/selection.ts'
+import { filterText, matchesFilters, refuseHiddenPool } from '../../src/cluster/guests/selection.ts'
 import { isBroken, isTroubled } from '../../src/cluster/guests/troubles.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
@@ -122,6 +122,7 @@ export default defineCommand({
     const { labels } = strings
     const { guests, nodes } = await readResources(proxmox, signal)
     const node = args.node === undefined ? undefined : findAnyNode(nodes, args.node, cluster).name
+    await refuseHiddenPool({ proxmox, signal }, guests, args.pool)
 
     // Proxmox keeps the last known state of the guests of an offline node.
     const online = new Set(listUpNodes(nodes))

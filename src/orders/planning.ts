@@ -12,7 +12,13 @@ import type { AuditEntry } from '../core/audit.ts'
 import { CardStage } from '../core/cards/outbox.ts'
 import type { Answer, ChangePlan, Plan, RunPlan } from '../core/command.ts'
 import { Unavailable, UserError } from '../core/errors.ts'
-import { type HiddenList, judgesWholeLists, noteHiddenLists, withHiddenLists } from '../core/evidence/hidden-lists.ts'
+import {
+  type HiddenList,
+  judgesWholeLists,
+  noteHiddenLists,
+  refuseUnprovedAbsence,
+  withHiddenLists,
+} from '../core/evidence/hidden-lists.ts'
 import { withCurrentGuests } from '../core/guests/current-guests.ts'
 import { retryWithCurrentNames } from '../core/guests/renamed-guests.ts'
 import { createTranslate, interpolate } from '../core/language.ts'
@@ -76,10 +82,15 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
   }
 
   const planning = reader ? retryWithCurrentNames(reader, planWith) : planWith()
-  const commandPlan = await planning.catch((error) => {
-    const hasTimedOut = error === signal.reason
-    throw hasTimedOut ? new Unavailable('proxmox-slow', { service: `Proxmox ${cluster}`, cause: error }) : error
-  })
+  const commandPlan = await planning
+    .catch(async (error) => {
+      if (client) await refuseUnprovedAbsence(client, error, signal)
+      throw error
+    })
+    .catch((error) => {
+      const hasTimedOut = error === signal.reason
+      throw hasTimedOut ? new Unavailable('proxmox-slow', { service: `Proxmox ${cluster}`, cause: error }) : error
+    })
 
   const amended = commandPlan.kind === 'answer' ? undefined : services.amendPlan?.(commandPlan, order, command)
   const plan = noteHiddenLists(amended ?? commandPlan, hiddenLists, { command, cluster, language })

@@ -58,6 +58,10 @@ export const errorsEn = {
   'unknown-node': { says: 'There is no node "{given}" in {cluster}. There are: {nodes}.', hint: 'node list' },
   'node-offline': { says: 'Node {node} is offline.', hint: 'why {node}' },
   'unknown-storage': { says: 'There is no storage "{given}" on {node}. There are: {storages}.', hint: 'storage list' },
+  'list-hidden': {
+    says: "Quorum's token lacks {privilege}, so Proxmox hides from it what this command must see. Grant that privilege in Proxmox.",
+    hint: 'doctor',
+  },
   'unknown-job': { says: 'There is no job "{given}".', hint: 'job list' },
   'unknown-incident': { says: 'There is no such incident.', hint: 'incident list all:true' },
   'already-acknowledged': {

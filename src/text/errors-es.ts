@@ -51,6 +51,8 @@ export const errorsEs = translateErrors(errorsEn, {
   'unknown-node': 'No hay ningún nodo «{given}» en {cluster}. Hay: {nodes}.',
   'node-offline': 'El nodo {node} está fuera de línea.',
   'unknown-storage': 'No hay ningún almacenamiento «{given}» en {node}. Hay: {storages}.',
+  'list-hidden':
+    'Al token de Quorum le falta {privilege}, así que Proxmox le oculta lo que este comando necesita ver. Dale ese privilegio en Proxmox.',
   'unknown-job': 'No existe el trabajo «{given}».',
   'unknown-incident': 'No existe ese incidente.',
   'already-acknowledged': '{who} ya lo reconoció: {at}, hasta {until}.',

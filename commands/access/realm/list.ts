@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../../src/core/command.ts'
+import { requireWholeLists } from '../../../src/core/evidence/hidden-lists.ts'
 
 export default defineCommand({
   aliases: { es: ['listar'] },
@@ -46,7 +47,11 @@ export default defineCommand({
   examples: [{ input: 'access realm list', answers: true }],
   async plan({ proxmox, translate, services, caller, signal }) {
     const { labels } = services.strings[caller.language]
-    const [realms, users] = await Promise.all([proxmox.accessRealms({ signal }), proxmox.users({ signal })])
+    const [realms, users] = await Promise.all([
+      proxmox.accessRealms({ signal }),
+      proxmox.users({ signal }),
+      requireWholeLists(proxmox, ['users'], signal),
+    ])
 
     function describeConnection({ mode, secure, verify }: Awaited<ReturnType<typeof proxmox.realmOptions>>): string {
       const protocol = mode ?? (secure === '1' ? 'ldaps' : 'ldap')

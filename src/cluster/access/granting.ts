@@ -8,8 +8,10 @@
  *
  * Nothing here changes the cluster. The effect is computed on a copy of the list.
  */
+
 import { closestMatches } from '../../core/closest-matches.ts'
 import { UserError } from '../../core/errors.ts'
+import { requireWholeLists } from '../../core/evidence/hidden-lists.ts'
 import type { ProxmoxAccessPort } from '../../core/ports.ts'
 import type { AccessRole, AclEntry, Proxmox, ProxmoxUser } from '../../proxmox/port.ts'
 
@@ -49,6 +51,7 @@ export async function readAccess(proxmox: Proxmox, signal: AbortSignal): Promise
     proxmox.accessRoles({ signal }),
     proxmox.accessGroups({ signal }),
     proxmox.users({ signal }),
+    requireWholeLists(proxmox, ['acl', 'users'], signal),
   ])
   return { acl, roles, groups, users }
 }

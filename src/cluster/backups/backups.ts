@@ -46,6 +46,8 @@ export interface BackupList {
   unread: string[]
   /** The storages for backups that are disabled, as a backup server may be while it is off. They are among `unread`. */
   disabled: StorageConfig[]
+  /** The storages that show the token only some backups, or none. They are among `unread` too. */
+  hidden: string[]
 }
 
 /** What a worker's token needs to see backups and to make them. */
@@ -58,14 +60,18 @@ export const backupPermissions = [
 const unfinishedBytes = 1
 const maxNotesLength = 255
 
-/** The finished backups of a cluster, with one request for each storage that holds backups. */
+/**
+ * The finished backups of a cluster, with one request for each storage that holds backups.
+ * @param vmid the only guest whose backups the token must be able to see
+ */
 export async function readBackups(
   { proxmox, services, cluster, signal }: BackupContext,
   { storages, nodes }: Resources,
+  vmid?: number,
 ): Promise<BackupList> {
   const backupStorages = markOfflineStorages(storages, nodes).filter(({ content }) => content.includes('backup'))
-  const [{ volumes, unread }, configured] = await Promise.all([
-    readVolumes(services.volumes(cluster), backupStorages, { content: 'backup', signal }),
+  const [{ volumes, unread, hidden }, configured] = await Promise.all([
+    readVolumes(services.volumes(cluster), backupStorages, { content: 'backup', vmid, signal }),
     proxmox.storageConfig({ signal }),
   ])
 
@@ -81,7 +87,7 @@ export async function readBackups(
     const isDamaged = verification?.state === 'failed'
     return [{ volid, vmid, kind, madeAt, bytes, notes: redact(notes.slice(0, maxNotesLength)), isDamaged, storage }]
   })
-  return { backups: backups.sort((a, b) => b.madeAt - a.madeAt), unread: [...unread.keys()], disabled }
+  return { backups: backups.sort((a, b) => b.madeAt - a.madeAt), unread: [...unread.keys()], disabled, hidden }
 }
 
 /** The VMID that a person means. A deleted guest has no name any more, but may have backups. @throws UserError as `findGuest` */

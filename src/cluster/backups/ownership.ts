@@ -84,11 +84,11 @@ export async function readGuestBackups(
   resources: Resources,
   vmid: number,
 ): Promise<GuestBackups> {
-  const { backups: allBackups, unread, disabled } = await readBackups(context, resources)
+  const { backups: allBackups, ...gaps } = await readBackups(context, resources, vmid)
   const vmidBackups = allBackups.filter((backup) => backup.vmid === vmid)
   const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
   if (!guest || vmidBackups.length === 0) {
-    return { backups: vmidBackups, ofEarlierGuests: [], unread, disabled, hasHistory: false }
+    return { backups: vmidBackups, ofEarlierGuests: [], ...gaps, hasHistory: false }
   }
 
   const events = (await readVmidEvents(context.proxmox, resources, [vmid])).get(vmid)!
@@ -99,12 +99,12 @@ export async function readGuestBackups(
     : selectByHistory(guest, vmidBackups, events)
 
   const ofEarlierGuests = vmidBackups.filter((backup) => !backups.includes(backup))
-  return { backups, ofEarlierGuests, unread, disabled, hasHistory }
+  return { backups, ofEarlierGuests, ...gaps, hasHistory }
 }
 
 /** The same for all guests. Configurations are read only where the newest backup gives reason to doubt. */
 export async function readAllBackups(context: BackupContext, resources: Resources): Promise<AllBackups> {
-  const { backups, unread, disabled } = await readBackups(context, resources)
+  const { backups, ...gaps } = await readBackups(context, resources)
 
   const backupsByVmid = new Map(resources.guests.map(({ vmid }): [number, Backup[]] => [vmid, []]))
   for (const backup of backups) backupsByVmid.get(backup.vmid)?.push(backup)
@@ -114,8 +114,7 @@ export async function readAllBackups(context: BackupContext, resources: Resource
   return {
     backups: backups.filter((backup) => !isOfEarlierGuest(backup)),
     ofEarlierGuests: backups.filter(isOfEarlierGuest),
-    unread,
-    disabled,
+    ...gaps,
     unchecked,
   }
 }

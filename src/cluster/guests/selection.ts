@@ -6,9 +6,11 @@
  * touched. The result is one job of the worker `guest-bulk`, which runs the single-guest worker for each of them, a few
  * at a time.
  */
+
 import { z } from 'zod'
 import { type CommonPlanContext, type DependentArguments, type Plan, planJob } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
+import { requireWholeLists } from '../../core/evidence/hidden-lists.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
 import { findAnyNode, readResources, spellNodeName } from '../../core/guests/find.ts'
 import { interpolate } from '../../core/language.ts'
@@ -87,10 +89,21 @@ export async function selectGuests({
   // For somebody who is limited to pools, guests outside of them do not exist.
   const visible = candidates.filter(({ pool = '' }) => caller.pools?.includes(pool) ?? true)
   refuseUnselectable(parseList(args.vmids), visible, group)
+  await refuseHiddenPool({ proxmox, signal }, resources.guests, args.pool)
 
   const guests = candidates.filter((guest) => !guest.template && matchesFilters(guest, { ...args, node }))
   if (guests.length === 0) throw new UserError('nothing-selected', { filter: filterText(args) })
   return { ...resources, guests }
+}
+
+/** Without `Pool.Audit`, Proxmox lists the members of a pool as if they were in none. @throws UserError `list-hidden` */
+export async function refuseHiddenPool(
+  { proxmox, signal }: Pick<CommonPlanContext, 'proxmox' | 'signal'>,
+  guests: readonly Guest[],
+  pool: string | undefined,
+): Promise<void> {
+  const looksEmpty = pool !== undefined && guests.every((guest) => guest.pool !== pool)
+  if (looksEmpty) await requireWholeLists(proxmox, ['pools'], signal)
 }
 
 /** A mistyped VMID must not be skipped silently: the card would say that everything was done. */

@@ -10,6 +10,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises'
 import { UserError } from '../../core/errors.ts'
+import { requireWholeLists } from '../../core/evidence/hidden-lists.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -155,7 +156,7 @@ const requiredContent: Readonly<Record<StorageUser['kind'], readonly string[]>> 
  * Refuses to take a storage away from guests that use it, since they could not start any more. Proxmox does not check this.
  * Guests on a LUN of it count too.
  * @param changes the new settings; by default the storage is lost entirely, as when it is removed
- * @throws UserError `storage-used`, `guests-unread`
+ * @throws UserError `storage-used`, `guests-unread`, `list-hidden`
  */
 export async function refuseUsedStorage(
   proxmox: Proxmox,
@@ -194,6 +195,9 @@ async function refuseAffectedGuests(
   )
   const possiblyAffected = unread.filter(({ node }) => supportedKinds.some((kind) => isAffected(kind, node)))
   refuseUnread(possiblyAffected, section.storage)
+
+  const takesSomethingAway = disabled || nodes !== undefined || lostContent.length > 0
+  if (takesSomethingAway) await requireWholeLists(proxmox, ['guests', 'storages'], signal)
 }
 
 /** The ids of a volume on all storages that have the same data, including its own. */
@@ -215,7 +219,7 @@ export async function hasGuest(proxmox: Proxmox, vmid: number, options: CallOpti
  * Refuses to delete a disk of an existing guest, even if it is detached, because a snapshot may need it. Also refuses
  * an image in a CD-ROM drive, because the guest could not start without it. Other storages with the same data are
  * checked too.
- * @throws UserError `volume-of-guest`, `volume-of-hidden-guest`, `volume-used`, `guests-unread`
+ * @throws UserError `volume-of-guest`, `volume-of-hidden-guest`, `volume-used`, `guests-unread`, `list-hidden`
  */
 export async function refuseUsedVolume(
   proxmox: Proxmox,
@@ -251,6 +255,7 @@ export async function refuseUsedVolume(
   const sharedSections = sections.filter(({ storage, shared }) => shared && storageNames.includes(storage))
   const canReachVolume = ({ node }: Guest): boolean => sharedSections.some((section) => isAllowedOn(section, node))
   refuseUnread(unread.filter(canReachVolume), volid)
+  await requireWholeLists(proxmox, ['guests', 'storages'], signal)
 }
 
 export const describeUsers = (users: readonly StorageUser[]): string =>

@@ -268,7 +268,7 @@ export const guestErrorsEn = {
     hint: 'storage update NAME content:TYPES   # with {content} among them',
   },
   'storages-unread': {
-    says: 'The contents of {storages} cannot be read: the storage is disabled or does not answer, or no worker is running.',
+    says: 'The contents of {storages} cannot be read: the storage is disabled or does not answer, the token may not see them, or no worker is running.',
     hint: 'doctor',
   },
   'which-nic': { says: 'Name one of its network cards: {nics}.', hint: 'vm show {vmid}' },
@@ -411,7 +411,7 @@ export const guestErrorsEs = translateErrors(guestErrorsEn, {
     hint: 'storage update NOMBRE content:TIPOS   # con {content} entre ellos',
   },
   'storages-unread':
-    'No se puede leer el contenido de {storages}: el almacenamiento está desactivado o no responde, o no hay ningún worker en ejecución.',
+    'No se puede leer el contenido de {storages}: el almacenamiento está desactivado o no responde, el token no puede verlo, o no hay ningún worker en ejecución.',
   'which-nic': 'Indica una de sus tarjetas de red: {nics}.',
   'unknown-bridge': 'El nodo {node} no tiene el bridge {given}. Tiene: {bridges}.',
   'missing-bridge': 'El nodo no tiene el bridge {bridge}.',

@@ -7,9 +7,11 @@
  * writes to no disk, and every other request needs the consent to erase the LUN. Proxmox itself refuses a LUN that
  * belongs to another group.
  */
+
 import { UserError } from '../../core/errors.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { Proxmox, StorageConfig, VolumeGroup } from '../../proxmox/port.ts'
+import { findPrivilegeToSeeVolumes } from './hidden-volumes.ts'
 import type { StorageParams } from './storage-params.ts'
 
 /** A LUN, and what is known about its contents. */
@@ -23,10 +25,10 @@ export interface Lun {
 export interface LunReaders {
   proxmox: Proxmox
   /** Must use the acting token, because Proxmox gives the read token an empty list of LUNs. */
-  volumes: Pick<Proxmox, 'storageContents'>
+  volumes: Pick<Proxmox, 'storageContents' | 'permissions'>
 }
 
-/** @throws UserError `no-such-base`, `no-such-lun`, `lun-in-use`, `vg-elsewhere` */
+/** @throws UserError `no-such-base`, `no-such-lun`, `list-hidden`, `lun-in-use`, `vg-elsewhere` */
 export async function inspectLun(
   { proxmox, volumes }: LunReaders,
   { base, vg, node, signal }: { base: string; vg: string; node: string; signal?: AbortSignal },
@@ -47,6 +49,10 @@ export async function inspectLun(
   ])
   const lun = luns.find(({ volid }) => volid === base)
   if (!lun) {
+    const array = { storage: baseStorage, type: 'iscsi', content: [] }
+    const privilege = findPrivilegeToSeeVolumes(await volumes.permissions(options), array)
+    if (privilege !== undefined) throw new UserError('list-hidden', { privilege })
+
     const available = luns.map(({ volid, size }) => `${volid} (${formatSize(size)})`).join(', ')
     throw new UserError('no-such-lun', { base, array: baseStorage, luns: available || '-' })
   }

@@ -1,12 +1,13 @@
 /**
- * Says on a card that the token may not see all guests or storages.
+ * Keeps what a token may not see from counting as evidence.
  *
- * Proxmox leaves them out of `/cluster/resources` without an error. To a token without `VM.Audit`, a node full of frozen VMs
- * looks empty and healthy. Only the token's permissions tell the two apart, so they are read together with that list, here and
- * for every command.
+ * Proxmox leaves guests, storages, bridges and more out of its lists without an error. To a token without `VM.Audit`, a node
+ * full of frozen VMs looks empty and healthy. Only the token's permissions tell the two apart. So a card says that guests or
+ * storages may be missing, a guard refuses, and "there is no such thing" gives way to the name of the privilege.
  */
 
 import type { Command, Plan } from '../command.ts'
+import { UserError } from '../errors.ts'
 import { defineTexts, interpolate, type Language } from '../language.ts'
 import type { Field } from '../message.ts'
 import { withField } from '../message.ts'
@@ -23,18 +24,95 @@ export interface HiddenList {
 }
 
 const lists: readonly List[] = ['guests', 'storages']
-const collections: Record<List, string> = { guests: '/vms', storages: '/storage' }
 
-/** A list is whole if its privilege propagates from the collection, and no role on a single object replaces it. */
+interface ListFilter {
+  /** The path of the list. Proxmox reports a deep one only if it has an ACL entry, so its parents follow. */
+  paths: readonly [string, ...string[]]
+  /** One of these is enough. */
+  privileges: readonly [string, ...string[]]
+  /** With `list`, a privilege on the path itself shows all entries. */
+  checkedOn: 'entry' | 'list'
+}
+
+const filters = {
+  guests: { paths: ['/vms'], privileges: readPermissions.guests.privileges, checkedOn: 'entry' },
+  storages: { paths: ['/storage'], privileges: readPermissions.storages.privileges, checkedOn: 'entry' },
+  pools: { paths: ['/pool'], privileges: ['Pool.Audit'], checkedOn: 'entry' },
+  bridges: {
+    paths: ['/sdn/zones/localnetwork', '/sdn/zones', '/sdn'],
+    privileges: ['SDN.Audit', 'SDN.Use'],
+    checkedOn: 'entry',
+  },
+  tasks: { paths: ['/nodes'], privileges: ['Sys.Audit'], checkedOn: 'entry' },
+  acl: { paths: ['/access'], privileges: ['Sys.Audit'], checkedOn: 'list' },
+  users: { paths: ['/access/groups'], privileges: ['Sys.Audit', 'User.Modify'], checkedOn: 'list' },
+} satisfies Record<string, ListFilter>
+
+type FilteredList = keyof typeof filters
+
+/** A list is whole if its privilege propagates to the entries, and no role on a single one replaces it. */
+function findMissingPrivilege(permissions: Permissions, list: FilteredList): string | undefined {
+  const { paths, privileges, checkedOn }: ListFilter = filters[list]
+  const [listPath] = paths
+  const isGrantedOn = (path: string): boolean => privileges.some((name) => permissions[path]?.[name] !== undefined)
+  const describe = (path: string): string => `${privileges[0]} (${path})`
+  if (checkedOn === 'list') return isGrantedOn(listPath) ? undefined : describe(listPath)
+
+  const nearestPath = paths.find((path) => path in permissions) ?? listPath
+  const propagates = privileges.some((name) => permissions[nearestPath]?.[name])
+  if (!propagates) return describe(listPath)
+
+  const withheldPath = Object.keys(permissions).find((path) => path.startsWith(`${listPath}/`) && !isGrantedOn(path))
+  return withheldPath === undefined ? undefined : describe(withheldPath)
+}
+
 export function findHiddenLists(permissions: Permissions): HiddenList[] {
   return lists.flatMap((list): HiddenList[] => {
-    const collection = collections[list]
-    const [privilege] = readPermissions[list].privileges
-    const isWithheld = (path: string) => path.startsWith(`${collection}/`) && !(privilege in permissions[path]!)
-
-    const path = permissions[collection]?.[privilege] ? Object.keys(permissions).find(isWithheld) : collection
-    return path === undefined ? [] : [{ list, reason: { kind: 'privilege', detail: `${privilege} (${path})` } }]
+    const detail = findMissingPrivilege(permissions, list)
+    return detail === undefined ? [] : [{ list, reason: { kind: 'privilege', detail } }]
   })
+}
+
+/** For a guard or an answer that rests on what these lists do not contain. @throws UserError `list-hidden` */
+export async function requireWholeLists(
+  proxmox: Pick<ProxmoxPort, 'permissions'>,
+  required: readonly FilteredList[],
+  signal?: AbortSignal,
+): Promise<void> {
+  const permissions = await proxmox.permissions(signal ? { signal } : {})
+  for (const list of required) {
+    const privilege = findMissingPrivilege(permissions, list)
+    if (privilege !== undefined) throw new UserError('list-hidden', { privilege })
+  }
+}
+
+/** The refusals which say that something does not exist, with the list in which it was looked for. */
+const listsByAbsenceCode: Readonly<Record<string, FilteredList>> = {
+  'unknown-guest': 'guests',
+  'unknown-guest-near': 'guests',
+  'unknown-vmids': 'guests',
+  'nothing-selected': 'guests',
+  'rescue-nothing': 'guests',
+  'unknown-storage': 'storages',
+  'no-storage': 'storages',
+  'no-storage-near': 'storages',
+  'no-storage-for': 'storages',
+  'no-images-storage': 'storages',
+  'no-taker': 'storages',
+  'no-such-base': 'storages',
+  'no-such-subject': 'storages',
+  'no-such-iso': 'storages',
+  'no-such-iso-near': 'storages',
+  'no-backup': 'storages',
+  'unknown-bridge': 'bridges',
+  'unknown-task': 'tasks',
+  'no-tasks': 'tasks',
+}
+
+/** @throws UserError `list-hidden`, if `error` says that something does not exist which the token may just not see */
+export async function refuseUnprovedAbsence(proxmox: ProxmoxPort, error: unknown, signal: AbortSignal): Promise<void> {
+  const list = error instanceof UserError ? listsByAbsenceCode[error.code] : undefined
+  if (list !== undefined) await requireWholeLists(proxmox, [list], signal)
 }
 
 /** A client whose list says what it lacks, in `hidden`. It reads the permissions once, so it serves one plan. */

@@ -47,7 +47,7 @@ export async function describeLeftDisks(proxmox: Proxmox, search: DiskSearch, la
     if (search.storage !== undefined) return entry.storage === search.storage
     return entry.content.some(isDiskContent)
   })
-  const { volumes, unread } = await readVolumes(proxmox, storages)
+  const { volumes, unread } = await readVolumes(proxmox, storages, { vmid })
 
   const usedVolids = configs.flatMap(listVolids)
   const text = configs.length === 0 ? texts[language].orphaned : texts[language].detached

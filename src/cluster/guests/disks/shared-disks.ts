@@ -5,8 +5,10 @@
  * second user. No call lists the users of a volume, so finding one takes a request for each guest. That is done only
  * for a volume with a sign of a second user.
  */
+
 import type { CommonPlanContext } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
+import { requireWholeLists } from '../../../core/evidence/hidden-lists.ts'
 import { interpolate } from '../../../core/language.ts'
 import { sourceOf, type VolumeDrive } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
@@ -23,7 +25,7 @@ function mayHaveOtherUser(drive: VolumeDrive, vmid: number): boolean {
 
 /**
  * Checks the drives whose volumes a plan deletes. Returns its warning about guests that cannot be read.
- * @throws UserError `disk-used-elsewhere`
+ * @throws UserError `disk-used-elsewhere`, `list-hidden`
  */
 export async function checkOtherUsers(
   { proxmox, services, caller, signal }: Pick<CommonPlanContext, 'proxmox' | 'services' | 'caller' | 'signal'>,
@@ -44,6 +46,7 @@ export async function checkOtherUsers(
     const used = parseConfig(config).drives.find((drive) => drive.kind !== 'unused' && volids.includes(sourceOf(drive)))
     if (used) throw new UserError('disk-used-elsewhere', { volid: sourceOf(used), other: guest.vmid, disk: used.key })
   }
+  await requireWholeLists(proxmox, ['guests'], signal)
 
   if (unread.length === 0) return []
   const disks = doubtfulDrives.map(({ key }) => key).join(', ')

@@ -5,7 +5,9 @@
  * votes. And nothing may still depend on the node: guests, rules of high availability (HA), Ceph, or replication jobs
  * that the caller has not agreed to delete. A cluster with a QDevice, an outside voter, is refused.
  */
+
 import { UserError } from '../../../core/errors.ts'
+import { requireWholeLists } from '../../../core/evidence/hidden-lists.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { readCeph } from '../../ceph/read.ts'
@@ -109,6 +111,7 @@ async function refuseIfStillInUse(proxmox: ProxmoxPort, node: string, options: O
 
   const vmids = guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid)
   if (vmids.length > 0) throw new UserError('leave-guests', { node, guests: vmids.join(', ') })
+  await requireWholeLists(proxmox, ['guests'], options.signal)
 
   const namesNode = ({ nodes }: { nodes: { node: string }[] }) => nodes.some((ranked) => ranked.node === node)
   const ruleNames = rules.filter(namesNode).map(({ rule }) => rule)
