@@ -18,14 +18,31 @@ import {
   nasOf,
 } from '../../features/health/healthy-cluster.ts'
 import { blocksOf } from '../../fixtures/guides.ts'
+import { Shell } from '../../fixtures/pveum.ts'
 import { program } from '../../fixtures/test-installation.ts'
+import { Caller } from '../../simulator/calls.ts'
 import { asRoot, runQuorumCheck, startWatchedSim, trusting, type WatchedSim } from './run-quorum-check.ts'
 
 const check = (args: string[], variables?: Record<string, string>) =>
   runQuorumCheck(resolve(program, 'src/cli.js'), args, variables)
 
-const checkAsAuditor = (sim: WatchedSim, ...more: string[]) =>
-  check([...trusting(sim), '--token-id', sim.readToken.id, ...more], { PVE_TOKEN_SECRET: sim.readToken.secret })
+const auditorId = 'check@pve!look'
+
+/** Runs the guide's lines that create the auditor, and returns the secret of its token. */
+async function createAuditor(sim: WatchedSim): Promise<string> {
+  const { users } = configOf(sim.cluster).access
+  if (!users.has('check@pve')) {
+    const shell = new Shell(sim)
+    const script = blocksOf('guide/check.md').find((block) => block.startsWith('pveum'))!
+    for (const line of script.trim().split('\n')) await shell.run(line)
+    await shell.close()
+    sim.requests.length = 0
+  }
+  return users.get('check@pve')!.tokens.get('look')!.secret
+}
+
+const checkAsAuditor = async (sim: WatchedSim, ...more: string[]) =>
+  check([...trusting(sim), '--token-id', auditorId, ...more], { PVE_TOKEN_SECRET: await createAuditor(sim) })
 
 async function readJson(sim: WatchedSim, node = 0): Promise<CheckResult & { code: unknown }> {
   const { code, stdout } = await check([...trusting(sim, node), '--json'], asRoot(sim))
@@ -76,6 +93,27 @@ test('an auditor gets 0 for a sound cluster with a VM without an agent, and is t
   expect(stdout).toContain('1 without a guest agent')
   expect(stdout).toMatch(/^Not checked\n\? Backups \(100\): this account lacks VM\.Backup/m)
   expect(stdout).not.toContain('doctor')
+})
+
+test('an auditor is told of a failed backup only until a later one has succeeded', async () => {
+  const sim = await startSoundCluster()
+  const caller = new Caller(sim)
+  onTestFinished(() => caller.player.close())
+  async function backUp(): Promise<void> {
+    await caller.begin('POST', '/nodes/pve1/vzdump', { vmid: '100,101', storage: 'NASAccess' })
+    await sim.cluster.clock.advance(120)
+  }
+
+  const guest = addSoundVm(sim.cluster, 101)
+  guest.lock = 'snapshot'
+  await backUp()
+  delete guest.lock
+  expect((await checkAsAuditor(sim)).stdout).toContain('The last backup of VM 101')
+
+  await backUp()
+  const { stdout } = await checkAsAuditor(sim)
+  expect(stdout).not.toContain('The last backup')
+  expect(stdout).toMatch(/^Not checked\n.*Backups \(100, 101\)/m)
 })
 
 test('every guest is read, and its configuration once; the text counts what only the JSON lists', async () => {
@@ -190,6 +228,7 @@ describe('could not check', () => {
 
   test('a token that sees nothing gets the line that lets it, and no clean report', async () => {
     const sim = await startWatchedSim()
+    await createAuditor(sim)
     configOf(sim.cluster).access.acl = []
     const { code, stdout, stderr } = await checkAsAuditor(sim)
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' })

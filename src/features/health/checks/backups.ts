@@ -6,18 +6,20 @@
  * privileges, and a storage may be disabled or unreadable. In those cases the guest's result is unknown instead of a
  * finding.
  */
+
 import type { TokenRights } from '../../../cluster/access/rights.ts'
 import type { Backup } from '../../../cluster/backups/backups.ts'
 import { readAllBackups } from '../../../cluster/backups/ownership.ts'
 import { isTestCopy } from '../../../cluster/backups/test-copy.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
+import { findPrivilegeToSeeVolumes } from '../../../cluster/storage/hidden-volumes.ts'
 import { storageLabel } from '../../../cluster/storage/volumes.ts'
 import { quote } from '../../../core/observed.ts'
 import type { Guest, StorageOnNode } from '../../../proxmox/port.ts'
 import { toShortTaskId } from '../../../proxmox/tasks/task-history.ts'
-import { maxBackupAgeDays } from '../backup-age.ts'
+import { type BackupJob, includesGuest, maxBackupAgeDays } from '../backup-age.ts'
 import { judgeCoverage } from '../backup-coverage.ts'
-import { type GuestFailure, readBackupFailures } from '../backup-failures.ts'
+import { type GuestFailure, type JobFailure, readBackupFailures } from '../backup-failures.ts'
 import { backupKinds } from '../backup-kinds.ts'
 import { type Check, daySeconds, type Finding, finding, type Result } from '../check.ts'
 import { hasPrivilege, type Unknown, unknown } from '../unknown.ts'
@@ -41,6 +43,8 @@ export const backups: Check = {
     const failureByVmid = new Map(failures.ofGuests.map((failure) => [failure.vmid, failure]))
     const seesAllStorages = hasPrivilege(readPermissions, '/storage/{storage}', 'Datastore.Audit')
     const backupStorages = resources.storages.filter(({ content }) => content.includes('backup'))
+    // Whether a storage hides backups from the token is decided for each guest.
+    const unanswered = list.unread.filter((label) => !list.hidden.includes(label))
 
     const checkGuest = (guest: Guest): Result[] => {
       const { vmid, node, lock } = guest
@@ -57,15 +61,15 @@ export const backups: Check = {
       const backupFinding = judgeBackups(guest, facts, nowSeconds)
       if (!backupFinding) return checkCoverage()
 
-      const blindSpots = findUnseenBackups(guest, storages, list.unread, permissions)
+      const blindSpots = findUnseenBackups(guest, storages, unanswered, permissions)
       for (const { storage, nodes = [node] } of list.disabled) {
         if (nodes.includes(node)) blindSpots.push(unknown('disabled-storage', vmid, storage))
       }
       if (!seesAllStorages) blindSpots.push(unknown('privilege', vmid, 'Datastore.Audit (/storage)'))
 
-      // The failure of a task is certain. That a backup is missing is not, while some are out of sight.
-      if (blindSpots.length > 0 && backupFinding.kind !== backupKinds.failed.id)
-        return [...blindSpots, ...checkCoverage()]
+      // While some backups are out of sight, only a failure that no later task can have ended is certain.
+      const isCertain = backupFinding.kind === backupKinds.failed.id && !facts.failure?.mayHaveEnded
+      if (blindSpots.length > 0 && !isCertain) return [...blindSpots, ...checkCoverage()]
 
       const canBackUpNow = !lock && storages.length > 0 && onlineNodes.includes(node)
       return canBackUpNow ? [{ ...backupFinding, fix: `backup run ${vmid}` }] : [backupFinding]
@@ -73,9 +77,10 @@ export const backups: Check = {
 
     // The copy of a restore test has no tag until it is restored.
     const guests = resources.guests.filter((guest) => !guest.template && !isTestCopy(guest) && guest.lock !== 'create')
+    const failedJobs = failures.ofJobs.filter((failure) => !isMadeUpFor(failure, guests, jobs))
     return [
       ...guests.flatMap(checkGuest),
-      ...failures.ofJobs.map(({ node, upid, starttime, exit = '' }) =>
+      ...failedJobs.map(({ task: { node, upid, starttime, exit = '' } }) =>
         finding(backupKinds.jobFailed, node, {
           node,
           atSeconds: starttime,
@@ -87,6 +92,18 @@ export const backups: Check = {
       ...list.unchecked.map(({ vmid }) => unknown('reused-vmid', vmid)),
     ]
   },
+}
+
+/** The task does not say which guests the job had, so all that a job includes on its node must have been saved since. */
+function isMadeUpFor(
+  { task, vmidsSavedSince }: JobFailure,
+  guests: readonly Guest[],
+  jobs: readonly BackupJob[],
+): boolean {
+  const onNode = guests.filter(({ node }) => node === task.node)
+  const scheduled = onNode.filter((guest) => jobs.some((job) => includesGuest(job, guest)))
+  const candidates = scheduled.length > 0 ? scheduled : onNode
+  return candidates.length > 0 && candidates.every(({ vmid }) => vmidsSavedSince.has(vmid))
 }
 
 interface BackupFacts {
@@ -122,11 +139,9 @@ function findUnseenBackups(
   permissions: TokenRights['permissions'],
 ): Unknown[] {
   return storages.flatMap((storage) => {
-    const path = `/storage/${storage.storage}`
     if (unread.includes(storageLabel(storage))) return unknown('unread-storage', vmid, storageLabel(storage))
-    if (hasPrivilege(permissions, path, 'Datastore.Allocate')) return []
-    if (!hasPrivilege(permissions, `/vms/${vmid}`, 'VM.Backup')) return unknown('privilege', vmid, 'VM.Backup (/vms)')
-    if (hasPrivilege(permissions, path, 'Datastore.AllocateSpace')) return []
-    return unknown('privilege', vmid, `Datastore.AllocateSpace (${path})`)
+
+    const missing = findPrivilegeToSeeVolumes(permissions, storage, { content: 'backup', vmid })
+    return missing === undefined ? [] : unknown('privilege', vmid, missing)
   })
 }
