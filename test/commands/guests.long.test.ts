@@ -238,7 +238,7 @@ describe('vm create', () => {
     await harness.machine(150, 'short')
     const listed = await harness.proxmox.resources()
     await harness.ended(await harness.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: 150 }))
-    const proxmox = { ...harness.reader, resources: async () => listed }
+    const proxmox = { ...harness.proxmox, resources: async () => listed }
     const { values } = await runJob(harness, job, 'none', { proxmox, claim: async () => true })
     expect(values).toMatchObject({ name: 'next', vmid: 104 })
     await harness.ended(await harness.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: 104 }))

@@ -11,7 +11,7 @@ export const guardsByQuickTest: Record<string, string[]> = {
     'no-space-for-copy',
     'room-unknown',
   ],
-  'test/commands/hidden-lists.test.ts': ['list-hidden'],
+  'test/core/evidence/hidden-lists.test.ts': ['list-hidden'],
   'test/commands/read-backs.test.ts': ['update-votes-unread'],
   'test/commands/storage.test.ts': ['is-base', 'lun-changed', 'lun-not-proved', 'storage-other', 'vg-elsewhere'],
   'test/commands/storage-download.test.ts': ['file-there', 'too-big'],

@@ -1,8 +1,8 @@
 /** Commands with a token from which Proxmox hides a part of a list. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
-import { addBareVm, addSoundVm, configOf } from '../features/health/healthy-cluster.ts'
-import { CommandHarness } from './fixtures/harness.ts'
+import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { addBareVm, addSoundVm, configOf } from '../../features/health/healthy-cluster.ts'
 
 let harness: CommandHarness
 
