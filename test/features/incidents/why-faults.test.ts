@@ -75,7 +75,6 @@ test('a stopped VM is unlocked before it is changed and started', async () => {
 
 test.each([
   ['disabled', 'ha set 207 state:started'],
-  ['unmanaged', 'ha add 209'],
   ['tied', 'scsi0 is on storage local-lvm'],
 ])('why %s neither says "Nothing to do" nor calls for a repair of what may be meant', async (name, text) => {
   expect(await askWhy(name)).toMatchObject({
@@ -95,4 +94,8 @@ test('the lock of a backup that is running is no fault', async () => {
   const card = await askWhy('sound')
   expect(card).toMatchObject({ state: 'info', action: 'Nothing to do.' })
   expect(JSON.stringify(card.fields)).toContain('It is locked (backup): a task is working on it')
+})
+
+test('why offers HA for a running VM without it, and calls that no fault', async () => {
+  expect(await askWhy('unmanaged')).toMatchObject({ text: expect.stringContaining('ha add'), action: 'Nothing to do.' })
 })
