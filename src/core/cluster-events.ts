@@ -18,6 +18,7 @@ export const eventKinds = [
   'guest.frozen',
   'guest.stuck',
   'guest.not-started',
+  'guest.left-off',
   'guest.restarted',
   'guest.unmanaged',
   'guest.died',

@@ -245,6 +245,8 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
   parts?(payload: z.output<S>): readonly JobRequest[]
   /** Once started, it always ends by itself after restoring what it changed. It reads `readStopRequest` to end early. */
   restores?: true
+  /** Its feature takes the click on Retry, and asks for a new decision. Other jobs that were confirmed have no such button. */
+  asksAgainOnRetry?: true
   /** Names of what only one job may touch at a time: `guest:100`, `cluster`. */
   locks(payload: z.output<S>): string[]
   /** The workers whose jobs may run although this job holds their locks, given the steps that it has stored so far. */
@@ -258,11 +260,13 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
   /**
    * Removes what a failed or cancelled job has made for temporary use. Its steps need names or iterations that `run` does not use.
    * @param upids the tasks that the job has caused
+   * @param failure what the card says of the error, unless the job was cancelled
    */
   cleanUp?(
     context: RunContext<z.output<S>, E>,
     upids: readonly string[],
     results: StoredSteps<keyof E['steps'] & string>,
+    failure?: MessageError,
   ): Promise<void>
   /** Asked before a retry: true if it can finish what the failed run has made. It then keeps its plan. */
   canResume?(context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox'>): Promise<boolean>

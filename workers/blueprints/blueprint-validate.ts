@@ -9,11 +9,14 @@
  */
 import { z } from 'zod'
 import { cleanUpNoout } from '../../src/cluster/ceph/noout.ts'
+import { createTranslate } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { listLeftoversOfParts } from '../../src/core/parts.ts'
 import { defineWorker, partJobId } from '../../src/core/worker.ts'
 import { numbered } from '../../src/features/blueprints/describe.ts'
+import { drillJobTexts } from '../../src/features/drills/job/texts.ts'
+import { reportFailedJob } from '../../src/features/drills/report/failed-job.ts'
 import type { DrillReport } from '../../src/features/drills/report/report.ts'
 import drill from '../drills/drill.ts'
 
@@ -122,7 +125,17 @@ export default defineWorker({
       return { passed: areAllMet && isAsPredicted, lines }
     }
   },
-  cleanUp: cleanUpNoout,
+  async cleanUp(context, upids, results, failure) {
+    const translate = createTranslate(drillJobTexts[context.job.language].strings)
+    try {
+      for (const [i, { drill: payload }] of context.payload.drills.entries()) {
+        const job = { ...context.job, id: partJobId(context.job.id, i + 1) }
+        await reportFailedJob({ ...context, payload, job, translate }, results.child(i + 1), failure)
+      }
+    } finally {
+      await cleanUpNoout(context, upids, results)
+    }
+  },
   leftovers: ({ payload, ...rest }) =>
     listLeftoversOfParts(
       payload.drills.map((expected) => drill.job(expected.drill)),

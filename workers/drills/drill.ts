@@ -23,6 +23,7 @@ import { restore } from '../../src/features/drills/job/restore.ts'
 import { drillJobTexts } from '../../src/features/drills/job/texts.ts'
 import { verify } from '../../src/features/drills/job/verify.ts'
 import { drillOrder } from '../../src/features/drills/order.ts'
+import { probedStep, reportFailedJob } from '../../src/features/drills/report/failed-job.ts'
 import { type DrillResult, reportDrill } from '../../src/features/drills/report/report.ts'
 import { reportOutcome } from '../../src/features/drills/report/report-card.ts'
 
@@ -63,12 +64,20 @@ export default defineWorker({
     }
   },
 
-  cleanUp: cleanUpNoout,
+  async cleanUp(context, upids, results, failure) {
+    try {
+      await reportFailedJob(context, results, failure)
+    } finally {
+      await cleanUpNoout(context, upids, results)
+    }
+  },
 
   async leftovers({ results, ...context }) {
-    const prepared = results.get(checkStep)
+    const prepared = results.has('inject') ? results.get(checkStep) : undefined
     const noout = await listNooutLeftovers(context.proxmox, results, context.job.language)
-    return [...(await listLeftovers(context, prepared)), ...noout]
+    const lines = await listLeftovers(context, prepared)
+    if (prepared) lines.push(context.translate('seeReport', { id: context.job.id }))
+    return [...lines, ...noout]
   },
 })
 
@@ -82,7 +91,13 @@ async function breakAndRestore(drill: Drill): Promise<DrillResult> {
   await armDeadManSwitch(drill)
   const fault = await injectFault(drill)
   const measurements = await measure(drill, fault)
-  const restored = await restore(drill, fault, measurements)
-  const verified = await verify(drill, measurements, restored)
-  return { restored, ...verified }
+  try {
+    const restored = await restore(drill, fault, measurements)
+    const verified = await verify(drill, measurements, restored)
+    return { restored, ...verified }
+  } catch (error) {
+    // The samples of the probes are only in memory, and the report of a failed job needs them.
+    await drill.context.runStep(probedStep, async () => drill.probes.addTo(measurements))
+    throw error
+  }
 }

@@ -7,11 +7,12 @@
  */
 
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
+import { approvalClasses } from '../../core/command.ts'
 import { type Unavailable, UserError } from '../../core/errors.ts'
 import { interpolate, interpolateUnchecked } from '../../core/language.ts'
-import type { Message, State } from '../../core/message.ts'
+import { type Action, commandButton, type Message, type MessageError, type State } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
-import type { WorkerStrings } from '../../core/worker.ts'
+import { mustRestore, type WorkerStrings } from '../../core/worker.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { fixButtons, toMessageError, withCommands } from '../../syntax/error-message.ts'
 import { type JobState, maxJobAttempts } from './job-state.ts'
@@ -79,14 +80,14 @@ export function buildJobCard(state: ShownState, context: CardContext): Card {
     }
     case 'failed': {
       const error = explainError(state.error, context)
-      // Retry and Log are on the card already.
+      // Retry and Log have buttons of their own.
       const fix = fixButtons(strings, collectErrorTexts(context), error).filter(
         ({ line = '' }) => !/^job (?:retry|log) /.test(line),
       )
       return show(CardStage.final, 'failed', {
         fields: [...card.fields(), ...taskWarnings, left],
         error,
-        actions: [...fix, { id: 'retry', label: actions.retry, style: 'primary' }, log],
+        actions: [...fix, ...offerNextSteps(error, context), log],
       })
     }
     case 'cancelled':
@@ -102,6 +103,30 @@ export function buildJobCard(state: ShownState, context: CardContext): Card {
   }
 }
 
+/** A confirmation or an approval is valid for one run, as the cluster may have changed since. */
+export function needsNewDecision(record: JobRecord, catalogue: Pick<Catalogue, 'get'>): boolean {
+  const command = catalogue.get(record.path)?.command
+  if (!command || approvalClasses(command).length > 0) return true
+  return Boolean(record.isConfirmed || record.approvedBy.length > 0 || record.isCumulative)
+}
+
+const maxRestoreButtons = 3
+
+/** Offers Retry unless it would be refused. A job that had to put things back offers the commands that finish that. */
+function offerNextSteps(error: MessageError, { record, catalogue, strings, left }: CardContext): Action[] {
+  const worker = catalogue.worker(record.worker)!
+  if (worker.asksAgainOnRetry || !needsNewDecision(record, catalogue)) {
+    return [{ id: 'retry', label: strings.actions.retry, style: 'primary' }]
+  }
+
+  const payload = worker.payload.safeParse(record.payload)
+  if (!payload.success || !mustRestore({ worker, payload: payload.data })) return []
+
+  const lines = left.split('\n').flatMap((hint) => withCommands({ ...error, hint }, catalogue).commands ?? [])
+  const newLines = [...new Set(lines)].filter((line) => !error.commands?.includes(line))
+  return newLines.slice(0, maxRestoreButtons).map((line) => commandButton(line, line))
+}
+
 /** The card of a job that this version of Quorum does not know. */
 export const buildWaitingForVersionCard = (record: JobRecord, { common, actions }: Strings): Card =>
   jobCard(record, CardStage.queued, {
@@ -112,14 +137,16 @@ export const buildWaitingForVersionCard = (record: JobRecord, { common, actions 
     actions: [{ id: 'cancel', label: actions.cancel }],
   })
 
-function explainError(error: UserError | Unavailable, context: CardContext) {
+type ErrorContext = Pick<CardContext, 'record' | 'card' | 'catalogue' | 'strings'>
+
+export function explainError(error: UserError | Unavailable, context: ErrorContext): MessageError {
   const { record, catalogue, strings } = context
   const origin = { job: record.id, command: record.path, line: record.path }
   return withCommands(toMessageError(strings, collectErrorTexts(context), error, origin), catalogue)
 }
 
 /** Includes the texts of the command, because it may refuse the job when it plans it again. */
-const collectErrorTexts = ({ record, card, catalogue }: CardContext) => ({
+const collectErrorTexts = ({ record, card, catalogue }: ErrorContext) => ({
   ...catalogue.get(record.path)?.command.text[record.language].errors,
   ...card.errors,
 })

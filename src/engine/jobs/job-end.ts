@@ -6,10 +6,11 @@
  * stored steps and show the card, so no job ends without a result in the chat.
  */
 import { LostJob } from '../../core/errors.ts'
+import type { MessageError } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
 import { notifyOfResult } from '../../orders/notify.ts'
 import { watchReconnect } from '../store/data-loss.ts'
-import { buildJobCard, buildJobView } from './job-card.ts'
+import { buildJobCard, buildJobView, explainError } from './job-card.ts'
 import type { JobRunnerOptions } from './job-runner.ts'
 import type { EndState, JobState } from './job-state.ts'
 import type { Run } from './run.ts'
@@ -19,7 +20,7 @@ type Dependencies = Pick<JobRunnerOptions, 'catalogue' | 'endedJobs' | 'jobs' | 
 
 /** Says how a job has ended: on its card, in the audit trail and on this host. Then its locks are free. */
 export async function endJob(state: EndState, run: Run, dependencies: Dependencies): Promise<void> {
-  const { ports, log } = dependencies
+  const { catalogue, ports, log } = dependencies
   const { id } = run.record
   switch (state.name) {
     case 'ok':
@@ -30,7 +31,9 @@ export async function endJob(state: EndState, run: Run, dependencies: Dependenci
       break
     case 'failed': {
       await run.endExpectation({ succeeded: false })
-      await cleanUp(run, dependencies)
+      const { record, card } = run
+      const strings = ports.strings[record.language]
+      await cleanUp(run, dependencies, explainError(state.error, { record, card, catalogue, strings }))
       const left = await run.leftovers()
       await auditEnd(run, { result: state.error.code }, dependencies)
       await showState(state, run, dependencies, { left })
@@ -64,9 +67,9 @@ export async function endJob(state: EndState, run: Run, dependencies: Dependenci
 }
 
 /** The job ends also if this fails: its card then names what is left on the cluster. */
-async function cleanUp(run: Run, { log }: Dependencies): Promise<void> {
+async function cleanUp(run: Run, { log }: Dependencies, failure?: MessageError): Promise<void> {
   try {
-    await run.cleanUp()
+    await run.cleanUp(failure)
   } catch (error) {
     if (error instanceof LostJob) throw error
     log.error({ job: run.record.id, error: String(error) }, 'a job could not clean up')

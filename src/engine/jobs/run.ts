@@ -14,7 +14,7 @@ import { Cancelled, type LostJob, UserError } from '../../core/errors.ts'
 import type { ExpectationLimit, ExpectedChange } from '../../core/expected.ts'
 import { readButtonTimestamp, requireSameGuests } from '../../core/guests/guest-identity.ts'
 import { createTranslate, interpolate } from '../../core/language.ts'
-import type { Message } from '../../core/message.ts'
+import type { Message, MessageError } from '../../core/message.ts'
 import type { Unobserved } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
@@ -204,7 +204,7 @@ export class Run {
   }
 
   /** Lets the worker remove what is temporary. */
-  async cleanUp(): Promise<void> {
+  async cleanUp(failure?: MessageError): Promise<void> {
     const { worker, ports } = this.#options
     if (!worker.cleanUp) return
 
@@ -219,6 +219,7 @@ export class Run {
         run.#createContext(1, this.#request),
         await ports.runs.upids(id),
         await ports.runs.results(id),
+        failure,
       )
     } finally {
       clearTimeout(timer)

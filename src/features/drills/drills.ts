@@ -2,7 +2,9 @@
  * The services of drills. A drill breaks a node on purpose, measures how its guests recover, and puts everything back.
  */
 import type { PowerControl, PowerReader } from '../../cluster/nodes/power-device.ts'
+import type { ClusterEvent } from '../../core/cluster-events.ts'
 import type { Identity } from '../../core/roles.ts'
+import type { Proxmox } from '../../proxmox/port.ts'
 import type { ClusterSignals } from '../watch/signals/signals.ts'
 import type { DrillReport } from './report/report.ts'
 import type { Picture } from './report/report-picture.ts'
@@ -111,6 +113,9 @@ export interface DrillServices extends Drills, PowerReader {
 
   /** Posts the start or end of a drill in its thread and in the other channels of the cluster. `at`: seconds. */
   postEvent(event: { kind: 'drill.started' | 'drill.ended'; node: string; drill: string; at: number }): Promise<void>
+
+  /** Adds to the incidents what the watcher cannot see. An event that was reported before changes nothing. */
+  reportEvents(cluster: string, proxmox: Proxmox, events: readonly ClusterEvent[]): Promise<void>
 
   /** The incidents that a drill caused and had not predicted. */
   incidentsOf(cluster: string, drill: string): Promise<NonNullable<DrillReport['answered']>>

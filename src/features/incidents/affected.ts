@@ -114,6 +114,7 @@ const stateAfterEvent: Partial<Record<EventKind, { state: AffectedGuest['state']
   'guest.no-target': { state: 'down', haState: 'recovery' },
   'guest.frozen': { state: 'down', haState: 'freeze' },
   'guest.not-started': { state: 'down' },
+  'guest.left-off': { state: 'down' },
   'guest.error-cleared': { state: 'off' },
   'guest.running': { state: 'running', haState: 'started' },
   'guest.moved': { state: 'running', haState: 'started' },
@@ -227,6 +228,11 @@ function toState(observed: ObservedGuest | undefined): AffectedGuest['state'] {
 /** The guests that ran before the incident and do not run again yet. */
 export const guestsStillDown = ({ affected }: Incident): AffectedGuest[] =>
   affected.filter(({ state }) => state === 'down')
+
+/** Whether a drill has left this guest off, and it has not run since. */
+export const isLeftOffByDrill = (incident: Incident, sid: string): boolean =>
+  incident.timeline.some(({ event }) => event?.kind === 'guest.left-off') &&
+  guestsStillDown(incident).some(({ guest, haState }) => guest === sid && haState === undefined)
 
 const settledStates = ['started', 'ignored', undefined]
 

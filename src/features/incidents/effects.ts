@@ -47,6 +47,8 @@ const effects: Readonly<Record<EventKind, Effect>> = {
   'guest.frozen': { subject: 'node {node}', begins: 'guest {guest}' },
   'guest.stuck': { subject: 'guests on {node}', begins: 'guest {guest}' },
   'guest.not-started': { subject: 'guests on {node}', begins: 'guest {guest}' },
+  // It begins no problem: the guest itself keeps the incident open, until it runs or is deleted.
+  'guest.left-off': { subject: 'guests on {node}' },
   'guest.restarted': { subject: 'guest {guest}' },
   'guest.unmanaged': { subject: 'guest {guest}', ends: ['guest {guest}'] },
   'guest.died': {

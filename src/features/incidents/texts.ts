@@ -24,6 +24,7 @@ export const incidentsEn = {
     'guest.no-target': ['HA finds no node that may run {guest}', 'HA finds no node that may run {count} guests'],
     'guest.frozen': ['{guest} is frozen by HA until {node} is back', '{count} guests are frozen by HA'],
     'guest.not-started': ['{guest} did not start with the cluster', '{count} guests did not start with the cluster'],
+    'guest.left-off': ['{guest} has not come back after a drill', '{count} guests have not come back after a drill'],
     'guest.stuck': ['HA makes no progress with {guest}', 'HA makes no progress with {count} guests'],
     'guest.restarted': [
       '{guest} stopped, and HA started it again on {node}',
@@ -114,6 +115,10 @@ export const incidentsEn = {
     'guest.not-started': {
       next: 'It ran before the cluster was shut down. Quorum does not try again by itself.',
       action: 'Look at the reason: `why {vmid}`',
+    },
+    'guest.left-off': {
+      next: 'It ran before the drill. Quorum does not try again by itself.',
+      action: 'See how to start it: `why {vmid}`',
     },
     'guest.stuck': { next: 'HA keeps trying.', action: 'Look at the reason: `why {vmid}`' },
     'guest.restarted': {
@@ -370,6 +375,10 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     ],
     'guest.frozen': ['HA congeló {guest} hasta que vuelva {node}', 'HA congeló {count} guests'],
     'guest.not-started': ['{guest} no arrancó con el clúster', '{count} guests no arrancaron con el clúster'],
+    'guest.left-off': [
+      '{guest} no ha vuelto después de un simulacro',
+      '{count} guests no han vuelto después de un simulacro',
+    ],
     'guest.stuck': ['HA no avanza con {guest}', 'HA no avanza con {count} guests'],
     'guest.restarted': [
       '{guest} se detuvo y volvió a arrancar por HA en {node}',
@@ -463,6 +472,10 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     'guest.not-started': {
       next: 'Estaba en ejecución antes de que se apagara el clúster. Quorum no vuelve a intentarlo por sí solo.',
       action: 'Mira la razón: `why {vmid}`',
+    },
+    'guest.left-off': {
+      next: 'Estaba en ejecución antes del simulacro. Quorum no vuelve a intentarlo por sí solo.',
+      action: 'Mira cómo iniciar el guest: `why {vmid}`',
     },
     'guest.stuck': { next: 'HA sigue intentando.', action: 'Mira la razón: `why {vmid}`' },
     'guest.restarted': {

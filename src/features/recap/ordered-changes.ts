@@ -18,7 +18,10 @@ import { listGuestsInTitle } from './guest-history.ts'
 import type { Sources } from './read-sources.ts'
 import { type Change, type ChangeAction, type GuestVerb, guestVerbs, type NodeVerb, type Outcome } from './recap.ts'
 
-type AuditSources = Pick<Sources, 'cluster' | 'records' | 'tasks' | 'resources' | 'clockOffsetMs' | 'nowMs'>
+type AuditSources = Pick<
+  Sources,
+  'cluster' | 'records' | 'tasks' | 'resources' | 'clockOffsetMs' | 'nowMs' | 'failedDrills'
+>
 
 const guestVerbsByPath: Readonly<Record<string, GuestVerb>> = {
   'backup run': 'backup',
@@ -76,6 +79,7 @@ export function findOrderedChanges(sources: AuditSources): Change[] {
     tasksByUpid: new Map(sources.tasks.map((task) => [task.upid, task])),
     nodesByWord: new Map(sources.resources.nodes.map(({ name }) => [name.toLowerCase(), name])),
     clockReadings: listClockReadings(sources),
+    failedDrills: new Set(sources.failedDrills),
   }
   const jobs = [...recordsByJob].flatMap(([job, records]) =>
     toChange(records, ordersByJob.get(withoutRetry(job)), lookups),
@@ -109,6 +113,7 @@ interface Lookups {
   tasksByUpid: ReadonlyMap<string, Task>
   nodesByWord: ReadonlyMap<string, string>
   clockReadings: readonly ClockReading[]
+  failedDrills: ReadonlySet<string>
 }
 
 /** How far the cluster's clock was ahead at a time of the audit trail. */
@@ -166,7 +171,7 @@ function toChange(records: readonly AuditRecord[], orderRecord: AuditRecord | un
   const typedNodes = findNodes(line, lookups)
   const titledNodes = findNodes(plan?.title, lookups)
 
-  const outcome = toOutcome(end, titledVmids)
+  const outcome = lookups.failedDrills.has(end?.job ?? '') ? 'failed' : toOutcome(end, titledVmids)
   const deed = chooseDeed({ path, outcome, vmids, typedNodes, titledNodes })
   const hasSentNothing = orderRecord !== undefined && !records.some(({ kind }) => kind === 'effect' || kind === 'upid')
   if (deed.kind === 'guests' && outcome === 'done' && hasSentNothing) return []

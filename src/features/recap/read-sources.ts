@@ -31,13 +31,15 @@ export interface Sources {
   incidents: Incident[]
   backupLogs: BackupLogs
   ownTokens: string[]
+  /** The ids of the drills that have failed. The job of one that could restore its node ends with a warning only. */
+  failedDrills?: readonly string[]
   signals?: ClusterSignals | undefined
   gaps: Gap[]
 }
 
 export interface RecapContext {
   proxmox: Proxmox
-  services: Pick<Services, 'trail' | 'incidents' | 'ownTokens' | 'health' | 'oncall' | 'signals'>
+  services: Pick<Services, 'trail' | 'incidents' | 'ownTokens' | 'health' | 'oncall' | 'signals' | 'drills'>
   cluster: string
 }
 
@@ -105,6 +107,9 @@ export async function readSources(context: RecapContext, present: ClusterNow, si
   const incidentsStartMs = oldestListed ? Date.parse(oldestListed.openedAt) : 0
   if (incidentsStartMs > sinceMs) gaps.push({ kind: 'oldIncidents', beforeMs: incidentsStartMs })
 
+  const hasDrill = trail.records.some(({ path }) => path?.startsWith('drill '))
+  const drills = hasDrill ? await services.drills.list(cluster) : []
+
   return {
     cluster,
     sinceMs,
@@ -116,6 +121,7 @@ export async function readSources(context: RecapContext, present: ClusterNow, si
     incidents: incidents.filter((incident) => incident.cluster === cluster).reverse(),
     backupLogs: history.backupLogs,
     ownTokens: tokens.all,
+    failedDrills: drills.filter(({ verdict }) => verdict === 'failed').map(({ id }) => id),
     signals: await services.signals?.read(cluster),
     gaps,
   }

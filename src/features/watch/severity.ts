@@ -24,6 +24,7 @@ const defaultSeverities: Readonly<Record<EventKind, Severity>> = {
   'guest.frozen': 'warning',
   'guest.stuck': 'warning',
   'guest.not-started': 'critical',
+  'guest.left-off': 'critical',
   'guest.restarted': 'warning',
   'guest.unmanaged': 'info',
   'guest.died': 'warning',

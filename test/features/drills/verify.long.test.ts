@@ -25,6 +25,7 @@ async function openCluster() {
       draw: async () => undefined,
       restoreWithoutRedis: () => {},
       postEvent: async () => {},
+      reportEvents: async () => {},
       incidentsOf: async () => [],
       noteHelpAsked: async () => {},
       handledBy: async () => undefined,

@@ -29,6 +29,7 @@ import type { ClusterSnapshot } from '../../../features/watch/snapshot.ts'
 import { nameOnlyCluster, scopeOfNodes } from '../../cluster-entries.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 import { openIncidents } from '../incidents/incidents.ts'
+import { createIncidentUpdater } from '../incidents/updaters.ts'
 import { openSignals } from '../watch/signals.ts'
 import { openEventLog } from '../watch/watch.ts'
 import { openScheduleStore } from './scheduled-runs.ts'
@@ -139,6 +140,8 @@ export function openDrills(
         await outbox.put({ key, target: other.target, language, message: card, order })
       }
     },
+    reportEvents: (cluster, proxmox, events) =>
+      createIncidentUpdater(runtime, { cluster, proxmox, lab, labControl }).report(events),
     async incidentsOf(cluster, drill) {
       const all = await incidents.list({ cluster, limit: maxIncidentsToSearch })
       return all

@@ -31,6 +31,68 @@ import { openSignals } from '../watch/signals.ts'
 import { openEventLog } from '../watch/watch.ts'
 import { openIncidents } from './incidents.ts'
 
+interface UpdaterOptions {
+  cluster: string
+  proxmox: Proxmox
+  lab: boolean
+  labControl: string | undefined
+  restMs?: number | undefined
+}
+
+/** Any number of updaters may work on one cluster, so a job that has an event to report creates its own. */
+export function createIncidentUpdater(
+  runtime: Runtime,
+  { cluster, proxmox, lab, labControl, restMs }: UpdaterOptions,
+): IncidentUpdater {
+  const { store, posts } = openIncidents(runtime, lab)
+  const { config, recordCrypto, outbox, log, expectations, access } = runtime
+  const oncall = openOncall(runtime)
+  const makeId = (value: unknown) => recordCrypto.name(value)
+  const wakeAddresses = new WakeAddresses(runtime.queueRedis, runtime.prefix)
+  const signals = openSignals(runtime)
+
+  const { pollMs } = config.clusters.find(({ name }) => name === cluster)!
+  const events = openEventLog(runtime, cluster)
+  const devices = openDevices(config.power, labControl, scopeOfNodes(runtime, cluster))
+  const read: ReadCluster = (options) => readCluster(proxmox, options)
+  return new IncidentUpdater({
+    cluster,
+    store,
+    events,
+    pollMs,
+    restMs,
+    severities: config.oncall.severity,
+    outbox,
+    posts: posts(cluster),
+    expectations: () => expectations.list(cluster),
+    async showExpected({ job, shown: { card, ...place } }, event) {
+      const message = expectedEventCard(event, createRenderContext(strings, access, { ...place, tz: config.oncall.tz }))
+      const key = `${card}.${job}.${makeId(event.key)}`
+      await outbox.put({ ...place, key, order: CardStage.final, message: { ...message, job, thread: place.thread } })
+    },
+    windows: () => oncall.windows(),
+    endMutesOfReplacedGuests: (applied) => endMutesOfReplacedGuests(applied, { oncall, proxmox, cluster }),
+    audit: runtime.audit.log.append,
+    readCluster: async (options) => read({ ...options, signals: await signals.read(cluster) }),
+    diagnose: (faults, signal) => diagnoseFaults(proxmox, faults, signal),
+    startBlockers: new StartBlockerCache(proxmox),
+    power: {
+      refresh: (signal) => wakeAddresses.refresh(cluster, proxmox, signal),
+      listManualNodes: () => listManualPowerNodes(cluster, wakeAddresses, devices),
+    },
+    makeId,
+    now: Date.now,
+    incidentNow: runtime.now,
+    clusterTime: runtime.labTime,
+    log: {
+      error(about, text) {
+        log.error(about, text)
+        void countLoopError({ redis: runtime.queueRedis, prefix: runtime.prefix, cluster, pollMs }, 'incidents')
+      },
+    },
+  })
+}
+
 /** Starts the loops that update the incidents of each cluster. Every worker process runs these loops. */
 export function startIncidentUpdaters(
   runtime: Runtime,
@@ -38,65 +100,17 @@ export function startIncidentUpdaters(
   lab: boolean,
   { labControl, restMs }: { labControl?: string | undefined; restMs?: number | undefined } = {},
 ): { stop(): Promise<void> }[] {
-  const { store, posts } = openIncidents(runtime, lab)
-  const { config, recordCrypto, outbox, log, expectations, access } = runtime
-  const oncall = openOncall(runtime)
-  const makeId = (value: unknown) => recordCrypto.name(value)
-  const wakeAddresses = new WakeAddresses(runtime.queueRedis, runtime.prefix)
+  const { config, log, expectations } = runtime
   const power = openPower(runtime)
-  const signals = openSignals(runtime)
 
-  return config.clusters.flatMap(({ name: cluster, pollMs, ups }) => {
-    const events = openEventLog(runtime, cluster)
-    const devices = openDevices(config.power, labControl, scopeOfNodes(runtime, cluster))
-    const read: ReadCluster = (options) => readCluster(clusters.get(cluster), options)
-    const updater = new IncidentUpdater({
-      cluster,
-      store,
-      events,
-      pollMs,
-      restMs,
-      severities: config.oncall.severity,
-      outbox,
-      posts: posts(cluster),
-      expectations: () => expectations.list(cluster),
-      async showExpected({ job, shown: { card, ...place } }, event) {
-        const message = expectedEventCard(
-          event,
-          createRenderContext(strings, access, { ...place, tz: config.oncall.tz }),
-        )
-        const key = `${card}.${job}.${makeId(event.key)}`
-        await outbox.put({ ...place, key, order: CardStage.final, message: { ...message, job, thread: place.thread } })
-      },
-      windows: () => oncall.windows(),
-      endMutesOfReplacedGuests: (applied) =>
-        endMutesOfReplacedGuests(applied, { oncall, proxmox: clusters.get(cluster), cluster }),
-      audit: runtime.audit.log.append,
-      readCluster: async (options) => read({ ...options, signals: await signals.read(cluster) }),
-      diagnose: (faults, signal) => diagnoseFaults(clusters.get(cluster), faults, signal),
-      startBlockers: new StartBlockerCache(clusters.get(cluster)),
-      power: {
-        refresh: (signal) => wakeAddresses.refresh(cluster, clusters.get(cluster), signal),
-        listManualNodes: () => listManualPowerNodes(cluster, wakeAddresses, devices),
-      },
-      makeId,
-      now: Date.now,
-      incidentNow: runtime.now,
-      clusterTime: runtime.labTime,
-      log: {
-        error(about, text) {
-          log.error(about, text)
-          void countLoopError({ redis: runtime.queueRedis, prefix: runtime.prefix, cluster, pollMs }, 'incidents')
-        },
-      },
-    })
-
+  return config.clusters.flatMap(({ name: cluster, ups }) => {
+    const updater = createIncidentUpdater(runtime, { cluster, proxmox: clusters.get(cluster), lab, labControl, restMs })
     const follower = new OutageFollower({
       cluster,
       power,
       expectations,
-      events,
-      readCluster: read,
+      events: openEventLog(runtime, cluster),
+      readCluster: (options) => readCluster(clusters.get(cluster), options),
       report: (unstarted) => updater.report(unstarted),
       now: Date.now,
       onError: (error) => log.warn({ cluster, error: error.message }, 'the end of a shutdown could not be checked'),

@@ -11,6 +11,7 @@
  */
 import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
 import { bestEffort } from '../../../core/observed.ts'
+import { defineStep } from '../../../core/steps.ts'
 import type { StopRequest } from '../../../core/worker.ts'
 import { type GuestMeasurement, isMoving, measureGuest } from '../downtime.ts'
 import { nameFaultTarget } from '../order.ts'
@@ -24,8 +25,9 @@ import { hasRebooted } from './restore.ts'
 const timeoutMs = 20 * 60_000
 /** A node that was told to shut down says so within this time; seconds on Proxmox's clock. */
 const reactionSeconds = 90
-/** The iteration of the step `measure` that stores the loss of the node. */
-const lossIteration = 2
+
+export const lossStep = defineStep('measure', 2).returning<Measurements>()
+export const recoveryStep = defineStep('measure').returning<Measurements>()
 
 /** Why a drill is ended early. */
 export interface StopReason {
@@ -51,8 +53,8 @@ export async function measure(drill: Drill, fault: InjectedFault): Promise<Measu
   const { runStep, strings } = drill.context
 
   // This step is stored as soon as the node is lost, because after a crash it may be back already.
-  const untilLoss = await runStep('measure', () => waitForLoss(drill, fault), lossIteration)
-  const { stop, ...measurements } = await runStep('measure', async () =>
+  const untilLoss = await runStep(lossStep, () => waitForLoss(drill, fault))
+  const { stop, ...measurements } = await runStep(recoveryStep, async () =>
     untilLoss.stop ? untilLoss : waitForRecovery(drill, fault, untilLoss),
   )
 

@@ -65,6 +65,8 @@ export interface Prepared {
   clockNode: string
   /** The guests that are off and that the boot of the node may start. Earlier releases did not store them. */
   onbootVmids?: number[]
+  /** The same guests with their names, which Proxmox forgets while their node is off. Earlier releases did not store them. */
+  onbootGuests?: { sid: string; name: string }[]
 }
 
 export const checkStep = defineStep('check').returning<Awaited<ReturnType<typeof readBaseline>>>()
@@ -137,7 +139,8 @@ async function readBaseline(context: DrillContext) {
   const stopsOsds = payload.kind !== 'storage' && reducesCopies(facts.cephLoss)
   const startedAtBoot = payload.kind === 'storage' ? [] : listStartedAtBoot(modelCluster(facts.look), node)
   const onbootVmids = startedAtBoot.map(({ sid }) => vmidOfSid(sid))
-  return { baseline, guests, withinSeconds, clockNode, onbootVmids, changes, stopsOsds }
+  const onbootGuests = startedAtBoot.map(({ sid, name }) => ({ sid, name }))
+  return { baseline, guests, withinSeconds, clockNode, onbootVmids, onbootGuests, changes, stopsOsds }
 }
 
 async function testPowerDevice({ payload: { node }, drills, strings, userError }: DrillContext): Promise<void> {

@@ -6,9 +6,11 @@
  * for a job that has failed, and reads the cluster instead. Both suggest a command such as `vm start 101` for each
  * guest that is down and that HA will not start.
  */
+import { hasProcess, readGuests } from '../../../cluster/guests/guest-states.ts'
+import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { isWorking } from '../../../core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
-import { describeReason, observe } from '../../../core/observed.ts'
+import { describeReason } from '../../../core/observed.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { nameFaultTarget } from '../order.ts'
 import type { DrillGuest, DrillResult } from '../report/report.ts'
@@ -40,6 +42,11 @@ export function listRemains(drill: Drill, guests: readonly DrillGuest[], result:
   for (const sid of unsettledGuests) {
     const needsManualStart = sid in running && !managed.includes(sid) && verification.ends[sid] === undefined
     if (needsManualStart) lines.push(suggestStart(sid, translate))
+  }
+  for (const guest of drill.onbootGuests ?? []) {
+    const isUnchecked = restored.node === 'still-down' || verification.unread !== undefined
+    if (unsettledGuests.includes(guest.sid)) lines.push(suggestShutdown(guest, translate))
+    else if (isUnchecked) lines.push(translate('onbootMayRun', { ...guest, node: impact.node }))
   }
   return lines
 }
@@ -88,6 +95,9 @@ const nameGuests = (guests: readonly { name: string; sid: string }[]): string =>
 const suggestStart = (sid: string, translate: DrillContext['translate']): string =>
   translate('startLine', { line: sid.replace(':', ' start ') })
 
+const suggestShutdown = (guest: { sid: string; name: string }, translate: DrillContext['translate']): string =>
+  translate('onbootRuns', { ...guest, line: guest.sid.replace(':', ' shutdown ') })
+
 type EndedDrill = Pick<
   RunContext<DrillContext['payload'], typeof drillJobTexts.en>,
   'payload' | 'proxmox' | 'translate'
@@ -95,7 +105,7 @@ type EndedDrill = Pick<
 
 /**
  * Reads how a drill whose job has failed has left the cluster.
- * @param prepared what its first phase has stored, if it got that far
+ * @param prepared what its first phase has stored, if it got as far as the fault
  */
 export async function listLeftovers(
   { payload: { node, storage }, proxmox, translate }: EndedDrill,
@@ -111,10 +121,16 @@ export async function listLeftovers(
   const lines = [translate(isOnline ? 'nodeOnline' : 'stillDown', { node })]
   if (!prepared) return lines
 
-  for (const { sid, vmid, kind } of guestsWithoutHa(prepared)) {
+  const { guests, onbootVmids = [], onbootGuests = [] } = prepared
+  const current = await readGuests(proxmox, [...guests.map(({ vmid }) => vmid), ...onbootVmids])
+  for (const { sid, vmid } of guestsWithoutHa(prepared)) {
     // A guest whose state cannot be read is on a node that is not back.
-    const state = await observe(proxmox.guestState({ node, kind, vmid }, { avoid: [node] }))
-    if (!state.isKnown || !isWorking(state.value)) lines.push(suggestStart(sid, translate))
+    const guest = current.get(vmid)
+    if (guest && !isWorking(guest)) lines.push(suggestStart(sid, translate))
+  }
+  for (const guest of onbootGuests) {
+    const isRunning = hasProcess(current.get(vmidOfSid(guest.sid)))
+    lines.push(isRunning ? suggestShutdown(guest, translate) : translate('onbootMayRun', { ...guest, node }))
   }
   return lines
 }

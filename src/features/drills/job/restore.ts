@@ -10,6 +10,7 @@
  * toggles the power with each request.
  */
 import { bestEffort } from '../../../core/observed.ts'
+import { defineStep } from '../../../core/steps.ts'
 import type { InjectedFault } from './inject-fault.ts'
 import type { Measurements } from './measure.ts'
 import { maxBlindMs, type Snapshot, snapshotIntervalMs } from './observe.ts'
@@ -43,7 +44,7 @@ const storageLimits = { retryMs: 10_000, incidentAfterSeconds: 3 * 60 }
 
 /** Iterations of the step `restore`. The first one stores whether the node went down. */
 const undoIteration = 2
-const waitIteration = 3
+export const returnStep = defineStep('restore', 3).returning<Restored>()
 
 /** Brings the node back. Runs however the measuring has ended. */
 export async function restore(drill: Drill, fault: InjectedFault, measurements: Measurements): Promise<Restored> {
@@ -55,7 +56,7 @@ export async function restore(drill: Drill, fault: InjectedFault, measurements: 
   if (!wentDown) return { at: observer.clock.now(), node: 'never-down' }
 
   const firstUndo = context.payload.kind === 'reboot' ? 'undone' : await undoFaultOnce(context)
-  return runStep('restore', () => waitUntilBack(drill, firstUndo), waitIteration)
+  return runStep(returnStep, () => waitUntilBack(drill, firstUndo))
 }
 
 /** Whether the node went down. If nobody can see the cluster it counts as down, so that it is powered on. */

@@ -130,7 +130,7 @@ function buildTitle(report: DrillReport, strings: Strings): string {
 
 function describeTitleDetail(report: DrillReport, strings: Strings): string {
   const texts = strings.ha.drill.details
-  if (report.verdict === 'failed' && report.backAt === undefined) {
+  if (report.verdict === 'failed' && report.backAt === undefined && !report.hasJobFailed) {
     return report.storage === undefined ? texts.stillOffline : texts.stillCut
   }
 

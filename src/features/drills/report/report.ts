@@ -8,13 +8,15 @@
  * after a crash, which edits the same messages.
  */
 import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
+import type { ClusterEvent } from '../../../core/cluster-events.ts'
 import type { GuestSignal } from '../../../core/evidence/guest-condition.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Identity } from '../../../core/roles.ts'
+import { wholeJobId } from '../../../core/worker.ts'
 import { type ClusterSignals, findVerdict } from '../../watch/signals/signals.ts'
 import { judgeGuest } from '../downtime.ts'
 import type { Measurements, StopReason } from '../job/measure.ts'
-import type { Drill } from '../job/prepare.ts'
+import { type Drill, type DrillContext, guestsWithoutHa, type Prepared } from '../job/prepare.ts'
 import { listRemains } from '../job/remains.ts'
 import type { Restored } from '../job/restore.ts'
 import { concludeDrill, type Verification } from '../job/verify.ts'
@@ -71,6 +73,8 @@ export interface DrillReport {
   verdict: 'passed' | 'failed' | 'stopped'
   /** Why it was ended early. */
   stop?: string | undefined
+  /** An error has ended its job, so `backAt` may be missing although the node is back. `stop` has the error. */
+  hasJobFailed?: true
   /** What is not as before, and what a person has to do. */
   left?: string[]
   guests: DrillGuest[]
@@ -92,8 +96,15 @@ export interface DrillReport {
 export interface DrillResult {
   measurements: Measurements
   /** A drill that was ended before the fault had nothing to restore. */
-  restored?: Restored
+  restored?: Restored | undefined
   verification: Verification
+  /** The job has failed after the fault, perhaps before it could restore anything. */
+  hasJobFailed?: true
+}
+
+/** What a report is made from. A failed job has no more than this. */
+export interface ReportedDrill extends Prepared {
+  context: Pick<DrillContext, 'payload' | 'job' | 'proxmox' | 'drills' | 'strings' | 'translate' | 'postInThread'>
 }
 
 const lastTimelineLines = { clear: 'as before', problems: 'not as before', unknown: 'state unknown' }
@@ -110,10 +121,13 @@ export async function reportDrill(drill: Drill, result: DrillResult): Promise<Dr
   const report = await runStep('report', async () => {
     const isAsBefore = concludeDrill(verification).verdict === 'clear'
     await context.endExpectation({ succeeded: isAsBefore })
+    if (result.restored) await reportGuestsLeftOff(drill, verification)
     const hasIncident = async () => ((await drills.incidentsOf(job.cluster, job.id)).length > 0 ? true : undefined)
     if (!isAsBefore) await pollUntil(hasIncident, { intervalMs: 250, timeoutMs: incidentWindowMs })
 
-    const newReport = buildReport(drill, result, await drills.incidentsOf(job.cluster, job.id))
+    const measurements = drill.probes.addTo(result.measurements)
+    const newReport = buildReport(drill, { ...result, measurements }, await drills.incidentsOf(job.cluster, job.id))
+    newReport.left = listRemains(drill, newReport.guests, result)
     const signals = await drills.readSignals?.(job.cluster)
     newReport.guests = newReport.guests.map((guest) => addWatchedSignal(guest, signals))
     await drills.saveReport(newReport)
@@ -123,6 +137,31 @@ export async function reportDrill(drill: Drill, result: DrillResult): Promise<Dr
 
   await postReport({ postInThread, strings, job, drills }, report, await drills.list(job.cluster))
   return report
+}
+
+/**
+ * Opens an incident for the guests without HA that the drill has not seen running again. To Proxmox they look like guests that
+ * were stopped on purpose, so nothing else would miss them.
+ */
+export async function reportGuestsLeftOff(drill: ReportedDrill, { at, ends }: Verification): Promise<void> {
+  const { payload, job, proxmox, drills } = drill.context
+  const leftOff = guestsWithoutHa(drill).filter(({ sid }) => ends[sid] === undefined)
+  if (payload.kind === 'storage' || leftOff.length === 0) return
+
+  const events = leftOff.map(
+    ({ sid }): ClusterEvent => ({
+      kind: 'guest.left-off',
+      cluster: job.cluster,
+      key: `guest.left-off ${sid} ${job.id}`,
+      severity: 'critical',
+      at: new Date(at * 1000).toISOString(),
+      node: payload.node,
+      guest: sid,
+      values: { name: drill.baseline.impact.predictions.find((guest) => guest.sid === sid)?.name ?? sid },
+      beyond: { job: wholeJobId(job.id), why: 'late' },
+    }),
+  )
+  await drills.reportEvents(job.cluster, proxmox, events)
 }
 
 /** A guest without a probe of the drill may still have answered the watcher since its start. */
@@ -142,9 +181,9 @@ export async function postReport(
   const context = { strings, language: job.language, tz: drills.tz }
   const card = { ...reportCard(report, context, history), files: reportFiles(report, context, history) }
 
-  // The job's own card tells the result, unless the job fails because the node or storage is still down.
+  // The job's own card tells the result, unless the job fails, as it does while the node or storage is still down.
   const isStillDown = report.verdict === 'failed' && report.backAt === undefined
-  if (!isStillDown) card.title = reportHeading('report', report, strings)
+  if (!isStillDown && !report.hasJobFailed) card.title = reportHeading('report', report, strings)
   await postInThread('report', card)
 
   if (report.guests.every(({ verdict }) => verdict === 'untouched')) return
@@ -154,12 +193,15 @@ export async function postReport(
     await postInThread('picture', { title, state: 'info', image: { alt: describePicture(report), url } })
 }
 
-function buildReport(drill: Drill, result: DrillResult, answered: NonNullable<DrillReport['answered']>): DrillReport {
+export function buildReport(
+  drill: ReportedDrill,
+  result: DrillResult,
+  answered: NonNullable<DrillReport['answered']>,
+): DrillReport {
   const { context, baseline } = drill
-  const { restored, verification } = result
+  const { measurements, restored, verification } = result
   const { node, kind, storage } = baseline.impact
 
-  const measurements = drill.probes.addTo(result.measurements)
   const guests = buildGuests(drill, result, measurements.guests)
   const { verdict } = concludeDrill(verification)
   const backAt = restored?.node === 'back' ? restored.at : undefined
@@ -182,7 +224,6 @@ function buildReport(drill: Drill, result: DrillResult, answered: NonNullable<Dr
     endedAt: verification.at,
     verdict: judgeDrill(result, guests),
     stop: measurements.stop && describeStop(measurements.stop, context),
-    left: listRemains(drill, guests, result),
     guests,
     settled: verdict === 'clear',
     stoppedAgain: verification.stoppedAgain,
@@ -194,7 +235,7 @@ function buildReport(drill: Drill, result: DrillResult, answered: NonNullable<Dr
   }
 }
 
-function describeStop({ code, about }: StopReason, { strings, drills }: Drill['context']): string {
+function describeStop({ code, about }: StopReason, { strings, drills }: ReportedDrill['context']): string {
   const subject = code === 'aborted' ? drills.nameOf(about) : about
   return interpolate(strings.ha.drill.stops[code], { about: subject })
 }
@@ -216,7 +257,7 @@ function judgeDrill({ measurements, restored, verification }: DrillResult, guest
   return wentAsPredicted && end === 'clear' ? 'passed' : 'failed'
 }
 
-function buildGuests(drill: Drill, result: DrillResult, measurements: Measurements['guests']): DrillGuest[] {
+function buildGuests(drill: ReportedDrill, result: DrillResult, measurements: Measurements['guests']): DrillGuest[] {
   const { baseline, withinSeconds } = drill
   const ranBefore = baseline.impact.predictions.filter(({ sid }) => baseline.running[sid] !== undefined)
 
@@ -245,16 +286,16 @@ function buildGuests(drill: Drill, result: DrillResult, measurements: Measuremen
 function judgeGuestAtEnd(
   prediction: Prediction,
   measured: Partial<DrillGuest>,
-  { measurements, restored, verification }: DrillResult,
+  { measurements, restored, verification, hasJobFailed }: DrillResult,
   withinSeconds: number,
 ): DrillGuest['verdict'] {
-  if (!restored) return 'untouched'
+  if (!restored && !hasJobFailed) return 'untouched'
 
   const isStillDown = verification.missing.includes(prediction.sid) && !verification.ends[prediction.sid]
-  if (restored.node === 'back' && isStillDown) return 'not-back'
+  if (restored?.node === 'back' && isStillDown) return 'not-back'
 
   // In a drill that was ended early, a guest that had not moved yet is not judged. Nor is one that could not be read.
-  const isIncomplete = measurements.stop !== undefined || verification.unread !== undefined
+  const isIncomplete = hasJobFailed || measurements.stop !== undefined || verification.unread !== undefined
   if (isIncomplete && measured.to === undefined) return 'unknown'
   return judgeGuest(prediction, measured, withinSeconds)
 }

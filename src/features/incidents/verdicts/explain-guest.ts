@@ -36,6 +36,7 @@ import { isRoleAtLeast } from '../../../core/roles.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import { describeAnswers } from '../../watch/signals/describe.ts'
 import { findVerdict } from '../../watch/signals/signals.ts'
+import { isLeftOffByDrill } from '../affected.ts'
 import { createRenderContext, type RenderContext } from '../cards/incident-lines.ts'
 import { listScreenCommands } from '../cards/screen-buttons.ts'
 import { explainFault, explainSilence } from '../faults/explain-fault.ts'
@@ -67,6 +68,7 @@ const en = {
   askAgain: 'Ask again in 10 seconds.',
   also: 'Also',
   unknown: 'The reason is unknown: neither HA nor its last tasks say anything about it. See: vm show {vmid}',
+  leftOff: 'It ran before a drill, which did not start it again. See: drill report',
   isSlow: 'Slow? Show its load',
 } as const
 
@@ -87,6 +89,7 @@ const texts = defineTexts({
     askAgain: 'Pregunta otra vez en 10 segundos.',
     also: 'Además',
     unknown: 'El motivo es desconocido: ni HA ni sus últimas tareas dicen nada. Mira: vm show {vmid}',
+    leftOff: 'Estaba en ejecución antes de un simulacro, y no se inició otra vez. Mira: drill report',
     isSlow: '¿Hay lentitud? Ver su carga',
   },
 })
@@ -271,6 +274,11 @@ function describeGuest(
     state: rateReason(mainReason?.code, { isDown }),
     text,
     fields: hasNextStep ? otherFields : [...listAdviceFields(outlook, reasons, context), ...otherFields],
+  }
+  if (status === 'stopped' && clusterFacts.incidents.some((incident) => isLeftOffByDrill(incident, facts.sid))) {
+    // Proxmox shows the shutdown of its node as a stop that root has asked for.
+    const looksIntended = mainReason === undefined || normalReasons.includes(mainReason.code)
+    if (looksIntended) return { ...card, state: 'failed', text: guestTexts.leftOff }
   }
   if (card.state === 'info' && !isDown && (hasAdvice || outage)) card.state = 'warning'
   if (card.state === 'info' && titleKey === 'running') card.actions = [commandButton(`top ${vmid}`, guestTexts.isSlow)]

@@ -1,0 +1,86 @@
+/**
+ * Writes the report of a drill (a node failure on purpose) whose job has failed after the fault.
+ *
+ * The failover may have been measured in full by then, and without a report the newest one would still be that of the
+ * previous drill. So the report is made from the stored steps and one reading of the guests. It is saved before anything is
+ * read, because a cluster that does not answer can use up the time of a clean-up.
+ *
+ * A crash repeats all of it, which replaces the same report and edits the same messages.
+ */
+import { readConditions } from '../../../cluster/guests/guest-states.ts'
+import type { MessageError } from '../../../core/message.ts'
+import { bestEffort, describeReason, observe, unobserved } from '../../../core/observed.ts'
+import { defineStep, type StoredSteps } from '../../../core/steps.ts'
+import { lossStep, type Measurements, recoveryStep } from '../job/measure.ts'
+import { checkStep } from '../job/prepare.ts'
+import { listLeftovers } from '../job/remains.ts'
+import { returnStep } from '../job/restore.ts'
+import type { Verification } from '../job/verify.ts'
+import { buildReport, type DrillReport, postReport, type ReportedDrill, reportGuestsLeftOff } from './report.ts'
+
+/** The measurements with those of the probes, which are stored when a later phase throws. */
+export const probedStep = defineStep('verify', 5).returning<Measurements>()
+
+/** Does nothing for a drill that did not get as far as its fault, or that has its report. */
+export async function reportFailedJob(
+  context: ReportedDrill['context'],
+  results: StoredSteps,
+  failure: MessageError | undefined,
+): Promise<void> {
+  const prepared = results.get(checkStep)
+  if (!prepared || !results.has('inject') || results.has('report')) return
+
+  const { payload, job, drills, translate } = context
+  const drill: ReportedDrill = { ...prepared, context }
+  const measurements = results.get(probedStep) ??
+    results.get(recoveryStep) ??
+    results.get(lossStep) ?? { guests: {}, timeline: [] }
+  const restored = results.get(returnStep)
+
+  async function saveReport(verification: Verification, left: string[]): Promise<DrillReport> {
+    const incidents = await drills.incidentsOf(job.cluster, job.id)
+    const measured = buildReport(drill, { measurements, restored, verification, hasJobFailed: true }, incidents)
+    const report: DrillReport = { ...measured, verdict: 'failed', hasJobFailed: true, stop: failure?.says, left }
+    await drills.saveReport(report)
+    return report
+  }
+
+  // Such a drill has not verified the whole cluster, so it never counts as settled.
+  const lastSeenAt = Math.max(prepared.baseline.at, restored?.at ?? 0, measurements.timeline.at(-1)?.at ?? 0)
+  const unverified: Verification = { at: lastSeenAt, missing: [], ends: {}, unread: unobserved('no-answer').reason }
+  await saveReport(unverified, [])
+
+  const [verification, leftovers] = await Promise.all([
+    readEnds(drill, unverified),
+    observe(listLeftovers(context, prepared)),
+  ])
+  await reportGuestsLeftOff(drill, verification)
+
+  const left = leftovers.isKnown
+    ? leftovers.value
+    : [translate('unverified', { reason: describeReason(leftovers.reason, job.language) })]
+  const report = await saveReport(verification, left)
+  await drills.postEvent({ kind: 'drill.ended', node: payload.node, drill: job.id, at: verification.at })
+  await postReport(context, report, await drills.list(job.cluster))
+}
+
+/** Reads which of the node's guests work, and where. */
+async function readEnds(
+  { context: { proxmox }, guests, clockNode }: ReportedDrill,
+  unverified: Verification,
+): Promise<Verification> {
+  const vmids = guests.map(({ vmid }) => vmid)
+  const [at, current] = await Promise.all([
+    bestEffort(proxmox.nodeTime(clockNode), 'the report then ends with its last reading', unverified.at),
+    observe(readConditions(proxmox, vmids)),
+  ])
+  if (!current.isKnown) return { ...unverified, at, unread: current.reason }
+
+  const verification: Verification = { ...unverified, at, missing: [], ends: {} }
+  for (const { sid, vmid } of guests) {
+    const guest = current.value.get(vmid)
+    if (guest?.condition === 'works') verification.ends[sid] = { node: guest.node, since: at - guest.uptime }
+    else if (guest?.condition !== 'unknown') verification.missing.push(sid)
+  }
+  return verification
+}
