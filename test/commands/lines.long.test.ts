@@ -111,6 +111,7 @@ const outsideOfChat: Record<string, string[]> = {
     'create-no-quorum',
     'join-no-vote',
     'join-without-certificate',
+    'join-no-api',
     'node-without-api',
     'workers/cluster/cluster-join.ts taskFailed',
   ],

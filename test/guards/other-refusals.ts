@@ -34,6 +34,7 @@ export const guardsByQuickTest: Record<string, string[]> = {
 const results = codes(`
   all-failed apt-disconnected apt-locked apt-unfinished ceph-no-result chrony-not-running
   cluster-fell-silent create-failed create-no-quorum device-failed frozen-again guests-still-run ha-not-saved in-error
+  boot-stalled join-no-api
   join-half-done join-no-vote join-without-certificate move-failed network-not-so network-still-pending never-back
   no-quorum-yet node-not-saved node-without-api none-returned not-back not-rescued not-there-after not-woken
   packages-not-installed policy-not-saved power-device realm-not-there realm-still-there replication-failed

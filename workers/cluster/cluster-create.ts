@@ -3,7 +3,7 @@
  *
  * Proxmox allows this only to root@pam, so the job logs in with root's password. The task restarts corosync (cluster
  * membership) and pmxcfs (the shared configuration), and the API refuses tokens meanwhile. So the job polls until the
- * host has quorum, a majority of the votes, and reads the task only to notice a failure.
+ * host has quorum, a majority of the votes, and then until the task has ended, which may still restart them.
  *
  * After a crash the job logs in again, asking for the password if it is not configured, and finds its `clustercreate`
  * task by the cluster's name.
@@ -13,8 +13,10 @@ import { logInAsRoot, readFailure, readRootPassword } from '../../src/cluster/ho
 import { findWrongHostsEntry, refuseForeignLinks } from '../../src/cluster/nodes/membership/join-rules.ts'
 import { completeLinks } from '../../src/cluster/nodes/membership/links.ts'
 import { UserError } from '../../src/core/errors.ts'
+import { bootLimitMs } from '../../src/core/evidence/node-boot.ts'
+import { hasSucceeded } from '../../src/core/evidence/task-exit.ts'
 import { membershipChanges, membershipTimeoutMs } from '../../src/core/expected.ts'
-import { known, type Observed, observe } from '../../src/core/observed.ts'
+import { known, type Observed, observe, unobserved } from '../../src/core/observed.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { ClusterStatus } from '../../src/proxmox/port.ts'
@@ -131,6 +133,14 @@ export default defineWorker({
         const isQuorate = await pollUntil(checkQuorum, { intervalMs: 1000, timeoutMs: quorumTimeoutMs })
         if (status?.isKnown === false) return { verified: status }
         if (!isQuorate) throw userError('create-no-quorum', { name, first, seconds: quorumTimeoutMs / 1000 })
+
+        const readExit = async (): Promise<string | undefined> => {
+          const task = await observe(proxmox.task(upid))
+          return task.isKnown ? task.value.exit : undefined
+        }
+        const exit = await pollUntil(readExit, { intervalMs: 1000, timeoutMs: bootLimitMs })
+        if (exit === undefined) return { verified: unobserved('no-answer') }
+        if (!hasSucceeded({ exit })) throw userError('create-failed', { name, first }, { raw: exit })
 
         return {
           verified: known({ isQuorate }),

@@ -11,14 +11,10 @@
  */
 import { z } from 'zod'
 import { isMember, readMembership, readTargetCluster } from '../../src/cluster/nodes/membership/join-facts.ts'
-import {
-  completeTimeoutMs,
-  createCertificate,
-  waitForVote,
-  waitUntilComplete,
-} from '../../src/cluster/nodes/membership/joined-node.ts'
+import { createCertificate, waitForVote, waitUntilComplete } from '../../src/cluster/nodes/membership/joined-node.ts'
 import { forEachLink } from '../../src/cluster/nodes/membership/links.ts'
 import { startJoin } from '../../src/cluster/nodes/membership/start-join.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { bestEffort, known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -44,7 +40,7 @@ export default defineWorker({
         vote: 'Wait for its vote',
         complete: 'Wait for its certificate and its API',
         repair: 'Restart pveproxy',
-        repaired: 'Wait for its certificate',
+        repaired: 'Wait for the end of the restart',
       },
       done: '{host} joined cluster {cluster}; {by} confirms its vote',
       strings: {
@@ -72,7 +68,7 @@ export default defineWorker({
         vote: 'Esperar su voto',
         complete: 'Esperar su certificado y su API',
         repair: 'Reiniciar pveproxy',
-        repaired: 'Esperar su certificado',
+        repaired: 'Esperar el fin del reinicio',
       },
       done: '{host} se unió al clúster {cluster}; {by} confirma su voto',
       strings: {
@@ -116,10 +112,11 @@ export default defineWorker({
     try {
       const membership = await runStep('vote', () => waitForVote(context, names, task))
 
-      const afterJoin = await runStep('complete', () => waitUntilComplete(context, wasMember ? 0 : completeTimeoutMs))
+      const afterJoin = await runStep('complete', () => waitUntilComplete(context, 'clusterjoin', { wasMember }))
       const { failure } = afterJoin
       const needsCertificate = !afterJoin.answers
       const node = needsCertificate ? await createCertificate(context, names, { task, failure }) : afterJoin
+      if (!node.answers || node.isRestarting) throw new UserError('join-no-api', names, { raw: node.failure })
 
       // Without this, the new node could not stand in for the others until the next minute.
       await bestEffort(proxmox.learnNodes(), 'it is repeated every minute')

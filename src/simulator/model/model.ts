@@ -135,6 +135,8 @@ export interface SimNode {
   failsJoin?: boolean
   /** `/etc/pve/nodes/NAME/pve-ssl.pem` does not exist: the node uses its certificate from before the join, which no member trusts. */
   lacksCertificate?: boolean
+  /** Makes it slow to restart its services: for this long after a join or a restart of pveproxy, its API is away. */
+  slowRestartSeconds?: number
   /** False until pvestatd has run once: figures are absent and the status is `unknown`. */
   reporting: boolean
   /** While pvestatd hangs: what it sent last. */

@@ -77,6 +77,7 @@ export async function createCluster(
     delete node.restarting
   }
   emit(sim, { kind: 'membership', node })
+  if (node.slowRestartSeconds) await task.sleep(node.slowRestartSeconds)
 }
 
 /** The reasons why a node cannot join a cluster, as lines of the task log. */
@@ -272,6 +273,17 @@ async function replaceConfig(sim: SimCluster, node: SimNode, member: SimNode, ta
   task.log('generated new node certificate, restart pveproxy and pvedaemon services')
   task.log(`successfully added node '${node.name}' to cluster.`)
   emit(sim, { kind: 'certificate', node })
+  interruptApi(sim, node)
+}
+
+/** The other nodes cannot reach the API of a slow node while pveproxy starts again. */
+export function interruptApi(sim: SimCluster, node: SimNode): void {
+  if (!node.slowRestartSeconds) return
+
+  node.isProxyStopped = true
+  sim.clock.after(node.slowRestartSeconds, () => {
+    delete node.isProxyStopped
+  })
 }
 
 /** `pvecm updatecerts`, which also runs before each start of pveproxy. */

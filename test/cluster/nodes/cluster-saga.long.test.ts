@@ -97,12 +97,15 @@ test('cluster create makes a cluster of the first host; before, no other host ca
   expect(other.message.error).toMatchObject({ code: 'other-first', hint: 'cluster create pvecluster first:pve1' })
   const foreign = await order('cluster create pvecluster link0:10.9.9.9', 'foreign')
   expect(foreign.message.error?.code).toBe('join-link')
+  host('pve1').slowRestartSeconds = 600
   const { id } = await order('cluster create pvecluster first:pve1', 'story')
   expect(await endOf(id, 'story')).toMatchObject({
     state: 'warning',
     title: 'Cluster pvecluster created: pve1 has quorum',
   })
   expect(host('pve1').config.corosync?.nodes).toHaveLength(1)
+  expect(host('pve1').tasks.find(({ type }) => type === 'clustercreate')?.exitstatus).toBe('OK')
+  delete host('pve1').slowRestartSeconds
 })
 
 test('a host that cannot join is refused in the language of the reader, and nothing is changed', async () => {

@@ -7,12 +7,14 @@
  * a failure.
  *
  * The waits only read, so a crash repeats them harmlessly. The one write, the restart of pveproxy (the node's API
- * server), is skipped if the node answers by then.
+ * server), is skipped if the node answers by then, or if that restart is running.
  */
 import { UserError } from '../../../core/errors.ts'
+import { bootLimitMs } from '../../../core/evidence/node-boot.ts'
 import { hasSucceeded } from '../../../core/evidence/task-exit.ts'
 import { bestEffort, describeReason, observe } from '../../../core/observed.ts'
 import { requireSameCluster } from '../../../proxmox/cluster-identity.ts'
+import type { Task } from '../../../proxmox/port.ts'
 import { logInAsRoot, readFailure } from '../../hosts/root-login.ts'
 import { isMember, type Membership, readMembership } from './join-facts.ts'
 import { explainJoinFailure, findJoinReasons, maxClockDifferenceSeconds } from './join-rules.ts'
@@ -22,8 +24,8 @@ import type { JoinContext, JoinNames, JoinTask } from './start-join.ts'
 const voteTimeoutMs = 180_000
 const pollIntervalMs = 1000
 const logTimeoutMs = 2500
-/** After the vote Proxmox creates the node's certificate and restarts its API. */
-export const completeTimeoutMs = 60_000
+/** How long a task may take to be listed, and a certificate to be shown by an API that answers. */
+const appearTimeoutMs = 60_000
 
 /**
  * Waits until another member sees the vote of the node. The node itself cannot be asked, since the join replaces its tokens.
@@ -93,33 +95,60 @@ export interface JoinedNode {
   answers: boolean
   /** Whether its own address shows the same certificate. */
   shown: boolean
+  /** A task that restarts its API is not known to have ended. */
+  isRestarting?: boolean
   /** The error of the Proxmox task. */
   failure?: string
 }
 
-/** Waits until the node is complete. With `watchesTask`, no longer than until the Proxmox task of the join has failed. */
+/** The task that restarts the node's API: the join itself, or the repair. */
+type RestartingTask = 'clusterjoin' | 'srvrestart'
+
+/**
+ * Waits until the task has ended and the node's API answers, or until the task has failed. An API that is about to be
+ * restarted still answers, and one that starts slowly gets as long as in a boot.
+ */
 export async function waitUntilComplete(
   context: JoinContext,
-  timeoutMs: number,
-  { watchesTask = true } = {},
+  type: RestartingTask,
+  { wasMember = false } = {},
 ): Promise<JoinedNode> {
+  const { payload, root, pollUntil } = context
   let node: JoinedNode = { answers: false, shown: false }
 
-  const checkComplete = async (): Promise<true | undefined> => {
-    node = await readJoinedNode(context)
+  const checkComplete = async (): Promise<'ended' | undefined> => {
+    // The node is read after its tasks, so that the answer is that of the restarted API.
+    const exit = await readTaskStatus(context, type)
+    const isRestarting = await mayBeRestarting(context)
+    node = { ...(await readJoinedNode(context)), isRestarting }
 
-    const taskStatus = watchesTask ? await readTaskStatus(context) : undefined
-    if (taskStatus === 'running') return undefined
-    if (taskStatus !== undefined && !hasSucceeded({ exit: taskStatus })) {
-      node.failure = taskStatus
-      return true
+    const hasEnded = exit !== undefined && exit !== 'running'
+    if (hasEnded && !hasSucceeded({ exit })) {
+      node = { ...node, failure: exit, isRestarting: false }
+      return 'ended'
     }
-
-    return node.answers && node.shown ? true : undefined
+    // No task is about to create the certificate of a node that joined earlier.
+    if (wasMember && !node.answers && exit !== 'running') return 'ended'
+    return node.answers && !isRestarting && exit !== 'running' ? 'ended' : undefined
   }
+  await pollUntil(checkComplete, { intervalMs: pollIntervalMs, timeoutMs: bootLimitMs })
 
-  await context.pollUntil(checkComplete, { intervalMs: pollIntervalMs, timeoutMs })
-  return node
+  const { fingerprint, answers, shown } = node
+  if (fingerprint === undefined || !answers || shown || wasMember) return node
+
+  const checkShown = async (): Promise<'shown' | undefined> =>
+    (await root.shows(payload.host, fingerprint)) ? 'shown' : undefined
+  const polling = { intervalMs: pollIntervalMs, timeoutMs: appearTimeoutMs }
+  return { ...node, shown: (await pollUntil(checkShown, polling)) === 'shown' }
+}
+
+const restartsApi = ({ type, id }: Task): boolean =>
+  type === 'clusterjoin' || (type === 'srvrestart' && id === 'pveproxy')
+
+/** Only the node itself lists its tasks without a delay. */
+async function mayBeRestarting({ payload: { host }, proxmox }: JoinContext): Promise<boolean> {
+  const tasks = await observe(proxmox.tasks(host, { source: 'active' }, { avoid: [host] }))
+  return !tasks.isKnown || tasks.value.some((task) => restartsApi(task) && task.endtime === undefined)
 }
 
 async function readJoinedNode({ payload: { host }, proxmox, root }: JoinContext): Promise<JoinedNode> {
@@ -135,20 +164,24 @@ async function readJoinedNode({ payload: { host }, proxmox, root }: JoinContext)
   return { fingerprint, answers: version.isKnown, shown: showsCertificate }
 }
 
-/** Reads the exit status of the join task, or `running`. Other members list the task only after a delay. */
-async function readTaskStatus({ payload: { host }, proxmox, job }: JoinContext): Promise<string | undefined> {
+/** Reads the exit status of the task, or `running`. Other members list the task only after a delay. */
+async function readTaskStatus(
+  { payload: { host }, proxmox, job }: JoinContext,
+  type: RestartingTask,
+): Promise<string | undefined> {
   const tasks = await bestEffort(proxmox.clusterTasks({ avoid: [host] }), 'the vote and the API prove the join')
 
   // Older tasks belong to earlier jobs.
   const earliestStart = job.ordered.at - maxClockDifferenceSeconds
   const task = tasks?.find(
-    ({ node, type, starttime }) => node === host && type === 'clusterjoin' && starttime >= earliestStart,
+    (listed) =>
+      listed.node === host && listed.type === type && restartsApi(listed) && listed.starttime >= earliestStart,
   )
   return task && (task.exit ?? 'running')
 }
 
 /**
- * Restarts pveproxy on the node, which creates its missing certificate.
+ * Restarts pveproxy on the node, which creates its missing certificate, and waits for the end of that task.
  * @throws UserError `join-without-certificate`, with the commands to paste, if that does not help
  */
 export async function createCertificate(
@@ -178,15 +211,16 @@ export async function createCertificate(
     await applyOnce('repair', {
       call: `POST /nodes/${host}/services/pveproxy/restart`,
       id: host,
-      isDone: async () => (await readJoinedNode(context)).answers,
+      isDone: async () =>
+        (await readJoinedNode(context)).answers || (await readTaskStatus(context, 'srvrestart')) === 'running',
       send: restartProxy,
-      appearTimeoutMs: completeTimeoutMs,
+      appearTimeoutMs,
     })
   } catch (error) {
     throw error instanceof UserError ? refusal : error
   }
 
-  const node = await runStep('repaired', () => waitUntilComplete(context, completeTimeoutMs, { watchesTask: false }))
-  if (!node.answers) throw refusal
+  const node = await runStep('repaired', () => waitUntilComplete(context, 'srvrestart'))
+  if (!node.fingerprint) throw refusal
   return node
 }

@@ -244,6 +244,10 @@ export const clusterErrorsEn = {
     says: '{host} has a vote in {cluster} but no valid certificate, because its join ended with an error. Other nodes cannot use its API, and no other host can join.',
     hint: 'pvecm updatecerts && systemctl restart pveproxy pvedaemon   # on {host}; then: cluster join {host}',
   },
+  'join-no-api': {
+    says: '{host} has a vote in {cluster} and a certificate, but the restart of its API has not finished.',
+    hint: 'systemctl status pveproxy pvedaemon   # on {host}',
+  },
   'node-without-certificate': {
     says: 'Node {node} has no certificate, because its join ended with an error. No other host can join until it has one.',
     hint: 'cluster join {node}',
@@ -481,6 +485,10 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
   'join-without-certificate': {
     says: '{host} tiene voto en {cluster} pero no un certificado válido, porque su unión terminó con un error. Los otros nodos no pueden usar su API, y ningún otro equipo se puede unir.',
     hint: 'pvecm updatecerts && systemctl restart pveproxy pvedaemon   # en {host}; luego: cluster join {host}',
+  },
+  'join-no-api': {
+    says: '{host} tiene voto en {cluster} y un certificado, pero el reinicio de su API no ha terminado.',
+    hint: 'systemctl status pveproxy pvedaemon   # en {host}',
   },
   'node-without-certificate':
     'El nodo {node} no tiene certificado, porque su unión terminó con un error. Mientras no lo tenga, ningún otro equipo se puede unir.',

@@ -8,7 +8,7 @@
 
 import { emit, type SimNode } from '../../model/model.ts'
 import type { Context, Routes } from '../../requests/router.ts'
-import { renewCertificate } from '../../system/join.ts'
+import { interruptApi, renewCertificate } from '../../system/join.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/services': ({ node }) => Object.keys(DESCRIPTIONS).map((service) => stateOf(node, service)),
@@ -72,6 +72,12 @@ function control(ctx: Context, action: 'start' | 'stop' | 'restart' | 'reload') 
     if (service === 'pveproxy' && action === 'restart' && node.lacksCertificate) {
       await renewCertificate(node)
       emit(sim, { kind: 'certificate', node })
+    }
+    if (service === 'pveproxy' && action === 'restart' && node.slowRestartSeconds) {
+      // On a slow node the API has been seen to answer while this task ran, and to be away afterwards.
+      await task.sleep(node.slowRestartSeconds)
+      interruptApi(sim, node)
+      await task.sleep(node.slowRestartSeconds)
     }
     if (service === 'chrony' && action === 'restart') delete node.clockAhead
     node.services.set(service, action === 'stop' ? 'stopped' : 'running')
