@@ -69,6 +69,9 @@ export interface ClusterTask {
   exit?: string
 }
 
+/** Restores a node without any stored step. It is `unfinished` until the node has booted and its guests are started. */
+export type DirectRestore = () => Promise<'restored' | 'unfinished'>
+
 /** What the jobs of drills need from outside of Proxmox. */
 export interface DrillServices extends Drills, PowerReader {
   noteWakeAddress(cluster: string, node: string, address: string): Promise<void>
@@ -109,7 +112,7 @@ export interface DrillServices extends Drills, PowerReader {
   nameOf(identity: Identity): string
 
   /** Calls `restore` again and again while Redis does not answer, until the drill has ended. Returns at once. */
-  restoreWithoutRedis(about: { cluster: string; node: string; drill: string }, restore: () => Promise<void>): void
+  restoreWithoutRedis(about: { cluster: string; node: string; drill: string }, restore: DirectRestore): void
 
   /** Posts the start or end of a drill in its thread and in the other channels of the cluster. `at`: seconds. */
   postEvent(event: { kind: 'drill.started' | 'drill.ended'; node: string; drill: string; at: number }): Promise<void>

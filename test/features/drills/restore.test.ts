@@ -74,6 +74,7 @@ test('while Redis fails the node is restored without it, also if the drill waits
   const log = { warn: () => {} }
   const restoreNode = async () => {
     restored += 1
+    return 'restored' as const
   }
   const redis = { status: 'ready' } as const
   const done = restoreWhileRedisFails({ redis, hasEnded: () => answer(), about: {}, restore: restoreNode, log })
@@ -85,4 +86,21 @@ test('while Redis fails the node is restored without it, also if the drill waits
   answer = async () => true
   await vi.advanceTimersByTimeAsync(2000)
   await done
+})
+
+test('a drill that Redis has lost is restored until its node has booted, and then left alone', async () => {
+  vi.useFakeTimers()
+  let tries = 0
+  const done = restoreWhileRedisFails({
+    redis: { status: 'ready' },
+    hasEnded: async () => 'lost',
+    about: {},
+    restore: async () => (++tries < 10 ? 'unfinished' : 'restored'),
+    log: { warn: () => {} },
+  })
+
+  await vi.advanceTimersByTimeAsync(600_000)
+  await done
+
+  expect(tries).toBe(10)
 })

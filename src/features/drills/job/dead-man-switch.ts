@@ -6,9 +6,12 @@
  * After 8 s without an answer it powers the node on and starts the guests that HA does not manage, storing nothing. The
  * audit trail gets its entry before anything is broken, because it cannot be written then.
  */
+import { readBootProgress } from '../../../cluster/nodes/boot.ts'
+import { bootLimitMs } from '../../../core/evidence/node-boot.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { pause } from '../../../core/pause.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
+import type { DirectRestore } from '../drills.ts'
 import { readSnapshot } from './observe.ts'
 import { type Drill, guestsWithoutHa } from './prepare.ts'
 import { undoFault } from './restore.ts'
@@ -17,7 +20,6 @@ import { undoFault } from './restore.ts'
 const redisGraceMs = 8_000
 const pollIntervalMs = 1_000
 const answerTimeoutMs = 2_000
-/** A node needs some time to boot before it makes sense to try again. */
 const restoreIntervalMs = 15_000
 
 /** Call this before the fault. The change that it applies sends nothing: it only writes the audit entry. */
@@ -35,7 +37,7 @@ export async function armDeadManSwitch(drill: Drill): Promise<void> {
 }
 
 /** Restores the node and starts the guests without HA, without any stored step. Safe to repeat. */
-function createDirectRestore(drill: Drill): () => Promise<void> {
+function createDirectRestore(drill: Drill): DirectRestore {
   const { context } = drill
   const { payload, proxmox } = context
   const { node } = payload
@@ -43,7 +45,10 @@ function createDirectRestore(drill: Drill): () => Promise<void> {
   return async () => {
     await undoFault(context)
     const { online, leaving } = await readSnapshot(proxmox, node)
-    if (!online.includes(node) || leaving.includes(node)) return
+    if (!online.includes(node) || leaving.includes(node)) return 'unfinished'
+
+    const boot = await readBootProgress(proxmox, node)
+    if (boot.verdict === 'booting') return 'unfinished'
 
     for (const { sid, vmid, kind } of guestsWithoutHa(drill)) {
       const guest = { node, kind, vmid }
@@ -54,6 +59,7 @@ function createDirectRestore(drill: Drill): () => Promise<void> {
       started.add(sid)
       await proxmox.guestPower(guest, 'start')
     }
+    return 'restored'
   }
 }
 
@@ -64,7 +70,7 @@ interface Options {
   /** Added to the log lines. */
   about: object
   /** Called repeatedly, so doing it twice must do no harm. */
-  restore(): Promise<void>
+  restore: DirectRestore
   log: { warn(about: object, text: string): void }
 }
 
@@ -75,15 +81,13 @@ interface Options {
 export async function restoreWhileRedisFails({ redis, hasEnded, about, restore, log }: Options): Promise<void> {
   let answeredAt = performance.now()
   let restoredAt: number | undefined
+  let lostAt: number | undefined
 
   const tryToRestore = () =>
-    restore().then(
-      () => true,
-      (error) => {
-        log.warn({ ...about, error: String(error) }, 'restoring without Redis failed')
-        return false
-      },
-    )
+    restore().catch((error) => {
+      log.warn({ ...about, error: String(error) }, 'restoring without Redis failed')
+      return 'failed' as const
+    })
 
   // The status is `end` when this process closes its own connection.
   while (redis.status !== 'end') {
@@ -93,7 +97,11 @@ export async function restoreWhileRedisFails({ redis, hasEnded, about, restore, 
     const now = performance.now()
     if (answer === 'lost') {
       log.warn(about, 'Redis has lost this drill: restoring without it')
-      if (await tryToRestore()) return
+      lostAt ??= now
+      const result = await tryToRestore()
+      // Nobody can end this drill any more, and a node that stays off must not be powered on for ever.
+      const hasBootStalled = result === 'unfinished' && now - lostAt > bootLimitMs
+      if (result === 'restored' || hasBootStalled) return
       await pause(restoreIntervalMs, new AbortController().signal)
     } else if (answer === false) {
       if (restoredAt !== undefined) log.warn(about, 'Redis answers again: the job continues')

@@ -2,7 +2,7 @@
  * The phase of a drill that brings the broken node back, and asks a person for help if it cannot.
  *
  * It first waits until the node is really down, because a node that is still shutting down ignores a request to power
- * on. It then reconnects or powers on the node, and repeats that until the node is back. A person is asked after three
+ * on. It then reconnects or powers on the node, and repeats that until the node is back. A person is asked after five
  * minutes, or at once if nothing else can power it on. After 30 minutes (3 for a storage) an incident may open, and
  * after two hours the drill gives up.
  *
@@ -33,14 +33,15 @@ type UndoResult = 'undone' | 'needs-person'
 const maxShutdownSeconds = 20 * 60
 /** If a crash hid whether the node was told to shut down, it may never do so. */
 const maxUncertainShutdownSeconds = 60
-/** A person is asked for help if the node is not back by then, and again every ten minutes. */
-const bootSeconds = 3 * 60
 const askAgainSeconds = 10 * 60
 const maxWaitSeconds = 2 * 3600
 
-/** How often the fault is undone again, and when the people on call are told: no node takes longer to boot. */
-const nodeLimits = { retryMs: 30_000, incidentAfterSeconds: 30 * 60 }
-const storageLimits = { retryMs: 10_000, incidentAfterSeconds: 3 * 60 }
+/**
+ * How often the fault is undone again, when a person is asked for help, and when the people on call are told. Until a node
+ * votes, nothing shows whether it boots or is still off.
+ */
+const nodeLimits = { retryMs: 30_000, askAfterSeconds: 5 * 60, incidentAfterSeconds: 30 * 60 }
+const storageLimits = { retryMs: 10_000, askAfterSeconds: 3 * 60, incidentAfterSeconds: 3 * 60 }
 
 /** Iterations of the step `restore`. The first one stores whether the node went down. */
 const undoIteration = 2
@@ -100,7 +101,7 @@ export const hasRebooted = ({ bootedAt = 0 }: Snapshot, fault: InjectedFault): b
 async function waitUntilBack({ context, observer }: Drill, firstUndo: UndoResult): Promise<Restored> {
   const { payload, drills, job, pollUntil } = context
   const limits = payload.storage === undefined ? nodeLimits : storageLimits
-  const escalate = createEscalation(context, limits.incidentAfterSeconds)
+  const escalate = createEscalation(context, limits)
 
   const startedAtMs = performance.now()
   let lastUndoAtMs = startedAtMs
@@ -136,14 +137,14 @@ async function waitUntilBack({ context, observer }: Drill, firstUndo: UndoResult
 }
 
 /** Returns a function to call while the node is down. It asks for help when that is due, and later lets an incident open. */
-function createEscalation(context: DrillContext, incidentAfterSeconds: number) {
+function createEscalation(context: DrillContext, { askAfterSeconds, incidentAfterSeconds }: typeof nodeLimits) {
   let timesAsked = 0
   let isIncidentAllowed = false
 
   return async (waitedSeconds: number, lastUndo: UndoResult): Promise<void> => {
     // A node that reboots comes back by itself, even if nothing but a person can power it on.
     const cannotComeBack = lastUndo === 'needs-person' && context.payload.kind !== 'reboot'
-    const isHelpNeeded = cannotComeBack || waitedSeconds > bootSeconds
+    const isHelpNeeded = cannotComeBack || waitedSeconds > askAfterSeconds
     const timesDue = isHelpNeeded ? Math.floor(waitedSeconds / askAgainSeconds) + 1 : 0
     if (timesDue > timesAsked) {
       await askForHelp(context, { iteration: timesDue, lastUndo, isReminder: timesAsked > 0 })
@@ -157,7 +158,7 @@ function createEscalation(context: DrillContext, incidentAfterSeconds: number) {
   }
 }
 
-/** Whether the node is online, or has reported since the fault was undone that it reaches its storage. */
+/** Whether the node votes, or has reported since the fault was undone that it reaches its storage. */
 function isBack({ node, storage }: DrillContext['payload'], snapshot: Snapshot, since: number): boolean {
   if (storage === undefined) return snapshot.online.includes(node)
   return snapshot.storage?.active === true && snapshot.storage.at >= since

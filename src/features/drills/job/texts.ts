@@ -15,6 +15,7 @@ export const drillJobTexts = defineTexts({
       inject: 'Inject the fault',
       measure: 'Measure the downtime',
       restore: 'Restore the node',
+      boot: 'Wait until the node has booted',
       restart: 'Start the guests without HA',
       stop: 'Shut down the guests that were off',
       verify: 'Verify that everything is as before',
@@ -66,6 +67,7 @@ export const drillJobTexts = defineTexts({
         says: 'The device that should cut off {node} returned an error. Check whether the node is still online.',
         hint: 'drill plan {node}',
       },
+      'boot-stalled': { says: '{cause}', hint: 'why {node}' },
       'never-back': {
         says: '{node} is down because of this drill and has not come back. The report is in the thread.',
         hint: 'node wake {node}',
@@ -87,6 +89,7 @@ export const drillJobTexts = defineTexts({
       inject: 'Provocar la falla',
       measure: 'Medir la caída',
       restore: 'Restaurar el nodo',
+      boot: 'Esperar a que el nodo termine de arrancar',
       restart: 'Iniciar los guests sin HA',
       stop: 'Apagar los guests que estaban detenidos',
       verify: 'Verificar que todo está como antes',
@@ -137,6 +140,7 @@ export const drillJobTexts = defineTexts({
         says: 'El dispositivo que debía cortar {node} devolvió un error. Revisa si el nodo sigue en línea.',
         hint: 'drill plan {node}',
       },
+      'boot-stalled': { says: '{cause}', hint: 'why {node}' },
       'never-back': {
         says: '{node} está apagado por este simulacro y no ha vuelto. El informe está en el hilo.',
         hint: 'node wake {node}',

@@ -1,15 +1,16 @@
 /**
  * The phase of a drill that checks, after the broken node is back, that the cluster is as it was before the fault.
  *
- * Proxmox HA restarts its own guests, and moves some back to their preferred node (failback). This phase starts the
- * other guests, shuts down those that only the node's boot has started, and waits up to 15 minutes for the rest. A
- * guest that cannot be read is reported as unknown, never as fine or as missing.
+ * Proxmox HA restarts its own guests, and moves some back to their preferred node (failback). Once the node has booted,
+ * this phase starts the other guests, shuts down those that only the node's boot has started, and waits up to 15
+ * minutes for the rest. A guest that cannot be read is reported as unknown, never as fine or as missing.
  *
  * Each wait stores its result as an iteration of the step `verify`, so a crash repeats only the unfinished one.
  */
 import { readConditions } from '../../../cluster/guests/guest-states.ts'
 import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { isInTransition } from '../../../cluster/guests/read-condition.ts'
+import { describeBoot, waitForBoot } from '../../../cluster/nodes/boot.ts'
 import type { UnwantedGuest } from '../../../cluster/nodes/onboot.ts'
 import {
   bestEffort,
@@ -73,12 +74,14 @@ export async function verify(
     return { verification, measurements }
   }
 
+  const isStorageDrill = payload.storage !== undefined
+  if (!isStorageDrill) await requireBoot(drill)
+
   const failedStarts = await startGuestsWithoutHa(drill)
   const failedSids = failedStarts.map(({ sid }) => sid)
   const unwanted = await stopGuestsStartedAtBoot(drill)
   const afterGuests = await runStep('verify', () => waitUntilAsBefore(drill, restored, failedSids))
 
-  const isStorageDrill = payload.storage !== undefined
   const afterStorage = isStorageDrill
     ? await runStep('verify', () => verifyStorage(drill, afterGuests), iterations.storage)
     : afterGuests
@@ -94,6 +97,21 @@ export async function verify(
     iterations.correctMeasurements,
   )
   return { verification, measurements: corrected }
+}
+
+/**
+ * A node votes long before its API answers, and starts its own guests last.
+ * @throws UserError `boot-stalled`
+ */
+async function requireBoot(drill: Drill): Promise<void> {
+  const { context } = drill
+  const { node } = context.payload
+  const boot = await context.runStep('boot', () => waitForBoot(context, node))
+  if (boot.verdict === 'booted') return
+
+  const hasApi = boot.awaits === 'ha' || boot.awaits === 'guests'
+  if (hasApi) await startGuestsWithoutHa(drill)
+  throw context.userError('boot-stalled', { node, cause: describeBoot(node, boot, context.job.language) })
 }
 
 async function waitUntilAsBefore(
