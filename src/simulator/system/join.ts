@@ -281,8 +281,10 @@ export function interruptApi(sim: SimCluster, node: SimNode): void {
   if (!node.slowRestartSeconds) return
 
   node.isProxyStopped = true
+  emit(sim, { kind: 'proxy', node })
   sim.clock.after(node.slowRestartSeconds, () => {
     delete node.isProxyStopped
+    emit(sim, { kind: 'proxy', node })
   })
 }
 

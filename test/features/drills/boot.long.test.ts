@@ -71,7 +71,7 @@ test('a failed drill keeps its report, and the guest that it left off is down un
 
   const report = await ask('drill report')
   expect(report.title).toMatch(/^Drill failed: node pve1 shut down, Win11 started in \d/)
-  expect(textOf(report)).toContain(end.error!.says)
+  expect(textOf(report)).toContain('ipcc_send_rec failed')
   expect((await ask('drill history')).title).toContain('the newest failed')
   expect(textOf(await ask('recap'))).toMatch(/run a drill on node pve1.*failed/)
 
@@ -82,19 +82,6 @@ test('a failed drill keeps its report, and the guest that it left off is down un
   const status = await ask('status')
   expect(status.state).not.toBe('ok')
   expect(textOf(status)).toContain('db1')
-  for (const m of [
-    end,
-    report,
-    down,
-    status,
-    await ask('why db1'),
-    ...(await world.chat.messages('ops')).map((x) => x.message).filter((x) => x.incident),
-  ])
-    console.log(
-      m.state,
-      textOf(m),
-      m.actions?.map((a) => a.line ?? a.id),
-    ) // DEBUG
 
   const caller = new Caller(world.installation.sim)
   await caller.begin('POST', '/nodes/pve1/qemu/203/status/stop', {})
@@ -118,6 +105,4 @@ test('a boot that never gets its API fails the drill with that cause', async () 
   world.node('pve1').bootGaps = {}
   await world.advanceUntil(() => listRunning().includes(203), 'the end of the boot')
   expect(textOf(await ask('down'))).toMatch(/Stopped, but should be running: .*VM 201 \(db1\)/s)
-  for (const m of [end, ...(await world.chat.messages('ops')).map((x) => x.message).filter((x) => x.incident)])
-    console.log(m.state, textOf(m)) // DEBUG
 })

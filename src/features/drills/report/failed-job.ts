@@ -9,7 +9,7 @@
  */
 import { readConditions } from '../../../cluster/guests/guest-states.ts'
 import type { MessageError } from '../../../core/message.ts'
-import { bestEffort, describeReason, observe, unobserved } from '../../../core/observed.ts'
+import { bestEffort, describeReason, observe, quote, unobserved } from '../../../core/observed.ts'
 import { defineStep, type StoredSteps } from '../../../core/steps.ts'
 import { lossStep, type Measurements, recoveryStep } from '../job/measure.ts'
 import { checkStep } from '../job/prepare.ts'
@@ -36,11 +36,12 @@ export async function reportFailedJob(
     results.get(recoveryStep) ??
     results.get(lossStep) ?? { guests: {}, timeline: [] }
   const restored = results.get(returnStep)
+  const stop = failure?.raw === undefined ? failure?.says : `${failure.says} (${quote(failure.raw)})`
 
   async function saveReport(verification: Verification, left: string[]): Promise<DrillReport> {
     const incidents = await drills.incidentsOf(job.cluster, job.id)
     const measured = buildReport(drill, { measurements, restored, verification, hasJobFailed: true }, incidents)
-    const report: DrillReport = { ...measured, verdict: 'failed', hasJobFailed: true, stop: failure?.says, left }
+    const report: DrillReport = { ...measured, verdict: 'failed', hasJobFailed: true, stop, left }
     await drills.saveReport(report)
     return report
   }
