@@ -18,6 +18,7 @@ import { fillPool, insertDisk, pullDisk, reinsertDisk, setMonitorBlocked } from 
 import { type ApiError, readBody, unknownNode } from './control-input.ts'
 import { cutNetwork, cutPower, healNetwork, powerOn } from './endpoints/nodes/node-power.ts'
 import { faultRoutes } from './fault-routes.ts'
+import { setStorageNetwork } from './faults/storage-network.ts'
 import { labState } from './lab-state.ts'
 import { nodeByName, type SimCluster } from './model/model.ts'
 import { publishUpdates, repairPackages } from './model/packages.ts'
@@ -115,7 +116,7 @@ export function labRoutes(sim: Pick<RunningSim, 'cluster' | 'reset' | 'listeners
     const backings = findBackings(cluster, c.req.param('name'))
     if (backings.length === 0) return c.json(unknownStorage(c.req.param('name'), cluster), 404)
 
-    for (const backing of backings) setStorageNetwork(backing, network, node)
+    for (const backing of backings) setStorageNetwork(cluster, backing, network, node)
     return c.json(labState(cluster))
   })
 
@@ -197,21 +198,6 @@ function findBackings(sim: SimCluster, name: string): Backing[] {
     if (key !== undefined) keys.add(key)
   }
   return [...sim.shared].flatMap(([key, backing]) => (keys.has(key) || key.startsWith(`${name}:`) ? [backing] : []))
-}
-
-/** Changes the network between a storage and one node, or without `node` all nodes. */
-function setStorageNetwork(backing: Backing, network: 'up' | 'cut', node: string | undefined) {
-  const isReachable = network === 'up'
-  if (node === undefined) {
-    backing.unreachable = !isReachable
-    if (isReachable) delete backing.lostBy
-    return
-  }
-
-  const lostBy = new Set(backing.lostBy)
-  if (isReachable) lostBy.delete(node)
-  else lostBy.add(node)
-  backing.lostBy = lostBy
 }
 
 export interface ControlServer {

@@ -3,7 +3,7 @@
  *
  * Proxmox asks no node for this list. It combines the configuration with what each node's status daemon, pvestatd, sent
  * in its last update, every ten seconds. The delays are imitated: a new guest is `unknown` and has no name at first,
- * and the guests of a dead node keep their last state for five minutes.
+ * and a dead storage and the guests of a dead node keep their last state for five minutes.
  *
  * What the caller may not audit is left out without an error. For nodes, only the figures are left out.
  */
@@ -12,6 +12,7 @@ import type { Json } from '../base/reply.ts'
 import { formatSid, type GuestConfig } from '../model/guests.ts'
 import { clusterNodes, isPve9, nodeByName, type SimNode, seesOnline } from '../model/model.ts'
 import {
+  findStaleStorageFigures,
   findStall,
   guestFigures,
   hasFigures,
@@ -120,7 +121,11 @@ const listStorages = (ctx: Context, members: SimNode[]) =>
 export function storageEntry(ctx: Context, entry: StorageEntry, node: SimNode) {
   const { storage, type, content } = entry
   const isReported = hasStatistics(ctx.node, node, ctx.sim.clock) && hasStorageFigures(node, storage, ctx.sim.clock)
-  const backing = isReported ? findBacking(ctx.sim, node, entry) : undefined
+  const backing = findBacking(ctx.sim, node, entry)
+  const lastFigures = backing
+    ? { used: getUsedBytes(backing), total: backing.total }
+    : findStaleStorageFigures(node, storage, ctx.now)
+  const figures = isReported ? lastFigures : undefined
 
   return {
     id: `storage/${node.name}/${storage}`,
@@ -130,10 +135,10 @@ export function storageEntry(ctx: Context, entry: StorageEntry, node: SimNode) {
     plugintype: type,
     content: content.join(','),
     shared: bit(isShared(entry)),
-    status: backing ? 'available' : 'unknown',
+    status: figures ? 'available' : 'unknown',
     // Proxmox cannot tell how full a LUN is.
-    disk: backing && (type === 'iscsi' ? 0 : getUsedBytes(backing)),
-    maxdisk: backing && (type === 'iscsi' ? 0 : backing.total),
+    disk: figures && (type === 'iscsi' ? 0 : figures.used),
+    maxdisk: figures && (type === 'iscsi' ? 0 : figures.total),
   }
 }
 

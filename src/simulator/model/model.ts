@@ -145,6 +145,12 @@ export interface SimNode {
   unreportedSince?: number
   /** When a storage was added or enabled for this node, by id. It is `unknown` until pvestatd's next update. */
   storagesEnabledAt?: Map<string, number>
+  /** The storages whose network is cut, by id, with what pvestatd last reported of them. */
+  cutStorages?: Map<string, { at: number; used: number; total: number }>
+  /** How long it takes to try a storage that is slow or hangs, by id. */
+  storageSeconds?: Record<string, number>
+  /** How long it takes to list its services. */
+  serviceListSeconds?: number
   /** When it last sent statistics before it lost power or its network. */
   lastReportAt?: number
   /** The shared one of its cluster, or its own. */

@@ -242,6 +242,16 @@ export const reportedName = (guest: GuestConfig, clock: Clock): string =>
 /** pmxcfs drops statistics of this age, and the names of guests are part of them. */
 const STATISTICS_EXPIRE_SECONDS = 300
 
+/** The last figures of a storage that the node has lost, until they expire. */
+export function findStaleStorageFigures(
+  node: SimNode,
+  storage: string,
+  now: number,
+): { used: number; total: number } | undefined {
+  const report = node.cutStorages?.get(storage)
+  return report && now - report.at < STATISTICS_EXPIRE_SECONDS ? report : undefined
+}
+
 /** Whether `viewer` has statistics of `node`, its guests and its storages. */
 export function hasStatistics(viewer: SimNode, node: SimNode, clock: Clock): boolean {
   if (!node.reporting) return false

@@ -19,6 +19,7 @@ import { inHashOrder } from './hash-order.ts'
 import { authenticate, type Credentials, tokenFrom } from './login.ts'
 import { type Auth, authoriseEndpoint } from './permissions.ts'
 import { makeContext, type Routes } from './router.ts'
+import { delaySlowRead } from './slow-reads.ts'
 import { type RequestParams, toReply } from './wire.ts'
 
 export interface Api {
@@ -86,6 +87,8 @@ export async function dispatch(
 
   const nobody = { userid: '' }
   const context = makeContext({ sim, node, entry, params: verified.params, auth: auth ?? nobody })
+  if (call.method === 'GET') await delaySlowRead(context, found.template)
+
   const reply = toReply(await handler(sent.upload ? { ...context, upload: sent.upload } : context))
   return call.method === 'GET' ? inHashOrder(found.template, reply, sim.hashOrder ?? sim.random) : reply
 }

@@ -6,14 +6,7 @@
  * mounting or connecting it. Activation gives the `Backing`, the simulated disk space that holds the volumes.
  */
 import { fail, PveFault } from '../../base/fault.ts'
-import {
-  type ClusterConfig,
-  getVisibleConfig,
-  isQuorate,
-  type NodeContext,
-  type SimCluster,
-  type SimNode,
-} from '../../model/model.ts'
+import { type ClusterConfig, getVisibleConfig, isQuorate, type NodeContext, type SimNode } from '../../model/model.ts'
 import { type Backing, findBacking, isStorageOnNode, type StorageEntry, type Volume } from '../../model/storages.ts'
 import { requireEntry } from '../../requests/router.ts'
 import type { Worker } from '../../system/tasks.ts'
@@ -37,15 +30,17 @@ export const requireEnabledStorage = ({ node }: Pick<NodeContext, 'node'>, stora
 /** The disk space behind a storage. Throws Proxmox's error if the storage cannot be activated. */
 export function activate({ sim, node }: NodeContext, entry: StorageEntry): Backing {
   const backing = findBacking(sim, node, entry) ?? newFolder(node, entry)
-  if (!backing) throw fail(activationError(sim, entry))
+  if (!backing) throw fail(activationError({ sim, node }, entry))
   if (backing.condition === 'stalled') throw new PveFault(596, 'Connection timed out', { bare: true })
   return backing
 }
 
-function activationError({ shared }: SimCluster, entry: StorageEntry): string {
+function activationError({ sim, node }: NodeContext, entry: StorageEntry): string {
   const { type, storage, options } = entry
   const { server } = options
-  const isServerUp = [...shared].some(([key, backing]) => key.startsWith(`${type}:${server}:`) && !backing.unreachable)
+  const isServerUp =
+    !node.cutStorages?.has(storage) &&
+    [...sim.shared].some(([key, backing]) => key.startsWith(`${type}:${server}:`) && !backing.unreachable)
 
   if (type === 'nfs' && isServerUp) {
     return `mount error: mount.nfs: access denied by server while mounting ${server}:${options.export}`
