@@ -31,6 +31,7 @@ import type { CallOptions } from './http/call-options.ts'
 import type { Auth } from './http/credentials.ts'
 import { Endpoints, endpointOrigin } from './http/endpoints.ts'
 import { Engine } from './http/engine.ts'
+import { HeavyReads, type Sharing } from './http/heavy-reads.ts'
 import type { KnownNodes } from './http/known-nodes.ts'
 import type { TlsTrust } from './http/tls.ts'
 import { MissingStatistics } from './missing-statistics.ts'
@@ -64,10 +65,11 @@ interface Closable {
 }
 
 /**
- * A read-only client. It connects with the first call.
+ * A read-only client. It connects with the first call. It has no writes whose effect it must see, so it joins any
+ * slow read that is under way.
  * @throws TypeError for invalid options
  */
-export const createProxmox = (options: ProxmoxOptions): Proxmox & Closable => openClient(options).reads
+export const createProxmox = (options: ProxmoxOptions): Proxmox & Closable => openClient(options, 'running').reads
 
 /** A client that can also change guests, HA, nodes and storages. */
 export function createProxmoxWriter(options: ProxmoxOptions): ProxmoxWriter & Closable {
@@ -132,12 +134,14 @@ async function logIn(reads: Proxmox, callOptions?: CallOptions): ReturnType<Prox
   }
 }
 
-function openClient(options: ProxmoxOptions): { client: Client; reads: Proxmox & Closable } {
+function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Client; reads: Proxmox & Closable } {
   const now = options.now ?? steadyNow
   const endpoints = new Endpoints(options.endpoints, now, { nodes: options.nodes, prefer: options.prefer })
   const engine = new Engine({
     cluster: options.cluster,
     endpoints,
+    heavyReads: options.nodes?.heavyReads ?? new HeavyReads(),
+    sharing,
     auth: options.auth,
     tls: options.tls ?? {},
     now,

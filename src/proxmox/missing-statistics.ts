@@ -64,10 +64,11 @@ export class MissingStatistics {
     const completed = structuredClone(resources)
     const nodes = unreportedNodes.filter((name) => online.includes(name))
     const storages = completed.storages.filter((row) => online.includes(row.node) && needsDirectRead(row))
+    const storageNodes = [...new Set(storages.map(({ node }) => node))]
 
     await Promise.all([
       requestEach(nodes, (name) => this.#fillNode(completed, name, options)),
-      requestEach(storages, (storage) => this.#fillStorage(storage, options)),
+      requestEach(storageNodes, (name) => this.#fillStorages(storages, name, options)),
     ])
     return completed
   }
@@ -86,14 +87,16 @@ export class MissingStatistics {
     for (const guest of resources.guests) Object.assign(guest, guestsByVmid.get(guest.vmid))
   }
 
-  /** Each storage has a request of its own, so that one which hangs does not hide the others. */
-  async #fillStorage(entry: StorageOnNode, options: RequestOptions): Promise<void> {
+  /** A node tries all its storages even if it is asked for one, so it is asked once. */
+  async #fillStorages(storages: readonly StorageOnNode[], node: string, options: RequestOptions): Promise<void> {
     const { api, read } = this.#client
-    const { node, storage } = entry
-    const call = api(options).nodes.$(node).storage.$get({ storage })
+    const call = api(options).nodes.$(node).storage.$get()
     const active = await bestEffort(read(StorageStatisticsReply, call), 'what is missing stays unknown', [])
-    const figures = active.find((row) => row.storage === storage)
-    if (figures) Object.assign(entry, figures)
-    else this.#failedStorages.add(toStorageKey(entry))
+
+    for (const entry of storages.filter((row) => row.node === node)) {
+      const figures = active.find((row) => row.storage === entry.storage)
+      if (figures) Object.assign(entry, figures)
+      else this.#failedStorages.add(toStorageKey(entry))
+    }
   }
 }

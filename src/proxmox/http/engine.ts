@@ -23,15 +23,19 @@ import type { CallOptions } from './call-options.ts'
 import { type Auth, type Credentials, createCredentials, removeSecrets, type Session } from './credentials.ts'
 import { type Deadline, startDeadline } from './deadline.ts'
 import type { Endpoints, Preference } from './endpoints.ts'
+import type { HeavyReads, Sharing } from './heavy-reads.ts'
 import { encodeParams } from './params.ts'
 import { escapePath } from './paths.ts'
-import { slowLimitMs } from './time-limits.ts'
+import { findSlowCall } from './time-limits.ts'
 import type { TlsTrust } from './tls.ts'
 import { createTransport, type OutgoingRequest, type Transport } from './transport.ts'
 
 export interface EngineOptions {
   cluster: string
   endpoints: Endpoints
+  heavyReads: HeavyReads
+  /** Replaces the sharing that time-limits.ts gives each heavy read. */
+  sharing?: Sharing | undefined
   auth: Auth
   tls: TlsTrust
   now: () => number
@@ -79,19 +83,53 @@ export class Engine {
     options: RequestOptions,
   ): Promise<Reply> {
     const call = { method: method.toUpperCase() as Method, path: path.slice(apiPath.length) || '/' }
-    const slowTimeoutMs = slowLimitMs(call.method, template.slice(apiPath.length))
+    const slowCall = findSlowCall(call.method, template.slice(apiPath.length))
     const defaultTimeoutMs = call.method === 'GET' ? this.#options.readTimeoutMs : this.#options.writeTimeoutMs
     const encodedCall: EncodedCall = {
       call,
       url: escapePath(path, template),
       form: encodeParams(params),
-      isSlow: slowTimeoutMs !== undefined,
+      isSlow: slowCall !== undefined,
+      isHeavy: slowCall?.sharing !== undefined,
       repeatable: call.method === 'GET',
     }
 
-    const deadline = startDeadline(options.timeoutMs ?? slowTimeoutMs ?? defaultTimeoutMs, options.signal)
+    if (slowCall?.sharing) {
+      return this.#queueHeavyRead(encodedCall, slowCall.limitMs, this.#options.sharing ?? slowCall.sharing, options)
+    }
+    return this.#sendWithin(options.timeoutMs ?? slowCall?.limitMs ?? defaultTimeoutMs, encodedCall, options)
+  }
+
+  /** The caller's signal and time limit end only its wait. `limitMs` counts from the moment at which the read is sent. */
+  async #queueHeavyRead(
+    encodedCall: EncodedCall,
+    limitMs: number,
+    sharing: Sharing,
+    { signal, timeoutMs, ...preference }: RequestOptions,
+  ): Promise<Reply> {
+    const { cluster, endpoints, heavyReads } = this.#options
+    const { call, url, form } = encodedCall
+    const [, , node = ''] = call.path.split('/')
+    const send = (): Promise<Reply> => this.#sendWithin(Math.max(limitMs, timeoutMs ?? 0), encodedCall, preference)
+    const read = { client: this, url: `${url}?${form}`, send }
+    if (timeoutMs === undefined) return heavyReads.request(node, read, sharing, signal)
+
+    const wait = startDeadline(timeoutMs, signal)
     try {
-      const session = await this.#awaitSession(call, deadline)
+      return await heavyReads.request(node, read, sharing, wait.signal)
+    } catch (cause) {
+      const hasTimedOut = wait.signal.aborted && !wait.isCancelled
+      if (!hasTimedOut) throw cause
+      throw new Unreachable(call, cluster, [{ endpoint: endpoints.order(preference)[0]!, cause, timedOut: true }])
+    } finally {
+      wait.end()
+    }
+  }
+
+  async #sendWithin(timeoutMs: number, encodedCall: EncodedCall, options: RequestOptions): Promise<Reply> {
+    const deadline = startDeadline(timeoutMs, options.signal)
+    try {
+      const session = await this.#awaitSession(encodedCall.call, deadline)
       return await this.#send(session, encodedCall, deadline, options, 'first')
     } finally {
       deadline.end()
@@ -160,6 +198,7 @@ export class Engine {
       url: `${apiPath}${call.path}`,
       form: encodeParams(params),
       isSlow: false,
+      isHeavy: false,
       repeatable: true,
     }
 
@@ -174,7 +213,7 @@ export class Engine {
 }
 
 /** A call and its encoded form. */
-interface EncodedCall extends Pick<OutgoingRequest, 'isSlow' | 'repeatable'> {
+interface EncodedCall extends Pick<OutgoingRequest, 'isSlow' | 'isHeavy' | 'repeatable'> {
   call: Call
   /** Escaped, with /api2/json. */
   url: string
@@ -186,7 +225,7 @@ const wasNotForwarded = (error: unknown): boolean =>
   error instanceof PveError && error.status === 596 && !error.mayHaveTakenEffect
 
 function buildRequest(
-  { call, url, form, isSlow, repeatable }: EncodedCall,
+  { call, url, form, isSlow, isHeavy, repeatable }: EncodedCall,
   authHeaders: Record<string, string>,
 ): OutgoingRequest {
   const request: OutgoingRequest = {
@@ -194,6 +233,7 @@ function buildRequest(
     url,
     repeatable,
     isSlow,
+    isHeavy,
     headers: { accept: 'application/json', ...authHeaders },
   }
 

@@ -3,12 +3,13 @@
  *
  * The configuration may name a single node, and the others are learned from it. They are also saved in a file, so that
  * a process which starts while that node is down can still reach the cluster. `KnownNodes` additionally lets the
- * clients of one process share which endpoints have just failed.
+ * clients of one process share which endpoints have just failed, and which slow reads each node is working on.
  */
 import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { z } from 'zod'
+import { HeavyReads } from './heavy-reads.ts'
 
 /** A node as another, trusted member of the cluster has described it. */
 const KnownNode = z.object({
@@ -74,6 +75,7 @@ export class KnownNodes {
   outsideQuorum: { names: readonly string[]; untilMs: number } = { names: [], untilMs: 0 }
   /** Origins whose last request failed, by whichever client. A client that has been idle then does not wait for them. */
   readonly silentOrigins = new Set<string>()
+  readonly heavyReads = new HeavyReads()
   readonly #file: KnownNodesFile | undefined
   /** Origin → name of the node that answers there. */
   readonly #namesByOrigin = new Map<string, string>()

@@ -2,7 +2,8 @@
  * Sends a request to one of the nodes of a cluster, and fails over to the others.
  *
  * A read changes nothing, so it goes from endpoint to endpoint until one answers or its deadline ends. For example,
- * with 10 s and a first node that hangs, that node gets 5 s and the others get the rest.
+ * with 10 s and a first node that hangs, that node gets 5 s and the others get the rest. A read that is known to be
+ * slow stays with the endpoint that has accepted it, because all others would pass it on to the same node.
  *
  * A write goes to the next endpoint only if it was certainly not sent. Once it may have arrived, a failure is
  * `OutcomeUnknown`, and the caller must look for its effect instead of repeating it.
@@ -34,6 +35,8 @@ export interface OutgoingRequest extends Call {
   repeatable: boolean
   /** Slow even on a healthy node: one endpoint gets the whole time, and a timeout does not count against it. */
   isSlow: boolean
+  /** A slow read that can occupy one of a node's API workers for many seconds. */
+  isHeavy: boolean
 }
 
 export interface Transport {
@@ -51,6 +54,8 @@ export interface Transport {
 /** pveproxy closes idle connections after 5 s. Closing them earlier avoids requests on a connection that is just ending. */
 const keepAliveMs = 3_000
 const maxConnections = 24
+/** With these a reverse proxy has stopped waiting, and the node may still be at work. */
+const gatewayTimeoutStatuses = [504, 524]
 /** pveproxy sends WebSocket messages of at most 128 KiB. A much larger one ends the connection before it is stored. */
 const webSocket = { maxPayloadSize: 1024 * 1024, maxFragments: 1024 }
 
@@ -74,6 +79,9 @@ export function createTransport(settings: TransportOptions): Transport {
   // If the server closes a reused connection, nobody knows whether it received the write. So each write gets a new
   // connection (`pipelining: 0` switches keep-alive off).
   const writeAgent = new Agent({ ...agentOptions, pipelining: 0, webSocket })
+  // On a reused connection a dead endpoint looks like a slow one, whereas a new one fails within `connectTimeoutMs`.
+  // Heavy reads are limited for each node, and take no connection from the quick ones.
+  const heavyAgent = new Agent({ ...agentOptions, pipelining: 0, connections: null })
 
   function attempt(outgoing: OutgoingRequest, endpoint: string, deadline: Deadline): Promise<HttpResponse> {
     const options = {
@@ -83,6 +91,7 @@ export function createTransport(settings: TransportOptions): Transport {
       headers: outgoing.headers,
       body: outgoing.body ?? null,
     }
+    if (outgoing.isHeavy) return exchange(heavyAgent, options, deadline.signal)
     if (outgoing.repeatable) return exchange(readAgent, options, deadline.signal)
     return exchange(writeAgent, options, deadline.signal, currentSendCheck())
   }
@@ -102,7 +111,9 @@ export function createTransport(settings: TransportOptions): Transport {
           // The gateway may have passed a write on, so no other endpoint gets it.
           if (!outgoing.repeatable) return answer
 
-          attempts.push({ endpoint, cause: new Error(`HTTP ${answer.status} from a gateway`) })
+          const timedOut = outgoing.isHeavy && gatewayTimeoutStatuses.includes(answer.status)
+          attempts.push({ endpoint, cause: new Error(`HTTP ${answer.status} from a gateway`), timedOut })
+          if (timedOut) break
           continue
         }
 
@@ -155,7 +166,7 @@ export function createTransport(settings: TransportOptions): Transport {
       return new WebSocket(url, { protocols: ['binary'], headers, dispatcher })
     },
     async close() {
-      await Promise.all([readAgent.destroy(), writeAgent.destroy()])
+      await Promise.all([readAgent.destroy(), writeAgent.destroy(), heavyAgent.destroy()])
     },
   }
 }
