@@ -3,7 +3,7 @@ import { readHa } from '../../src/cluster/guests/ha-state.ts'
 import { describeUsers, listByNode, readUsers } from '../../src/cluster/guests/storage-users.ts'
 import { describeRisk, readStorageRisks } from '../../src/cluster/ha/storage-risks.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
-import { readStorageAvailability } from '../../src/cluster/storage/storage-reach.ts'
+import { readStorageAvailability, withQuickRefusal } from '../../src/cluster/storage/storage-reach.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -64,7 +64,7 @@ export default defineCommand({
     const { storage, type } = section
 
     const [reach, { users, unread }, risks] = await Promise.all([
-      readStorageAvailability(proxmox, section, { nodes: snapshot.nodes, strings }),
+      readStorageAvailability(withQuickRefusal(proxmox, section), section, { nodes: snapshot.nodes, strings }),
       readUsers(proxmox, section, signal),
       readStorageRisks(proxmox, snapshot, section, signal),
     ])

@@ -34,7 +34,7 @@ import type { Host } from '../classroom/installation.ts'
 import { loadConfiguredLessons } from '../classroom/load-lessons.ts'
 import type { Registry } from '../classroom/registry.ts'
 import { openRouter } from '../classroom/router.ts'
-import { keepNodesKnown, openQuorumCheckedReaders } from '../clusters.ts'
+import { addLostStorages, keepNodesKnown, openQuorumCheckedReaders } from '../clusters.ts'
 import { openInstallListener } from '../install.ts'
 import { watchForLostRecords } from '../lost-records.ts'
 import { createMembership } from '../membership.ts'
@@ -104,7 +104,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
   const slackClients = await openSlackClients(config, runtime)
   if (slackClients) membership.add(slackClients.membership)
 
-  const readers = openQuorumCheckedReaders(runtime)
+  const readers = addLostStorages(runtime, openQuorumCheckedReaders(runtime))
   const jobs = openJobService(runtime, readers)
   const preferences = new RedisPreferences(queueRedis, prefix, access)
 

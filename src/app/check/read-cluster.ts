@@ -14,6 +14,7 @@ import { type Summary, summarize } from '../../features/health/cards.ts'
 import { gateCalls, untilAborted } from '../../features/health/gate.ts'
 import { readReport } from '../../features/health/run-checks.ts'
 import type { ClusterStatus, GuestConfig, Proxmox, Resources } from '../../proxmox/port.ts'
+import { askStorages } from './ask-storages.ts'
 
 export interface ClusterReading {
   /** The node that answered. */
@@ -38,14 +39,17 @@ const nothingStored: Parameters<typeof summarize>[0] = {
 export async function readCluster(client: Proxmox, onProgress: (share: number) => void): Promise<ClusterReading> {
   const signal = AbortSignal.timeout(timeoutMs)
   const gate = untilAborted(signal)
-  const [status, resources] = await Promise.all([client.clusterStatus(), readResources(client)])
+  const [status, listed] = await Promise.all([client.clusterStatus(), readResources(client)])
+  const { resources, reading: ofStorages } = await askStorages(gateCalls(client, gate), listed)
   const node = status.members.find(({ local }) => local)?.name ?? client.cluster
   const cluster = status.cluster?.name ?? node
   const proxmox = withSharedConfigs(client, (readCount) => onProgress(readCount / resources.guests.length))
 
   const subject = { proxmox, services: { volumes: () => proxmox }, cluster, resources }
   const budget = { maxGuests: Infinity, agents: { maxCount: Infinity, signal }, gate, signal }
-  const health = await summarize(nothingStored, cluster, await readReport(subject, budget, Date.now()))
+  const report = await readReport(subject, budget, Date.now())
+  const ofChecks = { ...report.ofChecks, 'storage activity': ofStorages }
+  const health = await summarize(nothingStored, cluster, { ...report, ofChecks })
 
   const losses = await observe(readLosses(gateCalls(proxmox, gate), listRemainingNodes(resources.nodes), signal))
   return { node, status, resources, health, losses }

@@ -100,6 +100,20 @@ export const readState = (
     .storageState(node, storage)
     .catch((error: unknown) => ({ active: false, line: error instanceof Error ? error.message : String(error) }))
 
+/**
+ * For a person who waits. The status of a dead storage takes 10 s and its reason another 10, so the reason is asked for
+ * first. Ceph is left out, because a list of its volumes can hang while its status answers.
+ */
+export function withQuickRefusal(proxmox: Proxmox, { type }: StorageConfig): Pick<Proxmox, 'storageState'> {
+  if (type === 'rbd' || type === 'cephfs') return proxmox
+  return {
+    async storageState(node, storage) {
+      const state = await proxmox.tryStorage(node, storage)
+      return state.active ? proxmox.storageState(node, storage) : state
+    },
+  }
+}
+
 function toNodeField(node: string, state: StorageState, strings: Strings['storage']): Field {
   const { active, free = 0, total } = state
   const field: Field = { name: node, value: describeState(state, strings), tone: active ? 'good' : 'bad' }

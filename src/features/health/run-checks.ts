@@ -142,11 +142,19 @@ function listCheckRuns(context: CheckContext): CheckRun[] {
 }
 
 async function checkClusterAndNodes(context: CheckContext, previous: Readings, checkedAtMs: number): Promise<Readings> {
-  const entries = await mapParallel(listCheckRuns(context), maxConcurrentChecks, async (checkRun) => [
+  const execute = async (checkRun: CheckRun): Promise<[string, Reading]> => [
     checkRun.key,
     await executeCheckRun(checkRun, previous, checkedAtMs),
-  ])
-  return Object.fromEntries(entries)
+  ]
+
+  // A slow check waits for its own node, so all nodes work at once. The client limits what each of them gets.
+  const entries: Promise<[string, Reading]>[] = []
+  await mapParallel(listCheckRuns(context), maxConcurrentChecks, async (checkRun) => {
+    const entry = execute(checkRun)
+    entries.push(entry)
+    if (!checkRun.check.isSlow) await entry
+  })
+  return Object.fromEntries(await Promise.all(entries))
 }
 
 async function executeCheckRun(checkRun: CheckRun, previous: Readings, checkedAtMs: number): Promise<Reading> {

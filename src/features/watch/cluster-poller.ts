@@ -17,6 +17,7 @@ import { CephPoller, type CephRequests } from './ceph/poller.ts'
 import { isAnswerFromNonMember, needsSecondWitness } from './freshness.ts'
 import { answeredBy, type ClusterSnapshot, isQuorate, type PollTime } from './snapshot.ts'
 import type { WatchState } from './state.ts'
+import { StoragePoller, type StorageRequests } from './storage-poller.ts'
 import { findReadUntil } from './tasks.ts'
 
 type Requests = Pick<
@@ -54,7 +55,7 @@ interface SlowRequest {
 }
 
 interface Options {
-  proxmox: Requests & CephRequests
+  proxmox: Requests & CephRequests & StorageRequests
   /** Called for each request that failed. The snapshot goes without that part. */
   onError(error: unknown): void
 }
@@ -64,6 +65,7 @@ export class ClusterPoller {
   readonly #options: Options
   readonly #slowRequests: SlowRequest[]
   readonly #ceph: CephPoller
+  readonly #storages: StoragePoller
   #lastSlotAt: number | undefined
   /** Answers to slow requests since the last snapshot. */
   #slowAnswers: Partial<ClusterSnapshot> = {}
@@ -73,6 +75,7 @@ export class ClusterPoller {
     this.#options = options
     const { proxmox } = options
     this.#ceph = new CephPoller(proxmox)
+    this.#storages = new StoragePoller(proxmox, options.onError)
     this.#slowRequests = [
       {
         intervalMs: 6_000,
@@ -106,6 +109,10 @@ export class ClusterPoller {
     for (const request of this.#takeDueRequests(time.watchedMs)) void this.#sendSlow(request, options, snapshot, state)
 
     const fullSnapshot = { ...snapshot, ...slowAnswers }
+    const storageVerdicts = this.#storages.takeVerdicts()
+    if (storageVerdicts.length > 0 && !time.followsUnwatchedTime) fullSnapshot.storageVerdicts = storageVerdicts
+
+    if (state) this.#storages.startDueRounds(fullSnapshot, state)
     void this.#ceph
       .poll(fullSnapshot, { ...options, timeoutMs: cephTimeoutMs })
       .then((answer) => Object.assign(this.#slowAnswers, answer))

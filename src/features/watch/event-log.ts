@@ -33,12 +33,14 @@ export interface StoredState<S> {
 }
 
 /** The newest poll, stored even if nothing changed. */
-interface Poll {
+export interface Poll {
   /** Milliseconds, wall clock. */
   at: number
   /** Milliseconds that the cluster has been watched in total. */
   watchedMs: number
   view: ClusterView
+  /** The lost storages that Proxmox may still list as available, as `storage/node`. */
+  lostStorages?: readonly string[]
 }
 
 export interface LoggedEvent {
@@ -103,6 +105,21 @@ interface Options {
   recordCrypto: RecordCrypto
 }
 
+const getKeyPrefix = (prefix: string, cluster: string): string => `${prefix}:watch:${cluster}`
+
+async function readPoll(redis: Redis, recordCrypto: RecordCrypto, keyPrefix: string): Promise<Poll | undefined> {
+  return recordCrypto.unwrap('watch-beat', keyPrefix, await redis.get(`${keyPrefix}:beat`))
+}
+
+/** For a reader that needs no events, and so no subscription. */
+export const readLastPoll = ({
+  redis,
+  recordCrypto,
+  prefix,
+  cluster,
+}: Omit<Options, 'subscriber'>): Promise<Poll | undefined> =>
+  readPoll(redis, recordCrypto, getKeyPrefix(prefix, cluster))
+
 /** `S` is the type of the watcher's state. Processes that only read events can leave it out. */
 export class EventLog<S extends object = object> {
   readonly #redis: Redis
@@ -116,7 +133,7 @@ export class EventLog<S extends object = object> {
     this.#redis = redis
     this.#recordCrypto = recordCrypto
     this.#trackRecord = recordCrypto.monitor.register('cluster-events', () => this.#readRevision())
-    this.#keyPrefix = `${prefix}:watch:${cluster}`
+    this.#keyPrefix = getKeyPrefix(prefix, cluster)
 
     const listeners = new Map([
       [this.#key('events'), this.#eventListeners],
@@ -271,7 +288,7 @@ export class EventLog<S extends object = object> {
   }
 
   async lastPoll(): Promise<Poll | undefined> {
-    return this.#recordCrypto.unwrap('watch-beat', this.#keyPrefix, await this.#redis.get(this.#key('beat')))
+    return readPoll(this.#redis, this.#recordCrypto, this.#keyPrefix)
   }
 
   /** Milliseconds, wall clock. */

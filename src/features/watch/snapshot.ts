@@ -57,6 +57,8 @@ export interface ClusterSnapshot {
   /** The replication jobs of one node. */
   replication?: { node: string; jobs: readonly ReplicationJob[] }
   ceph?: CephSnapshot
+  /** Oldest first. */
+  storageVerdicts?: readonly StorageVerdict[]
   /** Whether guests answer. It comes with `resources`, from the signal monitor. */
   signals?: SignalReport | undefined
   /** Why Proxmox refused to answer. Absent when nodes answered, or none could be reached. */
@@ -72,6 +74,13 @@ export type ListedGuest = Partial<Guest> & Pick<Guest, 'vmid' | 'kind' | 'node' 
 
 /** A storage on one node, as `/cluster/resources` lists it. */
 export type ListedStorage = Partial<StorageOnNode> & Pick<StorageOnNode, 'storage' | 'node' | 'status'>
+
+/** Whether a node that was asked can use a storage. A loss has been confirmed. */
+export interface StorageVerdict {
+  storage: string
+  node: string
+  isActive: boolean
+}
 
 /** When a snapshot is taken. */
 export type PollTime = Pick<ClusterSnapshot, 'at' | 'watchedMs' | 'gapMs' | 'followsUnwatchedTime'>

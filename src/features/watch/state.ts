@@ -234,6 +234,8 @@ export interface StorageState {
   /** Snapshots in a row that contradict `isAvailable`. */
   contradictions?: number
   isLossReported?: true
+  /** Its node has lost it, and the cluster's list has not caught up, so `available` there means nothing. */
+  isListStale?: true
 }
 
 export interface TaskState {

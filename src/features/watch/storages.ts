@@ -4,12 +4,16 @@
  * Proxmox lists each storage once for each node, so an NFS share can be lost on pve1 and available on pve2. A loss is
  * reported only after several lists in a row. It is not reported while something else explains it: the node is offline
  * or has just started, its status daemon (pvestatd) hangs, or the storage is on a Ceph that is unavailable.
+ *
+ * The list needs five minutes to show a loss, so the verdicts of storage-poller.ts usually come first. After such a verdict
+ * the list counts again only once it has shown the loss too, or the node has the storage back.
  */
 import { isCephType } from '../../cluster/ceph/read.ts'
+import { getStorageKey } from '../../cluster/storage/lost-storages.ts'
 import { isCephUnavailable } from './ceph/compare.ts'
 import { Draft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
-import type { ClusterSnapshot, ListedStorage } from './snapshot.ts'
+import type { ClusterSnapshot, ListedStorage, StorageVerdict } from './snapshot.ts'
 import type { StorageState, WatchState } from './state.ts'
 
 /** Nodes report their storages about every ten seconds, and one report may be late. */
@@ -26,12 +30,18 @@ export function compareStorages(
   collector: EventCollector,
 ): Readonly<Record<string, StorageState>> {
   const storages = new Draft(before.storages)
+  for (const verdict of snapshot.storageVerdicts ?? []) {
+    const name = getStorageKey(verdict)
+    const old = storages.get(name)
+    if (old && hasNodeSettled(before, verdict.node, snapshot)) storages.set(name, applyVerdict(old, verdict, collector))
+  }
+
   const rows = snapshot.resources?.storages
   if (!rows) return storages.value
 
   // A storage that was lost is kept, because a list without it may be incomplete.
   const listedNames = new Set(rows.map(getStorageKey))
-  storages.keepOnly((name) => listedNames.has(name) || before.storages[name]?.isLossReported === true)
+  storages.keepOnly((name) => listedNames.has(name) || storages.get(name)?.isLossReported === true)
 
   const unreportedNodes = findUnreportedNodes(rows)
   for (const row of rows) {
@@ -40,12 +50,12 @@ export function compareStorages(
     const name = getStorageKey(row)
     const isAvailable = row.status === 'available'
     const old = storages.get(name)
-    const node = before.nodes[row.node]
-    const isNodeReady = node?.isOnline && snapshot.watchedMs - node.since >= nodeStartMs
+    const isNodeReady = hasNodeSettled(before, row.node, snapshot)
     // Ceph's own event names the cause and the remedy.
     const isExplainedByCeph = isOnCeph(row) && isCephUnavailable(before)
 
     if (!old) storages.set(name, { isAvailable })
+    else if (old.isListStale) storages.set(name, isAvailable ? old : trustList(old))
     else if (isAvailable) storages.set(name, markAvailable(old, row, collector))
     else if (isNodeReady && !isExplainedByCeph) storages.set(name, markUnavailable(old, row, collector))
   }
@@ -54,7 +64,27 @@ export function compareStorages(
 
 const isOnCeph = ({ type = '' }: ListedStorage): boolean => isCephType({ type })
 
-const getStorageKey = ({ storage, node }: ListedStorage): string => `${storage}/${node}`
+/** Whether the node has been online for long enough to have connected its storages. */
+export function hasNodeSettled({ nodes }: WatchState, name: string, { watchedMs }: ClusterSnapshot): boolean {
+  const node = nodes[name]
+  return node?.isOnline === true && watchedMs - node.since >= nodeStartMs
+}
+
+/** The keys of the lost storages that Proxmox may still list as available. */
+export const listStaleStorages = ({ storages }: WatchState): string[] =>
+  Object.keys(storages).filter((key) => storages[key]!.isListStale)
+
+function applyVerdict(old: StorageState, verdict: StorageVerdict, collector: EventCollector): StorageState {
+  // The next list reports the return, so that one which still says `unknown` cannot report the loss again.
+  if (verdict.isActive) return trustList(old)
+  if (!old.isAvailable) return old
+
+  collector.report('storage.lost', getStorageKey(verdict), { storage: verdict.storage, node: verdict.node })
+  return { isAvailable: false, isLossReported: true, isListStale: true }
+}
+
+const trustList = (old: StorageState): StorageState =>
+  old.isListStale ? { isAvailable: false, isLossReported: true } : old
 
 /** `local` is a folder on the node's own disk. If even that is unknown, pvestatd hangs, which says nothing about any storage. */
 function findUnreportedNodes(rows: readonly ListedStorage[]): Set<string> {

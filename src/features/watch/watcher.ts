@@ -15,6 +15,7 @@ import type { Comparison } from './compare.ts'
 import type { EventLog, Lease, StoredState } from './event-log.ts'
 import type { ClusterSnapshot, PollTime } from './snapshot.ts'
 import type { WatchState } from './state.ts'
+import { listStaleStorages } from './storages.ts'
 import type { UnwatchedPeriod } from './unwatched.ts'
 
 interface WatcherOptions {
@@ -126,7 +127,8 @@ export class Watcher {
       session.stored = next
     }
 
-    const holdsLease = await log.recordPoll(lease, { at: time.at, watchedMs: time.watchedMs, view })
+    const lostStorages = listStaleStorages(state)
+    const holdsLease = await log.recordPoll(lease, { at: time.at, watchedMs: time.watchedMs, view, lostStorages })
     if (!holdsLease) return this.#closeSession()
 
     session.hasPolled = true

@@ -10,6 +10,7 @@ import {
   AppliancesReply,
   type Scan,
   StorageActiveReply,
+  StorageActivityReply,
   StorageConfigReply,
   StorageHistoryReply,
   type StorageState,
@@ -23,6 +24,9 @@ import { type Api, type Client, send, startTask } from './api.ts'
 
 const storageAt = (api: Api, node: string, storage: string) => api.nodes.$(node).storage.$(storage)
 
+/** Hardly any guest has it, so a list of its volumes is short on every storage. */
+const highestVmid = 999_999_999
+
 export const storageReads = ({ api, read }: Client) => ({
   storageConfig: (options?: CallOptions) => read(StorageConfigReply, api(options).storage.$get()),
   storageContents: (node: string, storage: string, content?: string, options?: CallOptions) =>
@@ -35,6 +39,19 @@ export const storageReads = ({ api, read }: Client) => ({
       // The status does not contain the reason, but a list of its contents fails with it.
       await storageApi.content.$get()
       return { active: false }
+    } catch (error) {
+      if (error instanceof PveError && error.status === 500) return { active: false, line: error.text }
+      throw error
+    }
+  },
+  /** The node tries each of its storages now. */
+  storageActivity: (node: string, options?: CallOptions) =>
+    read(StorageActivityReply, api(options).nodes.$(node).storage.$get()),
+  /** Whether the node can list this storage. Unlike its status, that waits for no other storage. */
+  async tryStorage(node: string, storage: string, options?: CallOptions): Promise<StorageState> {
+    try {
+      await storageAt(api(options), node, storage).content.$get({ vmid: highestVmid })
+      return { active: true }
     } catch (error) {
       if (error instanceof PveError && error.status === 500) return { active: false, line: error.text }
       throw error

@@ -84,6 +84,11 @@ export const StorageActiveReply: z.ZodType<StorageState> = z
   .object({ active: Flag, total: Num.default(0), avail: Num.default(0) })
   .transform(({ active, total, avail }) => (total > 0 ? { active, total, free: avail } : { active }))
 
+/** The storages that are enabled on a node. It lists the others too, as inactive. */
+export const StorageActivityReply: z.ZodType<{ storage: string; active: boolean }[]> = z
+  .array(z.object({ storage: z.string(), enabled: Flag, active: Flag }))
+  .transform((rows) => rows.filter(({ enabled }) => enabled).map(({ storage, active }) => ({ storage, active })))
+
 /** A volume group of LVM as one node sees it, with its disks and their bytes. */
 export type VolumeGroup = z.output<typeof VolumeGroupsReply>[number]
 const Leaf = z.object({ name: z.string(), size: Num.default(0) })

@@ -19,7 +19,7 @@ import { type ScheduleActions, ScheduleManager } from '../../../features/drills/
 import type { ScheduleStore } from '../../../features/drills/schedules/schedule-store.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
 import type { Incidents } from '../../../features/incidents/incidents.ts'
-import { openQuorumCheckedReaders } from '../../clusters.ts'
+import { addLostStorages, openQuorumCheckedReaders } from '../../clusters.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 import { openServiceLocator } from '../doctor/doctor.ts'
 import { openIncidents } from '../incidents/incidents.ts'
@@ -73,7 +73,7 @@ function openScheduledDrills(
   runtime: Runtime,
   { config, environment, drills, jobs, incidents, now }: Parts & { incidents: Incidents; now(): number },
 ): Pick<ScheduleActions, 'checkConditions' | 'start'> {
-  const views = openQuorumCheckedReaders(runtime)
+  const views = addLostStorages(runtime, openQuorumCheckedReaders(runtime))
   const factSources = { jobs, incidents, doctor: openServiceLocator(environment) }
   return openScheduledRuns(runtime, { kind: drillScheduleKind, config, jobs, views, now, planRun })
 

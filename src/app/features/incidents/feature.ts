@@ -4,9 +4,11 @@
  *
  * Workers open and update incidents. The bot takes the clicks on their cards, and follows the conversations below them.
  */
+
 import { incidentClicks } from '../../../features/incidents/cards/incident-clicks.ts'
 import type { Incidents } from '../../../features/incidents/incidents.ts'
 import type { Alerts } from '../../../orders/alerts.ts'
+import { addLostStorages } from '../../clusters.ts'
 import { strings } from '../../runtime.ts'
 import type { Feature } from '../types.ts'
 import { openAlerts } from './alerts.ts'
@@ -33,7 +35,10 @@ export const incidentsFeature = {
   },
 
   startInWorker({ runtime, environment, readers, lab, restMs }) {
-    const updaters = startIncidentUpdaters(runtime, readers, lab, { labControl: environment.labControl, restMs })
+    const updaters = startIncidentUpdaters(runtime, addLostStorages(runtime, readers), lab, {
+      labControl: environment.labControl,
+      restMs,
+    })
     const verdictPosters = startVerdictPosters(runtime, readers, lab)
 
     return {

@@ -18,7 +18,7 @@ import type { ScheduleStore } from '../../../features/drills/schedules/schedule-
 import { isCovered, sortByLongestUntested } from '../../../features/restore-tests/history.ts'
 import { type TestSchedule, testScheduleKind } from '../../../features/restore-tests/restore-tests.ts'
 import { restoreTestTexts } from '../../../features/restore-tests/texts.ts'
-import { openQuorumCheckedReaders } from '../../clusters.ts'
+import { addLostStorages, openQuorumCheckedReaders } from '../../clusters.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 import { openScheduledRuns, openScheduleStore, type PlannedRun } from '../drills/scheduled-runs.ts'
 import type { WorkerContext } from '../types.ts'
@@ -31,7 +31,7 @@ export const openTestSchedules = (runtime: Runtime): ScheduleStore<TestSchedule>
   openScheduleStore(runtime, testScheduleKind)
 
 export function startTestSchedules({ runtime, config, jobs, services }: WorkerContext): ScheduleManager<TestSchedule> {
-  const views = openQuorumCheckedReaders(runtime)
+  const views = addLostStorages(runtime, openQuorumCheckedReaders(runtime))
   const now = Date.now
   const runs = openScheduledRuns(runtime, { kind: testScheduleKind, config, jobs, views, now, planRun })
 

@@ -13,7 +13,7 @@ import type { ProxmoxPort } from '../../../core/ports.ts'
 import { isConsoleTask } from '../../../proxmox/calls/recent-tasks.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Guest, GuestConfig, HaEntry, HaResource, ManagerStatus, Task } from '../../../proxmox/port.ts'
-import { type CephReading, isOnOwnCeph, readCeph } from '../../ceph/read.ts'
+import { type CephReading, isCephType, isOnOwnCeph, readCeph } from '../../ceph/read.ts'
 import { parseNics } from '../../guests/config/nics.ts'
 import { parseConfig } from '../../guests/config/parse.ts'
 import type { HaSnapshot } from '../../guests/ha-state.ts'
@@ -103,6 +103,8 @@ interface ReadOptions {
 
 /** The whole answer is due within 3 s, so the guest's node gets less than that. */
 const nodeTimeoutMs = 2000
+/** A node needs 10 to 12 s to say that an NFS server is dead, and a command has 20 s. */
+const storageTimeoutMs = 15_000
 const maxActiveTasks = 1000
 
 /** Adds what the guest's node, the storages and the task list report to the HA state of the cluster. */
@@ -215,16 +217,47 @@ async function readDependencies(
   signal: AbortSignal,
 ): Promise<Partial<WhyFacts>> {
   const { disks } = parseConfig(config)
-  const lost = findUnreachableDisks(snapshot, guest.node, disks)
-  const startFacts = await observe(readStartFacts(proxmox, [config], signal))
-  if (!startFacts.isKnown) return { lost, unread: startFacts.reason }
+  const [diskFacts, startFacts] = await Promise.all([
+    readLostDisks(proxmox, snapshot, guest, disks, signal),
+    observe(readStartFacts(proxmox, [config], signal)),
+  ])
+  if (!startFacts.isKnown) return { ...diskFacts, unread: startFacts.reason }
 
   const nodeNames = snapshot.nodes.map(({ name }) => name)
   const startBlockers = findStartBlockers(guest, config, startFacts.value, nodeNames)
   const usesCeph = startFacts.value.storages.some(
     (row) => isOnOwnCeph(row) && disks.some(({ storage }) => storage === row.storage),
   )
-  return usesCeph ? { lost, startBlockers, ceph: await readCeph(proxmox, { signal }) } : { lost, startBlockers }
+  return usesCeph
+    ? { ...diskFacts, startBlockers, ceph: await readCeph(proxmox, { signal }) }
+    : { ...diskFacts, startBlockers }
+}
+
+/** The cluster's list calls a dead network storage available for five minutes, so the node is asked. Ceph is read apart. */
+async function readLostDisks(
+  proxmox: ProxmoxPort,
+  snapshot: HaSnapshot,
+  guest: Guest,
+  disks: readonly Disk[],
+  signal: AbortSignal,
+): Promise<Pick<WhyFacts, 'lost' | 'unread'>> {
+  const lost = findUnreachableDisks(snapshot, guest.node, disks)
+  if (lost.length > 0 || guest.status === 'stopped') return { lost }
+
+  const facts: Pick<WhyFacts, 'lost' | 'unread'> = { lost }
+  const readings = snapshot.storages
+    .filter((row) => row.node === guest.node && row.shared && !isCephType(row))
+    .filter((row) => disks.some(({ storage }) => storage === row.storage))
+    .map(async ({ node, storage }) => ({
+      storage,
+      state: await observe(proxmox.tryStorage(node, storage, { signal, timeoutMs: storageTimeoutMs })),
+    }))
+
+  for (const { storage, state } of await Promise.all(readings)) {
+    if (!state.isKnown) facts.unread = state.reason
+    else if (!state.value.active) lost.push(...disks.filter((disk) => disk.storage === storage))
+  }
+  return facts
 }
 
 export const isPauseTask = ({ type }: Pick<Task, 'type'>): boolean => type === 'qmpause' || type === 'qmsuspend'

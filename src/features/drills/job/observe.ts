@@ -76,6 +76,7 @@ export class ClusterObserver {
   #ownSnapshot: { snapshot: WatcherSnapshot; at: number } | undefined
   #askedAt = Number.NEGATIVE_INFINITY
   #nextGuest = 0
+  #isAskingStorage = false
 
   constructor(context: DrillContext, guests: readonly WatchedGuest[]) {
     this.#context = context
@@ -218,12 +219,22 @@ export class ClusterObserver {
     return this.clock.now(at) - uptime
   }
 
+  /** A node takes 10 s or more to give up on a dead storage. The snapshots go on meanwhile. */
   async #askStorage(view: WatcherSnapshot): Promise<void> {
+    if (this.#isAskingStorage) return
+    await this.#updateSimulatedClock(view)
+
+    this.#isAskingStorage = true
+    void bestEffort(this.#readStorage(), 'it is asked again, and only an answer counts').then(() => {
+      this.#isAskingStorage = false
+    })
+  }
+
+  async #readStorage(): Promise<void> {
     const { payload, proxmox } = this.#context
     const { node, storage = '' } = payload
-    await this.#updateSimulatedClock(view)
     const at = this.clock.now()
-    const { active } = await proxmox.storageState(node, storage, this.#requestOptions())
+    const { active } = await proxmox.storageState(node, storage, { avoid: [node] })
     this.#storage = { active, at }
   }
 

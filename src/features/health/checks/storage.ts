@@ -48,14 +48,20 @@ export const storage: Check = {
   id: 'storage',
   title: { en: 'Storage', es: 'Almacenamiento' },
   kinds: [full, metadataFull, fullSoon, filling, nearlyFull, metadataNearlyFull],
-  checkCluster(context) {
+  async checkCluster(context) {
     // A shared storage is listed once per node. Check it once, if possible on a node where it is available.
     const byName = new Map<string, StorageOnNode>()
-    for (const entry of context.resources.storages) {
-      if (!entry.shared || !context.onlineNodes.includes(entry.node)) continue
+    const entries = context.resources.storages.filter(
+      ({ shared, node }) => shared && context.onlineNodes.includes(node),
+    )
+    for (const entry of entries) {
       if (byName.get(entry.storage)?.status !== 'available') byName.set(entry.storage, entry)
     }
-    return checkStorages(context, [...byName.values()])
+
+    const lostOnSomeNodes = entries
+      .filter(({ storage, status }) => status !== 'available' && byName.get(storage)?.status === 'available')
+      .map(({ storage, node }) => unknown('no-answer', `${storage}/${node}`))
+    return [...(await checkStorages(context, [...byName.values()])), ...lostOnSomeNodes]
   },
   async checkNode(context, node) {
     const local = context.resources.storages.filter((entry) => !entry.shared && entry.node === node)

@@ -1,0 +1,29 @@
+/**
+ * Passes on what the watcher has learned about dead storages to whoever reads the cluster's list, in any process.
+ *
+ * Asking the nodes again would cost each command 10 seconds or more, just when a storage is dead.
+ */
+import { markLostStorages, staleStorageMs } from '../../cluster/storage/lost-storages.ts'
+import { bestEffort } from '../../core/observed.ts'
+import type { Proxmox } from '../../proxmox/port.ts'
+import type { Poll } from './event-log.ts'
+
+/** The watcher itself must not use this client: it has to see when Proxmox's own list has caught up. */
+export function withLostStorages(
+  proxmox: Proxmox,
+  readPoll: () => Promise<Poll | undefined>,
+  now: () => number,
+): Proxmox {
+  return {
+    ...proxmox,
+    async resources(options) {
+      const [resources, poll] = await Promise.all([
+        proxmox.resources(options),
+        bestEffort(readPoll(), "no watcher runs without Redis, and the list is then Proxmox's own"),
+      ])
+
+      const isNewerThanList = poll !== undefined && now() - poll.at < staleStorageMs
+      return isNewerThanList ? markLostStorages(resources, poll.lostStorages ?? []) : resources
+    },
+  }
+}
