@@ -31,7 +31,7 @@ import type { CallOptions } from './http/call-options.ts'
 import type { Auth } from './http/credentials.ts'
 import { Endpoints, endpointOrigin } from './http/endpoints.ts'
 import { Engine } from './http/engine.ts'
-import { HeavyReads, type Sharing } from './http/heavy-reads.ts'
+import type { Sharing } from './http/heavy-reads.ts'
 import type { KnownNodes } from './http/known-nodes.ts'
 import type { TlsTrust } from './http/tls.ts'
 import { MissingStatistics } from './missing-statistics.ts'
@@ -140,7 +140,6 @@ function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Clien
   const engine = new Engine({
     cluster: options.cluster,
     endpoints,
-    heavyReads: options.nodes?.heavyReads ?? new HeavyReads(),
     sharing,
     auth: options.auth,
     tls: options.tls ?? {},

@@ -39,7 +39,7 @@ async function countRequests(prepare: (cluster: SimCluster) => void): Promise<nu
     prepare(sim.cluster)
     let requestCount = 0
     sim.cluster.intercept = ({ path }, carryOut) => {
-      if (/\/ceph\/|\/storage/.test(path)) requestCount++
+      if (/\/ceph\/|\/rrddata$/.test(path)) requestCount++
       return carryOut()
     }
     const poller = new ClusterPoller({ proxmox, onError: console.error })

@@ -18,6 +18,8 @@ const countedSeconds = 60
 
 /** What the watcher reads in its polls, however many guests there are. */
 const pollPath = /^\/cluster\/(?:ha\/status\/\w+|status|resources|tasks|config\/(?:qdevice|nodes))$|\/replication$/
+/** The watcher asks each node about its storages, beside its polls. */
+const storagePath = /^\/nodes\/\w+\/storage$/
 const signalPath = /\/agent\/info$/
 
 /** The first round through all agents takes hours, so the worker starts with what it would have saved after it. */
@@ -81,7 +83,8 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   await delay(countedSeconds * 1000)
   const toRate = (counted: readonly string[]): number => round(counted.length / countedSeconds)
   const polls = toRate(paths.filter((path) => pollPath.test(path)))
-  const checks = toRate(paths.filter((path) => !pollPath.test(path)))
+  const storages = toRate(paths.filter((path) => storagePath.test(path)))
+  const checks = toRate(paths.filter((path) => !pollPath.test(path) && !storagePath.test(path)))
   const agents = toRate(paths.filter((path) => signalPath.test(path)))
   const all = toRate(paths)
 
@@ -94,10 +97,10 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   return [
     {
       name: 'signals-requests',
-      what: `requests of a worker during ${countedSeconds} s, ${size}; the checks are all but the watcher's polls`,
+      what: `requests of a worker during ${countedSeconds} s, ${size}; the checks are all but the watcher's polls and storage reads`,
       unit: 'requests a second',
       samples: 1,
-      measured: { checks, agents, polls, all },
+      measured: { checks, agents, polls, storages, all },
       target: 'checks < 2, and `health` says what they cover',
       holds: agents > 0 && checks < 2 && message.text?.includes('By guest agent') === true,
       details: { coverage: message.text },

@@ -31,6 +31,9 @@ const target = { answerSeconds: 2, requestsPerPoll: 4, requestsPerSecond: 2, mem
 const pollPaths =
   /^\/cluster\/(?:status|ha\/status\/\w+|resources|tasks|config\/(?:qdevice|nodes))$|^\/nodes\/\w+\/replication$/
 
+/** The watcher asks each node about its storages, beside its polls. */
+const storagePath = /^\/nodes\/\w+\/storage$/
+
 /** Returns the requests that reach the cluster while `work` runs. */
 type RecordRequests = (work: () => Promise<unknown>) => Promise<Seen[]>
 
@@ -191,13 +194,14 @@ function describePolls(quiet: readonly Seen[], dying: readonly Seen[]): Figure {
 function describeBackground(requests: readonly Seen[]): Figure {
   // The checks read replication too, so only the watcher's share of these requests is left out.
   const others = requests.filter((request) => !isOfPoll(request) || request.path.endsWith('/replication'))
-  const rate = round((others.length - backgroundMs / replicationIntervalMs) / (backgroundMs / 1000))
+  const storageCount = others.filter(({ path }) => storagePath.test(path)).length
+  const rate = round((others.length - storageCount - backgroundMs / replicationIntervalMs) / (backgroundMs / 1000))
   return {
     name: 'on-call-background',
-    what: `all requests of the bot and the worker besides the watcher's polls, during a round of checks of ${size}`,
+    what: `all requests of the bot and the worker besides the watcher's polls and storage reads, during a round of checks of ${size}`,
     unit: 'requests a second',
     samples: 1,
-    measured: { rate },
+    measured: { rate, 'storage reads': round(storageCount / (backgroundMs / 1000)) },
     target: `< ${target.requestsPerSecond}`,
     holds: rate > 0 && rate < target.requestsPerSecond,
     details: countPaths(others),

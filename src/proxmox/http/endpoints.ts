@@ -11,6 +11,7 @@
 import { isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { CallOptions } from './call-options.ts'
+import type { HeavyReads } from './heavy-reads.ts'
 import { type KnownNode, KnownNodes } from './known-nodes.ts'
 
 /** Which endpoint to ask first, and which last. */
@@ -69,6 +70,10 @@ export class Endpoints {
     this.#preferredNode = options.prefer
     this.#pauseMs = options.pauseMs ?? 10_000
     this.#nodes = options.nodes ?? new KnownNodes()
+  }
+
+  get heavyReads(): HeavyReads {
+    return this.#nodes.heavyReads
   }
 
   /** All origins, the configured ones first. */

@@ -23,7 +23,7 @@ import type { CallOptions } from './call-options.ts'
 import { type Auth, type Credentials, createCredentials, removeSecrets, type Session } from './credentials.ts'
 import { type Deadline, startDeadline } from './deadline.ts'
 import type { Endpoints, Preference } from './endpoints.ts'
-import type { HeavyReads, Sharing } from './heavy-reads.ts'
+import type { Sharing } from './heavy-reads.ts'
 import { encodeParams } from './params.ts'
 import { escapePath } from './paths.ts'
 import { findSlowCall } from './time-limits.ts'
@@ -33,7 +33,6 @@ import { createTransport, type OutgoingRequest, type Transport } from './transpo
 export interface EngineOptions {
   cluster: string
   endpoints: Endpoints
-  heavyReads: HeavyReads
   /** Replaces the sharing that time-limits.ts gives each heavy read. */
   sharing?: Sharing | undefined
   auth: Auth
@@ -107,7 +106,8 @@ export class Engine {
     sharing: Sharing,
     { signal, timeoutMs, ...preference }: RequestOptions,
   ): Promise<Reply> {
-    const { cluster, endpoints, heavyReads } = this.#options
+    const { cluster, endpoints } = this.#options
+    const { heavyReads } = endpoints
     const { call, url, form } = encodedCall
     const [, , node = ''] = call.path.split('/')
     const send = (): Promise<Reply> => this.#sendWithin(Math.max(limitMs, timeoutMs ?? 0), encodedCall, preference)

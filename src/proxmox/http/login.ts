@@ -96,13 +96,16 @@ async function requestTicket(
 
 async function sendWithoutSession(
   { endpoint, tls }: TrustedNode,
-  request: Omit<OutgoingRequest, 'url' | 'isSlow'>,
+  request: Omit<OutgoingRequest, 'url' | 'isSlow' | 'isHeavy'>,
 ): Promise<HttpResponse> {
   const endpoints = new Endpoints([endpoint], steadyNow)
   const transport = createTransport({ cluster: endpoint, endpoints, tls, connectTimeoutMs: loginTimeoutMs })
   const deadline = startDeadline(loginTimeoutMs)
   try {
-    return await transport.send({ ...request, url: `/api2/json${request.path}`, isSlow: false }, deadline)
+    return await transport.send(
+      { ...request, url: `/api2/json${request.path}`, isSlow: false, isHeavy: false },
+      deadline,
+    )
   } finally {
     deadline.end()
     await transport.close()

@@ -438,3 +438,20 @@ test.each([
 ])('a brief at "%s" has the pattern %s', (text, pattern) => {
   expect(parseBriefTime(text)).toBe(pattern)
 })
+
+test('services that take 10 s are checked, with one request to each node for three people', async () => {
+  const { sim, health, kinds } = await open()
+  const paths: string[] = []
+  sim.intercept = ({ path }, carryOut) => {
+    if (path.endsWith('/services')) paths.push(path)
+    return carryOut()
+  }
+  sim.clock.setSpeed(1)
+  for (const node of sim.nodes) node.serviceListSeconds = 10
+  sim.nodes[1]!.services.set('pvescheduler', 'stopped')
+
+  const cards = await Promise.all([health(), health(), health()])
+  for (const card of cards) expect(linesOf(card)).toEqual([expect.stringContaining('pvescheduler is not running')])
+  expect(await kinds()).toEqual(['scheduler-stopped'])
+  expect(paths).toHaveLength(3)
+})

@@ -3,8 +3,10 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { Caller } from '../../simulator/calls.ts'
+import { nasOf } from '../health/healthy-cluster.ts'
 
 test('after a loss of quorum the card in the chat offers the way out, and its Start button ends the incident', async () => {
   const installation = await TestInstallation.start({ seed: 5, speed: 0 })
@@ -52,4 +54,35 @@ test('after a loss of quorum the card in the chat offers the way out, and its St
   await chat.click('operator', id, 'run.vm.start.101')
   await cardWith('the end', ({ state }) => state === 'ok')
   expect([...cluster.nodes[0]!.processes.keys()].sort()).toEqual([100, 101])
+})
+
+test('the commands name a dead NAS that Proxmox still lists as available', async () => {
+  const installation = await TestInstallation.start({ seed: 5, speed: 0 })
+  onTestFinished(() => installation.close())
+  const { cluster, endpoints, readToken, token } = installation.sim
+  cluster.nodes[1]!.config.storages.get('NASAccess')!.content.push('images')
+  await new Caller(installation.sim).begin('POST', '/nodes/pve2/qemu', { vmid: 100, scsi0: 'NASAccess:1', start: 1 })
+  await cluster.clock.advance(60)
+  setStorageNetwork(cluster, nasOf(cluster), 'cut', 'pve2')
+  cluster.nodes[1]!.storageSeconds = { NASAccess: 0 }
+
+  const tls = { ca: `${installation.folder}/ca.pem` }
+  const settings = {
+    clusters: [{ name: 'main', endpoints, tokens: { read: readToken, act: token }, tls, poll: '1s' }],
+    channels: [{ cluster: 'main', post: ['web:ops'] }],
+  }
+  const chat = await installation.both(await installation.environment('nas', settings))
+  await chat.card(({ event }) => event?.kind === 'storage.lost', 'the incident', 'ops', 120_000)
+
+  const expectedByLine = {
+    status: 'NASAccess (pve2)',
+    down: 'NASAccess cannot be read on pve2',
+    'why 100': 'cannot reach its disk',
+    health: 'NASAccess/pve2',
+    'storage list': 'pve2 (unknown)',
+    recap: 'NASAccess',
+  }
+  for (const [line, expected] of Object.entries(expectedByLine)) {
+    expect.soft(JSON.stringify(await chat.ask('admin', line)), line).toContain(expected)
+  }
 })

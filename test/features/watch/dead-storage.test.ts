@@ -1,0 +1,146 @@
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { findOutages } from '../../../src/app/check/outages.ts'
+import { readCluster } from '../../../src/app/check/read-cluster.ts'
+import { PveFault } from '../../../src/simulator/base/fault.ts'
+import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
+import type { SimCluster } from '../../../src/simulator/model/model.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { TestRedis } from '../../fixtures/test-redis.ts'
+import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
+import { Caller } from '../../simulator/calls.ts'
+import { until } from '../../until.ts'
+import { nasOf } from '../health/healthy-cluster.ts'
+
+let testRedis: TestRedis
+beforeAll(async () => {
+  testRedis = await TestRedis.start()
+})
+afterAll(() => testRedis.close())
+
+/** Stories that only wait poll this seldom, to save time. */
+const pollSeconds = 5
+
+async function watch(): Promise<{ cluster: WatchedCluster; sim: SimCluster }> {
+  const cluster = await WatchedCluster.start(testRedis)
+  await cluster.pass(30, pollSeconds)
+  return { cluster, sim: cluster.lab.sim.cluster }
+}
+
+async function listStorageEvents(cluster: WatchedCluster): Promise<string[]> {
+  const events = (await cluster.events()).filter(({ kind }) => kind.startsWith('storage.'))
+  return events.map(({ kind, storage, node }) => `${kind} ${storage} ${node}`).sort()
+}
+
+test.each([
+  { node: undefined, lostBy: ['pve1', 'pve2', 'pve3'], laterSeconds: 240 },
+  { node: 'pve2', lostBy: ['pve2'], laterSeconds: 0 },
+])(
+  'a NAS that $lostBy lose is one incident within two minutes, until it is back',
+  async ({ node, lostBy, laterSeconds }) => {
+    const { cluster, sim } = await watch()
+    const losses = lostBy.map((name) => `storage.lost NASAccess ${name}`)
+    setStorageNetwork(sim, nasOf(sim), 'cut', node)
+    await cluster.pass(120, pollSeconds)
+    expect(await listStorageEvents(cluster)).toEqual(losses)
+
+    await cluster.pass(laterSeconds, pollSeconds)
+    expect(await listStorageEvents(cluster)).toEqual(losses)
+
+    setStorageNetwork(sim, nasOf(sim), 'up')
+    await cluster.pass(90, pollSeconds)
+    expect(await listStorageEvents(cluster)).toEqual([
+      ...lostBy.map((name) => `storage.back NASAccess ${name}`),
+      ...losses,
+    ])
+    expect((await cluster.only()).state).toBe('resolved')
+  },
+)
+
+test('a storage that hangs is reported within two minutes, and leaves its node a worker', async () => {
+  const { cluster, sim } = await watch()
+  const unanswered: string[] = []
+  sim.intercept = ({ path }, carryOut) =>
+    carryOut().catch((error: unknown) => {
+      if (path.includes('/storage')) unanswered.push(path)
+      throw error
+    })
+  sim.nodes[1]!.storageSeconds = { NASAccess: Infinity }
+
+  await cluster.pass(120)
+  expect(await listStorageEvents(cluster)).toEqual(['storage.lost NASAccess pve2'])
+  await cluster.pass(100, pollSeconds)
+  expect(unanswered).toEqual(['/nodes/pve2/storage', '/nodes/pve2/storage/NASAccess/content'])
+
+  sim.nodes[1]!.storageSeconds = {}
+  nasOf(sim).baseUsed += 4096
+  await cluster.pass(40, pollSeconds)
+  expect(await listStorageEvents(cluster)).toContain('storage.back NASAccess pve2')
+})
+
+test('slow storages and a node that restarts are no loss, and a node gets one request at a time', async () => {
+  const { cluster, sim } = await watch()
+  let openCount = 0
+  let maxOpenCount = 0
+  sim.intercept = ({ path }, carryOut) => {
+    if (!path.startsWith('/nodes/pve2/storage')) return carryOut()
+    maxOpenCount = Math.max(maxOpenCount, ++openCount)
+    return carryOut().finally(() => openCount--)
+  }
+  sim.nodes[1]!.storageSeconds = { NASAccess: 25, Storage: 25 }
+
+  cluster.cutPower('pve3')
+  await cluster.pass(60, pollSeconds)
+  cluster.powerOn('pve3')
+  await cluster.pass(140, pollSeconds)
+  expect(await listStorageEvents(cluster)).toEqual([])
+  expect(maxOpenCount).toBe(1)
+})
+
+/** No watcher runs here, and the clock stands still, so the list stays stale. */
+async function cutUnderGuest(): Promise<CommandHarness> {
+  const harness = await CommandHarness.open()
+  onTestFinished(() => harness.close())
+  const sim = harness.sim.cluster
+  const lab = new Caller(harness.sim)
+  sim.nodes[1]!.config.storages.get('NASAccess')!.content.push('images')
+  await lab.begin('POST', '/nodes/pve2/qemu', { vmid: 200, name: 'nfs1', scsi0: 'NASAccess:1', start: 1 })
+  await until(() => sim.nodes[1]!.processes.has(200), 'the start of nfs1')
+  sim.clock.setSpeed(0)
+  await sim.clock.advance(30)
+
+  setStorageNetwork(sim, nasOf(sim), 'cut', 'pve2')
+  sim.nodes[1]!.storageSeconds = { NASAccess: 0 }
+  return harness
+}
+
+test("Proxmox's list keeps the figures of a dead storage for five minutes", async () => {
+  const { reader, sim } = await cutUnderGuest()
+  const readRows = async () => (await reader.resources()).storages.filter(({ storage }) => storage === 'NASAccess')
+
+  await sim.cluster.clock.advance(299)
+  const [reachable, lost] = await readRows()
+  expect(lost).toEqual({ ...reachable, node: 'pve2', status: 'available' })
+  await sim.cluster.clock.advance(2)
+  expect((await readRows()).map(({ status }) => status)).toEqual(['available', 'unknown', 'available'])
+})
+
+test('`why`, `storage show` and `quorum check` ask the node instead of believing the list', async () => {
+  const harness = await cutUnderGuest()
+
+  expect(await harness.say('why nfs1')).toMatchObject({
+    state: 'failed',
+    title: 'VM 200 (nfs1) cannot reach its disk on pve2',
+  })
+  expect(JSON.stringify(await harness.say('storage show NASAccess'))).toContain('is not online')
+  expect(findOutages(await readCluster(harness.reader, () => {}), 'en')).toMatchObject([{ subject: 'NASAccess/pve2' }])
+})
+
+test('`why` warns if the node gives no answer about the storage', async () => {
+  const harness = await cutUnderGuest()
+  harness.sim.cluster.intercept = ({ path }, carryOut) =>
+    path.endsWith('/content') ? Promise.reject(new PveFault(596, 'Connection timed out', { bare: true })) : carryOut()
+
+  const card = await harness.say('why nfs1')
+  expect(JSON.stringify(card)).toContain('no usable answer')
+  expect(card.state).toBe('warning')
+})

@@ -1,0 +1,85 @@
+import { expect, onTestFinished, test } from 'vitest'
+import { createProxmox } from '../../../src/proxmox/client.ts'
+import { PveFault } from '../../../src/simulator/base/fault.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { until } from '../../until.ts'
+import { createAuthority, deadAddress } from '../server.ts'
+
+/** Opens a cluster that notes the matching requests, and answers them only after `release`. */
+async function holdRequests(pattern: RegExp) {
+  const harness = await CommandHarness.open({ speed: 0 })
+  onTestFinished(() => harness.close())
+  const paths: string[] = []
+  let release = (): void => {}
+  const released = new Promise<void>((resolve) => {
+    release = resolve
+  })
+
+  harness.sim.cluster.intercept = async ({ path }, carryOut) => {
+    if (pattern.test(path)) {
+      paths.push(path)
+      await released
+    }
+    return carryOut()
+  }
+  return { harness, paths, release }
+}
+
+test('a slow read whose caller gave up goes to no other node, and answers the next caller', async () => {
+  const { harness, paths, release } = await holdRequests(/services$/)
+  await expect(harness.reader.serviceStates('pve2', { timeoutMs: 50 })).rejects.toMatchObject({ code: 'proxmox-slow' })
+
+  const second = harness.reader.serviceStates('pve2')
+  release()
+  expect(await second).toContainEqual({ name: 'pvescheduler', state: 'running' })
+  expect(paths).toHaveLength(1)
+})
+
+test('a node gets two slow reads at once, and none whose caller left before its turn', async () => {
+  const { harness, paths, release } = await holdRequests(/pve2\/(?:services|disks|apt)/)
+  const { reader, proxmox } = harness
+  const reads = [reader.serviceStates('pve2'), proxmox.diskHealth('pve2'), reader.zfsPools('pve2')]
+  await expect(proxmox.updates('pve2', { timeoutMs: 20 })).rejects.toMatchObject({ code: 'proxmox-slow' })
+  await until(() => paths.length >= 2, 'two reads')
+  await Promise.all([reader.nodeTime('pve2'), reader.serviceStates('pve3')])
+  expect(paths).toHaveLength(2)
+
+  release()
+  await Promise.all(reads)
+  expect(paths.slice(2)).toEqual(['/nodes/pve2/disks/zfs'])
+})
+
+test('jobs share no list of disks that was requested before they asked', async () => {
+  const { harness, paths, release } = await holdRequests(/disks/)
+  const reads = Array.from({ length: 5 }, () => harness.proxmox.diskHealth('pve2'))
+  release()
+  await Promise.all(reads)
+  expect(paths).toHaveLength(2)
+})
+
+test('a slow read passes a dead endpoint', async () => {
+  const { harness, paths, release } = await holdRequests(/services$/)
+  const { endpoints, readToken: token, ca } = harness.sim
+  const client = createProxmox({
+    cluster: 'main',
+    endpoints: [await deadAddress(await createAuthority()), ...endpoints],
+    auth: { token },
+    tls: { ca },
+  })
+  onTestFinished(() => client.close())
+
+  release()
+  await client.serviceStates('pve2')
+  expect(paths).toHaveLength(1)
+})
+
+test('a slow read is not repeated when a reverse proxy stops waiting for it', async () => {
+  const { harness, paths } = await holdRequests(/services$/)
+  harness.sim.cluster.intercept = async ({ path }) => {
+    paths.push(path)
+    throw new PveFault(504, 'Gateway Timeout', { bare: true })
+  }
+
+  await expect(harness.reader.serviceStates('pve2')).rejects.toMatchObject({ code: 'proxmox-slow' })
+  expect(paths).toHaveLength(1)
+})
