@@ -176,7 +176,7 @@ async function catchTimeout<T>(request: Promise<T>): Promise<T | 'timed-out'> {
   try {
     return await request
   } catch (error) {
-    if (error instanceof PveError && error.status === 596 && /timed out/.test(error.reason)) return 'timed-out'
+    if (error instanceof PveError && error.hasProxyTimedOut) return 'timed-out'
     if (error instanceof Unreachable && error.attempts.at(-1)?.timedOut) return 'timed-out'
     throw error
   }

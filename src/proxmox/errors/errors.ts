@@ -74,6 +74,11 @@ export class PveError extends CallFailed implements Refusal {
     return this.status >= 595 && this.status <= 599
   }
 
+  /** pveproxy has stopped waiting for the worker that has the call. That worker goes on. */
+  get hasProxyTimedOut(): boolean {
+    return this.status === 596 && this.reason.includes('timed out')
+  }
+
   /** What `observe` makes of this error. */
   get reading(): Unobserved {
     if (this.nodeUnreachable) return unobserved('no-answer')

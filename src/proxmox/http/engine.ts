@@ -222,7 +222,7 @@ interface EncodedCall extends Pick<OutgoingRequest, 'isSlow' | 'isHeavy' | 'repe
 
 /** For a moment after a join, other nodes do not trust the certificate of the new one: 596, and nothing was forwarded. */
 const wasNotForwarded = (error: unknown): boolean =>
-  error instanceof PveError && error.status === 596 && !error.mayHaveTakenEffect
+  error instanceof PveError && error.status === 596 && !error.mayHaveTakenEffect && !error.hasProxyTimedOut
 
 function buildRequest(
   { call, url, form, isSlow, isHeavy, repeatable }: EncodedCall,

@@ -73,13 +73,13 @@ test('a slow read passes a dead endpoint', async () => {
   expect(paths).toHaveLength(1)
 })
 
-test('a slow read is not repeated when a reverse proxy stops waiting for it', async () => {
+test.each([504, 596])('a slow read is not repeated when a proxy stops waiting for it with %i', async (status) => {
   const { harness, paths } = await holdRequests(/services$/)
   harness.sim.cluster.intercept = async ({ path }) => {
     paths.push(path)
-    throw new PveFault(504, 'Gateway Timeout', { bare: true })
+    throw new PveFault(status, 'Connection timed out', { bare: true })
   }
 
-  await expect(harness.reader.serviceStates('pve2')).rejects.toMatchObject({ code: 'proxmox-slow' })
+  await expect(harness.reader.serviceStates('pve2')).rejects.toThrow(String(status))
   expect(paths).toHaveLength(1)
 })
