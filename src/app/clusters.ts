@@ -14,8 +14,6 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { hostOf, isLoopback } from '../config/address.ts'
 import type { Config } from '../config.ts'
 import { steadyNow } from '../core/time.ts'
-import { readLastPoll } from '../features/watch/event-log.ts'
-import { withLostStorages } from '../features/watch/with-lost-storages.ts'
 import { withSharedResources } from '../proxmox/cache.ts'
 import { createProxmox, createProxmoxWriter, type ProxmoxOptions } from '../proxmox/client.ts'
 import { createClusters } from '../proxmox/clusters.ts'
@@ -104,13 +102,6 @@ function joinNames(nodes: readonly { name: string }[]): string {
  * itself.
  */
 export const openReaders = (settings: Settings) => openClients(settings, 'read', createProxmox)
-
-/** The same readers, whose lists show a storage as unknown as soon as the watcher has found it dead. */
-export function addLostStorages({ requestRedis: redis, prefix, recordCrypto }: Runtime, readers: Clusters): Clusters {
-  const correct = (cluster: string): Proxmox =>
-    withLostStorages(readers.get(cluster), () => readLastPoll({ redis, prefix, recordCrypto, cluster }), Date.now)
-  return createClusters(readers.names.map(correct))
-}
 
 /** For workers: reads and changes with the acting token. */
 export const openWriters = (settings: Settings) => openClients(settings, 'act', createProxmoxWriter)

@@ -34,14 +34,20 @@ import type { Host } from '../classroom/installation.ts'
 import { loadConfiguredLessons } from '../classroom/load-lessons.ts'
 import type { Registry } from '../classroom/registry.ts'
 import { openRouter } from '../classroom/router.ts'
-import { addLostStorages, keepNodesKnown, openQuorumCheckedReaders } from '../clusters.ts'
+import { keepNodesKnown, openQuorumCheckedReaders } from '../clusters.ts'
 import { openInstallListener } from '../install.ts'
 import { watchForLostRecords } from '../lost-records.ts'
 import { createMembership } from '../membership.ts'
 import { connectRuntime, openJobService } from '../runtime.ts'
 import { StoreAlarm } from '../store-alarm/store-alarm.ts'
 import { createDispatchServices } from '../wiring/dispatch-services.ts'
-import { cleanUpAfterLabReset, extendBot, openFeatureServices, startFeaturesInBot } from '../wiring/feature-hooks.ts'
+import {
+  cleanUpAfterLabReset,
+  extendBot,
+  openFeatureServices,
+  startFeaturesInBot,
+  wrapReaders,
+} from '../wiring/feature-hooks.ts'
 import { discordPermissions, openDiscord, openDiscordMembership } from './discord.ts'
 import { openHttpServer } from './http-server.ts'
 import { watchForRedisRepairs } from './redis-repairs.ts'
@@ -104,7 +110,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
   const slackClients = await openSlackClients(config, runtime)
   if (slackClients) membership.add(slackClients.membership)
 
-  const readers = addLostStorages(runtime, openQuorumCheckedReaders(runtime))
+  const readers = wrapReaders(runtime, openQuorumCheckedReaders(runtime))
   const jobs = openJobService(runtime, readers)
   const preferences = new RedisPreferences(queueRedis, prefix, access)
 

@@ -25,6 +25,8 @@ export interface Feature {
   jobServices?(context: ProcessContext): Partial<RunServices>
   /** Replaces services by ones that reach the machines of this cluster only. */
   limitToCluster?(cluster: string, services: MachineServices, context: ClusterContext): Partial<MachineServices>
+  /** Adds what the feature knows better than Proxmox to the clients with which commands read. */
+  wrapReaders?(runtime: Runtime, readers: Clusters): Clusters
   /** Recognizes the buttons on the feature's own cards. */
   clicks?(runtime: Runtime): CardClicks
 

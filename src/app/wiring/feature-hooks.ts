@@ -7,6 +7,7 @@
 import type { Language } from '../../core/language.ts'
 import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import type { CardClicks } from '../../orders/events.ts'
+import type { Clusters } from '../../proxmox/port.ts'
 import type {
   BotContext,
   ClusterContext,
@@ -56,6 +57,10 @@ export function openFeatureJobServices(context: ProcessContext): Combined<'jobSe
 /** Returns the replacements for `services` in a plan or job of this cluster. */
 export function limitToCluster(cluster: string, services: MachineServices, context: ClusterContext): MachineServices {
   return Object.assign({}, ...features.map((feature) => feature.limitToCluster?.(cluster, services, context)))
+}
+
+export function wrapReaders(runtime: Runtime, readers: Clusters): Clusters {
+  return features.reduce((wrapped, feature) => feature.wrapReaders?.(runtime, wrapped) ?? wrapped, readers)
 }
 
 export function listCardClicks(runtime: Runtime): CardClicks[] {

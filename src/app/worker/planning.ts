@@ -13,10 +13,10 @@ import type { JobService } from '../../engine/jobs/job-service.ts'
 import { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import type { Clusters } from '../../proxmox/port.ts'
-import { addLostStorages, openQuorumCheckedReaders } from '../clusters.ts'
+import { openQuorumCheckedReaders } from '../clusters.ts'
 import type { Runtime } from '../runtime.ts'
 import { createDispatchServices } from '../wiring/dispatch-services.ts'
-import { openFeatureServices } from '../wiring/feature-hooks.ts'
+import { openFeatureServices, wrapReaders } from '../wiring/feature-hooks.ts'
 
 export function openPlanning(
   runtime: Runtime,
@@ -41,7 +41,7 @@ export function openPlanning(
   const services = createDispatchServices({
     runtime,
     environment,
-    readers: addLostStorages(runtime, openQuorumCheckedReaders(runtime)),
+    readers: wrapReaders(runtime, openQuorumCheckedReaders(runtime)),
     jobs,
     featureServices: features.services,
     preferences: new RedisPreferences(queueRedis, prefix, access),

@@ -440,17 +440,19 @@ test.each([
 })
 
 test('services that take 10 s are checked, with one request to each node for three people', async () => {
-  const { sim, health, kinds } = await open()
+  const { sim, harness, kinds } = await open()
   const paths: string[] = []
   sim.intercept = ({ path }, carryOut) => {
     if (path.endsWith('/services')) paths.push(path)
     return carryOut()
   }
+  await sim.clock.advance(40)
+  sim.clock.pause = sim.clock.sleep
   sim.clock.setSpeed(1)
   for (const node of sim.nodes) node.serviceListSeconds = 10
   sim.nodes[1]!.services.set('pvescheduler', 'stopped')
 
-  const cards = await Promise.all([health(), health(), health()])
+  const cards = await Promise.all(Array.from({ length: 3 }, () => harness.say('health')))
   for (const card of cards) expect(linesOf(card)).toEqual([expect.stringContaining('pvescheduler is not running')])
   expect(await kinds()).toEqual(['scheduler-stopped'])
   expect(paths).toHaveLength(3)

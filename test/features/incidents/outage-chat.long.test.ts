@@ -83,6 +83,6 @@ test('the commands name a dead NAS that Proxmox still lists as available', async
     recap: 'NASAccess',
   }
   for (const [line, expected] of Object.entries(expectedByLine)) {
-    expect.soft(JSON.stringify(await chat.ask('admin', line)), line).toContain(expected)
+    expect.soft(JSON.stringify(await chat.answerTo('admin', line)), line).toContain(expected)
   }
 })

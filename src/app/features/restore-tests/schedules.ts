@@ -18,10 +18,11 @@ import type { ScheduleStore } from '../../../features/drills/schedules/schedule-
 import { isCovered, sortByLongestUntested } from '../../../features/restore-tests/history.ts'
 import { type TestSchedule, testScheduleKind } from '../../../features/restore-tests/restore-tests.ts'
 import { restoreTestTexts } from '../../../features/restore-tests/texts.ts'
-import { addLostStorages, openQuorumCheckedReaders } from '../../clusters.ts'
+import { openQuorumCheckedReaders } from '../../clusters.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 import { openScheduledRuns, openScheduleStore, type PlannedRun } from '../drills/scheduled-runs.ts'
 import type { WorkerContext } from '../types.ts'
+import { addLostStorages } from '../watch/watch.ts'
 
 const readTimeoutMs = 30_000
 /** This bounds the card and the requests of a run. The other guests come first in the next one. */

@@ -10,7 +10,7 @@ import { openIncidents } from '../incidents/incidents.ts'
 import type { Feature, RunningInBot } from '../types.ts'
 import { monitorLoops } from './monitor-loops.ts'
 import { isLeftOut, openSignals, startSignalMonitor } from './signals.ts'
-import { openEventLog, readWatchMetrics, startWatchers } from './watch.ts'
+import { addLostStorages, openEventLog, readWatchMetrics, startWatchers } from './watch.ts'
 
 declare module '../../../core/services.ts' {
   interface Services {
@@ -26,6 +26,8 @@ export const watchFeature = {
     signals: openSignals(runtime),
     isLeftOut: (cluster: string, sid: string) => isLeftOut(config, cluster, sid),
   }),
+
+  wrapReaders: addLostStorages,
 
   startInBot({ runtime, services, lab, isStoreWritable }) {
     // An HTTP request must fail at once while Redis does not answer.

@@ -10,11 +10,13 @@ import { steadyNow } from '../../../core/time.ts'
 import { openCounterStore, withCounterReadings } from '../../../features/usage/counters.ts'
 import { ClusterPoller } from '../../../features/watch/cluster-poller.ts'
 import { compareSnapshot } from '../../../features/watch/compare.ts'
-import { EventLog } from '../../../features/watch/event-log.ts'
+import { EventLog, readLastPoll } from '../../../features/watch/event-log.ts'
 import type { SignalMonitor } from '../../../features/watch/signals/monitor.ts'
 import type { WatchState } from '../../../features/watch/state.ts'
 import type { UnwatchedPeriod } from '../../../features/watch/unwatched.ts'
 import { Watcher } from '../../../features/watch/watcher.ts'
+import { withLostStorages } from '../../../features/watch/with-lost-storages.ts'
+import { createClusters } from '../../../proxmox/clusters.ts'
 import type { Clusters, Proxmox } from '../../../proxmox/port.ts'
 import type { Runtime } from '../../runtime.ts'
 import { countLoopError } from './loop-health.ts'
@@ -27,6 +29,13 @@ export const openEventLog = (
   { queueRedis, subscriber, prefix, recordCrypto }: Connections,
   cluster: string,
 ): EventLog<WatchState> => new EventLog<WatchState>({ redis: queueRedis, subscriber, prefix, cluster, recordCrypto })
+
+/** The same readers, whose lists show a storage as unknown as soon as the watcher has found it dead. */
+export function addLostStorages({ requestRedis: redis, prefix, recordCrypto }: Runtime, readers: Clusters): Clusters {
+  const correct = (cluster: string): Proxmox =>
+    withLostStorages(readers.get(cluster), () => readLastPoll({ redis, prefix, recordCrypto, cluster }), Date.now)
+  return createClusters(readers.names.map(correct))
+}
 
 /** The watcher of one cluster. Every worker has one, and one of them polls at a time. */
 export function createWatcher(parts: {
