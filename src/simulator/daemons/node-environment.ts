@@ -60,6 +60,14 @@ export function createNodeEnvironment({ sim, node, locks, watchdog, power }: Nod
   const takeLock = (name: string) =>
     quorate() && locks.of(node).take(name, node.name, sim.clock.now(), locks.watchedSince(node))
   const releaseLock = (name: string) => quorate() && locks.of(node).release(name, node.name)
+
+  // After a boot the manager does not know its old lock, and waits like the others until that has expired. The member
+  // with the lowest id decides this, and counts from its own return.
+  const managerId = `${node.name} ${sim.clock.now()}`
+  function takeManagerLock(): boolean {
+    const leader = clusterNodes(sim, node).find(({ member }) => member) ?? node
+    return quorate() && locks.of(node).take(MANAGER_LOCK, managerId, sim.clock.now(), locks.watchedSince(leader))
+  }
   const findGuest = (sid: string) => getVisibleConfig(node).guests.get(parseVmid(sid))
 
   return {
@@ -69,8 +77,8 @@ export function createNodeEnvironment({ sim, node, locks, watchdog, power }: Nod
     settings: () => readSettings(getVisibleConfig(node)),
     quorate,
     members: () => new Map(clusterNodes(sim, node).map((other) => [other.name, seesOnline(node, other)])),
-    takeManagerLock: () => takeLock(MANAGER_LOCK),
-    releaseManagerLock: () => void releaseLock(MANAGER_LOCK),
+    takeManagerLock,
+    releaseManagerLock: () => void (quorate() && locks.of(node).release(MANAGER_LOCK, managerId)),
     takeAgentLock: (name) => takeLock(agentLock(name)),
     releaseAgentLock: () => void releaseLock(agentLock(node.name)),
     touchWatchdog: (daemon) => watchdog.touch(daemon),
