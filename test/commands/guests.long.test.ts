@@ -169,7 +169,7 @@ describe('vm clone', () => {
     having(
       9000,
       ({ keys }) => {
-        keys.scsi0 = 'Storage:base-9000-disk-0,size=16G'
+        keys.scsi0 = 'Storage:vm-9000-disk-0,size=16G'
       },
       async () => {
         expect((await harness.say('vm clone 9000 name:web2 --explain')).title).toContain('full clone')

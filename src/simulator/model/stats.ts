@@ -150,9 +150,12 @@ export function localGuestFigures(sim: SimCluster, node: SimNode, guest: GuestCo
 }
 
 /** Proxmox VE 9 measures what QEMU's process takes, which is a little more than the VM uses. For containers it lists 0. */
-export function hostMemory(sim: SimCluster, { type }: GuestConfig, { mem }: { mem: number }): number | undefined {
+export function hostMemory(sim: SimCluster, { type, keys }: GuestConfig, { mem }: { mem: number }): number | undefined {
   if (!isPve9(sim)) return undefined
-  return type === 'qemu' ? Math.round(mem * 1.02) : 0
+  if (type === 'lxc') return 0
+
+  // Without a balloon driver the VM has no figure of its own, and Proxmox lists that of the process twice.
+  return Number(keys.balloon) === 0 ? mem : Math.round(mem * 1.02)
 }
 
 function staticFigures(guest: GuestConfig, node: SimNode) {

@@ -73,6 +73,8 @@ export interface Backing {
   failsEfiDisks?: boolean
   /** An NFS export with `root_squash`, on which root cannot create directories. */
   squashesRoot?: boolean
+  /** The only network that may mount this NFS export, such as `172.16.1.0/24`. A scan lists it to everybody. */
+  allowedNetwork?: string
   /** Nodes that cannot reach it. */
   lostBy?: Set<string>
   /** The login that a CIFS or backup server requires, if any. */

@@ -210,14 +210,13 @@ describe('power', () => {
 })
 
 describe('clones', () => {
-  test('of a template are linked where the storage can, and hold it fast', async () => {
+  test('of a template are linked where the storage can, and on LVM-thin outlive it', async () => {
     const linked = await lab.run('POST', vm(9000, '/clone'), { newid: 100, name: 'web' })
     expect(ended(linked)).toBe('OK')
     expect(guest(100).keys).toMatchObject({ name: 'web', scsi0: 'local-lvm:vm-100-disk-0,size=16G' })
     expect(guest(100).keys.net0).not.toBe(guest(9000).keys.net0)
-    expect(ended(await lab.run('DELETE', vm(9000)))).toBe(
-      "base volume 'local-lvm:base-9000-disk-0' is still in use by linked cloned",
-    )
+    expect(ended(await lab.run('DELETE', vm(9000)))).toBe('OK')
+    expect(names(thin())).toContain('vm-100-disk-0')
   })
 
   test('that are linked need a template on a storage that knows them', async () => {

@@ -25,18 +25,19 @@ import { backUpInMode } from './vzdump-power.ts'
 export const backUpGuest = (ctx: Context, task: TaskHandle, { vmid, type }: GuestConfig, storage: string) =>
   withGuestLock(ctx, vmid, task, async () => {
     const guest = findGuest(ctx, vmid, type)
-    const mode = ctx.optStr('mode') ?? 'snapshot'
     const isRunning = ctx.node.processes.has(vmid)
 
     task.log(`INFO: status = ${isRunning ? 'running' : 'stopped'}`)
     checkLock(guest)
-    task.log(`INFO: backup mode: ${isRunning ? mode : 'stop'}`)
+    task.log(`INFO: backup mode: ${isRunning ? readMode(ctx) : 'stop'}`)
     task.log('INFO: ionice priority: 7')
 
     const volumes = type === 'lxc' ? selectMounts(ctx, task, guest) : selectDisks(ctx, task, guest)
-    const write = () => writeArchive(ctx, task, guest, storage, volumes)
-    await whileLocked(ctx, vmid, 'backup', () => backUpInMode({ place: ctx, task, guest, write }, mode))
+    if (type === 'qemu' && guest.snapshots.length > 0) task.log('INFO: snapshots found (not included into backup)')
+    await whileLocked(ctx, vmid, 'backup', () => writeArchive(ctx, task, guest, storage, volumes))
   })
+
+const readMode = (ctx: Context): string => ctx.optStr('mode') ?? 'snapshot'
 
 function selectDisks(ctx: Context, task: TaskHandle, guest: GuestConfig): Volume[] {
   const { keys } = guest
@@ -81,15 +82,21 @@ async function writeArchive(ctx: Context, task: TaskHandle, guest: GuestConfig, 
     protected: ctx.flag('protected'),
   }
 
-  task.log(`INFO: creating vzdump archive '${volumePath(entry, name)}'`)
+  const creatingLine = `INFO: creating vzdump archive '${volumePath(entry, name)}'`
   const checkSpace = () => {
     if (size > getFreeBytes(backing)) throw fail('vma_queue_write: write error - Broken pipe')
   }
-  checkSpace()
-  if (guest.type === 'lxc') await readFiles(task, usedBytes)
-  else await readDisks(ctx, task, volumes, usedBytes)
-  // Something else may have filled the storage meanwhile.
-  checkSpace()
+  async function write(): Promise<void> {
+    if (guest.type === 'lxc') task.log(creatingLine)
+    checkSpace()
+    if (guest.type === 'lxc') await readFiles(task, usedBytes)
+    else await readDisks(ctx, task, volumes, usedBytes)
+    // Something else may have filled the storage meanwhile.
+    checkSpace()
+  }
+
+  if (guest.type === 'qemu') task.log(creatingLine)
+  await backUpInMode({ place: ctx, task, guest, write }, readMode(ctx))
 
   const sizeText = size < GIB ? `${Math.floor(size / MIB)}MB` : `${(size / GIB).toFixed(2)}GB`
   task.log(`INFO: archive file size: ${sizeText}`)
@@ -137,12 +144,14 @@ async function readDisks(ctx: Context, task: TaskHandle, volumes: Volume[], used
     const amount = `${renderBytes(totalBytes * share)} of ${renderBytes(totalBytes)}`
     task.log(`INFO: ${percent}% (${amount}) in ${Math.round(elapsedSeconds)}s, read: ${speed}, write: ${speed}`)
   }
+  task.log('INFO: starting backup via QMP command')
   task.log(`INFO: started backup task '${ctx.sim.random.uuid()}'`)
   await waitInSteps(task, seconds, logProgress, 3)
 
-  task.log(`INFO: transferred ${(totalBytes / GIB).toFixed(2)} GiB in ${Math.round(seconds)} seconds`)
   const zeroBytes = totalBytes - usedBytes
-  if (zeroBytes <= 0) return
-  const zeroPercent = Math.round((zeroBytes / totalBytes) * 100)
-  task.log(`INFO: backup is sparse: ${renderBytes(zeroBytes, 2)} (${zeroPercent}%) total zero data`)
+  if (zeroBytes > 0) {
+    const zeroPercent = Math.round((zeroBytes / totalBytes) * 100)
+    task.log(`INFO: backup is sparse: ${renderBytes(zeroBytes, 2)} (${zeroPercent}%) total zero data`)
+  }
+  task.log(`INFO: transferred ${(totalBytes / GIB).toFixed(2)} GiB in ${Math.round(seconds)} seconds (${speed})`)
 }

@@ -9,11 +9,13 @@
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { logTime } from '../../logs/local-time.ts'
-import { guestsOn } from '../../model/guests.ts'
+import { isCloudinit } from '../../model/drives.ts'
+import { type ConfigKeys, guestsOn } from '../../model/guests.ts'
 import type { Context, Routes } from '../../requests/router.ts'
 import { formatDuration, type TaskHandle } from '../../system/tasks.ts'
-import { activate, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
+import { activate, requireEnabledStorage, requireVolume, splitVolid } from '../storage/storage-access.ts'
 import { checkVolumeAccess } from '../storage/volume-rights.ts'
+import { volumesForBackup } from './backup-jobs.ts'
 import { backUpGuest } from './vzdump-guest.ts'
 
 export const routes: Routes = {
@@ -54,7 +56,20 @@ function extractConfig(ctx: Context): string {
   const settings = Object.keys(keys)
     .sort()
     .map((key) => `${key}: ${keys[key]}`)
-  return [...comments, ...settings, ...splitLines(lxc)].map((line) => `${line}\n`).join('')
+  return [...comments, ...settings, ...splitLines(lxc), ...listDiskMaps(keys)].map((line) => `${line}\n`).join('')
+}
+
+/** The backup of a VM has a comment for each disk whose data it contains. A disk with `backup=0` keeps only its setting. */
+function listDiskMaps(keys: ConfigKeys): string[] {
+  if (keys.rootfs !== undefined) return []
+
+  const disks = volumesForBackup({ type: 'qemu', keys }).filter(
+    ({ included, drive }) => included && !isCloudinit(drive),
+  )
+  return disks.map(({ key, drive }) => {
+    const format = /\.(qcow2|vmdk)$/.exec(drive.file)?.[1] ?? 'raw'
+    return `#qmdump#map:${key}:drive-${key}:${splitVolid(drive.file)[0]}:${format}:`
+  })
 }
 
 function backup(ctx: Context): Json {

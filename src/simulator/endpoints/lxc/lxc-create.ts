@@ -43,7 +43,7 @@ function create(ctx: Context): Json {
   if (ctx.node.processes.has(vmid)) throw fail(`can't overwrite running container`)
 
   const storage = ctx.optStr('storage') ?? 'local'
-  checkContainerStorage(ctx, storage)
+  if (ctx.params.storage !== undefined || ctx.params.rootfs === undefined) checkContainerStorage(ctx, storage)
   const requestedKeys = readConfigKeys(ctx, 'lxc')
   const hasMounts = Object.keys(requestedKeys).some(isMountKey)
   if (hasMounts && requestedKeys.rootfs === undefined) {

@@ -94,7 +94,10 @@ export const containerShutdown =
         await powerDown(place, vmid, task, timeoutSeconds)
       } catch (error) {
         if (task.signal.aborted) throw error
-        if (!force) throw fail('container did not stop')
+        if (!force) {
+          task.log(`command 'lxc-stop -n ${vmid} --nokill --timeout ${timeoutSeconds}' failed: exit code 1`)
+          throw fail('container did not stop')
+        }
         kill(place, vmid)
       }
     })

@@ -52,9 +52,20 @@ export async function makeMounts(
 
     const newVolume = { entry, vmid, size, format, content: 'rootdir' as const }
     const { volid, volume } = await createVolume(place, worker, newVolume, made.volids)
-    if (format === 'raw') worker.log(`Creating filesystem with ${size / 4096} 4k blocks and ${size / 16_384} inodes`)
+    if (format === 'raw') logNewFileSystem(place, worker, size)
     made.keys[key] = driveValue(volid, volume.size, mount)
   }
+}
+
+/** The first blocks in which ext4 keeps a copy of its superblock. */
+const SUPERBLOCK_COPIES = [32_768, 98_304, 163_840, 229_376, 294_912, 819_200, 884_736, 1_605_632]
+
+function logNewFileSystem({ sim }: NodeContext, { log }: Worker, bytes: number): void {
+  const blockCount = bytes / 4096
+  log(`Creating filesystem with ${blockCount} 4k blocks and ${bytes / 16_384} inodes`)
+  log(`Filesystem UUID: ${sim.random.uuid()}`)
+  log('Superblock backups stored on blocks: ')
+  log(`\t${SUPERBLOCK_COPIES.filter((block) => block < blockCount).join(', ')}`)
 }
 
 /** The path of a template or backup. Throws if it does not exist. */

@@ -32,7 +32,7 @@ function list(ctx: Context) {
   const shown = (pending ?? interfaces)
     .filter((iface) => type === undefined || matches(iface, type))
     .filter((iface) => !isBridge(iface) || mayUse(ctx, iface.iface))
-    .map((iface) => ({ ...iface }))
+    .map((iface) => (iface.type === 'vlan' ? { exists: null, ...iface } : { ...iface }))
   return pending ? new Reply(shown, { changes: renderChanges(interfaces, pending) }) : shown
 }
 
@@ -183,7 +183,11 @@ function apply(ctx: Context) {
     await task.sleep(2)
     const { node } = ctx
     if (!node.pendingInterfaces) return
-    node.interfaces = node.pendingInterfaces.map((iface) => ({ ...iface, active: 1 }))
+
+    const ports = node.pendingInterfaces.flatMap(listPorts)
+    const isUnusedCard = ({ type, iface, autostart }: NetworkInterface): boolean =>
+      type === 'eth' && !autostart && !ports.includes(iface)
+    node.interfaces = node.pendingInterfaces.map((iface) => (isUnusedCard(iface) ? iface : { ...iface, active: 1 }))
     delete node.pendingInterfaces
 
     const errors = listMissingPorts(node.interfaces)

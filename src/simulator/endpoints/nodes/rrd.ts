@@ -38,10 +38,10 @@ type Figures = Record<string, number>
 const TIMEFRAMES: Timeframes = {
   hour: [60, 60],
   day: [60, 1440],
-  week: [1800, 335],
-  month: [1800, 1439],
-  year: [21_600, 1439],
-  decade: [604_800, 569],
+  week: [1800, 336],
+  month: [1800, 1440],
+  year: [21_600, 1440],
+  decade: [604_800, 570],
 }
 
 /** As in `PVE::RRD` of Proxmox VE 8. */
@@ -57,10 +57,12 @@ const OLD_TIMEFRAMES: Timeframes = {
 function buildHistory(ctx: Context, since: number, figuresOf: (to: number, from: number) => Figures): Json {
   const timeframes = isPve9(ctx.sim) ? TIMEFRAMES : OLD_TIMEFRAMES
   const [stepSeconds, rowCount] = timeframes[ctx.str('timeframe')]!
-  const lastTime = Math.floor(ctx.now / stepSeconds) * stepSeconds - stepSeconds
+  const lastTime = Math.floor(ctx.now / stepSeconds) * stepSeconds
   const firstTime = lastTime - (rowCount - 1) * stepSeconds
 
   const times = Array.from({ length: rowCount }, (_, row) => firstTime + row * stepSeconds)
+  // Proxmox drops the newest row if it is empty.
+  if (lastTime < since && isPve9(ctx.sim)) times.pop()
   return times.map((time) => (time >= since ? { time, ...figuresOf(time, time - stepSeconds) } : { time }))
 }
 

@@ -26,10 +26,19 @@ function list(ctx: Context): Json {
   const pressure = readPressure(ctx)
   return guestsOn(ctx.config, ctx.node)
     .filter(({ type, vmid }) => type === 'qemu' && ctx.can(`/vms/${vmid}`, 'VM.Audit'))
-    .map((guest) => ({
-      ...showVm(ctx, guest, pressure),
-      qmpstatus: ctx.flag('full') ? qmpStatus(ctx, guest) : undefined,
-    }))
+    .map((guest) => {
+      const row = showVm(ctx, guest, pressure)
+      return ctx.flag('full') ? { ...row, ...askQemu(ctx, guest) } : row
+    })
+}
+
+/** What `full` adds to the list. QEMU's details of block devices and of the balloon are left out. */
+function askQemu(ctx: Context, guest: GuestConfig): Record<string, Json> {
+  const qmpstatus = qmpStatus(ctx, guest)
+  if (qmpstatus === 'stopped') return { qmpstatus }
+
+  const { diskread, diskwrite } = localGuestFigures(ctx.sim, ctx.node, guest)
+  return { qmpstatus, diskread, diskwrite, nics: showNics(ctx, guest) }
 }
 
 const qmpStatus = ({ node }: Context, { vmid }: GuestConfig) => node.processes.get(vmid)?.qmpstatus ?? 'stopped'

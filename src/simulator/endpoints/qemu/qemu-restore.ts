@@ -17,6 +17,7 @@ import { canCleanUp, type TaskHandle } from '../../system/tasks.ts'
 import { addGuest, checkLock, editGuest, findGuestOnNode, unlock } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { identityKeys, readConfigKeys, withNewMacs } from '../guests/guest-values.ts'
+import { localtime } from '../ha/ha-read.ts'
 import { type FoundVolume, requireEnabledStorage, requireVolume, splitVolid } from '../storage/storage-access.ts'
 import { copySeconds, waitInSteps } from '../storage/storage-copy.ts'
 import { volumePath } from '../storage/storage-types.ts'
@@ -88,9 +89,11 @@ async function extract(
     const disks = listDisks(archived).filter(
       ({ key, drive }) => !isCloudinit(drive) && !leftOut.some((disk) => disk.key === key),
     )
+    task.log(`CFG: size: ${JSON.stringify(archived).length} name: qemu-server.conf`)
     for (const [i, { key, drive }] of disks.entries()) {
       task.log(`DEV: dev_id=${i + 1} size: ${sizeOfDrive(drive)} devname: drive-${key}`)
     }
+    task.log(`CTIME: ${localtime(volume.ctime)}`)
 
     const keys: ConfigKeys = { ...archived }
     // Proxmox turns the line of such a disk into a comment (restore_update_config_line in QemuServer.pm).
@@ -123,6 +126,8 @@ async function extract(
     editGuest(ctx, vmid, (guest) => {
       const restoredKeys = ctx.flag('unique') ? withNewIdentity(ctx, keys) : keys
       guest.keys = { ...restoredKeys, ...readConfigKeys(ctx) }
+      // Unlike a change of the configuration, a restore does not sort the tags.
+      if (ctx.optStr('tags')) guest.keys.tags = ctx.str('tags')
       // This tag stands for what is on the disks, so new tags do not replace it.
       if (hasNoBootTag(archived) && !hasNoBootTag(guest.keys)) guest.keys.tags = `${guest.keys.tags};no-boot`
       guest.pending = {}
@@ -160,7 +165,7 @@ async function createDisk(ctx: Context, task: TaskHandle, { key, drive }: DriveE
   const { volid, volume } = await createVolume(ctx, task, newVolume, createdVolids)
 
   task.log(`new volume ID is '${volid}'`)
-  task.log(`map 'drive-${key}' to '${volumePath(entry, volume.name)}' (write zeros = 0)`)
+  task.log(`map 'drive-${key}' to '${volumePath(entry, volume.name)}' (write zeros = ${entry.type === 'lvm' ? 1 : 0})`)
   return driveValue(volid, volume.size, drive)
 }
 

@@ -70,6 +70,9 @@ function showSpare(spare: ZfsDevice): Json {
   return spare.state === 'INUSE' ? { ...row, read: 0, write: 0, cksum: 0 } : row
 }
 
+/** Seconds since the epoch, as the text that LVM prints. */
+const THIN_POOL_CREATED_AT = '1700000000'
+
 /** The pool that the installer makes, and those that were added. */
 function listThinPools({ node }: Context): Json {
   const pools = poolsOfKind(node, 'lvmthin')
@@ -89,6 +92,8 @@ function listThinPools({ node }: Context): Json {
       vg,
       lv,
       lv_type: 't',
+      lv_state: 'a',
+      ctime: THIN_POOL_CREATED_AT,
       lv_size: total,
       used: backing ? getUsedBytes(backing) : 0,
       metadata_size: metadataBytes,

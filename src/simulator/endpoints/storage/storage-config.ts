@@ -8,10 +8,12 @@
  * iSCSI array), even if the volume group cannot be created afterwards.
  */
 
+import { BlockList } from 'node:net'
 import { badParams, fail } from '../../base/fault.ts'
 import { splitList } from '../../base/properties.ts'
 import { sha1Hex } from '../../base/random.ts'
 import type { Json } from '../../base/reply.ts'
+import { MIB } from '../../base/sizes.ts'
 import type { ClusterConfig, SimNode } from '../../model/model.ts'
 import { clusterNodes, isRunning } from '../../model/model.ts'
 import { markStorageUnreported } from '../../model/stats.ts'
@@ -19,7 +21,7 @@ import type { Backing, StorageEntry } from '../../model/storages.ts'
 import { backingKey, isStorageOnNode } from '../../model/storages.ts'
 import { type Context, checkDigest, type Params, type Routes, withCfsLock } from '../../requests/router.ts'
 import { activate, findStorage, folderOn, logIn, newFolder, splitVolid } from './storage-access.ts'
-import { contentFolder, isFixed, isShared, takesProperty, typeFacts, volumePath } from './storage-types.ts'
+import { contentFolder, isFixed, isShared, mountPoint, takesProperty, typeFacts, volumePath } from './storage-types.ts'
 
 export const routes: Routes = {
   'GET /storage': list,
@@ -42,6 +44,7 @@ function storageDigest(config: ClusterConfig): string {
 
 const show = (config: ClusterConfig, entry: StorageEntry) => ({
   ...entry.options,
+  path: entry.type === 'nfs' ? mountPoint(entry) : entry.options.path,
   storage: entry.storage,
   type: entry.type,
   content: entry.content.join(','),
@@ -76,6 +79,7 @@ async function create(ctx: Context): Promise<Json> {
     if (isStorageOnNode(entry, ctx.node.name)) {
       const backing = activate(ctx, entry)
       logIn(entry, backing, ctx.optStr('password'))
+      checkAllowedNetwork(ctx, entry, backing)
       if (backing.squashesRoot) throw fail(describeDeniedFolder(entry))
     }
 
@@ -168,6 +172,9 @@ function findPoolBacking({ pools = [] }: SimNode, { type, options }: StorageEntr
 const isSameDisk = (a: StorageEntry, b: StorageEntry) =>
   a.type === b.type && ['vgname', 'thinpool', 'pool'].every((name) => a.options[name] === b.options[name])
 
+/** LVM's own data costs a volume group one extent of its disk. */
+const LVM_HEADER_BYTES = 4 * MIB
+
 function makeVolumeGroup(ctx: Context, entry: StorageEntry) {
   const key = backingKey(entry) ?? ''
   const [storage, lun] = splitVolid(String(entry.options.base))
@@ -191,7 +198,7 @@ function makeVolumeGroup(ctx: Context, entry: StorageEntry) {
     throw fail(`vgcreate ${vg} ${device} error:   A volume group called ${vg} already exists.`)
   }
   disk.holds = { vg }
-  ctx.sim.shared.set(key, { total: disk.size, baseUsed: 0, volumes: [] })
+  ctx.sim.shared.set(key, { total: disk.size - LVM_HEADER_BYTES, baseUsed: 0, volumes: [] })
 }
 
 function update(ctx: Context): Promise<Json> {
@@ -260,4 +267,14 @@ function remove(ctx: Context) {
     ctx.config.storages.delete(storage)
     for (const pool of ctx.config.access.pools.values()) pool.storages.delete(storage)
   })
+}
+
+function checkAllowedNetwork({ node }: Context, { options }: StorageEntry, { allowedNetwork }: Backing): void {
+  if (allowedNetwork === undefined) return
+
+  const [address = '', prefix] = allowedNetwork.split('/')
+  const network = new BlockList()
+  network.addSubnet(address, Number(prefix))
+  if (network.check(node.ip)) return
+  throw fail(`mount error: mount.nfs: access denied by server while mounting ${options.server}:${options.export}`)
 }

@@ -50,7 +50,14 @@ function showVolume(entry: StorageEntry, volume: Volume) {
   const isImageFile = (content === 'images' || content === 'rootdir') && getLayout(entry) === 'file'
 
   const row: Record<string, Json | undefined> = { volid: `${entry.storage}:${name}`, content, format, size, vmid }
-  row.ctime = getLayout(entry) === 'iscsi' ? undefined : ctime
+  const layout = getLayout(entry)
+  if (layout === 'iscsi') {
+    const [channel, id, lun] = name.split('.').map(Number)
+    return { ...row, vmid: 0, channel, id, lun }
+  }
+
+  // Proxmox passes on the text that LVM prints.
+  row.ctime = layout === 'lvm' || layout === 'lvmthin' ? String(ctime) : ctime
   if (isImageFile) {
     row.used = volume.used ?? size
     row.parent = parent === undefined ? null : `../${stripBaseImage(parent)}`

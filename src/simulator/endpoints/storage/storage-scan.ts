@@ -9,7 +9,7 @@ import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { MIB } from '../../base/sizes.ts'
 import { type ClusterConfig, getVisibleConfig, type SimCluster, type SimNode } from '../../model/model.ts'
-import { type Backing, findBacking } from '../../model/storages.ts'
+import { type Backing, findBacking, getUsedBytes } from '../../model/storages.ts'
 import type { Context, Routes } from '../../requests/router.ts'
 import { routes as diskPools } from './disk-pools.ts'
 
@@ -31,7 +31,7 @@ async function scanNfs(ctx: Context): Promise<Json> {
     await ctx.sim.clock.pause(8)
     throw fail(`command '/sbin/showmount --no-headers --exports ${server}' failed: exit code 1`)
   }
-  return exports.map(([path]) => ({ path, options: '*' }))
+  return exports.map(([path, { allowedNetwork = '*' }]) => ({ path, options: allowedNetwork }))
 }
 
 async function scanIscsi(ctx: Context): Promise<Json> {
@@ -41,7 +41,7 @@ async function scanIscsi(ctx: Context): Promise<Json> {
     await ctx.sim.clock.pause(2)
     throw fail(`iSCSI: unable to discover targets on portal ${portal}: portal is not reachable`)
   }
-  return targets.map(([target]) => ({ target, portal: `${portal}:3260,1` }))
+  return targets.map(([target]) => ({ target, portal: `${portal}:3260` }))
 }
 
 interface Group {
@@ -67,13 +67,12 @@ function lvm(ctx: Context): Json {
   const groups = groupsOn(ctx.sim, ctx.node, getVisibleConfig(ctx.node))
   return {
     leaf: 0,
-    children: groups.map(({ name, device, size }) => ({
-      name,
-      size,
-      free: size,
-      leaf: 0,
-      children: [{ name: device, size, free: size, leaf: 1 }],
-    })),
+    children: groups.map(({ name, device, size }) => {
+      const backing = ctx.sim.shared.get(`lvm:${name}`)
+      const free = Math.max(0, size - (backing ? getUsedBytes(backing) : 0))
+      const lvcount = backing?.volumes.length ?? 0
+      return { name, size, free, lvcount, leaf: 0, children: [{ name: device, size, free, leaf: 1 }] }
+    }),
   }
 }
 

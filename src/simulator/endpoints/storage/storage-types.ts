@@ -284,5 +284,6 @@ export function hasFeature(
   if (feature === 'copy') return true
   if (feature === 'clone') return isBase && layout !== 'lvm'
   if (isBase) return false
+  if (feature === 'template') return layout !== 'lvm'
   return feature === 'snapshot' ? canSnapshot : true
 }

@@ -8,7 +8,7 @@
  */
 import { fail } from '../../base/fault.ts'
 import { GIB, MIB } from '../../base/sizes.ts'
-import type { NodeContext } from '../../model/model.ts'
+import { isPve9, type NodeContext } from '../../model/model.ts'
 import type { Backing, StorageEntry, Volume } from '../../model/storages.ts'
 import { getUsedBytes } from '../../model/storages.ts'
 import type { Worker } from '../../system/tasks.ts'
@@ -78,7 +78,7 @@ function allocate(place: NodeContext, request: NewVolume, log: Log): Volume {
   const size = layout === 'file' ? request.size : Math.ceil(request.size / EXTENT_BYTES) * EXTENT_BYTES
   if (layout === 'file') logFormat(request.entry, name, format, size, log)
   checkSpace(request.entry, backing, name, size)
-  if (layout === 'lvm' || layout === 'lvmthin') log(`  Logical volume "${baseName(name)}" created.`)
+  if (layout === 'lvm' || layout === 'lvmthin') logNewLogicalVolume(place, request.entry, name, log)
 
   const volume: Volume = {
     name,
@@ -91,6 +91,12 @@ function allocate(place: NodeContext, request: NewVolume, log: Log): Volume {
   if (isThin(request.entry)) volume.used = format === 'qcow2' ? qcow2MetadataBytes(size) : 0
   backing.volumes.push(volume)
   return volume
+}
+
+/** Proxmox VE 9 turns off the automatic activation of a thin volume with a second command. */
+function logNewLogicalVolume({ sim }: NodeContext, entry: StorageEntry, name: string, log: Log): void {
+  log(`  Logical volume "${name}" created.`)
+  if (getLayout(entry) === 'lvmthin' && isPve9(sim)) log(`  Logical volume ${entry.options.vgname}/${name} changed.`)
 }
 
 const qcow2MetadataBytes = (size: number) => 327_680 + Math.floor(size / 16_384)
@@ -251,7 +257,7 @@ export function linkVolume(place: NodeContext, found: FoundVolume, vmid: number,
     log(`clone ${base}: images, ${baseName(cloneName)}, ${vmid} to ${baseName(cloneName)} (base=../${base})`)
     log(`Formatting '${volumePath(entry, cloneName)}', ${describeLinkedQcow2(volume.size, `../${base}`)}`)
   } else if (layout === 'lvmthin') {
-    log(`  Logical volume "${cloneName}" created.`)
+    logNewLogicalVolume(place, entry, cloneName, log)
   }
 
   const clone: Volume = {
@@ -262,8 +268,9 @@ export function linkVolume(place: NodeContext, found: FoundVolume, vmid: number,
     used: layout === 'file' ? 528_384 : 0,
     vmid,
     ctime: Math.floor(place.sim.clock.now()),
-    parent: volume.name,
   }
+  // A thin volume keeps its data without its base, so Proxmox does not track that.
+  if (layout !== 'lvmthin') clone.parent = volume.name
   backing.volumes.push(clone)
   return clone
 }
