@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { createProxmox } from '../../src/proxmox/client.ts'
+import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import type { PveError } from '../../src/proxmox/errors/errors.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
 import { ClusterStatusReply } from '../../src/proxmox/replies/cluster.ts'
@@ -33,11 +33,13 @@ interface Recorded {
 }
 
 const folder = new URL('../recordings/', import.meta.url).pathname
-const recordings = [folder, join(folder, 'daily')].flatMap((from) =>
-  readdirSync(from)
-    .filter((name) => name.endsWith('.jsonl.gz'))
-    .flatMap((name) => lines(join(from, name)) as Recorded[]),
-)
+const recordings = ['', 'daily', 'storage', 'signals']
+  .map((name) => join(folder, name))
+  .flatMap((from) =>
+    readdirSync(from)
+      .filter((name) => name.endsWith('.jsonl.gz'))
+      .flatMap((name) => lines(join(from, name)) as Recorded[]),
+  )
 
 function lines(path: string): unknown[] {
   const text = gunzipSync(readFileSync(path)).toString()
@@ -48,7 +50,7 @@ function lines(path: string): unknown[] {
 }
 
 let pve: TestNode
-let proxmox: Proxmox & { close(): Promise<void> }
+let proxmox: ReturnType<typeof createProxmoxWriter>
 let current: Recorded
 beforeAll(async () => {
   const authority = await createAuthority()
@@ -61,7 +63,7 @@ beforeAll(async () => {
     )
     response.end(current.body === null ? '' : JSON.stringify(current.body))
   })
-  proxmox = createProxmox({
+  proxmox = createProxmoxWriter({
     cluster: 'main',
     endpoints: [pve.url],
     auth: { token: { id: 'quorum@pve!bot', secret: 'x' } },
@@ -100,7 +102,7 @@ const calls: [path: RegExp, ask: Ask, needed: string[]][] = [
   [/^\/cluster\/options$/, () => proxmox.clusterOptions(), []],
   [/^\/storage$/, () => proxmox.storageConfig(), ['*.storage', '*.type']],
   [
-    /^\/nodes\/(\w+)\/storage\/(\w+)\/content$/,
+    /^\/nodes\/(\w+)\/storage\/([\w-]+)\/content$/,
     ([node, storage]) => proxmox.storageContents(node!, storage!),
     ['*.volid'],
   ],
@@ -145,6 +147,16 @@ const calls: [path: RegExp, ask: Ask, needed: string[]][] = [
     ([upid]) => proxmox.taskLog(decodeURIComponent(upid!), { start: 0, limit: 50 }),
     [],
   ],
+  [/^\/nodes\/(\w+)\/disks\/lvmthin$/, ([node]) => proxmox.thinPools(node!), ['*.lv']],
+  [/^\/nodes\/(\w+)\/scan\/nfs$/, ([node], params) => proxmox.scanStorage(node!, 'nfs', params), ['*.path']],
+  [/^\/nodes\/(\w+)\/scan\/iscsi$/, ([node], params) => proxmox.scanStorage(node!, 'iscsi', params), ['*.target']],
+  [/^\/nodes\/(\w+)\/certificates\/info$/, ([node]) => proxmox.certificateDates(node!), ['*.filename', '*.notafter']],
+  [/^\/nodes\/(\w+)\/services\/chrony\/state$/, ([node]) => proxmox.chronyState(node!), ['state']],
+  [/^\/nodes\/(\w+)\/qemu$/, ([node]) => proxmox.nodeVmStates(node!), ['*.vmid']],
+  [/^\/nodes\/(\w+)\/(qemu)\/(\d+)\/agent\/info$/, (m) => proxmox.pingAgent(guestOf(m)), ['result']],
+  [/^\/nodes\/(\w+)\/(qemu)\/(\d+)\/agent\/get-fsinfo$/, (m) => proxmox.guestFileSystems(guestOf(m)), ['result']],
+  [/^\/nodes\/(\w+)\/(qemu|lxc)\/(\d+)\/rrddata$/, (m) => proxmox.guestUsage(guestOf(m), 'hour'), ['*.time']],
+  [/^\/nodes\/(\w+)\/vzdump\/extractconfig$/, ([node], { volume }) => proxmox.backupConfig(node!, String(volume)), []],
   [/^\/access\/permissions$/, () => proxmox.permissions(), []],
   [/^\/access\/users$/, () => proxmox.users(), ['*.userid', '*.tokens.*.tokenid']],
   [/^\/access\/tfa\/([^/]+)$/, ([user]) => proxmox.hasSecondFactor(user!), []],

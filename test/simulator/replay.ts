@@ -83,6 +83,8 @@ export interface Rules {
   optional?: string[]
   /** Not compared at all. */
   ignore?: string[]
+  /** Members of lists that are not compared, by their name or id. */
+  ignoreMembers?: string[]
   /** Lists may have other members: only the form of each is compared. */
   openLists?: boolean
 }
@@ -140,7 +142,8 @@ export class Player {
     const body = override.body ?? (hasBody ? bodyFor(recording, params) : undefined)
     const headers: Record<string, string> = { ...this.credentials(recording, override) }
     if (body !== undefined) {
-      headers['content-type'] = recording.encoding ?? 'application/x-www-form-urlencoded'
+      const encoding = recording.encoding ?? 'form'
+      headers['content-type'] = encoding === 'form' ? 'application/x-www-form-urlencoded' : encoding
       headers['content-length'] = String(Buffer.byteLength(body))
     }
     if (override.headers?.['transfer-encoding']) delete headers['content-length']
@@ -271,6 +274,7 @@ export function compareAnswers(recorded: Recording, answer: Answer, rules: Rules
     volatile,
     optional,
     ignore,
+    ignoreMembers: new Set(rules.ignoreMembers),
     open: rules.openLists ?? false,
     note,
   })
@@ -285,6 +289,7 @@ interface Comparison {
   volatile: Set<string>
   optional: Set<string>
   ignore: Set<string>
+  ignoreMembers: Set<string>
   open: boolean
   note(what: string, was: unknown, is: unknown): void
 }
@@ -345,6 +350,7 @@ const IDENTITIES = [
     'node',
     'path',
     'ip-address-type',
+    'lv',
   ],
 ]
 
@@ -362,6 +368,7 @@ function compareLists(was: unknown[], is: unknown[], c: Comparison) {
   const name = (one: unknown) => String((one as Fields)[identity])
   const ours = new Map(is.map((one) => [name(one), one]))
   for (const one of was) {
+    if (c.ignoreMembers.has(name(one))) continue
     const other = ours.get(name(one))
     if (other !== undefined) compareValues(one, other, { ...c, path: `${c.path}[${name(one)}]` })
     else if (!c.open) c.note(`${c.path}[${name(one)}]`, one, undefined)

@@ -13,13 +13,14 @@ export const isUpid = (data: unknown) => typeof data === 'string' && data.starts
 
 /** Lines of the recording machines themselves. */
 const FOREIGN =
-  /System is booting up|^\S+ \SiB in \d+s$|checking\/canceling old backup job failed|^INFO: filesystem type on dumpdir/
+  /System is booting up|^\S+ \SiB in \d+s$|checking\/canceling old backup job failed|^INFO: filesystem type on dumpdir|metadata update is NOT backed up/
 
 /** Without what depends on speed and time: the progress of a copy, times, speeds, ids. */
 const steady = (lines: string[]) =>
   lines
     .filter((line) => !/^(drive-\w+: )?transferred (?!(\S+ \S+) of \2 )| migration active, /.test(line))
     .filter((line) => !FOREIGN.test(line) && !/ bytes .* copied, |\d records (in|out)$/.test(line))
+    .filter((line) => !/^(?:progress|INFO:) +\d\d?% /.test(line))
     .map((line) =>
       line
         .replace(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d /, 'TIME ')
@@ -29,6 +30,12 @@ const steady = (lines: string[]) =>
         .replace(/ in \d+s, ready$/, ' ready')
         .replace(/, saved \S+ \SiB$/, '')
         .replace(/^((?:INFO: )?Total bytes (?:read|written)): .*/, '$1')
+        .replace(/^(progress 100% .*), duration .*/, '$1')
+        .replace(/^(INFO: (?:100%|transferred) .*) in \d+.*/, '$1')
+        .replace(/^(CFG: size|CTIME|INFO: archive file size): .*/, '$1')
+        .replace(/, sparse bytes \d+/, '')
+        .replace(/vzdumptmp\d+/g, 'vzdumptmp')
+        .replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/, 'UUID')
         .replace(/pveupload-[0-9a-f]{32}/, 'pveupload')
         .replace(/\d{4}(_\d\d){2}-\d\d(_\d\d){2}/, 'TIME')
         .replace(/ at \d{4}-\d\d-\d\d \d\d:\d\d:\d\d$/, ' at TIME')
@@ -78,11 +85,11 @@ export async function playNext(player: Player, recording: Recording, script: Rep
   return player.play(recording, { rules: { ...script.rules, ...more }, ...(override && { override }) })
 }
 
-async function compareTask(
+export async function compareTask(
   player: Player,
   recording: Recording,
   { upid, part }: { upid: string; part: string | undefined },
-  { isRunning }: ReplayScript,
+  { isRunning }: Pick<ReplayScript, 'isRunning'>,
 ): Promise<string[]> {
   if (!player.ourNames.has(upid)) return [`its task was never started: ${upid}`]
   if (!isRunning?.test(recording.name)) await player.untilTaskEnds(upid)
@@ -99,7 +106,7 @@ async function compareTask(
 }
 
 /** The same number of rows at the same distance, with the same figures in the newest one. */
-async function compareRrdData(player: Player, recording: Recording): Promise<string[]> {
+export async function compareRrdData(player: Player, recording: Recording): Promise<string[]> {
   const answer = await player.send(recording)
   const form = (rows: Record<string, unknown>[]) => ({
     rows: rows.length,

@@ -59,8 +59,13 @@ function recordedHost(sim: SimCluster, name: string, ip: string, identity: HostI
 }
 
 /** Runs sixty times faster than real, so that Proxmox's three seconds before a 401 cost a test nothing. */
-export async function startRecordedSim(members: Members): Promise<RunningSim> {
-  return startSim({ scenario: site(members), port: 0, seed: 7, speed: 60 })
+export async function startRecordedSim(
+  members: Members,
+  { ha = 'stopped', speed = 60 }: { ha?: 'stopped' | 'running'; speed?: number } = {},
+): Promise<RunningSim> {
+  const scenario = site(members)
+  if (ha === 'running') delete scenario.ha
+  return startSim({ scenario, port: 0, seed: 7, speed })
 }
 
 /** The storage made in the recordings' first minutes. */

@@ -1,0 +1,38 @@
+/** The simulator answers each call of `recordings/storage` and `recordings/signals` as Proxmox did. */
+import { beforeAll, expect, test } from 'vitest'
+import { type Members, startRecordedSim } from '../../cluster/ha/recorded-site.ts'
+import type { Recording } from '../replay.ts'
+import { Scene, singleCalls } from './scene.ts'
+import { playBoots, playLinuxVm, playNodes } from './signal-scenes.ts'
+import { playArrayAndNas, playDirectory, playThinPool } from './storage-scenes.ts'
+
+const differences = new Map<Recording, string[]>()
+
+function playFirst(
+  play: (scene: Scene) => Promise<void>,
+  members: Members,
+  ha: 'stopped' | 'running' = 'stopped',
+): void {
+  beforeAll(async () => {
+    const sim = await startRecordedSim(members, { ha, speed: 0 })
+    const scene = new Scene(sim)
+    try {
+      await play(scene)
+      for (const [recording, found] of scene.differences) differences.set(recording, found)
+    } finally {
+      scene.player.close()
+      await sim.close()
+    }
+  })
+}
+
+playFirst(playArrayAndNas, 0)
+playFirst(playThinPool, 0)
+playFirst(playDirectory, 0)
+playFirst(playNodes, 3)
+playFirst(playLinuxVm, 3)
+playFirst(playBoots, 3, 'running')
+
+test.each(singleCalls)('$name is answered as recorded', (recording) => {
+  expect(differences.get(recording) ?? ['No scene plays this recording.']).toEqual([])
+})
