@@ -31,7 +31,7 @@ test('a line that does not exist is found, wherever it stands', () => {
 
 const shellTools = [
   String.raw`pve(?:sh|sm|um|cm|sr|am|node|ceph)|proxmox-[\w-]+|ha-manager|vzdump|qm|qmrestore|pct|\{tool\}|(?<!/pve )ceph(?! (?:status|plan|setup|osd replace))`,
-  '/usr/bin/ceph|systemctl|journalctl|chronyc|ifreload|apt|zpool|zfs|pvs|vgs|lvs|ssh|scp|ping|nc|ip|ls|mv|rm|nano|echo|curl',
+  '/usr/bin/ceph|systemctl|journalctl|chronyc|ifreload|apt|zpool|zfs|wipefs|pvs|vgs|lvs|ssh|scp|ping|nc|ip|ls|mv|rm|nano|echo|curl',
 ].join('|')
 const leavesChat = new RegExp(
   `(?:^|[\\s\`"(])(?:${shellTools})(?: +[-a-z{/'#]|\\(1\\))|web interface|interfaz web|(?:Datacenter|System|Updates) →`,
