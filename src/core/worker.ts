@@ -245,8 +245,6 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
   parts?(payload: z.output<S>): readonly JobRequest[]
   /** Once started, it always ends by itself after restoring what it changed. It reads `readStopRequest` to end early. */
   restores?: true
-  /** Its feature takes the click on Retry, and asks for a new decision. Other jobs that were confirmed have no such button. */
-  asksAgainOnRetry?: true
   /** Names of what only one job may touch at a time: `guest:100`, `cluster`. */
   locks(payload: z.output<S>): string[]
   /** The workers whose jobs may run although this job holds their locks, given the steps that it has stored so far. */

@@ -75,7 +75,6 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
     }
     return { ...summarize(context, results), verified: known({ pending, results }) }
   },
-  asksAgainOnRetry: true,
   cleanUp: cleanUpNoout,
   async leftovers({ payload, job, proxmox, results, translate }) {
     const rebootingNode = findOpenCommand(results)?.node

@@ -7,7 +7,6 @@
  */
 
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
-import { approvalClasses } from '../../core/command.ts'
 import { type Unavailable, UserError } from '../../core/errors.ts'
 import { interpolate, interpolateUnchecked } from '../../core/language.ts'
 import { type Action, commandButton, type Message, type MessageError, type State } from '../../core/message.ts'
@@ -103,24 +102,14 @@ export function buildJobCard(state: ShownState, context: CardContext): Card {
   }
 }
 
-/** A confirmation or an approval is valid for one run, as the cluster may have changed since. */
-export function needsNewDecision(record: JobRecord, catalogue: Pick<Catalogue, 'get'>): boolean {
-  const command = catalogue.get(record.path)?.command
-  if (!command || approvalClasses(command).length > 0) return true
-  return Boolean(record.isConfirmed || record.approvedBy.length > 0 || record.isCumulative)
-}
-
 const maxRestoreButtons = 3
 
-/** Offers Retry unless it would be refused. A job that had to put things back offers the commands that finish that. */
+/** Running a drill again repairs nothing, so a job that had to put things back offers the commands that finish that. */
 function offerNextSteps(error: MessageError, { record, catalogue, strings, left }: CardContext): Action[] {
   const worker = catalogue.worker(record.worker)!
-  if (worker.asksAgainOnRetry || !needsNewDecision(record, catalogue)) {
-    return [{ id: 'retry', label: strings.actions.retry, style: 'primary' }]
-  }
-
   const payload = worker.payload.safeParse(record.payload)
-  if (!payload.success || !mustRestore({ worker, payload: payload.data })) return []
+  const hadToRestore = payload.success && mustRestore({ worker, payload: payload.data })
+  if (!hadToRestore) return [{ id: 'retry', label: strings.actions.retry, style: 'primary' }]
 
   const lines = left.split('\n').flatMap((hint) => withCommands({ ...error, hint }, catalogue).commands ?? [])
   const newLines = [...new Set(lines)].filter((line) => !error.commands?.includes(line))

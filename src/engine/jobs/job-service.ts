@@ -7,9 +7,9 @@
  * A retry is a new job, with an id such as `ID-r1`, that takes over the card (the chat message) of the failed one. It
  * is refused if the first run needed a confirmation or an approval.
  */
-
 import type { WriteAudit } from '../../core/audit.ts'
 import { CardStage, type Outbox } from '../../core/cards/outbox.ts'
+import { approvalClasses } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
@@ -26,7 +26,6 @@ import { openQueue, type Queue } from '../store/queues.ts'
 import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
 import type { EndedJobs } from './ended-jobs.ts'
-import { needsNewDecision } from './job-card.ts'
 import { maxJobAttempts } from './job-state.ts'
 import { isJournalComplete } from './journal.ts'
 import type { Locks } from './locks.ts'
@@ -293,8 +292,7 @@ export class JobService implements Jobs {
     if (state !== 'failed' && state !== 'cancelled') return undefined
     // A retry of a cancelled scheduled job is ambiguous: the person may mean now, or its original time.
     const wasCalledOff = record.dueAtMs !== undefined && state === 'cancelled'
-    if (wasCalledOff || needsNewDecision(record, this.#options.catalogue))
-      throw new UserError('decide-again', { line: record.line })
+    if (wasCalledOff || this.#needsNewDecision(record)) throw new UserError('decide-again', { line: record.line })
 
     const next = this.#createNextRun(record, by)
     const { cluster, path, target, card, line } = record
@@ -315,6 +313,13 @@ export class JobService implements Jobs {
 
     const newestId = await runs.ofCard(record.card)
     return newestId === undefined ? record : runs.record(newestId)
+  }
+
+  /** A confirmation or an approval is valid for one run, as the cluster may have changed since. */
+  #needsNewDecision(record: JobRecord): boolean {
+    const command = this.#options.catalogue.get(record.path)?.command
+    if (!command || approvalClasses(command).length > 0) return true
+    return Boolean(record.isConfirmed || record.approvedBy.length > 0 || record.isCumulative)
   }
 
   #createNextRun(record: JobRecord, by: Identity): JobRecord {
