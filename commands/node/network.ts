@@ -8,6 +8,7 @@
  *
  * workers/nodes/node-network.ts goes on to the next node only when the previous one is back in the cluster.
  */
+
 import { z } from 'zod'
 import { type HaSnapshot, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import {
@@ -25,6 +26,7 @@ import {
 } from '../../src/cluster/nodes/network/network-plan.ts'
 import { type Answer, answer, defineCommand, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
+import { requireWholeLists } from '../../src/core/evidence/hidden-lists.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import { defineTexts } from '../../src/core/language.ts'
@@ -181,6 +183,7 @@ export default defineCommand({
     const networks = await Promise.all(
       nodes.map(async (node) => ({ node, ...(await proxmox.hostNetwork(node, { signal })) })),
     )
+    await requireWholeLists(proxmox, ['bridges'], signal)
     if (iface === undefined) return answer(listNetworks(networks, translate, services.strings[caller.language]))
 
     refuseWithoutQuorum(ha, cluster)

@@ -45,6 +45,7 @@ test.each([
   ['storage show NASAccess', 'Datastore.Audit', '/storage/NASAccess'],
   ['backup restore app100', 'Datastore.Audit', '/storage/NASAccess'],
   ['vm nic add app100 bridge:vmbr0', 'SDN.Audit', '/sdn'],
+  ['node network pve1 eno1 mtu:9000', 'SDN.Audit', '/sdn'],
   ['vm list pool:web', 'Pool.Audit', '/pool/web'],
   ['vm start pool:web', 'Pool.Audit', '/pool/web'],
   ['backup schedule pool:web at:02:30 keep:1', 'Pool.Audit', '/pool/web'],
