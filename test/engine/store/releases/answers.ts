@@ -38,7 +38,9 @@ export async function openExampleCluster(): Promise<{ harness: CommandHarness; c
   Date.now = () => readMs()
 
   Object.defineProperty(performance, 'timeOrigin', { configurable: true, get: () => startMs - performance.now() })
-  const harness = await CommandHarness.open({ speed: 0, grant: 'setup-with-screens' })
+  // The releases were recorded with one administrator's token for reading and acting, as `access list` and `doctor` show.
+  const harness = await CommandHarness.open({ speed: 0, grant: 'administrator' })
+  Object.assign(harness.reader, harness.proxmox, { close: harness.reader.close })
   Reflect.deleteProperty(performance, 'timeOrigin')
 
   const { cluster } = harness.sim
