@@ -8,6 +8,8 @@ export const eventKinds = [
   'node.fencing',
   'node.fenced',
   'node.removed',
+  'node.boot-stalled',
+  'node.booted',
   'guest.recovered',
   'guest.running',
   'guest.moved',

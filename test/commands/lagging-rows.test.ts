@@ -96,8 +96,10 @@ test('a VM can be created on a node that has just come back after a long outage'
   cutPower(cluster, node)
   await cluster.clock.advance(400)
   await passUpdate()
+  // Its API answers before its first statistics arrive.
+  node.bootGaps = { api: 0 }
   powerOn(cluster, node)
-  while (!node.member) await cluster.clock.advance(1)
+  while (node.bootAwaits !== 'ha') await cluster.clock.advance(1)
 
   expect(await listedStatus('node/pve3')).toBe('unknown')
   expect((await harness.say('vm create web2 node:pve3 --explain', 'admin')).error).toBeUndefined()

@@ -158,6 +158,7 @@ describe('a node that boots', () => {
     await lab.pass(90)
     expect(await answers('pve1')).toBe(false)
     await boot(['pve1'], 10)
+    await lab.pass(15)
     expect(lastTask('pve1', 'startall').lines).toEqual(['waiting for quorum ...'])
 
     site.keepOff('pve3')
@@ -182,7 +183,7 @@ describe('a node that boots', () => {
     const { lab, boot, shutDownAll, disarm } = await openSite()
     await disarm('ignore')
     await shutDownAll()
-    await boot(['pve1'], 100)
+    await boot(['pve1'], 115)
     expect(isIdle(lab.cluster)).toBe(true)
 
     const restored = await restoreCluster(saveCluster(lab.sim))
@@ -222,6 +223,8 @@ test('after a full stop Ceph has its flags, peers for a while, and only then let
   }
 
   const readGroups = async () => (await lab.call('GET', '/cluster/ceph/status')).data
+  // Only an API that comes early can show the peering.
+  lab.cluster.bootGaps = { api: 0 }
   await boot(allNodes, 22)
   expect(await readGroups()).toMatchObject({ pgmap: { pgs_by_state: [{ state_name: 'peering' }] } })
 

@@ -120,7 +120,7 @@ describe('power', () => {
     clock.setSpeed(0)
     onTestFinished(() => clock.setSpeed(speed))
     await lab('/nodes/pve1', { power: 'on' })
-    while (!node('pve1').member) await clock.advance(1)
+    while (node('pve1').bootAwaits !== 'ha') await clock.advance(1)
     await expect.poll(errorCode).toMatchObject({ status: 200 })
     const status = dataOf(await call('pve1', 'GET', '/nodes/pve1/status')) as unknown as { uptime: number }
     expect(status.uptime).toBeLessThan(200)

@@ -33,7 +33,9 @@ import {
 } from '../../src/cluster/hosts/node-presence.ts'
 import { askNode, probeTimeoutMs, waitForPowerOff } from '../../src/cluster/hosts/node-probe.ts'
 import { lacksApi, readNodeState } from '../../src/cluster/hosts/node-state.ts'
+import { requireBoot } from '../../src/cluster/nodes/boot.ts'
 import { Unavailable, UserError } from '../../src/core/errors.ts'
+import { bootLimitMs } from '../../src/core/evidence/node-boot.ts'
 import { isAlive, judgeLiveness, type Liveness } from '../../src/core/evidence/node-liveness.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { describeReason, known, observe, type Reason, unobserved } from '../../src/core/observed.ts'
@@ -48,10 +50,8 @@ const iterations = { startTime: 2, powerOff: 2 }
 
 /** Guests have time to shut down, and with the policy `migrate` all of them migrate first. */
 const downTimeoutMs = 3600_000
-/** Servers need minutes to boot. */
-const returnTimeoutMs = 1800_000
-/** A longer boot sends an alert, although the job keeps waiting. */
-const bootTimeoutMs = 900_000
+/** A node that stays away sends an alert at the limit of a boot. The job waits on, so that people can power it on. */
+const returnTimeoutMs = 2 * bootLimitMs
 /** After a crash the command is not repeated while guests are still shutting down. */
 const appearTimeoutMs = 300_000
 /** HA may take this much longer than predicted. */
@@ -168,7 +168,7 @@ export default defineWorker({
     }
 
     const nooutOwner = action === 'reboot' && prediction.stopsOsds ? await setNoout(context) : 'nobody'
-    const expectOutage = (forMs: number) => expectChanges(prediction.changes, { forMs, afterFailureMs: bootTimeoutMs })
+    const expectOutage = (forMs: number) => expectChanges(prediction.changes, { forMs, afterFailureMs: bootLimitMs })
     const expectWhileRunning = (forMs: number) => expectChanges(prediction.changes, { forMs })
     await expectWhileRunning(downTimeoutMs)
 
@@ -239,19 +239,21 @@ export default defineWorker({
       return { verified, values: { node, now }, fields: [{ name: node, value: powerOnHint }], warnings }
     }
 
-    await expectOutage(bootTimeoutMs)
+    await expectOutage(bootLimitMs)
     const back = await runStep('back', async () => {
       const state = await waitFor(
         ({ online, quorate, hasRebooted }) => online && quorate && hasRebooted,
         returnTimeoutMs,
       )
-      if (state) return { values: { node, now: translate('back', { votes: state.votes, expected: state.expected }) } }
+      if (!state && lacksApi(await readState())) throw new UserError('node-without-api', { node })
+      if (!state) throw userError('not-back', { node })
 
-      if (lacksApi(await readState())) throw new UserError('node-without-api', { node })
-      throw userError('not-back', { node })
+      await expectOutage(bootLimitMs)
+      await requireBoot(context, node)
+      return { values: { node, now: translate('back', { votes: state.votes, expected: state.expected }) } }
     })
 
-    await expectWhileRunning(bootTimeoutMs)
+    await expectWhileRunning(bootLimitMs)
     return { verified: known(back), ...back, ...(await releaseNoout(context, nooutOwner)) }
   },
   cleanUp: cleanUpNoout,

@@ -1,5 +1,5 @@
 /**
- * The job of `node wake`: powers a node on, and waits until it is back in the cluster.
+ * The job of `node wake`: powers a node on, and waits until it is back in the cluster and has booted.
  *
  * It uses the node's power device if one is configured, such as a BMC (the server's management controller). Otherwise
  * another node sends a Wake-on-LAN packet.
@@ -10,17 +10,16 @@
  */
 import { z } from 'zod'
 import { lacksApi, readNodeState } from '../../src/cluster/hosts/node-state.ts'
+import { requireBoot } from '../../src/cluster/nodes/boot.ts'
 import { hasPowerDevice, powerDeviceErrors, switchOnByDevice } from '../../src/cluster/nodes/power-device.ts'
 import { UserError } from '../../src/core/errors.ts'
+import { bootLimitMs } from '../../src/core/evidence/node-boot.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** The reading of the power device shares the label of the step `send`, and needs a stored id of its own. */
 const powerStateIteration = 2
-
-/** Servers need minutes to boot. */
-const returnTimeoutMs = 900_000
 
 export default defineWorker({
   payload: z.object({
@@ -76,6 +75,7 @@ export default defineWorker({
   },
   async run({
     payload: { node, isClusterSilent = false },
+    job,
     proxmox,
     drills,
     applyOnce,
@@ -120,9 +120,12 @@ export default defineWorker({
         return state.online && (state.quorate || state.seenBy !== node || isClusterSilent) ? state : undefined
       }
 
-      const onlineState = await pollUntil(findOnlineState, { intervalMs: 2000, timeoutMs: returnTimeoutMs })
+      const onlineState = await pollUntil(findOnlineState, { intervalMs: 2000, timeoutMs: bootLimitMs })
       if (!onlineState && lacksApi(await readState())) throw new UserError('node-without-api', { node })
       if (!onlineState) throw userError('not-woken', { node })
+
+      // Without quorum, a node waits before it starts its guests.
+      if (onlineState.quorate) await requireBoot({ proxmox, pollUntil, job }, node)
       return {
         verified: known(onlineState.liveness),
         values: { node, votes: onlineState.votes, expected: onlineState.expected },

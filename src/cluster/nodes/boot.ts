@@ -3,6 +3,7 @@
  *
  * Nothing is stored, so after a crash a wait begins again with its whole limit.
  */
+import { UserError } from '../../core/errors.ts'
 import {
   type Boot,
   type BootStage,
@@ -76,6 +77,13 @@ export async function waitForBoot(waiter: Waiter, node: string, through: BootSta
     if (!hasChanged()) return { verdict: 'stalled', awaits }
   }
   return hasPassedStage(boot, through) ? { verdict: 'booted' } : boot
+}
+
+/** @throws UserError if the boot stalls */
+export async function requireBoot(context: Waiter & { job: { language: Language } }, node: string): Promise<void> {
+  const boot = await waitForBoot(context, node)
+  if (boot.verdict === 'booted') return
+  throw new UserError('boot-stalled', { node, problem: describeBoot(node, boot, context.job.language) })
 }
 
 /** Counts the time since the node's vote on the clock of the member that answers, since the node may have no API. */

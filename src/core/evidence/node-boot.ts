@@ -7,6 +7,7 @@
  *
  * So a boot ends with its `startall`, which every boot runs, also without guests. Time decides only that it has stalled.
  */
+import { judgeLrm } from './ha-protection.ts'
 
 /** In the order in which they come. */
 const bootStages = ['vote', 'api', 'ha', 'guests'] as const
@@ -36,11 +37,12 @@ interface BootTask {
 }
 
 /** What a node has done since it booted. The lists may include other nodes, and times are on Proxmox's clock. */
-export interface BootTraces {
+interface BootTraces {
   node: string
-  bootedAtSeconds: number
+  /** Not needed if `tasks` has no `startall` of an earlier boot, and the time of the vote is known. */
+  bootedAtSeconds?: number
   nowSeconds: number
-  haEntries: readonly { type?: string; node: string; timestamp?: number }[]
+  haEntries: readonly { type?: string; node: string; status?: string; timestamp?: number }[]
   tasks: readonly BootTask[]
 }
 
@@ -55,12 +57,13 @@ export function judgeBoot({ seen, secondsSinceVote }: BootFacts): Boot {
   if (seen === 'no-vote') return judgeWait('vote', secondsSinceVote ?? 0)
   if (seen === 'no-api') return judgeWait('api', secondsSinceVote ?? 0)
 
-  const { node, bootedAtSeconds, nowSeconds, haEntries, tasks } = seen
+  const { node, bootedAtSeconds = 0, nowSeconds, haEntries, tasks } = seen
   const waitedSeconds = secondsSinceVote ?? nowSeconds - bootedAtSeconds
   const bootStart = findBootStart(seen)
   if (!bootStart) {
     const lrm = haEntries.find((entry) => entry.type === 'lrm' && entry.node === node)
-    const isLrmAwaited = lrm?.timestamp !== undefined && lrm.timestamp <= bootedAtSeconds
+    const isStatusOld = lrm?.timestamp !== undefined && lrm.timestamp <= bootedAtSeconds
+    const isLrmAwaited = isStatusOld || (lrm !== undefined && judgeLrm(lrm).verdict === 'dead')
     return judgeWait(isLrmAwaited ? 'ha' : 'guests', waitedSeconds)
   }
   if (bootStart.endtime !== undefined) return { verdict: 'booted' }
@@ -80,7 +83,7 @@ export const isByRoot = ({ user, tokenid }: BootTask): boolean => user === 'root
 /** The `startall` of the boot is the first. A later one is somebody's bulk start. */
 export function findBootStart(traces: Pick<BootTraces, 'node' | 'bootedAtSeconds' | 'tasks'>): BootTask | undefined {
   // A task's time and an uptime are both rounded to seconds.
-  const earliestSeconds = traces.bootedAtSeconds - 1
+  const earliestSeconds = (traces.bootedAtSeconds ?? 0) - 1
   const bulkStarts = traces.tasks.filter(({ node, type }) => node === traces.node && type === 'startall')
   const ofThisBoot = bulkStarts.filter((task) => isByRoot(task) && task.starttime >= earliestSeconds)
   return ofThisBoot.sort((a, b) => a.starttime - b.starttime)[0]

@@ -51,8 +51,11 @@ export function mustAlert(incident: Incident, event: ClusterEvent, problem: Prob
       return beginsFault(event) && !isAmongFaults(incident, event)
     case 'acknowledged': {
       if (problem === undefined) return false
+
+      // After a power cut of the whole cluster, the first node that has booted answers without quorum.
+      const knownKeys = problem.key === 'quorum' ? ['quorum', 'unseen'] : [problem.key]
       const hasReturnedSoon = problems.some(
-        ({ key, over }) => key === problem.key && over && msBetween(over, event.at) <= returnsSoonMs,
+        ({ key, over }) => knownKeys.includes(key) && over && msBetween(over, event.at) <= returnsSoonMs,
       )
       return !hasReturnedSoon
     }

@@ -19,7 +19,7 @@ import { findIncidentFor, isAlreadyOver, newestFirst } from './grouping.ts'
 import { type Incident, isActive, type Problem } from './incidents.ts'
 import { labelMaintenance } from './maintenance.ts'
 import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
-import { beginsOutage, findHaObstacles, followsGuests, updateOutage } from './outage.ts'
+import { beginsOutage, findHaObstacles, followsGuests, updateBoots, updateOutage } from './outage.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { type AppendOptions, appendToTimeline, later, maxOwnLines, msBetween } from './timeline.ts'
 
@@ -99,7 +99,7 @@ function applyEvent(
     incident = { ...incident, manualPowerNodes: context.manualPowerNodes, ...obstacles }
   }
   if (followsGuests(incident) && context.hiddenGuests) incident = { ...incident, hiddenGuests: context.hiddenGuests }
-  incidents.set(incident.id, updateOutage(incident, context, event.at))
+  incidents.set(incident.id, updateOutage(updateBoots(incident, context), context, event.at))
 
   for (const id of [incident.id, ...endProblems(incidents, event)]) {
     incidents.set(id, resolveIfOver(incidents.get(id)!, context, event.at))
@@ -209,6 +209,7 @@ export function resolveIfOver(
 /** A guest that was recovered earlier may have failed again, so all of them must be seen running at the same moment. */
 function showsRecovery({ isQuorate, nodes = [], guests = [] }: Partial<ClusterReading>, incident: Incident): boolean {
   if (incident.cephOutage) return false
+  if (nodes.some(({ name, answers }) => answers && incident.awaitedBoots?.includes(name))) return false
   if (isQuorate === false || nodes.some(({ name, answers }) => name === incident.node && !answers)) return false
   const running = new Set(guests.filter((observed) => observed.running).map(({ guest }) => guest))
   return incident.affected.every(({ guest, state }) => state === 'off' || running.has(guest))

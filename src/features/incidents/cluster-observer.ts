@@ -7,6 +7,7 @@
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { observe } from '../../core/observed.ts'
+import { listAwaitedBoots } from '../watch/boots.ts'
 import { listKnownGuests } from '../watch/inventory.ts'
 import type { KnownGuest, WatchState } from '../watch/state.ts'
 import { findTrouble, type ObservedGuest } from './affected.ts'
@@ -88,7 +89,8 @@ export class ClusterObserver {
     try {
       const checksVisibility = isOutage || events.some(({ kind }) => kind === 'node.lost')
       const reading = await readCluster({ isWanted, checksVisibility, timeoutMs: alertTimeoutMs, signal })
-      return { ...reading, guests: reading.guests.map((observed) => addHistory(observed, known.get(observed.guest))) }
+      const guests = reading.guests.map((observed) => addHistory(observed, known.get(observed.guest)))
+      return { ...reading, guests, awaitedBoots: listAwaitedBoots(state) }
     } catch {
       return buildReadingFromInventory(state, known, events)
     }

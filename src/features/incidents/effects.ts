@@ -31,8 +31,10 @@ const effects: Readonly<Record<EventKind, Effect>> = {
   'quorum.lost': { subject: 'quorum', begins: 'quorum' },
   'quorum.back': { subject: 'quorum', ends: ['quorum'] },
   'quorum.margin': { subject: 'margin', begins: 'margin' },
-  'node.lost': { subject: 'node {node}', begins: 'node {node}', ends: ['lrm {node}'] },
+  'node.lost': { subject: 'node {node}', begins: 'node {node}', ends: ['lrm {node}', 'boot {node}'] },
   'node.back': { subject: 'node {node}', ends: ['node {node}', 'margin'], endsNodeFailure: true },
+  'node.boot-stalled': { subject: 'node {node}', begins: 'boot {node}' },
+  'node.booted': { subject: 'node {node}', ends: ['boot {node}'] },
   'node.removed': { subject: 'node {node}', ends: ['node {node}'], endsNodeFailure: true },
   'node.fencing': { subject: 'node {node}', begins: 'node {node}' },
   'node.fenced': { subject: 'node {node}', begins: 'node {node}' },
@@ -153,7 +155,7 @@ export function toProblem(event: ClusterEvent): Problem | undefined {
   return { key, kind, at, node: event.node ?? event.from, byHand, fault: readFault(event) }
 }
 
-const nodeFailureKinds = ['guest.frozen', 'storage.lost', 'lrm.dead']
+const nodeFailureKinds = ['guest.frozen', 'storage.lost', 'lrm.dead', 'node.boot-stalled']
 
 /** Returns whether a problem is over according to the event. */
 export function matchEndedProblems(event: ClusterEvent): (problem: Pick<Problem, 'key' | 'kind' | 'node'>) => boolean {

@@ -14,8 +14,8 @@ import { followsGuests, hasProblem, selfFencingTime } from './outage.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { msBetween } from './timeline.ts'
 
-/** A guest counts as stopped for good only after this time without an event, because Proxmox may still start it at boot. */
-const startTimeoutMs = 60_000
+/** HA works in rounds, so one of its guests counts as stopped only after this time without an event. */
+const haStartTimeoutMs = 60_000
 
 /**
  * Updates all guests of an incident. Returns the same object if nothing changed.
@@ -40,7 +40,7 @@ export function followGuests(incident: Incident, reading: Partial<ClusterReading
     // Nothing moves without quorum: a node that has the guest elsewhere has missed its last move.
     const isOutdated = isQuorate === false && observed.node !== guest.node && !observed.running
     if (isOutdated) return guest.state === 'off' ? guest : markDown(guest, at)
-    return followGuest(guest, observed, incident, at)
+    return followGuest(guest, observed, incident, reading, at)
   })
 }
 
@@ -74,7 +74,13 @@ function mapGuests(incident: Incident, update: (guest: AffectedGuest) => Affecte
   return JSON.stringify(affected) === JSON.stringify(incident.affected) ? incident : { ...incident, affected }
 }
 
-function followGuest(recorded: AffectedGuest, observed: ObservedGuest, incident: Incident, at: string): AffectedGuest {
+function followGuest(
+  recorded: AffectedGuest,
+  observed: ObservedGuest,
+  incident: Incident,
+  reading: Partial<ClusterReading>,
+  at: string,
+): AffectedGuest {
   if (recorded.isDeleted || (recorded.state !== 'down' && !followsGuests(incident))) return recorded
 
   const sinceMs = Date.parse(recorded.downSince ?? incident.openedAt)
@@ -98,9 +104,12 @@ function followGuest(recorded: AffectedGuest, observed: ObservedGuest, incident:
   const trouble = findTrouble(observed)
   if (trouble) return { ...down, trouble }
 
+  if (reading.awaitedBoots?.includes(observed.node)) return { ...down, isSeenStopped: true, stopped: undefined }
+
   // Proxmox starts no guest at boot until the node has quorum.
-  const mayStart = hasProblem(incident, 'quorum') || msBetween(incident.lastAt, at) < startTimeoutMs
-  if (mayStart && !recorded.stopped) return { ...down, isSeenStopped: true }
+  const lacksQuorum = hasProblem(incident, 'quorum') || reading.isQuorate === false
+  const mayStartByHa = observed.haState !== undefined && msBetween(incident.lastAt, at) < haStartTimeoutMs
+  if ((lacksQuorum || mayStartByHa) && !recorded.stopped) return { ...down, isSeenStopped: true }
   return { ...down, isSeenStopped: true, stopped: true }
 }
 

@@ -351,7 +351,7 @@ export class IncidentUpdater {
     // Uptimes are subtracted from this time, so it must be that of the reading and not that of the last poll.
     const clockSkewMs = view.clock === undefined || polledAt === undefined ? 0 : Date.parse(view.clock) - polledAt
     const seenAt = new Date(this.#options.clusterTime?.() ?? now() + clockSkewMs).toISOString()
-    const observed = { ...observation, ...reading, seenAt }
+    const observed = { ...observation, ...reading, seenAt, awaitedBoots: view.awaitedBoots ?? [] }
 
     if (view.state === 'fresh') return observed
     const isBriefGap = now() - Date.parse(view.lastSeen ?? view.since) <= staleAfterMs + pollMs

@@ -180,6 +180,8 @@ export interface Incident {
   haGap?: 'disarmed' | 'no-manager' | undefined
   /** The nodes whose HA service does not work, according to the open incidents. */
   deadLrmNodes?: string[] | undefined
+  /** The nodes of this failure that are away or still booting. */
+  awaitedBoots?: string[] | undefined
   outage?: Outage
   powerCut?: PowerCut
   /** The event that says that Ceph serves no data now. It may belong to another incident. */

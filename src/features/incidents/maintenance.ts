@@ -14,6 +14,7 @@ import { isPowerCut } from './power-cut.ts'
 /** What maintenance of a node is expected to cause. Other events notify people even during the window. */
 const expectedKinds = new Set([
   'node.lost',
+  'node.boot-stalled',
   'node.fencing',
   'node.fenced',
   'guest.frozen',

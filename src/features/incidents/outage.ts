@@ -75,6 +75,15 @@ export function findResetNodes(incident: Incident): string[] {
   return [...new Set(incident.affected.filter(showsReset).map(({ node }) => node!))]
 }
 
+/** A boot belongs to the failure that it follows. Returns the same object if nothing changed. */
+export function updateBoots(incident: Incident, { awaitedBoots }: Partial<ClusterReading>): Incident {
+  if (!awaitedBoots || !followsGuests(incident) || incident.state === 'resolved') return incident
+
+  const own = awaitedBoots.filter((node) => isOutage(incident) || node === incident.node)
+  if (own.join() === (incident.awaitedBoots ?? []).join()) return incident
+  return { ...incident, awaitedBoots: own.length > 0 ? own : undefined }
+}
+
 /** Notes which nodes answer, and which of them are about to reset themselves. Returns the same object if nothing changed. */
 export function updateOutage(incident: Incident, reading: Partial<ClusterReading>, at: string): Incident {
   const { nodes, isSplit = false } = reading

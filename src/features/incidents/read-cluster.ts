@@ -40,6 +40,8 @@ export interface ClusterReading {
   deletedGuests?: readonly string[]
   /** Why `guests` may lack some, if that was checked. */
   hiddenGuests?: Reason | undefined
+  /** The nodes that are away or still booting. Only the watcher knows them. */
+  awaitedBoots?: readonly string[] | undefined
 }
 
 export interface ReadingOptions {

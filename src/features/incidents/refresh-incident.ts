@@ -14,7 +14,7 @@ import { followGuests, forgetGuestStates } from './follow-guests.ts'
 import { type AffectedGuest, type Incident, isActive, type Problem } from './incidents.ts'
 import { labelMaintenance } from './maintenance.ts'
 import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
-import { followsGuests, hasProblem, isOutage, updateOutage } from './outage.ts'
+import { followsGuests, hasProblem, isOutage, updateBoots, updateOutage } from './outage.ts'
 import { isPowerCut } from './power-cut.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { later, msBetween, raiseVersion } from './timeline.ts'
@@ -51,7 +51,7 @@ export function refreshIncident(incident: Incident, observation: Observation): I
   if (seenAt !== undefined) {
     const at = later(seenAt, next.lastAt)
     next = isUnseen ? forgetGuestStates(next, at) : followGuests(next, observation, at)
-    next = updateOutage(next, observation, at)
+    next = updateOutage(updateBoots(next, observation), observation, at)
 
     // Missing data never resolves an incident.
     if (staleSince === undefined) {

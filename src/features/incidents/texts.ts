@@ -14,6 +14,8 @@ export const incidentsEn = {
     'node.back': 'Node {node} is online again',
     'node.fencing': 'HA is fencing node {node}',
     'node.fenced': 'Node {node} is fenced: HA may restart its guests on other nodes',
+    'node.boot-stalled': 'Node {node} has not finished booting',
+    'node.booted': 'Node {node} has finished booting',
     'node.removed': 'Node {node} was removed from cluster {cluster}',
     'guest.recovered': ['HA restarts {guest} on {to}', 'HA restarts {count} guests on other nodes'],
     'guest.running': ['{guest} started on {node}', '{count} guests started'],
@@ -129,6 +131,10 @@ export const incidentsEn = {
       next: 'Another node takes over within 3 minutes. Until then HA restarts nothing.',
       action: 'If it lasts longer, restart the service pve-ha-crm on the nodes.',
     },
+    'node.boot-stalled': {
+      next: '{node} has not finished booting, so guests that wait for it stay off.',
+      action: 'On the console of {node}, see what the boot waits for: `systemctl list-jobs`',
+    },
     'lrm.dead': {
       next: 'HA starts, stops and migrates nothing on {node} until it responds.',
       action: 'Restart the service pve-ha-lrm on {node}.',
@@ -193,6 +199,8 @@ export const incidentsEn = {
   },
   /** Likely causes, by code. */
   causes: {
+    'boot-ha': 'Its HA service, which starts after its API, does not run.',
+    'boot-guests': 'Its task `startall`, the last stage of a boot, has not begun or does not end.',
     'storage-missing': 'Likely cause: a storage that it needs does not exist there.',
     'disk-missing': 'Likely cause: one of its disks or its CD image does not exist there.',
     'local-disk': 'Likely cause: it has a disk on a storage that only one node has.',
@@ -314,7 +322,8 @@ export const incidentsEn = {
     '{guests} are not managed by HA. They start now only if they are set to start at boot.',
   ],
   failingBack: 'HA may move guests back to {node} within 2 minutes.',
-  waitForBoot: 'Wait a minute: this card then offers to start what is still stopped.',
+  stillBooting: '{node} is still booting.',
+  waitForBoot: 'Wait until the boot has ended: this card then offers to start what is still stopped.',
   outcome: {
     answers: ['{guests} answers again.', '{guests} answer again.'],
     agentSilent: [
@@ -362,6 +371,8 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     'node.back': 'El nodo {node} está en línea otra vez',
     'node.fencing': 'HA está aislando el nodo {node} (fencing)',
     'node.fenced': 'El nodo {node} quedó aislado (fencing): HA puede reiniciar sus guests en otros nodos',
+    'node.boot-stalled': 'El nodo {node} no ha terminado de arrancar',
+    'node.booted': 'El nodo {node} terminó de arrancar',
     'node.removed': 'Se quitó el nodo {node} del clúster {cluster}',
     'guest.recovered': ['HA reinicia {guest} en {to}', 'HA reinicia {count} guests en otros nodos'],
     'guest.running': ['{guest} se inició en {node}', 'Se iniciaron {count} guests'],
@@ -486,6 +497,10 @@ export const incidentsEs = defineTranslation(incidentsEn, {
       next: 'Otro nodo toma su lugar en menos de 3 minutos. Hasta entonces HA no reinicia nada.',
       action: 'Si tarda más, reinicia el servicio pve-ha-crm en los nodos.',
     },
+    'node.boot-stalled': {
+      next: '{node} no ha terminado de arrancar, así que los guests que lo esperan siguen apagados.',
+      action: 'En la consola de {node}, mira qué espera el arranque: `systemctl list-jobs`',
+    },
     'lrm.dead': {
       next: 'HA no inicia, detiene ni migra nada en {node} hasta que responda.',
       action: 'Reinicia el servicio pve-ha-lrm en {node}.',
@@ -550,6 +565,8 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     resolved: 'Resuelto: el clúster {cluster} estuvo sin quórum {time}',
   },
   causes: {
+    'boot-ha': 'Su servicio de HA, que se inicia después de su API, no está en ejecución.',
+    'boot-guests': 'Su tarea `startall`, la última etapa del arranque, no ha empezado o no termina.',
     'storage-missing': 'Causa probable: un almacenamiento que necesita no existe ahí.',
     'disk-missing': 'Causa probable: uno de sus discos o su imagen de CD no existe ahí.',
     'local-disk': 'Causa probable: tiene un disco en un almacenamiento que solo un nodo tiene.',
@@ -671,7 +688,8 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     '{guests} no tienen HA. Inician ahora solo si tienen activado el inicio con el nodo.',
   ],
   failingBack: 'HA puede devolver guests a {node} en menos de 2 minutos.',
-  waitForBoot: 'Espera un minuto: esta tarjeta ofrecerá iniciar lo que siga detenido.',
+  stillBooting: '{node} todavía está arrancando.',
+  waitForBoot: 'Espera a que termine el arranque: esta tarjeta ofrecerá iniciar lo que siga detenido.',
   outcome: {
     answers: ['{guests} responde otra vez.', '{guests} responden otra vez.'],
     agentSilent: [

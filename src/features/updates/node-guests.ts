@@ -16,6 +16,7 @@ import { type Drain, planDrain, type StayingGuest } from '../../cluster/ha/drain
 import { findUnreplacedGuests, planReturn } from '../../cluster/ha/drain-return.ts'
 import { type MigrationFacts, readMigrationFacts } from '../../cluster/ha/migration.ts'
 import type { MoveFromNode } from '../../cluster/ha/planned-move.ts'
+import { requireBoot } from '../../cluster/nodes/boot.ts'
 import {
   type FailbackPlace,
   findDisabledFailbacks,
@@ -32,7 +33,6 @@ import { updateError } from './texts.ts'
 import { listBriefly, listGuests, type NamedGuest, type UpdateContext } from './update-job.ts'
 
 const startTimeoutMs = 5 * 60_000
-const bootStartTimeoutMs = 30 * 60_000
 
 /** The guests that are not known to be stopped. Their nodes are asked, because the list of the cluster is up to 10 s old. */
 export async function readActiveGuests(
@@ -216,13 +216,11 @@ export async function restartGuests(
   node: string,
   guests: readonly NamedGuest[],
 ): Promise<void> {
-  const { proxmox, runStep, pollUntil } = context
+  const { proxmox, runStep } = context
   if (guests.length === 0) return
 
   const stopped = await runStep('start', async () => {
-    const hasStartAllEnded = async (): Promise<true | undefined> =>
-      (await proxmox.tasks(node, { source: 'active', typefilter: 'startall' })).length === 0 || undefined
-    await pollUntil(hasStartAllEnded, { intervalMs: 3000, timeoutMs: bootStartTimeoutMs })
+    await requireBoot(context, node)
 
     const haResources = await proxmox.haResources()
     const managedSids = haResources.filter(({ state }) => state !== 'ignored').map(({ sid }) => sid)

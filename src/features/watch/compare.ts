@@ -8,6 +8,7 @@
  * guests on other nodes. So a guest on a new node is a recovery or a migration, depending on the old node's state.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
+import { compareBoots, listAwaitedBoots } from './boots.ts'
 import { compareCeph } from './ceph/compare.ts'
 import { EventCollector } from './event-collector.ts'
 import { type ClusterView, compareFreshness, describeView, isAnswerFromNonMember } from './freshness.ts'
@@ -44,7 +45,7 @@ export interface Comparison {
  *
  * 1. Freshness: does a node with quorum answer? If not, the data may be old, so nothing else is compared.
  * 2. HA manager: which node is master, does it work, is HA armed? An outdated answer of the manager is ignored.
- * 3. Nodes: online according to corosync and the HA manager; fencing and maintenance.
+ * 3. Nodes: online according to corosync and the HA manager; fencing, maintenance and boots.
  * 4. Guests under HA: state and node. Uses step 3 to tell a recovery after a failure from a migration.
  * 5. What needs the result of step 4: crashed guests, downtime of recovered guests, guests that are stuck.
  * 6. LRMs, guests that died or froze, the inventory of guests, silent guests, failed tasks, storages, votes, replication jobs and Ceph.
@@ -83,13 +84,17 @@ export function compareSnapshot(
   next.unwatched &&= findRestarts(next.unwatched, before, snapshot, collector.now)
   const events = collector.events.map((event) => markIfUnwatched(event, next.unwatched))
 
+  const view = describeView(next.freshness, snapshot, collector.now)
+  const awaitedBoots = listAwaitedBoots(next)
+  if (awaitedBoots.length > 0) view.awaitedBoots = awaitedBoots
+
   const keys = Object.keys(next) as (keyof WatchState)[]
   const isUnchanged = state !== undefined && keys.every((key) => next[key] === state[key])
   return {
     state: isUnchanged ? state : { ...next, watchedMs },
     // The steps report by topic, so sort by time: a guest's recovery must come before the return of its node.
     events: events.toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at)),
-    view: describeView(next.freshness, snapshot, collector.now),
+    view,
   }
 }
 
@@ -106,6 +111,7 @@ function compareCluster(next: WatchState, rawSnapshot: ClusterSnapshot, collecto
   if (isManagerAlive) haNodes = snapshot.manager!.nodes
   else if (isCurrent) haNodes = {}
   const nodes = compareNodes(next, snapshot, haNodes, collector)
+  compareBoots(snapshot, nodes, collector)
 
   const serviceChanges = isCurrent ? compareServices(next, snapshot, nodes, collector) : keepServices(next)
   // From here on `ha` is the new state: HA that was just disarmed reports no stuck guests.

@@ -26,6 +26,8 @@ export interface ClusterView {
   clock?: string
   /** The node that answered last. */
   answeredBy?: string
+  /** The nodes that are away or still booting, if there are any. */
+  awaitedBoots?: readonly string[]
 }
 
 /** `cluster.unseen` is reported after this time without an answer. Each report in the last minutes doubles it. */

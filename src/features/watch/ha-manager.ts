@@ -6,6 +6,7 @@
  * in time. An admin can also disarm HA, which suspends fencing and recovery until it is armed again.
  */
 import { isManagerReporting, judgeManager } from '../../core/evidence/ha-protection.ts'
+import { measureSinceBoot } from './boots.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { ManagerState, WatchState } from './state.ts'
@@ -31,7 +32,7 @@ export function compareManager(
     compareMaster(ha, snapshot, collector)
     compareArming(ha, snapshot, collector)
   }
-  checkMasterAlive(ha, snapshot, collector)
+  checkMasterAlive(ha, before, snapshot, collector)
 
   // The problem also ends without a successor: the same node becomes master again, or HA has no guests left.
   const hasSuccessor = before.ha.master !== undefined && ha.master !== before.ha.master
@@ -89,7 +90,12 @@ function compareArming(ha: ManagerState, snapshot: ClusterSnapshot, collector: E
 }
 
 /** Without a working master HA recovers nothing, however many nodes are online. */
-function checkMasterAlive(ha: ManagerState, snapshot: ClusterSnapshot, collector: EventCollector): void {
+function checkMasterAlive(
+  ha: ManagerState,
+  { nodes }: WatchState,
+  snapshot: ClusterSnapshot,
+  collector: EventCollector,
+): void {
   if (!snapshot.ha) return
 
   const master = snapshot.ha.find(({ type }) => type === 'master')
@@ -104,7 +110,9 @@ function checkMasterAlive(ha: ManagerState, snapshot: ClusterSnapshot, collector
   }
 
   ha.deadSince ??= snapshot.watchedMs
-  if (ha.isDeadReported || snapshot.watchedMs - ha.deadSince < masterTakeoverMs) return
+  // When the master's node returns before another has taken over, the wait for the manager's lock begins again.
+  const deadForMs = measureSinceBoot(ha.deadSince, master && nodes[master.node], snapshot.watchedMs)
+  if (ha.isDeadReported || deadForMs < masterTakeoverMs) return
 
   ha.isDeadReported = true
   const cause = manager.verdict === 'unknown' ? 'unfamiliar' : undefined

@@ -11,6 +11,7 @@
 import type { EventKind } from '../../core/cluster-events.ts'
 import { isManagerReporting, judgeLrm } from '../../core/evidence/ha-protection.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
+import { expectBoot, isBootAwaited } from './boots.ts'
 import { Draft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import { preexistingCause, preexistingFaultAfterMs } from './found-faults.ts'
@@ -23,8 +24,8 @@ const leavingModes = new Set(['shutdown', 'restart', 'maintenance'])
 const corosyncTokenMs = 4_000
 /** Guests under HA stop at the beginning of an outage, or up to this much later, when their node resets itself. */
 const selfFencingMs = 70_000
-/** After the boot of a node corosync is online before its LRM, so a silent LRM is reported only after this time. */
-const lrmStartMs = 60_000
+/** An update restarts the LRM, so a silent one is reported only after this time. */
+const lrmRestartMs = 60_000
 
 /** Whether the HA manager's state of a node says that it is lost, or not yet accepted again. */
 export const isLostForHa = (haState: string | undefined): boolean =>
@@ -114,7 +115,16 @@ export function noteOutage({ nodes, freshness }: WatchState, { watchedMs }: Clus
   const next = new Draft(nodes)
   for (const [name, node] of Object.entries(nodes)) {
     if (!node.isOnline) continue
-    next.set(name, { ...node, since: watchedMs, lostAt, lostUncertaintyMs: selfFencingMs, isUnseenSinceOutage: true })
+
+    const boot = node.boot?.isStallReported ? node.boot : expectBoot(node, lostAt)
+    next.set(name, {
+      ...node,
+      boot,
+      since: watchedMs,
+      lostAt,
+      lostUncertaintyMs: selfFencingMs,
+      isUnseenSinceOutage: true,
+    })
   }
   return next.value
 }
@@ -230,7 +240,7 @@ function markLrmDead(
   collector: EventCollector,
 ): NodeState {
   const lrmDeadSince = node.lrmDeadSince ?? watchedMs
-  const isDue = !node.isLrmReported && watchedMs - lrmDeadSince >= lrmStartMs
+  const isDue = !node.isLrmReported && !isBootAwaited(node) && watchedMs - lrmDeadSince >= lrmRestartMs
   if (!isDue) return { ...node, lrmDeadSince }
 
   collector.report('lrm.dead', name, { node: name, cause, raw })

@@ -11,6 +11,8 @@ const defaultSeverities: Readonly<Record<EventKind, Severity>> = {
   'quorum.margin': 'warning',
   'node.lost': 'critical',
   'node.back': 'info',
+  'node.boot-stalled': 'critical',
+  'node.booted': 'info',
   'node.removed': 'info',
   'node.fencing': 'critical',
   'node.fenced': 'warning',

@@ -117,6 +117,23 @@ export interface NodeState {
   isFoundOffline?: true
   lrmDeadSince?: number
   isLrmReported?: true
+  /** Set from its loss until its boot has ended, or it turns out not to have booted. */
+  boot?: FollowedBoot
+  bootedSince?: number
+  /** Seconds on its clock: when its newest `startall` began, apart from that of `boot`. */
+  bulkStartAt?: number
+}
+
+export interface FollowedBoot {
+  /** Milliseconds on Proxmox's clock: about when the node went out of sight. */
+  missedAtMs: number
+  /** Absent while it is away. */
+  votedSince?: number
+  /** Its uptime has shown that it has booted. */
+  isConfirmed?: true
+  /** Seconds: the first uptime that was listed after its vote, if that showed no boot. */
+  firstUptime?: number
+  isStallReported?: true
 }
 
 export interface ServiceState {

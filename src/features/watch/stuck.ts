@@ -6,6 +6,7 @@
  */
 import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'
 import { quote } from '../../core/observed.ts'
+import { measureSinceBoot } from './boots.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ComparedServices } from './services.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
@@ -31,7 +32,7 @@ export const canGetStuck = (state: string): boolean => findCause(state) !== unde
 
 /** Reports guests that have been in a temporary or unfamiliar HA state for too long, once per state. */
 export function reportStuckServices(
-  { ha, tasks }: WatchState,
+  { ha, tasks, nodes }: WatchState,
   { watchedMs }: ClusterSnapshot,
   { services, unsettled }: ComparedServices,
   collector: EventCollector,
@@ -45,7 +46,7 @@ export function reportStuckServices(
     const durationMs = watchedMs - service.since
     let limitMs = isMigrating ? maxMigrationMs : stuckAfterMs
     if (cause === 'unfamiliar') limitMs = minuteMs
-    if (durationMs < limitMs) continue
+    if (measureSinceBoot(service.since, nodes[service.node ?? ''], watchedMs) < limitMs) continue
 
     // Guests are meant to stay frozen for as long as HA is disarmed.
     if (ha.isDisarmed && service.state === 'freeze') continue

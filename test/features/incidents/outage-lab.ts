@@ -25,7 +25,7 @@ import { runHa } from '../../../src/simulator/daemons/daemons.ts'
 import { cutNetwork, cutPower, healNetwork, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { isServiceUp } from '../../../src/simulator/guest-listeners.ts'
 import type { Method } from '../../../src/simulator/model/intercept.ts'
-import { isRunning, nodeByName, RELEASES, type SimCluster } from '../../../src/simulator/model/model.ts'
+import { isRunning, lacksProxy, nodeByName, RELEASES, type SimCluster } from '../../../src/simulator/model/model.ts'
 import { formCluster, makeHost, writeHostsFiles } from '../../../src/simulator/system/hosts.ts'
 import { makeAuthority } from '../../../src/simulator/system/pki.ts'
 import { en } from '../../../src/text/en.ts'
@@ -100,7 +100,10 @@ export class OutageLab {
     this.#clockLagMs = clockLagSeconds * 1000
     this.sim = createCluster(nodeCount)
     this.#pollMs = pollSeconds * 1000
-    this.proxmox = directClient(this.sim, (node) => isRunning(node) && (reachesCutNodes || node.network === 'up'))
+    this.proxmox = directClient(
+      this.sim,
+      (node) => isRunning(node) && !lacksProxy(node) && (reachesCutNodes || node.network === 'up'),
+    )
     this.#startBlockers = new StartBlockerCache(this.proxmox)
     this.#worker = this.#createWorker()
   }
@@ -159,6 +162,12 @@ export class OutageLab {
 
   /** The simulator's truth: the node on which the guest has a process. */
   runningOn = (vmid: number) => this.sim.nodes.find(({ processes }) => processes.has(vmid))
+
+  acknowledge({ id }: Incident) {
+    const at = new Date(this.now()).toISOString()
+    const ack = { by: 'web:ana', at, until: new Date(this.now() + 4 * 3600_000).toISOString() } as const
+    this.#incidents.set(id, { ...this.#incidents.get(id)!, state: 'acknowledged', ack })
+  }
 
   /** Oldest first. */
   get incidents(): Incident[] {

@@ -185,7 +185,7 @@ const BEFORE: ReplayScript['before'] = {
   },
   '0636': async () => {
     powerOn(sim.cluster, node('pve1'))
-    await pass(20)
+    await pass(50)
     // The HA stack had moved these two.
     for (const vmid of [101, 102]) guest(vmid).node = 'pve2'
   },

@@ -239,7 +239,8 @@ describe('a node goes down in order', () => {
       'off unknown restart freeze@pve1',
       'booting unknown restart freeze@pve1',
       'on unknown restart freeze@pve1',
-      'on unknown active freeze@pve1',
+      'on online restart freeze@pve1',
+      'on online active freeze@pve1',
       'on online active starting@pve1',
       'on online active started@pve1',
     ])

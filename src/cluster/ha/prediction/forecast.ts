@@ -26,6 +26,8 @@ export interface OutlookNode {
   isOff?: boolean
   /** It is online again after a failure, so HA may have to wait for its old locks to expire. */
   isBack?: boolean
+  /** It is online, and its HA service or the start of its guests is still to come. */
+  isBooting?: boolean
 }
 
 /** A guest that runs on the node, or ran there when the node failed. Leave out those that run elsewhere by now. */
@@ -151,6 +153,7 @@ function findForecast(guest: OutlookGuest, facts: OutlookFacts): Forecast | unde
 
   if (!hasQuorum) return undefined
   if (isHaDisarmed) return 'disarmed'
+  if (node.isBooting) return 'startsAfterBoot'
   if (haState === 'freeze') return isOnline ? 'unfreezes' : 'frozen'
 
   if (isOnline) {

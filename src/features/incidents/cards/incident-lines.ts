@@ -116,7 +116,7 @@ export const causeText = (event: IncidentEvent | undefined, { strings }: RenderC
   (strings.incidents.causes as Record<string, string>)[event?.cause ?? '']
 
 const endsProblem = ({ kind }: IncidentEvent) =>
-  kind.startsWith('ceph.') || /\.(back|answers|running|seen|armed|error-cleared|off)$/.test(kind)
+  kind.startsWith('ceph.') || /\.(back|booted|answers|running|seen|armed|error-cleared|off)$/.test(kind)
 
 function chooseLineState(event: IncidentEvent): State {
   if (event.severity === 'info') return endsProblem(event) ? 'ok' : 'info'
@@ -127,6 +127,8 @@ function chooseLineState(event: IncidentEvent): State {
 const textOnlyKinds: ReadonlySet<string> = new Set([
   'guest.running',
   'guest.unmanaged',
+  'node.boot-stalled',
+  'node.booted',
   'lrm.back',
   'master.back',
   'task.done',

@@ -106,8 +106,18 @@ function describeNodeFailure(incident: Incident, context: RenderContext): Incide
 
   // What HA does next depends on quorum, which another incident is about.
   if (incident.staleSince !== undefined) return { ...outlook, next: '', action: ha.outlook.restoreQuorum }
+
+  const values = { node: node.name }
+  if (hasProblem(incident, `boot ${node.name}`)) {
+    const { next, action } = incidents.advice['node.boot-stalled']
+    return { ...outlook, next: interpolate(next, values), action: interpolate(action, values) }
+  }
+  if (isOnline && incident.awaitedBoots?.includes(node.name)) {
+    return { ...outlook, next: joinSentences([interpolate(incidents.stillBooting, values), outlook.next]) }
+  }
+
   const isAllRunning = isOnline && guestsStillDown(incident).length === 0
-  return isAllRunning ? { ...outlook, next: interpolate(incidents.failingBack, { node: node.name }) } : outlook
+  return isAllRunning ? { ...outlook, next: interpolate(incidents.failingBack, values) } : outlook
 }
 
 /** For a cluster with quorum: the outlook of each offline node, and of each node with guests that are down. */
@@ -157,13 +167,18 @@ function describeNodes(
   incident: Incident,
   context: RenderContext,
 ) {
-  const { haGap, deadLrmNodes, manualPowerNodes } = incident
+  const { haGap, deadLrmNodes, manualPowerNodes, awaitedBoots = [] } = incident
   const protection = haGap && ({ verdict: 'unprotected', gap: haGap } as const)
   const nodeNames = new Set([...offline.map(({ name }) => name), ...waiting.map(lastKnownNode)])
 
   return [...nodeNames].map((name) => {
     const offlineNode = offline.find((node) => node.name === name)
-    const node: OutlookNode = offlineNode ?? { name, state: 'online', isBack: true }
+    const node: OutlookNode = offlineNode ?? {
+      name,
+      state: 'online',
+      isBack: true,
+      isBooting: awaitedBoots.includes(name),
+    }
     const guests = waiting
       .filter((guest) => lastKnownNode(guest) === name)
       .map((guest) => ({

@@ -4,13 +4,17 @@
  *
  * A node is powered on by its power device, or by Wake-on-LAN, for which another node must already run to send the
  * packet. The job waits up to 30 minutes for quorum (the majority of the votes, without which Proxmox starts no guest),
- * and then up to 5 for the remaining nodes. It goes on without those that are still missing.
+ * and then up to 5 for the remaining nodes. It goes on without those that are still missing, but waits for one that
+ * has voted and is booting.
  *
  * After a crash the waits begin again. Nodes that are back by then are left alone, and the request to a person is
  * edited, not posted again.
  */
+import { waitForBoot } from '../../../cluster/nodes/boot.ts'
+import { bootLimitMs } from '../../../core/evidence/node-boot.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
+import { requestEach } from '../../../core/parallel.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { requirePower, type StartContext, updateRecord, waitUntil } from './context.ts'
 import { NodeSwitch, type PowerOnResult } from './power-on.ts'
@@ -22,7 +26,6 @@ import { startError } from './texts.ts'
 const retryIntervalMs = 10_000
 /** A power device may need this long to boot, since it has only just got power itself. */
 const deviceBootMs = 2 * 60_000
-const nodeBootMs = 8 * 60_000
 export const waitForQuorumMinutes = 30
 export const waitForOthersMinutes = 5
 
@@ -88,7 +91,21 @@ async function waitForNodes(
     const isQuorateAgain = cluster.quorum === 'quorate' && cluster.nodes.every(({ state }) => state !== 'going-down')
     quorateMs = isQuorateAgain ? quorateMs + retryIntervalMs : 0
   }
-  return cluster
+  if (cluster.quorum !== 'quorate') return cluster
+
+  await waitForHaServices(context, cluster)
+  return isComplete() ? cluster : readClusterReturn(context.proxmox, record)
+}
+
+/**
+ * The job does not wait for `startall`, which may need a guest of another node first. It also goes on if a boot stalls:
+ * the other nodes' guests must start, and the watcher reports the stall.
+ */
+async function waitForHaServices(context: StartContext, { nodes }: ClusterReturn): Promise<void> {
+  const pollUntil = (read: () => Promise<unknown>, { timeoutMs }: { timeoutMs: number }) =>
+    waitUntil(context, async () => (await read()) !== undefined, timeoutMs)
+  const voters = nodes.filter(({ state }) => state === 'back' || state === 'without-api')
+  await requestEach(voters, ({ name }) => waitForBoot({ proxmox: context.proxmox, pollUntil }, name, 'ha'))
 }
 
 function createSwitches(context: StartContext, record: ShutdownRecord): Map<string, NodeSwitch> {
@@ -142,7 +159,7 @@ function listNodesForPerson(
     if (result.state === 'by-hand') return translate('cannotSwitch')
     if (result.state === 'needs-sender' && manualNodes.includes(node)) return translate('cannotSwitch')
     if (result.state === 'needs-sender' && !isSenderComing) return translate('noSender')
-    return waitedMs < nodeBootMs ? undefined : translate('notBack')
+    return waitedMs < bootLimitMs ? undefined : translate('notBack')
   }
 
   return [...results].flatMap(([node, result]) => {

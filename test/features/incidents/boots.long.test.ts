@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest'
+import { drawBootGaps } from '../../fixtures/boot-gaps.ts'
+import { cutAndAcknowledge, expectPowerCutToPageOnce, listAlerts, openSite } from './booting-site.ts'
+
+const seeds = Array.from({ length: 30 }, (_, index) => index + 3)
+
+test.each(seeds)('a power cut pages once, and the guests end as they began (seed %i)', expectPowerCutToPageOnce)
+
+test.each(seeds.slice(0, 8))('a power cut of all nodes pages once (seed %i)', async (seed) => {
+  const lab = await openSite('pve3')
+  for (const [index, node] of lab.sim.nodes.entries()) node.bootGaps = drawBootGaps(3 * seed + index)
+  await cutAndAcknowledge(lab, 'pve1', 'pve2', 'pve3')
+  lab.afterPoll = () => expect(JSON.stringify(lab.card())).not.toMatch(/nothing starts|Start lin/)
+
+  lab.apply('powerOn', 'pve1', 'pve2', 'pve3')
+  await lab.pass(1200)
+  expect(listAlerts(lab)).toEqual(['unseen: resolved, 1'])
+})
+
+test('a start of the guests that hangs is reported', async () => {
+  const lab = await openSite('pve3')
+  lab.configOf(101).keys.startup = 'order=1,up=86400'
+  await cutAndAcknowledge(lab, 'pve3')
+
+  lab.apply('powerOn', 'pve3')
+  await lab.pass(1020)
+  expect(listAlerts(lab)).toEqual(['node pve3: open, 2'])
+  expect(lab.card().actions?.map(({ label }) => label)).toContain('Start lin2')
+})
+
+test('a node that loses only its network soon after a boot is not expected to boot again', async () => {
+  const lab = await openSite('pve3')
+  await cutAndAcknowledge(lab, 'pve2')
+  lab.apply('powerOn', 'pve2')
+  await lab.pass(200)
+
+  lab.apply('cutNetwork', 'pve2')
+  await lab.pass(30)
+  lab.apply('healNetwork', 'pve2')
+  await lab.pass(40)
+  expect(listAlerts(lab)).toEqual(['node pve2: resolved, 1', 'node pve2: resolved, 1'])
+})
