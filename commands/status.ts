@@ -11,13 +11,15 @@ import { summarizeCeph } from '../src/cluster/ceph/problems.ts'
 import { isCephType, readCeph } from '../src/cluster/ceph/read.ts'
 import { findStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
 import { readVotersOf } from '../src/cluster/hosts/voters.ts'
+import { describeBoot } from '../src/cluster/nodes/boot.ts'
+import { readBootingNodes, withoutAwaitedLrms } from '../src/cluster/nodes/booting-nodes.ts'
 import { nodeRow } from '../src/cluster/nodes/describe-node.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { isUp } from '../src/core/evidence/node-liveness.ts'
 import { readResources } from '../src/core/guests/find.ts'
 import { interpolate } from '../src/core/language.ts'
 import type { Field, State } from '../src/core/message.ts'
-import { observe } from '../src/core/observed.ts'
+import { mapObserved, observe } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { tableOf } from '../src/core/table.ts'
 import { readHealthLine } from '../src/features/health/cards.ts'
@@ -94,13 +96,22 @@ export default defineCommand({
     const cephReading = storages.some(isCephType) ? await readCeph(proxmox, { signal }) : undefined
     const ceph = cephReading ? summarizeCeph(cephReading, caller.language) : []
 
+    const boots = await readBootingNodes(proxmox, nodes)
+    const bootLines = [...boots].map(([node, boot]): Line => {
+      const value = describeBoot(node, boot, caller.language)
+      return { name: labels.node, value, state: 'warning', problem: translate('booting', { node }) }
+    })
+
     // The guests and storages of a node that is down are unknown. The node's own row already reports the problem.
     const downNodes = new Set(nodes.filter((node) => !isUp(node)).map(({ name }) => name))
-    const reachableStorages = storages.filter(({ node }) => !downNodes.has(node))
+    const reachableStorages = storages.filter(
+      ({ node, status }) => !downNodes.has(node) && (status === 'available' || !boots.has(node)),
+    )
     const counts = countGuests(guests, downNodes)
 
     const quorum = quorumLine(voters, texts)
-    const haSummary = haLine(ha, nodes, quorum, texts)
+    const startedHa = mapObserved(ha, (entries) => withoutAwaitedLrms(entries, boots))
+    const haSummary = haLine(startedHa, nodes, quorum, texts)
     // Without quorum, a node answers with the last state of HA that it has seen.
     if (quorum.state === 'failed') haSummary.tone = 'unknown'
 
@@ -112,6 +123,7 @@ export default defineCommand({
     const liveJobs = jobs.isKnown ? jobs.value : []
     const otherLines: Line[] = [
       ...owedStartLines(shutdown, liveJobs, caller, texts),
+      ...bootLines,
       ...troubleLines(guests, downNodes, texts, await services.signals?.read(cluster)),
       haSummary,
       storage,

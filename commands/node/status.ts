@@ -14,6 +14,8 @@ import { listHaFaults } from '../../src/cluster/ha/describe-protection.ts'
 import { describeQuorum } from '../../src/cluster/ha/prediction/outlook.ts'
 import { computeQuorum } from '../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
+import { describeBoot } from '../../src/cluster/nodes/boot.ts'
+import { readBootingNodes, withoutAwaitedLrms } from '../../src/cluster/nodes/booting-nodes.ts'
 import { describeNodeState } from '../../src/cluster/nodes/describe-node.ts'
 import { asDetail, cellToField, percentOf, usageCell } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
@@ -23,7 +25,7 @@ import { hasLeftCluster, hasStatistics, listAbsentNodes } from '../../src/core/e
 import { findAnyNode, readFromNodes, readResources } from '../../src/core/guests/find.ts'
 import { createTranslate, defineTexts, interpolate, type Translate } from '../../src/core/language.ts'
 import { commandButton, type Field } from '../../src/core/message.ts'
-import { type Observed, observe, unobserved } from '../../src/core/observed.ts'
+import { mapObserved, type Observed, observe, unobserved } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { tableOf } from '../../src/core/table.ts'
@@ -43,6 +45,7 @@ const commandText = defineTexts({
       withGuests: '{title}, {running} of {count} guests running',
       silent:
         'The cluster cannot reach it, so the state of its guests is unknown. Check its power, its network and its console.',
+      booting: 'booting',
       quorum: 'Quorum',
       version: 'Version',
       maintenance: 'It is in the maintenance mode of HA.',
@@ -59,6 +62,7 @@ const commandText = defineTexts({
       withGuests: '{title}, {running} de {count} guests en ejecución',
       silent:
         'El clúster no llega a él, así que el estado de sus guests es desconocido. Revisa su energía, su red y su consola.',
+      booting: 'arrancando',
       quorum: 'Quórum',
       version: 'Versión',
       maintenance: 'Está en el modo de mantenimiento de HA.',
@@ -116,8 +120,13 @@ export default defineCommand({
     const liveStates = await readFromNodes(proxmox, reading.isKnown ? namedGuests : [])
     const guests = namedGuests.map((guest) => withLiveStatus(guest, liveStates.get(guest.vmid)))
 
-    const writeTitle = (status: Node['status']): string =>
-      translate('title', { node, state: describeNodeState({ ...listedNode, status }, drains, strings) })
+    const boots = await readBootingNodes(proxmox, [listedNode])
+    const boot = boots.get(node)
+    const bootText = boot && describeBoot(node, boot, caller.language)
+    const writeTitle = (status: Node['status']): string => {
+      const state = boot ? translate('booting') : describeNodeState({ ...listedNode, status }, drains, strings)
+      return translate('title', { node, state })
+    }
 
     const isInCluster = voters.members.length > 1
     const quorumFields = isInCluster
@@ -133,7 +142,7 @@ export default defineCommand({
       const card: Answer = {
         title: writeTitle(isOffline ? 'offline' : 'unknown'),
         state: 'warning',
-        text: hasAnswered ? describeUnread(reason, strings) : text,
+        text: bootText ?? (hasAnswered ? describeUnread(reason, strings) : text),
         fields: quorumFields,
         actions: isOffline ? buttons : [],
       }
@@ -141,14 +150,15 @@ export default defineCommand({
     }
 
     const host = reading.value
-    const warnings: string[] = []
+    const warnings: string[] = bootText ? [bootText] : []
     if (drains.some((drain) => drain.node === node)) warnings.push(interpolate(strings.hosts.drained, { node }))
     const isInMaintenance =
       haEntries.isKnown &&
       haEntries.value.some(({ id, status }) => id === `lrm:${node}` && status.includes('maintenance mode'))
     if (isInMaintenance) warnings.push(translate('maintenance'))
 
-    const ha = judgeHaOn(node, haEntries, resources.nodes)
+    const startedHa = mapObserved(haEntries, (entries) => withoutAwaitedLrms(entries, boots))
+    const ha = judgeHaOn(node, startedHa, resources.nodes)
     warnings.push(...listHaFaults(ha, caller.language).map(({ text }) => text))
     const unprotectedCount = [...ha.guests.values()].filter(({ verdict }) => verdict === 'unprotected').length
     if (unprotectedCount > 0) warnings.push(translate('unprotected', { count: unprotectedCount }))

@@ -113,6 +113,7 @@ const outsideOfChat: Record<string, string[]> = {
     'join-without-certificate',
     'join-no-api',
     'node-without-api',
+    'boot-stalled',
     'workers/cluster/cluster-join.ts taskFailed',
   ],
   'no token installs Ceph, wipes a disk, or creates or destroys an OSD': [

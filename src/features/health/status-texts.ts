@@ -5,6 +5,7 @@ export const statusTexts = defineTexts({
   en: {
     title: 'Cluster {cluster}: {problems}',
     healthy: 'Cluster {cluster} is healthy: {nodes} nodes, {running} guests running',
+    booting: '{node} is booting',
     allOnline: '{count} nodes online',
     offline: '{nodes} offline',
     unknownNodes: 'state of {nodes} unknown',
@@ -65,6 +66,7 @@ export const statusTexts = defineTexts({
   es: {
     title: 'Clúster {cluster}: {problems}',
     healthy: 'El clúster {cluster} funciona bien: {nodes} nodos, {running} guests en ejecución',
+    booting: '{node} está arrancando',
     allOnline: '{count} nodos en línea',
     offline: '{nodes} fuera de línea',
     unknownNodes: 'estado de {nodes} desconocido',

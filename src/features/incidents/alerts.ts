@@ -6,12 +6,14 @@
  * node that drops out again a minute after its return does not alert the person who has acknowledged its loss.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
+import { bootLimitMs } from '../../core/evidence/node-boot.ts'
 import { clockSlackMs } from '../../core/time.ts'
 import { isWorse } from '../watch/severity.ts'
 import { isHarmless } from './effects.ts'
 import { beginsFault, isAmongFaults } from './faults/guest-fault.ts'
 import { dependsOnGuest } from './faults/urgency.ts'
 import type { Incident, Problem } from './incidents.ts'
+import { isOutage } from './outage.ts'
 import { isPowerCut, isUrgentPowerEvent } from './power-cut.ts'
 import { appendToTimeline, msBetween } from './timeline.ts'
 
@@ -72,6 +74,26 @@ export function alertAgain(incident: Incident, now: number): Incident {
   // The acknowledgement ends here: it was about the earlier problems only.
   const ack = incident.ack && { ...incident.ack, until: alertedAt }
   return { ...incident, state: 'open', alerts: incident.alerts + 1, alertedAt, ack }
+}
+
+/**
+ * After an outage, quorum returns before the last node does. That node gets an incident of its own, but the person who
+ * has acknowledged the outage knows of it, so nobody is alerted unless it takes longer than a boot.
+ */
+export function inheritAcknowledgement(
+  incident: Incident,
+  { kind, since }: ClusterEvent,
+  others: readonly Incident[],
+  now: number,
+): Incident {
+  if (kind !== 'node.lost' || since === undefined || incident.state !== 'open') return incident
+
+  const coversLoss = ({ lastAt }: Incident): boolean => msBetween(since, lastAt) >= 0
+  const ack = others.find((other) => isOutage(other) && coversLoss(other) && hasValidAcknowledgement(other, now))?.ack
+  if (!ack) return incident
+
+  const until = new Date(Math.min(Date.parse(ack.until), now + bootLimitMs)).toISOString()
+  return { ...incident, state: 'acknowledged', ack: { ...ack, until } }
 }
 
 /** After the clock was set back, escalation counts from now, instead of waiting for the time of the alert to come again. */

@@ -12,7 +12,7 @@
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isWorse, type Severities, withSeverity } from '../watch/severity.ts'
 import { addGuests, guestsStillDown, markDown, type ObservedGuest, updateGuest } from './affected.ts'
-import { alertAgain, mustAlert, reopen } from './alerts.ts'
+import { alertAgain, inheritAcknowledgement, mustAlert, reopen } from './alerts.ts'
 import { getIncidentSubject, isHarmless, matchEndedProblems, toProblem } from './effects.ts'
 import { endsFault } from './faults/guest-fault.ts'
 import { findIncidentFor, isAlreadyOver, newestFirst } from './grouping.ts'
@@ -76,7 +76,7 @@ function applyEvent(
   // Somebody has resolved the incident long ago, or there never was one.
   if (!match && endsFault(event)) return
 
-  const before = match?.incident ?? createIncident(event, all, context)
+  const before = match?.incident ?? inheritAcknowledgement(createIncident(event, all, context), event, all, now)
   let incident = appendToTimeline(
     { ...before, lastAt: later(before.lastAt, event.at) },
     { at: event.at, event },

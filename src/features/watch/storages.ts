@@ -10,6 +10,7 @@
  */
 import { isCephType } from '../../cluster/ceph/read.ts'
 import { getStorageKey } from '../../cluster/storage/lost-storages.ts'
+import { measureSinceBoot } from './boots.ts'
 import { isCephUnavailable } from './ceph/compare.ts'
 import { Draft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
@@ -20,8 +21,8 @@ import type { StorageState, WatchState } from './state.ts'
 const lostAfterSnapshots = 3
 /** Ceph is read less often, and needs 5 s to say that its monitors are silent. */
 const cephLostAfterSnapshots = 6
-/** A node that has just started has not checked its storages yet. */
-const nodeStartMs = 60_000
+/** A node that is back, and has booted, gets this long to connect to its storages. */
+const reconnectMs = 60_000
 
 /** Reports storages that an online node can no longer use, and those that it can use again. */
 export function compareStorages(
@@ -67,7 +68,7 @@ const isOnCeph = ({ type = '' }: ListedStorage): boolean => isCephType({ type })
 /** Whether the node has been online for long enough to have connected its storages. */
 export function hasNodeSettled({ nodes }: WatchState, name: string, { watchedMs }: ClusterSnapshot): boolean {
   const node = nodes[name]
-  return node?.isOnline === true && watchedMs - node.since >= nodeStartMs
+  return node?.isOnline === true && measureSinceBoot(node.since, node, watchedMs) >= reconnectMs
 }
 
 /** The keys of the lost storages that Proxmox may still list as available. */

@@ -4,10 +4,10 @@ import { drawBootGaps } from '../../fixtures/boot-gaps.ts'
 import { OutageLab } from './outage-lab.ts'
 
 /** On one node: web1 under HA, which prefers that node, lin1 and lin2 with `onboot`, and off1, which is stopped. */
-export async function openSite(node: string): Promise<OutageLab> {
+export async function openSite(node: string, pollSeconds = 5): Promise<OutageLab> {
   const lab = await OutageLab.start({
     nodeCount: 3,
-    pollSeconds: 5,
+    pollSeconds,
     guests: [
       { vmid: 100, name: 'web1', node, start: 'ha' },
       { vmid: 101, name: 'lin1', node, start: 'by hand' },

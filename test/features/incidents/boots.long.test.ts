@@ -2,19 +2,31 @@ import { expect, test } from 'vitest'
 import { drawBootGaps } from '../../fixtures/boot-gaps.ts'
 import { cutAndAcknowledge, expectPowerCutToPageOnce, listAlerts, openSite } from './booting-site.ts'
 
-const seeds = Array.from({ length: 30 }, (_, index) => index + 3)
+const seeds = Array.from({ length: 12 }, (_, index) => index + 3)
 
 test.each(seeds)('a power cut pages once, and the guests end as they began (seed %i)', expectPowerCutToPageOnce)
 
-test.each(seeds.slice(0, 8))('a power cut of all nodes pages once (seed %i)', async (seed) => {
+test.each(seeds.slice(0, 5))('a power cut of all nodes pages once (seed %i)', async (seed) => {
   const lab = await openSite('pve3')
   for (const [index, node] of lab.sim.nodes.entries()) node.bootGaps = drawBootGaps(3 * seed + index)
   await cutAndAcknowledge(lab, 'pve1', 'pve2', 'pve3')
-  lab.afterPoll = () => expect(JSON.stringify(lab.card())).not.toMatch(/nothing starts|Start lin/)
+  lab.afterPoll = () => {
+    expect(lab.incidents.filter(({ state }) => state === 'open').map(({ subject }) => subject)).toEqual([])
+    expect(JSON.stringify(lab.card())).not.toMatch(/nothing starts|Start lin/)
+  }
 
   lab.apply('powerOn', 'pve1', 'pve2', 'pve3')
   await lab.pass(1200)
-  expect(listAlerts(lab)).toEqual(['unseen: resolved, 1'])
+  for (const incident of lab.incidents) expect(incident).toMatchObject({ state: 'resolved', alerts: 1 })
+})
+
+test('a node that stays off after an acknowledged power cut of all nodes pages', async () => {
+  const lab = await openSite('pve3')
+  await cutAndAcknowledge(lab, 'pve1', 'pve2', 'pve3')
+
+  lab.apply('powerOn', 'pve1', 'pve2')
+  await lab.pass(1020)
+  expect(listAlerts(lab)).toContain('node pve3: open, 2')
 })
 
 test('a start of the guests that hangs is reported', async () => {

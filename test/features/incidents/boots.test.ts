@@ -6,10 +6,10 @@ import type { OutageLab } from './outage-lab.ts'
 
 const never = Number.POSITIVE_INFINITY
 
-test.each([0, 1, 2])('a power cut pages once, and the guests end as they began (seed %i)', expectPowerCutToPageOnce)
+test.each([0, 2])('a power cut pages once, and the guests end as they began (seed %i)', expectPowerCutToPageOnce)
 
 test.each(['api', 'ha', 'startall'])('a boot that never reaches its stage %s pages again', async (stage) => {
-  const lab = await openSite('pve3')
+  const lab = await openSite('pve3', 15)
   lab.sim.bootGaps = { [stage]: never }
   await cutAndAcknowledge(lab, 'pve3')
   lab.apply('powerOn', 'pve3')

@@ -25,6 +25,13 @@ import { describeOutlook, outlookFields } from '../../../cluster/ha/prediction/o
 import type { ReasonCode } from '../../../cluster/ha/why/reason.ts'
 import { findReasons } from '../../../cluster/ha/why/why.ts'
 import { readWhyFacts, type WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
+import { describeBoot } from '../../../cluster/nodes/boot.ts'
+import {
+  type BootingNodes,
+  listBootOutlook,
+  readBootingNodes,
+  withoutAwaitedLrms,
+} from '../../../cluster/nodes/booting-nodes.ts'
 import type { Who } from '../../../core/audit.ts'
 import type { Answer } from '../../../core/command.ts'
 import { type GuestCondition, isSilence, isWorking, judgeGuest } from '../../../core/evidence/guest-condition.ts'
@@ -98,6 +105,7 @@ type Context = Pick<WithStrings<never>, 'proxmox' | 'cluster' | 'services' | 'ca
 
 interface ClusterFacts extends HaSnapshot {
   manualPowerNodes: readonly string[]
+  boots: BootingNodes
   /** The unresolved ones. */
   incidents: readonly Incident[]
   /** Why the incidents could not be read. Only they know which stopped guests should be running. */
@@ -110,7 +118,14 @@ export async function readGuestContext({ proxmox, cluster, services, signal }: C
     services.drills.listManualPowerNodes(cluster),
     observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
   ])
-  const clusterFacts = { ...ha, guests: [...(await withKnownNames(ha.guests, services, cluster))], manualPowerNodes }
+  const boots = await readBootingNodes(proxmox, ha.nodes)
+  const clusterFacts = {
+    ...ha,
+    boots,
+    entries: withoutAwaitedLrms(ha.entries, boots),
+    guests: [...(await withKnownNames(ha.guests, services, cluster))],
+    manualPowerNodes,
+  }
   return incidents.isKnown
     ? { ...clusterFacts, incidents: incidents.value }
     : { ...clusterFacts, incidents: [], unread: incidents.reason }
@@ -229,6 +244,18 @@ function describeGuest(
       { node: assumedNode, guests, ...outlookCluster(clusterFacts), manualPowerNodes, unread },
       context,
     )
+  }
+
+  const boot = clusterFacts.boots.get(node.name)
+  const mayStartAtBoot =
+    status === 'stopped' && !guest.template && !reasons.some(({ code }) => severeReasons.includes(code))
+  if (boot && (mayStartAtBoot || status === 'no-answer')) {
+    return {
+      title: interpolate(mayStartAtBoot ? guestTexts.notRunning : guestTexts.unclear, values),
+      state: 'warning',
+      text: describeBoot(node.name, boot, language),
+      fields: listBootOutlook(node.name, context),
+    }
   }
 
   // The node is still listed as online, so it may have failed a moment ago.

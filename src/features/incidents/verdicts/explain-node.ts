@@ -8,6 +8,8 @@
 import type { StorageOutage } from '../../../cluster/ceph/storage-outages.ts'
 import type { HaSnapshot } from '../../../cluster/guests/ha-state.ts'
 import { describeOutlook, type Outlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
+import { describeBoot } from '../../../cluster/nodes/boot.ts'
+import { type BootingNodes, listBootOutlook } from '../../../cluster/nodes/booting-nodes.ts'
 import {
   adviseOn,
   describeBasis,
@@ -32,6 +34,7 @@ import type { NodeHistory, RejoinedNode } from './node-history.ts'
 const en = {
   online: 'Node {node} is online',
   onlineAgain: 'Node {node} is online; it booted {time} ago',
+  booting: 'Node {node} is booting',
   offline: 'Node {node} is offline',
   offlineFor: 'Node {node} has been offline for about {time}',
   silent: 'Node {node} does not answer',
@@ -58,6 +61,7 @@ const texts = defineTexts({
   es: {
     online: 'El nodo {node} está en línea',
     onlineAgain: 'El nodo {node} está en línea; arrancó hace {time}',
+    booting: 'El nodo {node} está arrancando',
     offline: 'El nodo {node} está fuera de línea',
     offlineFor: 'El nodo {node} está fuera de línea desde hace unos {time}',
     silent: 'El nodo {node} no responde',
@@ -82,7 +86,7 @@ const texts = defineTexts({
 
 interface NodeFacts {
   name: string
-  snapshot: HaSnapshot & { manualPowerNodes: readonly string[]; unread?: Reason }
+  snapshot: HaSnapshot & { manualPowerNodes: readonly string[]; boots: BootingNodes; unread?: Reason }
   /** Of a storage that its guests may use. */
   outage?: StorageOutage | undefined
   /** The unresolved ones. */
@@ -130,6 +134,16 @@ export function explainNode(
       value: `${describeUnseenBeginning(incident, context)} \`/pve incident show ${incident.id}\``.trim(),
     }))
   const current = { node: name, outlook, guestsText: sentences.join(' '), incidentFields }
+
+  const boot = snapshot.boots.get(name)
+  if (boot) {
+    const fields = [...listBootOutlook(name, context), ...incidentFields]
+    if (history.state === 'back')
+      fields.push({ name: strings.cause, value: summarizeVerdict(history.verdict, context) })
+
+    const text = describeBoot(name, boot, context.language)
+    return { title: interpolate(strings.booting, { node: name }), state: 'warning', text, fields }
+  }
 
   if (history.state === 'back') {
     const { verdict, isRecent } = history

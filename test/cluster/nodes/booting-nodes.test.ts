@@ -1,0 +1,36 @@
+import { expect, onTestFinished, test } from 'vitest'
+import { runStartingStep } from '../../../src/app/classroom/run-step.ts'
+import { call, createVm } from '../../../src/features/course/starting-steps.ts'
+import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
+
+const lines = ['status', 'why pve3', 'why lin1', 'node status pve3']
+
+test('the cards name the stage of a booting node, and call nothing broken', async () => {
+  const harness = await CommandHarness.open()
+  onTestFinished(() => harness.close())
+  const { cluster } = harness.sim
+  cluster.clock.setSpeed(0)
+  await runStartingStep(cluster, createVm({ vmid: 200, name: 'lin1' }, 'pve3', { onboot: 1 }))
+  await runStartingStep(cluster, createVm({ vmid: 201, name: 'guarded' }, 'pve1'))
+  await runStartingStep(cluster, call('POST', '/cluster/ha/resources', { sid: 'vm:201' }))
+  await cluster.clock.advance(60)
+
+  const node = cluster.nodes[2]!
+  node.bootGaps = { api: 120, ha: 120, startall: 120 }
+  cutPower(cluster, node)
+  await cluster.clock.advance(400)
+  powerOn(cluster, node)
+
+  for (const stage of ['its API', 'its HA service', 'it has yet to start its guests']) {
+    await cluster.clock.advance(120)
+    for (const line of lines) {
+      const card = JSON.stringify(await harness.say(line))
+      expect(card, line).toContain(`pve3 is still booting: ${stage}`)
+      expect(card, line).not.toMatch(/nothing starts|pve-ha-lrm|has failed|Check its power/)
+    }
+  }
+
+  await cluster.clock.advance(120)
+  for (const line of lines) expect(JSON.stringify(await harness.say(line)), line).not.toContain('booting')
+})
