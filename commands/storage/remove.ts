@@ -8,6 +8,7 @@
 import { z } from 'zod'
 import { warnOfGroupsOnArray } from '../../src/cluster/guests/lun-users.ts'
 import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
+import { warnOfBackupJobs } from '../../src/cluster/storage/backup-job-warnings.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { isOnLunOf } from '../../src/cluster/storage/lun.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
@@ -73,6 +74,12 @@ export default defineCommand({
     if (dependent) throw userError('is-base', { storage: id, used: dependent.storage })
     await refuseUsedStorage(proxmox, id, { signal })
     const strings = services.strings[caller.language]
+    const jobWarnings = await warnOfBackupJobs(
+      proxmox,
+      section,
+      { disabled: true },
+      { language: caller.language, signal },
+    )
     const groupWarnings = await warnOfGroupsOnArray(proxmox, id, { sections, strings, signal })
 
     const content = section.content.join(',')
@@ -84,7 +91,7 @@ export default defineCommand({
       title: translate('title', { storage: id }),
       node: pickClockNode({ nodes }),
       fields: Object.entries({ type, content, ...options }).map(([name, value]) => ({ name, value })),
-      warnings: [...groupWarnings, translate('stays')],
+      warnings: [...groupWarnings, ...jobWarnings, translate('stays')],
       explain: { shell: [`pvesm remove ${id}`], clicks: [translate('clickMenu', { storage: id })] },
       // If these settings change before the job starts, the person must confirm again.
       state: params,

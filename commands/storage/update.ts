@@ -14,6 +14,7 @@ import { readHa } from '../../src/cluster/guests/ha-state.ts'
 import { warnOfGroupsOnArray } from '../../src/cluster/guests/lun-users.ts'
 import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { describeRisk, readStorageRisks } from '../../src/cluster/ha/storage-risks.ts'
+import { warnOfBackupJobs } from '../../src/cluster/storage/backup-job-warnings.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { type ChangedSettings, changedSettings } from '../../src/cluster/storage/storage-compare.ts'
 import { sharingSupport } from '../../src/cluster/storage/storage-features.ts'
@@ -128,7 +129,7 @@ export default defineCommand({
       return answer(withTextForPrograms({ title: translate('same', { storage }), state: 'ok' }))
     await refuseUsedStorage(proxmox, storage, { changes: changed, signal })
 
-    const warnings: string[] = []
+    const warnings = await warnOfBackupJobs(proxmox, current, changed, { language: caller.language, signal })
     if (changed.shared === true) warnings.push(translate('sharedOnly'))
     if (changed.shared === false) warnings.push(translate('sharedNoMore'))
 

@@ -117,3 +117,16 @@ test('a change of an HA group names its guests', async () => {
 
   expect(fieldOf(await harness.say('ha group set web nodes:pve2', 'admin'), 'Guests')).toBe('app100 (vm:100)')
 })
+
+test.each([
+  'remove NASAccess',
+  'update NASAccess disabled:true',
+  'update NASAccess nodes:pve1',
+  'update NASAccess content:iso',
+])('storage %s names the backup job that writes there', async (line) => {
+  const { harness, sim } = await open()
+  configOf(sim).guests.clear()
+  expect(linesOf(await harness.say(`storage ${line}`, 'admin'))).toContainEqual(
+    expect.stringMatching(/backup jobs .*: nightly\.$/),
+  )
+})
