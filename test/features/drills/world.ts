@@ -209,12 +209,14 @@ export class DrillWorld {
     return moments
   }
 
-  /** Until every node is online, VM 100 is back, and the HA service of pve1 works: after a boot that takes two minutes. */
+  /** Until every node has booted, VM 100 is back, and the HA service of pve1 works: after a boot that takes two minutes. */
   async waitUntilHealthy(): Promise<void> {
     const { nodes } = this.installation.sim.cluster
     const { ha } = nodes[1]!.config
     const isDone = () => {
-      const isBack = nodes.every(({ power, member }) => power === 'on' && member) && nodes[0]!.processes.has(100)
+      const isBack =
+        nodes.every(({ power, member, bootAwaits }) => power === 'on' && member && !bootAwaits) &&
+        nodes[0]!.processes.has(100)
       const service = ha.manager.service_status?.['vm:100']
       return isBack && ha.lrm.get('pve1')?.state === 'active' && service?.state === 'started' && service.running === 1
     }
