@@ -75,11 +75,12 @@ test('a VM can be created on a node that a storage has just been opened to', asy
 
 test('a storage that is inactive is asked about once, however many commands follow', async () => {
   const { cluster } = harness.sim
+  await passUpdate()
   await harness.proxmox.createStorage({ storage: 'gone', type: 'dir', path: '/mnt/gone', nodes: 'pve2' })
   cluster.nodes[1]!.local.delete('gone')
   let askedCount = 0
-  cluster.intercept = ({ params }, carryOut) => {
-    if (params.storage === 'gone') askedCount++
+  cluster.intercept = ({ path }, carryOut) => {
+    if (path === '/nodes/pve2/storage') askedCount++
     return carryOut()
   }
   onTestFinished(() => void delete cluster.intercept)

@@ -68,19 +68,27 @@ test('every command but top answers the same while a node sends no statistics', 
   expect((await say('top pve1')).title).toBe('Node pve1: load unknown')
 })
 
-test('a storage that hangs on a node without statistics is asked once, and hides no other one', async () => {
+test('a node without statistics whose storage hangs is asked once, and its storages stay unknown', async () => {
   const { cluster } = harness.sim
   let hangingCount = 0
   cluster.nodes[1]!.reporting = false
-  cluster.intercept = ({ params }, carryOut) =>
-    params.storage === 'NASAccess' ? new Promise(() => hangingCount++) : carryOut()
+  let endHang = (): void => {}
+  const hang = new Promise<void>((resolve) => {
+    endHang = resolve
+  })
+  cluster.intercept = ({ path }, carryOut) => {
+    if (path !== '/nodes/pve2/storage') return carryOut()
+    hangingCount++
+    return hang.then(carryOut)
+  }
   onTestFinished(() => {
+    endHang()
     delete cluster.intercept
     cluster.nodes[1]!.reporting = true
   })
   await harness.proxmox.resources()
   const { storages } = await harness.proxmox.resources()
-  expect(storages.filter(({ status }) => status === 'unknown')).toMatchObject([{ node: 'pve2', storage: 'NASAccess' }])
+  expect(storages.filter(({ status }) => status === 'unknown')).toEqual(storages.filter(({ node }) => node === 'pve2'))
   expect(hangingCount).toBe(1)
 })
 

@@ -18,7 +18,7 @@ import { nameFaultTarget } from './order.ts'
 const reactionSeconds = 90
 /** If this process did not look for so long, the dead-man switch may have connected the storage again. */
 const maxGapMs = 5000
-/** The other nodes and the guests notice only some time after the node that the storage is back. */
+/** The guests notice only some time after the node that the storage is back. */
 const recoveryTimeoutMs = 60_000
 
 /** Waits until the node itself reports that the storage is lost. */
@@ -51,7 +51,7 @@ export function waitForStorageHold({ payload }: DrillContext, { lostAt = 0 }: Me
   }
 }
 
-/** Waits until the cluster lists the storage as available again, and the probes that answered before answer again. */
+/** Waits until the node has the storage again, and the probes that answered before answer again. */
 export async function verifyStorage(
   { context, baseline, probes }: Drill,
   verification: Verification,
@@ -64,12 +64,11 @@ export async function verifyStorage(
 
   let missing: string[] = []
   async function checkStorage(): Promise<'done' | undefined> {
-    const [{ storages }, answers] = await Promise.all([
-      proxmox.resources({ avoid: [node] }),
+    const [storages, answers] = await Promise.all([
+      proxmox.storageActivity(node, { avoid: [node] }),
       drills.probe(hanging.map(({ sid }) => sid)),
     ])
-    const onNode = storages.filter((entry) => entry.storage === storage && entry.node === node)
-    const isAvailable = onNode.some(({ status }) => status === 'available')
+    const isAvailable = storages.some((entry) => entry.storage === storage && entry.active)
     const notAnswering = Object.keys(answers).filter((sid) => !answers[sid])
 
     missing = isAvailable ? notAnswering : [nameFaultTarget(payload), ...notAnswering]

@@ -65,9 +65,10 @@ function isKnownToHa(node: string, { nodes, lrms, timestamp = 0 }: ManagerStatus
   return state === 'online' || (state === 'maintenance' && lrm.mode === 'maintenance')
 }
 
+/** The node is asked, because the cluster's list still has its storages from before a short reboot. */
 export async function readActiveStorages(proxmox: Proxmox, node: string): Promise<string[]> {
-  const { storages } = await proxmox.resources()
-  return storages.filter((entry) => entry.node === node && entry.status === 'available').map(({ storage }) => storage)
+  const storages = await proxmox.storageActivity(node)
+  return storages.filter(({ active }) => active).map(({ storage }) => storage)
 }
 
 /** @throws UserError unless the node has the storages that it had before the update */

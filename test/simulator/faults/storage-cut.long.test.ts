@@ -77,11 +77,13 @@ test('before: all that runs answers', async () => {
   await until(async () => (await Promise.all([100, 101, 103, 104].map(answers))).every(Boolean), 'all listeners')
 })
 
-test('cut: its node calls it inactive, the cluster unknown, and neither its contents nor its disks are there', async () => {
+test('cut: its node calls it inactive, the cluster unknown after five minutes, and neither its contents nor its disks are there', async () => {
   expect((await cut('cut')).status).toBe(200)
+  node('pve1').storageSeconds = { Storage: 0 }
   const state = (of: string) => data(`/nodes/${of}/storage/Storage/status`)
   expect(await state('pve1')).toMatchObject({ active: 0, enabled: 1, total: 0 })
   expect(await state('pve2')).toMatchObject({ active: 1 })
+  await seconds(301)
   const rows = await data<{ id: string; status: string }[]>('/cluster/resources')
   const known = rows.filter(({ id }) => /^storage\/.*\/Storage$/.test(id)).map(({ id, status }) => `${id} ${status}`)
   expect(known.sort()).toEqual([
