@@ -20,7 +20,7 @@ let lab: Caller
 let bot: Awaited<ReturnType<TestInstallation['bot']>>
 
 beforeAll(async () => {
-  installation = await TestInstallation.start({ speed: 0 })
+  installation = await TestInstallation.start({ grant: 'administrator', speed: 0 })
   lab = new Caller(installation.sim)
   bot = await installation.bot('hook', { http: { listen: '127.0.0.1:0', hooks: { proxmox: { secret } } } })
 })
