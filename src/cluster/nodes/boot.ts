@@ -83,7 +83,7 @@ export async function waitForBoot(waiter: Waiter, node: string, through: BootSta
 export async function requireBoot(context: Waiter & { job: { language: Language } }, node: string): Promise<void> {
   const boot = await waitForBoot(context, node)
   if (boot.verdict === 'booted') return
-  throw new UserError('boot-stalled', { node, problem: describeBoot(node, boot, context.job.language) })
+  throw new UserError('boot-stalled', { node, cause: describeBoot(node, boot, context.job.language) })
 }
 
 /** Counts the time since the node's vote on the clock of the member that answers, since the node may have no API. */

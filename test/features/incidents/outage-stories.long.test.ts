@@ -72,6 +72,8 @@ describe('a loss of quorum', () => {
     await lab.pass(120)
     lab.apply('powerOn', 'pve2', 'pve3')
     await lab.pass(30)
+    expect(JSON.stringify(lab.card())).toContain('pve2 is still booting. pve3 is still booting.')
+    await lab.pass(30)
     expect(lab.card()).toMatchObject({ state: 'ok', text: 'db is running.' })
   })
 

@@ -252,7 +252,7 @@ export const clusterErrorsEn = {
     says: 'Node {node} has no certificate, because its join ended with an error. No other host can join until it has one.',
     hint: 'cluster join {node}',
   },
-  'boot-stalled': { says: '{problem}', hint: 'systemctl list-jobs   # on {node}' },
+  'boot-stalled': { says: '{cause}', hint: 'systemctl list-jobs   # on {node}' },
   'node-without-api': {
     says: 'Node {node} is back in the cluster, but the other nodes cannot use its API. Its certificate may have changed.',
     hint: 'pvecm updatecerts && systemctl restart pveproxy pvedaemon   # on {node}',
@@ -493,7 +493,7 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
   },
   'node-without-certificate':
     'El nodo {node} no tiene certificado, porque su unión terminó con un error. Mientras no lo tenga, ningún otro equipo se puede unir.',
-  'boot-stalled': { says: '{problem}', hint: 'systemctl list-jobs   # en {node}' },
+  'boot-stalled': { says: '{cause}', hint: 'systemctl list-jobs   # en {node}' },
   'node-without-api': {
     says: 'El nodo {node} volvió al clúster, pero los otros nodos no pueden usar su API. Quizá cambió su certificado.',
     hint: 'pvecm updatecerts && systemctl restart pveproxy pvedaemon   # en {node}',

@@ -67,7 +67,6 @@ export const drillJobTexts = defineTexts({
         says: 'The device that should cut off {node} returned an error. Check whether the node is still online.',
         hint: 'drill plan {node}',
       },
-      'boot-stalled': { says: '{cause}', hint: 'why {node}' },
       'never-back': {
         says: '{node} is down because of this drill and has not come back. The report is in the thread.',
         hint: 'node wake {node}',
@@ -140,7 +139,6 @@ export const drillJobTexts = defineTexts({
         says: 'El dispositivo que debía cortar {node} devolvió un error. Revisa si el nodo sigue en línea.',
         hint: 'drill plan {node}',
       },
-      'boot-stalled': { says: '{cause}', hint: 'why {node}' },
       'never-back': {
         says: '{node} está apagado por este simulacro y no ha vuelto. El informe está en el hilo.',
         hint: 'node wake {node}',

@@ -12,6 +12,7 @@ import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { isInTransition } from '../../../cluster/guests/read-condition.ts'
 import { describeBoot, waitForBoot } from '../../../cluster/nodes/boot.ts'
 import type { UnwantedGuest } from '../../../cluster/nodes/onboot.ts'
+import { UserError } from '../../../core/errors.ts'
 import {
   bestEffort,
   type Conclusion,
@@ -111,7 +112,7 @@ async function requireBoot(drill: Drill): Promise<void> {
 
   const hasApi = boot.awaits === 'ha' || boot.awaits === 'guests'
   if (hasApi) await startGuestsWithoutHa(drill)
-  throw context.userError('boot-stalled', { node, cause: describeBoot(node, boot, context.job.language) })
+  throw new UserError('boot-stalled', { node, cause: describeBoot(node, boot, context.job.language) })
 }
 
 async function waitUntilAsBefore(

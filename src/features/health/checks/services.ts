@@ -4,6 +4,7 @@
  * Without `pvescheduler` no backup job or replication starts, and nothing fails either. The two services of HA count
  * only while HA manages a guest. All others are left alone, since many are rightly off on a sound node.
  */
+import { bootLimitMs } from '../../../core/evidence/node-boot.ts'
 import { quote } from '../../../core/observed.ts'
 import { type Check, defineFindingKind, finding, type Result } from '../check.ts'
 import { unknown } from '../unknown.ts'
@@ -38,7 +39,7 @@ const kindByService = { pvescheduler: scheduler, 'pve-ha-lrm': lrm, 'pve-ha-crm'
 type Service = keyof typeof kindByService
 
 /** After a boot, systemd starts pvescheduler only when all guests with `onboot` have started. */
-const bootSeconds = 15 * 60
+const bootSeconds = bootLimitMs / 1000
 
 export const services: Check = {
   id: 'services',

@@ -112,9 +112,7 @@ function describeNodeFailure(incident: Incident, context: RenderContext): Incide
     const { next, action } = incidents.advice['node.boot-stalled']
     return { ...outlook, next: interpolate(next, values), action: interpolate(action, values) }
   }
-  if (isOnline && incident.awaitedBoots?.includes(node.name)) {
-    return { ...outlook, next: joinSentences([interpolate(incidents.stillBooting, values), outlook.next]) }
-  }
+  if (incident.awaitedBoots) return outlook
 
   const isAllRunning = isOnline && guestsStillDown(incident).length === 0
   return isAllRunning ? { ...outlook, next: interpolate(incidents.failingBack, values) } : outlook
@@ -135,6 +133,7 @@ function describeGuestsWithQuorum(
   const starting = down.filter(mayStartAtBoot)
   // If the node to which a guest went has failed as well, the incident of that node says what happens next.
   const waiting = down.filter((guest) => !mayStartAtBoot(guest) && (isOnOfflineNode(guest) || isKnownStopped(guest)))
+  const booting = (incident.awaitedBoots ?? []).filter((node) => !offline.some(({ name }) => name === node))
   const outlooks = describeNodes(offline, waiting, incident, context)
 
   const actions = outlooks.map(({ action }) => action).filter((action) => action !== ha.outlook.nothingToDo)
@@ -147,6 +146,7 @@ function describeGuestsWithQuorum(
   return {
     broken: describeGuests(incident, context),
     next: joinSentences([
+      ...booting.map((node) => interpolate(incidents.stillBooting, { node })),
       ...outlooks.map(({ next }) => next),
       formatGuestSentence(incidents.startsAtBoot, starting, context),
     ]),

@@ -102,6 +102,8 @@ export function powerOn(sim: SimCluster, node: SimNode) {
   delete node.offBy
   node.bootedAt = sim.clock.now()
   node.services.clear()
+  // chrony sets the clock when it starts.
+  delete node.clockAhead
   bootNewestKernel(node)
   if (node.cardHangsSince !== undefined) reconnect(sim, node)
   logKernelStart({ sim, node })

@@ -30,6 +30,19 @@ test.each(['8.4', '9.2'] as const)('on %s, a cluster that is off comes back as i
   expect(Math.min(startedAt('wiki'), startedAt('build'))).toBeGreaterThan(startedAt('proxy'))
 })
 
+test('a node whose boot is slow at every stage gets its guests as they were', async () => {
+  const stopped = await StoppedSite.open()
+  const pve3 = stopped.harness.sim.cluster.nodes[2]!
+  pve3.bootGaps = { vote: 180, api: 180, ha: 180, startall: 180 }
+  const { start } = await stopped.install()
+
+  const { card } = await start()
+
+  expect(card).toMatchObject({ state: 'ok', title: 'Cluster main is up again: 10 guests are back' })
+  await stopped.waitForBoot()
+  await expectAsBefore(stopped)
+})
+
 test('a VM that halts after its start is not back', async () => {
   const stopped = await StoppedSite.open({ upTo: 'guests' })
   const { cluster } = stopped.harness.sim
