@@ -114,6 +114,7 @@ const outsideOfChat: Record<string, string[]> = {
     'join-no-api',
     'node-without-api',
     'boot-stalled',
+    'src/features/incidents/texts.ts action',
     'workers/cluster/cluster-join.ts taskFailed',
   ],
   'no token installs Ceph, wipes a disk, or creates or destroys an OSD': [

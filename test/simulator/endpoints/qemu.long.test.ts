@@ -184,8 +184,10 @@ const BEFORE: ReplayScript['before'] = {
     await pass(10)
   },
   '0636': async () => {
+    // A later graph depends on how much time passes here.
+    node('pve1').bootGaps = { api: 0, ha: 0, startall: 0 }
     powerOn(sim.cluster, node('pve1'))
-    await pass(50)
+    await pass(20)
     // The HA stack had moved these two.
     for (const vmid of [101, 102]) guest(vmid).node = 'pve2'
   },

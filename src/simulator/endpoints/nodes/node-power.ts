@@ -167,11 +167,12 @@ function runBootSteps(sim: SimCluster, node: SimNode, steps: readonly BootStep[]
   const [step, ...laterSteps] = steps
   if (!step) return
 
-  const { bootedAt, power } = node
+  const { bootedAt } = node
   const delaySeconds = step.delaySeconds()
   const isHeld = !Number.isFinite(delaySeconds)
   sim.clock.after(isHeld ? 1 : delaySeconds, () => {
-    if (node.power !== power || node.bootedAt !== bootedAt) return
+    const isInterrupted = node.power === 'off' || node.power === 'stopping' || node.bootedAt !== bootedAt
+    if (isInterrupted) return
     if (isHeld) return runBootSteps(sim, node, steps)
 
     step.run?.()
