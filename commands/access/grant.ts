@@ -26,6 +26,7 @@ import { findWantedAccess, smallestRole } from '../../src/cluster/access/least-a
 import { collectionOf } from '../../src/cluster/access/rights.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
 import { createErrorFactory } from '../../src/core/errors.ts'
+import { requireWholeLists } from '../../src/core/evidence/hidden-lists.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -147,6 +148,7 @@ export default defineCommand({
       services.ownTokens(cluster),
       proxmox.resources({ signal }),
       proxmox.version({ signal }),
+      requireWholeLists(proxmox, ['acl', 'users'], signal),
     ])
 
     const subject = findSubject(args.who, facts)

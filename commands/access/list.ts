@@ -8,6 +8,7 @@ import {
   rolesOn,
 } from '../../src/cluster/access/granting.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
+import { describeHiddenEntries } from '../../src/core/evidence/hidden-lists.ts'
 import type { Field } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { AclEntry } from '../../src/proxmox/port.ts'
@@ -69,14 +70,18 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
     const strings = services.strings[caller.language]
-    const [facts, quorumTokens] = await Promise.all([readAccess(proxmox, signal), services.ownTokens(cluster)])
+    const [facts, quorumTokens, hiddenFields] = await Promise.all([
+      readAccess(proxmox, signal),
+      services.ownTokens(cluster),
+      describeHiddenEntries({ proxmox, caller, signal }, ['acl', 'users']),
+    ])
 
     const subject = args.who === undefined ? undefined : findSubject(args.who, facts)
     const path = args.path === undefined ? undefined : parseAccessPath(args.path)
     const entries = selectEntries(facts.acl, subject, path)
     const count = entries.length
 
-    const fields: Field[] = []
+    const fields: Field[] = [...hiddenFields]
     if (subject && path !== undefined) {
       fields.push({
         name: translate('holds', { path }),
@@ -87,6 +92,7 @@ export default defineCommand({
 
     const title = subject ? translate('titleOf', { who: subject.who, count }) : translate('title', { count })
     if (count === 0) {
+      if (hiddenFields.length > 0) return answer({ title, fields })
       const text = subject ? translate('noneOf', { who: subject.who }) : translate('none')
       return answer({ title, text, fields })
     }

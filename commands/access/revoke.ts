@@ -18,6 +18,7 @@ import {
 } from '../../src/cluster/access/granting.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { createErrorFactory } from '../../src/core/errors.ts'
+import { requireWholeLists } from '../../src/core/evidence/hidden-lists.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -96,6 +97,7 @@ export default defineCommand({
       readAccess(proxmox, signal),
       services.ownTokens(cluster),
       proxmox.resources({ signal }),
+      requireWholeLists(proxmox, ['acl', 'users'], signal),
     ])
 
     const subject = findSubject(args.who, facts)

@@ -26,11 +26,12 @@ import {
 } from '../../src/cluster/nodes/network/network-plan.ts'
 import { type Answer, answer, defineCommand, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { requireWholeLists } from '../../src/core/evidence/hidden-lists.ts'
+import { describeHiddenEntries, requireWholeLists } from '../../src/core/evidence/hidden-lists.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
+import { withField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -183,9 +184,13 @@ export default defineCommand({
     const networks = await Promise.all(
       nodes.map(async (node) => ({ node, ...(await proxmox.hostNetwork(node, { signal })) })),
     )
-    await requireWholeLists(proxmox, ['bridges'], signal)
-    if (iface === undefined) return answer(listNetworks(networks, translate, services.strings[caller.language]))
+    if (iface === undefined) {
+      const card = listNetworks(networks, translate, services.strings[caller.language])
+      const [hiddenField] = await describeHiddenEntries({ proxmox, caller, signal }, ['bridges'])
+      return answer(hiddenField ? withField(card, hiddenField) : card)
+    }
 
+    await requireWholeLists(proxmox, ['bridges'], signal)
     refuseWithoutQuorum(ha, cluster)
     if (args.nodes === undefined) throw new UserError('network-which')
     if (args.address !== undefined && nodes.length > 1) {

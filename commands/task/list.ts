@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { timeCells } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { requireWholeLists } from '../../src/core/evidence/hidden-lists.ts'
+import { describeHiddenEntries } from '../../src/core/evidence/hidden-lists.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
 import { optionalField, type Tone } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -128,7 +128,7 @@ export default defineCommand({
 
     // A node lists no tasks to a read token that may not audit it.
     const hasNodeWithoutTasks = nodes.some(({ name }) => tasks.every(({ node }) => node !== name))
-    if (hasNodeWithoutTasks) await requireWholeLists(proxmox, ['tasks'], signal)
+    const hiddenFields = hasNodeWithoutTasks ? await describeHiddenEntries({ proxmox, caller, signal }, ['tasks']) : []
 
     const countTasks = (tone: Tone): number => listed.filter((task) => taskTone(task) === tone).length
     const counts = [
@@ -138,7 +138,8 @@ export default defineCommand({
       ['unreadCount', unreadNodes.length],
     ] as const
     const verdicts = counts.filter(([, count]) => count > 0).map(([key, count]) => translate(key, { count }))
-    if (verdicts.length === 0 && listed.length > 0) verdicts.push(translate('noneFailed'))
+    const isWhole = hiddenFields.length === 0
+    if (isWhole && verdicts.length === 0 && listed.length > 0) verdicts.push(translate('noneFailed'))
 
     const heading = translate('title', { cluster, count: listed.length })
     const title = verdicts.length === 0 ? heading : `${heading}: ${verdicts.join(', ')}`
@@ -147,7 +148,10 @@ export default defineCommand({
       strings.common.warning,
       unreadNodes.length > 0 && translate('unread', { nodes: unreadNodes.join(', ') }),
     )
+    fields.push(...hiddenFields)
+
     const [newest] = listed
+    if (!newest && !isWhole) return answer({ title, fields })
     if (!newest) return answer({ title, fields, text: translate('none') })
 
     const times = timeCells(

@@ -16,7 +16,7 @@ import {
   type HiddenList,
   judgesWholeLists,
   noteHiddenLists,
-  refuseUnprovedAbsence,
+  qualifyAbsence,
   withHiddenLists,
 } from '../core/evidence/hidden-lists.ts'
 import { withCurrentGuests } from '../core/guests/current-guests.ts'
@@ -84,8 +84,7 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
   const planning = reader ? retryWithCurrentNames(reader, planWith) : planWith()
   const commandPlan = await planning
     .catch(async (error) => {
-      if (client) await refuseUnprovedAbsence(client, error, signal)
-      throw error
+      throw client ? await qualifyAbsence(client, error, signal) : error
     })
     .catch((error) => {
       const hasTimedOut = error === signal.reason

@@ -2,7 +2,7 @@
 
 import type { ErrorText } from '../core/errors.ts'
 import { type Unavailable, UserError } from '../core/errors.ts'
-import { interpolateUnchecked, type Language, pickLanguage } from '../core/language.ts'
+import { interpolate, interpolateUnchecked, type Language, pickLanguage } from '../core/language.ts'
 import { type Action, commandButton, type Message, type MessageError } from '../core/message.ts'
 import type { Values } from '../core/placeholders.ts'
 import type { Strings } from '../core/ports.ts'
@@ -76,6 +76,9 @@ export function toMessageError(
     code: error.code,
     says: hasSeveralFaults ? faults.map(describeFault).join('\n') : interpolateUnchecked(says, values),
     hint: readHint(interpolateHint(nextStep, values)),
+  }
+  if (values.hiddenWithout !== undefined) {
+    described.says += ` ${interpolate(strings.common.mayBeHidden, { privilege: values.hiddenWithout })}`
   }
 
   const argumentFaults = faults.filter((fault) => fault.values.arg !== undefined)

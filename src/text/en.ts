@@ -153,6 +153,7 @@ export const en = {
   common: {
     reading: 'Reading cluster {cluster}…',
     viewpoint: 'Seen from',
+    mayBeHidden: "That covers only what Quorum's token may see: it lacks {privilege}.",
     viewpointWithoutQuorum:
       '{node}, which has no quorum. A node that it shows as offline may be on and only cut off from it.',
     formText: '`{command}` still needs: {missing}',

@@ -150,6 +150,7 @@ export const es = defineTranslation(en, {
   common: {
     reading: 'Leyendo el clúster {cluster}…',
     viewpoint: 'Visto desde',
+    mayBeHidden: 'Eso solo abarca lo que puede ver el token de Quorum: le falta {privilege}.',
     viewpointWithoutQuorum:
       '{node}, que no tiene quórum. Un nodo que muestra fuera de línea puede estar encendido y solo sin conexión con él.',
     formText: 'A `{command}` todavía le falta: {missing}',

@@ -23,9 +23,9 @@ import {
   syncParams,
 } from '../../src/cluster/access/realms.ts'
 import { syncText } from '../../src/cluster/access/sync-plan.ts'
+import { joinFirstNames } from '../../src/core/cards/name-list.ts'
 import { UserError } from '../../src/core/errors.ts'
 import type { Field } from '../../src/core/message.ts'
-import { joinFirstNames } from '../../src/core/name-list.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../../src/core/command.ts'
-import { requireWholeLists } from '../../../src/core/evidence/hidden-lists.ts'
+import { describeHiddenEntries } from '../../../src/core/evidence/hidden-lists.ts'
 
 export default defineCommand({
   aliases: { es: ['listar'] },
@@ -47,10 +47,10 @@ export default defineCommand({
   examples: [{ input: 'access realm list', answers: true }],
   async plan({ proxmox, translate, services, caller, signal }) {
     const { labels } = services.strings[caller.language]
-    const [realms, users] = await Promise.all([
+    const [realms, users, hiddenFields] = await Promise.all([
       proxmox.accessRealms({ signal }),
       proxmox.users({ signal }),
-      requireWholeLists(proxmox, ['users'], signal),
+      describeHiddenEntries({ proxmox, caller, signal }, ['users']),
     ])
 
     function describeConnection({ mode, secure, verify }: Awaited<ReturnType<typeof proxmox.realmOptions>>): string {
@@ -84,6 +84,7 @@ export default defineCommand({
       translate('comment'),
     ]
     rows.sort(([a], [b]) => a!.localeCompare(b!))
-    return answer({ title: translate('title', { count: rows.length }), table: { columns, rows } })
+    const card = { title: translate('title', { count: rows.length }), table: { columns, rows } }
+    return answer(hiddenFields.length > 0 ? { ...card, fields: hiddenFields } : card)
   },
 })

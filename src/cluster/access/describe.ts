@@ -2,9 +2,10 @@
  * Texts that the `access` commands share. They show a change of Proxmox's permissions by its effect: the roles that
  * somebody has on a path before and after, with where each comes from, and the privileges that they gain or lose.
  */
+
+import { joinFirstNames } from '../../core/cards/name-list.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
-import { joinFirstNames } from '../../core/name-list.ts'
 import type { Difference, EntryChange, HeldRole } from './granting.ts'
 import type { GroupMembers } from './realm-members.ts'
 

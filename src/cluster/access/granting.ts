@@ -8,10 +8,8 @@
  *
  * Nothing here changes the cluster. The effect is computed on a copy of the list.
  */
-
 import { closestMatches } from '../../core/closest-matches.ts'
 import { UserError } from '../../core/errors.ts'
-import { requireWholeLists } from '../../core/evidence/hidden-lists.ts'
 import type { ProxmoxAccessPort } from '../../core/ports.ts'
 import type { AccessRole, AclEntry, Proxmox, ProxmoxUser } from '../../proxmox/port.ts'
 
@@ -51,7 +49,6 @@ export async function readAccess(proxmox: Proxmox, signal: AbortSignal): Promise
     proxmox.accessRoles({ signal }),
     proxmox.accessGroups({ signal }),
     proxmox.users({ signal }),
-    requireWholeLists(proxmox, ['acl', 'users'], signal),
   ])
   return { acl, roles, groups, users }
 }

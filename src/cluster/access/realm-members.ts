@@ -5,9 +5,10 @@
  * dry run names them. So the plan shows what each group may do and who is in it now, and the result compares the
  * members before and after.
  */
+
+import { joinFirstNames } from '../../core/cards/name-list.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { type Field, optionalField } from '../../core/message.ts'
-import { joinFirstNames } from '../../core/name-list.ts'
 import type { AclEntry } from '../../proxmox/replies/access.ts'
 
 const maxGroupFields = 8

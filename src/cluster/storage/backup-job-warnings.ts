@@ -2,8 +2,9 @@
  * Names the backup jobs that a storage is taken away from. Proxmox does not check them when a storage is removed or
  * restricted, so the loss would show only at their next run.
  */
+
+import { joinFirstNames } from '../../core/cards/name-list.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
-import { joinFirstNames } from '../../core/name-list.ts'
 import { describeReason, observe } from '../../core/observed.ts'
 import type { Proxmox, StorageConfig } from '../../proxmox/port.ts'
 import type { StorageSettings } from './storage-params.ts'

@@ -3,10 +3,10 @@
  *
  * Proxmox leaves guests, storages, bridges and more out of its lists without an error. To a token without `VM.Audit`, a node
  * full of frozen VMs looks empty and healthy. Only the token's permissions tell the two apart. So a card says that guests or
- * storages may be missing, a guard refuses, and "there is no such thing" gives way to the name of the privilege.
+ * storages may be missing, a guard refuses, and "there is no such thing" comes with the name of the privilege.
  */
 
-import type { Command, Plan } from '../command.ts'
+import type { Command, CommonPlanContext, Plan } from '../command.ts'
 import { UserError } from '../errors.ts'
 import { defineTexts, interpolate, type Language } from '../language.ts'
 import type { Field } from '../message.ts'
@@ -37,7 +37,8 @@ interface ListFilter {
 const filters = {
   guests: { paths: ['/vms'], privileges: readPermissions.guests.privileges, checkedOn: 'entry' },
   storages: { paths: ['/storage'], privileges: readPermissions.storages.privileges, checkedOn: 'entry' },
-  pools: { paths: ['/pool'], privileges: ['Pool.Audit'], checkedOn: 'entry' },
+  // Before 8.1, Proxmox reports the inherited privileges under `/pools`.
+  pools: { paths: ['/pool', '/pools'], privileges: ['Pool.Audit'], checkedOn: 'entry' },
   bridges: {
     paths: ['/sdn/zones/localnetwork', '/sdn/zones', '/sdn'],
     privileges: ['SDN.Audit', 'SDN.Use'],
@@ -73,7 +74,7 @@ export function findHiddenLists(permissions: Permissions): HiddenList[] {
   })
 }
 
-/** For a guard or an answer that rests on what these lists do not contain. @throws UserError `list-hidden` */
+/** For a guard that rests on what these lists do not contain. @throws UserError `list-hidden` */
 export async function requireWholeLists(
   proxmox: Pick<ProxmoxPort, 'permissions'>,
   required: readonly FilteredList[],
@@ -84,6 +85,19 @@ export async function requireWholeLists(
     const privilege = findMissingPrivilege(permissions, list)
     if (privilege !== undefined) throw new UserError('list-hidden', { privilege })
   }
+}
+
+/** For a card that shows these lists: a field if they may lack entries. */
+export async function describeHiddenEntries(
+  { proxmox, caller, signal }: Pick<CommonPlanContext, 'proxmox' | 'caller' | 'signal'>,
+  shown: readonly FilteredList[],
+): Promise<Field[]> {
+  const permissions = await proxmox.permissions({ signal })
+  const privileges = shown.flatMap((list) => findMissingPrivilege(permissions, list) ?? []).join(', ')
+  if (privileges === '') return []
+
+  const { label, entries } = texts[caller.language]
+  return [{ name: label, value: interpolate(entries, { privileges }), tone: 'unknown' }]
 }
 
 /** The refusals which say that something does not exist, with the list in which it was looked for. */
@@ -109,10 +123,18 @@ const listsByAbsenceCode: Readonly<Record<string, FilteredList>> = {
   'no-tasks': 'tasks',
 }
 
-/** @throws UserError `list-hidden`, if `error` says that something does not exist which the token may just not see */
-export async function refuseUnprovedAbsence(proxmox: ProxmoxPort, error: unknown, signal: AbortSignal): Promise<void> {
-  const list = error instanceof UserError ? listsByAbsenceCode[error.code] : undefined
-  if (list !== undefined) await requireWholeLists(proxmox, [list], signal)
+/**
+ * Adds `hiddenWithout`, the missing privilege, to a refusal which denies something that the token may just not see. Its code
+ * and its next step stay, because the name is more often mistyped.
+ */
+export async function qualifyAbsence(proxmox: ProxmoxPort, error: unknown, signal: AbortSignal): Promise<unknown> {
+  if (!(error instanceof UserError)) return error
+  const list = listsByAbsenceCode[error.code]
+  if (list === undefined) return error
+
+  const hiddenWithout = findMissingPrivilege(await proxmox.permissions({ signal }), list)
+  if (hiddenWithout === undefined) return error
+  return UserError.unchecked(error.code, { ...error.values, hiddenWithout }, { raw: error.raw, others: error.others })
 }
 
 /** A client whose list says what it lacks, in `hidden`. It reads the permissions once, so it serves one plan. */
@@ -140,6 +162,7 @@ export const judgesWholeLists = ({ pools }: Command): boolean => !Array.isArray(
 const en = {
   title: 'Quorum cannot see all of cluster {cluster}',
   label: 'Hidden',
+  entries: "Entries may be missing here, because Quorum's token lacks {privileges}.",
   guests: 'Guests are hidden from Quorum, and may be missing here: {reason}',
   storages: 'Storages are hidden from Quorum, and may be missing here: {reason}',
 } as const
@@ -149,6 +172,7 @@ const texts = defineTexts({
   es: {
     title: 'Quorum no puede ver todo el clúster {cluster}',
     label: 'Oculto',
+    entries: 'Aquí pueden faltar entradas, porque al token de Quorum le falta {privileges}.',
     guests: 'Hay guests ocultos para Quorum, que pueden faltar aquí: {reason}',
     storages: 'Hay almacenamientos ocultos para Quorum, que pueden faltar aquí: {reason}',
   },

@@ -10,9 +10,9 @@
 
 import { describeTokenFault, tokenTexts } from '../../cluster/access/token-faults.ts'
 import { asDetail } from '../../core/cards/marks.ts'
+import { joinFirstNames } from '../../core/cards/name-list.ts'
 import { interpolate, type Language, type Locale } from '../../core/language.ts'
 import { commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
-import { joinFirstNames } from '../../core/name-list.ts'
 import type { Template } from '../../core/placeholders.ts'
 import type { Services } from '../../core/services.ts'
 import { timestampMarkup, timestampsAsText } from '../../core/time.ts'

@@ -34,6 +34,7 @@ beforeAll(async () => {
   })
   shared.set('cifs:172.16.1.21:data', box(500 * GIB, { username: 'lab', password }))
   shared.set('pbs:172.16.1.22:main', box(900 * GIB, { username: 'quorum@pbs', password }))
+  delete shared.get('iscsi:172.16.1.30:iqn.2001-05.com.example:array.lun0')!.volumes[1]!.holds
   shared.set('ceph:pool1', box(3000 * GIB))
   shared.set('ceph:cephfs', box(3000 * GIB))
   for (const node of nodes) {

@@ -1,5 +1,6 @@
 /** Commands with a token from which Proxmox hides a part of a list. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { requireWholeLists } from '../../../src/core/evidence/hidden-lists.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { addBareVm, addSoundVm, configOf } from '../../features/health/healthy-cluster.ts'
@@ -37,24 +38,46 @@ async function expectHidden(line: string, privilege: string): Promise<void> {
 }
 
 test.each([
-  ['vm start app101', 'VM.Audit', '/vms/101'],
   ['storage remove NASAccess', 'VM.Audit', '/vms/101'],
   ['storage update NASAccess content:backup', 'VM.Audit', '/vms/101'],
   ['storage delete NASAccess:iso/Win11.iso', 'VM.Audit', '/vms/101'],
   ['vm disk delete app100 unused0', 'VM.Audit', '/vms/101'],
-  ['storage show NASAccess', 'Datastore.Audit', '/storage/NASAccess'],
-  ['backup restore app100', 'Datastore.Audit', '/storage/NASAccess'],
-  ['vm nic add app100 bridge:vmbr0', 'SDN.Audit', '/sdn'],
   ['node network pve1 eno1 mtu:9000', 'SDN.Audit', '/sdn'],
+  ['access grant root@pam role:PVEAuditor path:/', 'Sys.Audit', '/access'],
   ['vm list pool:web', 'Pool.Audit', '/pool/web'],
   ['vm start pool:web', 'Pool.Audit', '/pool/web'],
   ['backup schedule pool:web at:02:30 keep:1', 'Pool.Audit', '/pool/web'],
-  ['task list', 'Sys.Audit', '/nodes/pve1'],
-  ['access list', 'Sys.Audit', '/access'],
-  ['access realm list', 'Sys.Audit', '/access/groups'],
 ])('%s names %s, which the token lacks on %s', async (line, privilege, path) => {
   limitTo(path, 'Mapping.Audit')
   await expectHidden(line, privilege)
+})
+
+test.each([
+  ['vm start app101', 'unknown-guest-near', 'VM.Audit', '/vms/101'],
+  ['storage show NASAccess', 'no-storage', 'Datastore.Audit', '/storage/NASAccess'],
+  ['backup restore app100', 'no-backup', 'Datastore.Audit', '/storage/NASAccess'],
+  ['vm nic add app100 bridge:vmbr0', 'unknown-bridge', 'SDN.Audit', '/sdn'],
+])('%s keeps the code %s, and names %s, which the token lacks on %s', async (line, code, privilege, path) => {
+  limitTo(path, 'Mapping.Audit')
+  const { error } = await harness.say(line, 'admin')
+  expect(error).toMatchObject({ code, says: expect.stringContaining(`it lacks ${privilege}`) })
+})
+
+test.each([
+  ['task list', 'Sys.Audit', '/nodes/pve1'],
+  ['node network', 'SDN.Audit', '/sdn'],
+  ['access list', 'Sys.Audit', '/access'],
+  ['access realm list', 'Sys.Audit', '/access/groups'],
+])('%s shows what it sees, and names %s, which the token lacks on %s', async (line, privilege, path) => {
+  limitTo(path, 'Mapping.Audit')
+  const card = await harness.say(line, 'admin')
+  expect(card.error).toBeUndefined()
+  expect(card.fields?.find(({ name }) => name === 'Hidden')?.value).toContain(privilege)
+})
+
+test('pools are not taken for hidden on a Proxmox that reports their path as /pools', async () => {
+  const permissions = async () => ({ '/pools': { 'Pool.Audit': true } })
+  await expect(requireWholeLists({ permissions }, ['pools'])).resolves.toBeUndefined()
 })
 
 describe('an acting token that may only audit the storages', () => {

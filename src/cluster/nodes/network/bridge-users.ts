@@ -5,10 +5,11 @@
  * that is below its bridge, such as a VLAN, a bond and its ports. No call lists the users of a bridge, so the
  * configurations of the guests are read, also of those that are stopped.
  */
+
+import { joinFirstNames } from '../../../core/cards/name-list.ts'
 import { UserError } from '../../../core/errors.ts'
 import { readResources } from '../../../core/guests/find.ts'
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
-import { joinFirstNames } from '../../../core/name-list.ts'
 import { describeReason, observe, type Reason, type Unobserved } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, Proxmox } from '../../../proxmox/port.ts'

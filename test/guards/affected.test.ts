@@ -1,8 +1,8 @@
 /** A plan names whom it affects, and a guest that has lost its bridge is explained. */
 import { describe, expect, test } from 'vitest'
+import { fieldOf } from '../commands/fixtures/ha-harness.ts'
 import { addSoundContainer, addSoundVm, configOf, linesOf } from '../features/health/healthy-cluster.ts'
 import { open } from '../features/health/open-health.ts'
-import { fieldOf } from './fixtures/ha-harness.ts'
 
 const onBridge = (bridge: string) => ({ net0: `virtio,bridge=${bridge}` })
 
