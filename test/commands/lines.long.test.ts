@@ -114,7 +114,7 @@ const outsideOfChat: Record<string, string[]> = {
     'join-no-api',
     'node-without-api',
     'boot-stalled',
-    'src/features/incidents/texts.ts action',
+    'node.boot-stalled',
     'workers/cluster/cluster-join.ts taskFailed',
   ],
   'no token installs Ceph, wipes a disk, or creates or destroys an OSD': [
@@ -171,7 +171,9 @@ test('no next step leads to a shell or the web interface, unless it is listed wi
     .map(({ at, text, names = [] }) => {
       const name = names.findLast((one) => one !== 'hint' && one !== 'says')
       const entry = listed.find((one) =>
-        one.includes('/') ? `${at.split(':')[0]} ${name}`.startsWith(one) : one === name,
+        one.includes('/')
+          ? `${at.split(':')[0]} ${name}`.startsWith(one)
+          : one === (name === 'action' ? names.at(-2) : name),
       )
       return { entry, shown: `${at} ${name}: ${text}` }
     })

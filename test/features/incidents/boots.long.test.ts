@@ -52,3 +52,19 @@ test('a node that loses only its network soon after a boot is not expected to bo
   await lab.pass(40)
   expect(listAlerts(lab)).toEqual(['node pve2: resolved, 1', 'node pve2: resolved, 1'])
 })
+
+test('a boot that loses power while it starts the guests does not count as the end of the next', async () => {
+  const lab = await openSite('pve3')
+  lab.configOf(101).keys.startup = 'order=1,up=60'
+  await cutAndAcknowledge(lab, 'pve3')
+  lab.afterPoll = () => expect(JSON.stringify(lab.card())).not.toMatch(/nothing starts|Start lin/)
+  lab.apply('powerOn', 'pve3')
+  await lab.pass(70)
+
+  lab.apply('cutPower', 'pve3')
+  await lab.pass(30)
+  lab.sim.bootGaps = { startall: 180 }
+  lab.apply('powerOn', 'pve3')
+  await lab.pass(480)
+  expect(listAlerts(lab)).toEqual(['node pve3: resolved, 1'])
+})
