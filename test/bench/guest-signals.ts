@@ -84,7 +84,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const toRate = (counted: readonly string[]): number => round(counted.length / countedSeconds)
   const polls = toRate(paths.filter((path) => pollPath.test(path)))
   const storages = toRate(paths.filter((path) => storagePath.test(path)))
-  const checks = toRate(paths.filter((path) => !pollPath.test(path) && !storagePath.test(path)))
+  const checks = toRate(paths.filter((path) => !pollPath.test(path)))
   const agents = toRate(paths.filter((path) => signalPath.test(path)))
   const all = toRate(paths)
 
@@ -97,7 +97,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   return [
     {
       name: 'signals-requests',
-      what: `requests of a worker during ${countedSeconds} s, ${size}; the checks are all but the watcher's polls and storage reads`,
+      what: `requests of a worker during ${countedSeconds} s, ${size}; the checks are all but the watcher's polls`,
       unit: 'requests a second',
       samples: 1,
       measured: { checks, agents, polls, storages, all },

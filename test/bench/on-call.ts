@@ -195,10 +195,10 @@ function describeBackground(requests: readonly Seen[]): Figure {
   // The checks read replication too, so only the watcher's share of these requests is left out.
   const others = requests.filter((request) => !isOfPoll(request) || request.path.endsWith('/replication'))
   const storageCount = others.filter(({ path }) => storagePath.test(path)).length
-  const rate = round((others.length - storageCount - backgroundMs / replicationIntervalMs) / (backgroundMs / 1000))
+  const rate = round((others.length - backgroundMs / replicationIntervalMs) / (backgroundMs / 1000))
   return {
     name: 'on-call-background',
-    what: `all requests of the bot and the worker besides the watcher's polls and storage reads, during a round of checks of ${size}`,
+    what: `all requests of the bot and the worker besides the watcher's polls, during a round of checks of ${size}`,
     unit: 'requests a second',
     samples: 1,
     measured: { rate, 'storage reads': round(storageCount / (backgroundMs / 1000)) },
