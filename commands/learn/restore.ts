@@ -25,7 +25,7 @@ export default defineCommand({
         nothing: 'Nothing to reconnect on {nodes}',
         inserted: 'A new, empty disk is in {node}',
         goesOn: 'The job that replaces the OSD takes it by itself.',
-        watch: 'A node needs a few seconds to come back. Watch it with `/pve status`.',
+        watch: 'A node needs about a minute to boot. Watch it with `/pve status`.',
       },
     },
     es: {
@@ -36,7 +36,7 @@ export default defineCommand({
         nothing: 'No hay nada que reconectar en {nodes}',
         inserted: 'Pusiste un disco nuevo y vacío en {node}',
         goesOn: 'El trabajo que reemplaza el OSD lo toma por sí solo.',
-        watch: 'Un nodo tarda unos segundos en volver. Obsérvalo con `/pve estado`.',
+        watch: 'Un nodo tarda cerca de un minuto en arrancar. Obsérvalo con `/pve estado`.',
       },
     },
   },

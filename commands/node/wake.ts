@@ -8,7 +8,7 @@
 import { z } from 'zod'
 import { hasPowerDevice, refuseAmbiguousDevice } from '../../src/cluster/nodes/power-device.ts'
 import { defineCommand, type Plan, planJob } from '../../src/core/command.ts'
-import { isUp } from '../../src/core/evidence/node-liveness.ts'
+import { isUp, pickOnlineNode } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { noNode } from '../../src/core/order.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -110,7 +110,7 @@ export default defineCommand({
     const node = target.name
     if (isUp(target)) throw userError('host-is-on', { node })
 
-    const sender = resources.nodes.find(isUp)?.name
+    const sender = pickOnlineNode(resources.nodes)
     const powerControl = drills.powerControl(node)
     if (hasPowerDevice(powerControl)) return planByDevice({ node }, sender ?? noNode)
     if (sender === undefined) throw userError('nobody-wakes', { node })

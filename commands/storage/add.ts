@@ -31,7 +31,7 @@ import {
 } from '../../src/cluster/storage/storage-params.ts'
 import { answer, defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { isUp } from '../../src/core/evidence/node-liveness.ts'
+import { pickOnlineNode } from '../../src/core/evidence/node-liveness.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
 import { withTextForPrograms } from '../../src/core/message.ts'
@@ -271,7 +271,7 @@ export default defineCommand({
     }
 
     const allowedNodes = nodes.filter(({ name }) => settings.nodes?.includes(name) ?? true)
-    const node = allowedNodes.find(isUp)?.name
+    const node = pickOnlineNode(allowedNodes)
     if (node === undefined) throw userError('no-node')
 
     // Only the type lvm takes a base, and it requires a volume group.

@@ -20,7 +20,7 @@ import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { closestMatches } from '../../src/core/closest-matches.ts'
 import { type CommonPlanContext, defineCommand, planJob } from '../../src/core/command.ts'
 import { createErrorFactory } from '../../src/core/errors.ts'
-import { isUp } from '../../src/core/evidence/node-liveness.ts'
+import { pickOnlineNode } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, markOfflineStorages } from '../../src/core/guests/find.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -162,7 +162,7 @@ export default defineCommand({
     const { labels } = services.strings[caller.language]
     const { storages, nodes } = await proxmox.resources({ signal })
     const namedNode = args.node === undefined ? undefined : findNode(nodes, args.node, cluster).name
-    const onlineNode = nodes.find(isUp)?.name
+    const onlineNode = pickOnlineNode(nodes)
 
     // What is not a URL is taken as the name of a container template.
     const url = args.url.trim()

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { readVolumes, storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { isUp } from '../../src/core/evidence/node-liveness.ts'
+import { pickOnlineNode } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, markOfflineStorages } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -58,7 +58,7 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, translate, signal }) {
     const { nodes, storages } = await proxmox.resources({ signal })
-    const node = args.node === undefined ? nodes.find(isUp)?.name : findNode(nodes, args.node, cluster).name
+    const node = args.node === undefined ? pickOnlineNode(nodes) : findNode(nodes, args.node, cluster).name
     if (node === undefined) throw new UserError('no-online-node', { cluster })
 
     const templateStorages = markOfflineStorages(storages, nodes).filter(({ content }) => content.includes('vztmpl'))

@@ -151,7 +151,7 @@ export const errorsEn = {
   },
   'proxmox-slow': { says: '{service} did not answer this request in time.', hint: 'Try again in half a minute.' },
   'node-unreachable': {
-    says: '{service}: the other nodes cannot reach the node that this is about.',
+    says: '{service}: the other nodes cannot reach the node that this is about. It may be off, or still booting.',
     hint: 'node list',
   },
   'invalid-name': { says: 'A name is not valid in Proxmox, so the request was not sent.', hint: 'doctor' },

@@ -121,7 +121,8 @@ export const errorsEs = translateErrors(errorsEn, {
     says: '{service} no respondió a tiempo esta solicitud.',
     hint: 'Inténtalo de nuevo en medio minuto.',
   },
-  'node-unreachable': '{service}: los demás nodos no logran conectarse con el nodo de esta solicitud.',
+  'node-unreachable':
+    '{service}: los demás nodos no logran conectarse con el nodo de esta solicitud. Puede estar apagado o todavía arrancando.',
   'invalid-name': 'Un nombre no es válido en Proxmox, así que no se envió la solicitud.',
   'read-failed': {
     says: '{service} respondió a una lectura con un error.',

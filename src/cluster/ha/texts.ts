@@ -354,7 +354,7 @@ export const haErrorsEn = {
   'ha-in-maintenance': { says: '{node} is in maintenance and accepts no guests.', hint: 'ha status' },
   'ha-node-not-ready': { says: 'HA does not count {node} as online yet, and would drop the order.', hint: 'ha status' },
   'only-closed-node': {
-    says: 'Only {node} could take this guest, and it is in maintenance mode or not ready for HA.',
+    says: 'Only {node} could take this guest, and it is booting, in maintenance mode or not ready for HA.',
     hint: 'To use it all the same, name it: node:{node}',
   },
   'ha-is-busy': { says: 'HA is busy with {name} (state: {state}).', hint: 'why {guest}' },
@@ -452,7 +452,7 @@ export const haErrorsEs = translateErrors(haErrorsEn, {
   'ha-in-maintenance': '{node} está en mantenimiento y no acepta guests.',
   'ha-node-not-ready': 'Para HA, {node} todavía no está en línea, así que descartaría la orden.',
   'only-closed-node': {
-    says: 'Solo {node} podría recibir este guest, y está en modo de mantenimiento o no está listo para HA.',
+    says: 'Solo {node} podría recibir este guest, y está arrancando, en modo de mantenimiento o no está listo para HA.',
     hint: 'Para usarlo de todos modos, nómbralo: node:{node}',
   },
   'ha-is-busy': 'HA está ocupada con {name} (estado: {state}).',

@@ -6,6 +6,7 @@
  * a power device can show that it is off. A node is `unknown` while it sends no statistics, which is neither up nor gone:
  * `!isUp(node)` and `hasLeftCluster(node)` are different questions.
  */
+import { bootLimitMs } from './node-boot.ts'
 
 export type Liveness = 'up' | 'no-api' | 'not-in-cluster' | 'powered-off' | 'unknown'
 
@@ -45,7 +46,7 @@ export function hasLeftCluster(node: LivenessFacts): boolean {
   return liveness === 'not-in-cluster' || liveness === 'powered-off'
 }
 
-type NamedNode = LivenessFacts & { name: string }
+type NamedNode = LivenessFacts & { name: string; uptime?: number | undefined }
 
 export const listUpNodes = (nodes: readonly NamedNode[]): string[] => nodes.filter(isUp).map(({ name }) => name)
 
@@ -64,6 +65,15 @@ export const hasStatistics = (node: LivenessFacts & { maxMemory: number }): bool
 export const hasQuorum = ({ cluster }: { cluster?: { quorate: boolean } | undefined }): boolean =>
   cluster?.quorate ?? true
 
+export const mayBeBooting = ({ uptime = 0 }: Pick<NamedNode, 'uptime'>): boolean => uptime * 1000 <= bootLimitMs
+
+/** An online node for a request that any can serve. One that has just booted comes last, since it votes before its API answers. */
+export function pickOnlineNode(nodes: readonly NamedNode[]): string | undefined {
+  const online = nodes.filter(isUp)
+  const longRunning = online.find((node) => !mayBeBooting(node))
+  return (longRunning ?? online[0])?.name
+}
+
 /** Any online node: its clock dates a job that runs on no node in particular. */
 export const pickClockNode = ({ nodes }: { nodes: readonly NamedNode[] }): string =>
-  nodes.find(isUp)?.name ?? nodes[0]?.name ?? ''
+  pickOnlineNode(nodes) ?? nodes[0]?.name ?? ''

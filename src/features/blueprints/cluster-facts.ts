@@ -11,7 +11,7 @@ import { readStartFacts, type StartFacts } from '../../cluster/guests/start-fact
 import { readConfigs, withoutOfflineNodes } from '../../cluster/guests/storage-users.ts'
 import { inspectLun, type Lun, type LunReaders } from '../../cluster/storage/lun.ts'
 import { UserError } from '../../core/errors.ts'
-import { isUp } from '../../core/evidence/node-liveness.ts'
+import { isUp, pickOnlineNode } from '../../core/evidence/node-liveness.ts'
 import type { ClusterStatus, GuestConfig, NetworkAddress, Proxmox, StorageConfig, Version } from '../../proxmox/port.ts'
 import type { Blueprint } from './schema.ts'
 
@@ -115,7 +115,7 @@ async function readFiles(proxmox: Proxmox, { guests, downloads }: Blueprint, { h
 async function readLuns(readers: LunReaders, blueprint: Blueprint, { ha, storages }: Basics, signal: AbortSignal) {
   const storageExists = (id: string) => storages.some(({ storage }) => storage === id)
   const requests = blueprint.storage.map(async ({ id, base, vg, nodes }): Promise<[string, Lun | UserError][]> => {
-    const node = ha.nodes.find((member) => isUp(member) && (nodes?.includes(member.name) ?? true))?.name
+    const node = pickOnlineNode(ha.nodes.filter(({ name }) => nodes?.includes(name) ?? true))
     if (storageExists(id) || base === undefined || vg === undefined || node === undefined) return []
 
     const baseStorage = base.slice(0, base.indexOf(':'))

@@ -14,7 +14,7 @@ import {
   type StorageType,
   storageParams,
 } from '../../cluster/storage/storage-params.ts'
-import { isUp } from '../../core/evidence/node-liveness.ts'
+import { pickOnlineNode } from '../../core/evidence/node-liveness.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { StorageConfig } from '../../proxmox/port.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
@@ -81,8 +81,8 @@ function buildJob(wanted: BlueprintStorage, node: string, lun: Lun | undefined):
 /** Prefers an online node that gets the storage. Without one, it takes a node that the blueprint adds. */
 function chooseNode({ nodes }: BlueprintStorage, blueprint: Blueprint, current: ClusterFacts): string {
   const getsStorage = (name: string) => nodes === undefined || nodes.includes(name)
-  const online = current.ha.nodes.find((member) => isUp(member) && getsStorage(member.name))
-  return online?.name ?? nodes?.[0] ?? blueprint.cluster?.first ?? ''
+  const online = pickOnlineNode(current.ha.nodes.filter(({ name }) => getsStorage(name)))
+  return online ?? nodes?.[0] ?? blueprint.cluster?.first ?? ''
 }
 
 function compareStorage(wanted: BlueprintStorage, existing: StorageConfig): Step {

@@ -34,3 +34,32 @@ test('the cards name the stage of a booting node, and call nothing broken', asyn
   await cluster.clock.advance(120)
   for (const line of lines) expect(JSON.stringify(await harness.say(line)), line).not.toContain('booting')
 })
+
+test('while the first node votes without an API, orders that need no particular node go to another', async () => {
+  const harness = await CommandHarness.open()
+  onTestFinished(() => harness.close())
+  const { cluster } = harness.sim
+  for (const [i, name] of ['pve2', 'pve3'].entries())
+    await harness.machine(200 + i, `vm${i}`, { node: name, running: true, config: { scsi0: 'Storage:1' } })
+
+  await runStartingStep(cluster, call('POST', '/cluster/ha/resources', { sid: 'vm:200' }))
+
+  const node = cluster.nodes[0]!
+  node.bootGaps = { api: Number.POSITIVE_INFINITY }
+  cluster.clock.setSpeed(1)
+  cutPower(cluster, node)
+  await cluster.clock.advance(100)
+  powerOn(cluster, node)
+  await cluster.clock.advance(60)
+
+  for (const line of [
+    'storage add isos type:dir path:/srv/isos',
+    'ha prefer web pve2:2 pve3:1 guests:vm0',
+    'vm create web1 iso:debian-12.iso',
+  ]) {
+    const card = await harness.say(line, 'admin')
+    const { error } = card.state === 'waiting' ? (await harness.click(card.key, 'confirm', 'admin')).message : card
+    expect(error, line).toBeUndefined()
+    expect(harness.enqueued.pop()?.node, line).toMatch(/^pve[23]$/)
+  }
+})

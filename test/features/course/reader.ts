@@ -25,6 +25,7 @@ export function reader(student: ReturnType<CourseBot['student']>) {
 
     // A person takes some seconds to read the answer.
     await waitSimulatedSeconds(15)
+    if (/a minute to boot|un minuto en arrancar/.test(answer.message.text ?? '')) await waitSimulatedSeconds(45)
     return answer
   }
 

@@ -3,14 +3,15 @@
  *
  * Proxmox itself creates a guest on any online node. But one in maintenance mode, or one that high availability (HA)
  * has not yet seen come back, is used only if a person names it. A node that `node drain` has emptied is the last
- * choice.
+ * choice. A booting node has the most free memory, but is passed over until its API answers.
  */
 import { UserError } from '../../../core/errors.ts'
+import { isUp, mayBeBooting } from '../../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../../core/language.ts'
-import { bestEffort } from '../../../core/observed.ts'
+import { bestEffort, observe } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
 import type { Services } from '../../../core/services.ts'
-import type { Proxmox } from '../../../proxmox/port.ts'
+import type { Node, Proxmox } from '../../../proxmox/port.ts'
 import { type IntakeFacts, judgeIntake } from '../receiving-nodes.ts'
 
 /** The online nodes that are to get no guests, each with its reason. `drained`: `node drain` has emptied it. */
@@ -33,20 +34,29 @@ interface ClusterContext {
   signal: AbortSignal
 }
 
-/** Sends one request to Proxmox, or none if the cluster has a single node. */
+/** Sends one request to Proxmox, or none if the cluster has a single node, and one to each node that has just booted. */
 export async function readClosedNodes(
   { proxmox, services, cluster, signal }: ClusterContext,
-  nodes: IntakeFacts['nodes'],
+  nodes: readonly Node[],
 ): Promise<ClosedNodes> {
-  const [drains, manager] = await Promise.all([
+  const [drains, manager, withoutApi] = await Promise.all([
     services.drains.list(cluster),
     nodes.length > 1
       ? bestEffort(proxmox.managerStatus({ signal }), 'the list of nodes has their HA state too')
       : undefined,
+    nodes.length > 1 ? listNodesWithoutApi(proxmox, nodes, signal) : [],
   ])
 
   const drainedNodes = drains.map(({ node }) => node)
-  return findClosedNodes({ nodes, manager }, drainedNodes)
+  const closed = new Map(findClosedNodes({ nodes, manager }, drainedNodes))
+  for (const name of withoutApi) closed.set(name, 'not-ready')
+  return closed
+}
+
+async function listNodesWithoutApi(proxmox: Proxmox, nodes: readonly Node[], signal: AbortSignal): Promise<string[]> {
+  const justBooted = nodes.filter((node) => isUp(node) && mayBeBooting(node))
+  const clocks = await Promise.all(justBooted.map(({ name }) => observe(proxmox.nodeTime(name, { signal }))))
+  return justBooted.filter((_, i) => !clocks[i]!.isKnown).map(({ name }) => name)
 }
 
 /** Open nodes first, then drained ones, then those that HA has closed. Within each, the order stays. */

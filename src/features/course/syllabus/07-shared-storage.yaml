@@ -35,8 +35,8 @@ steps:
     es: 'Mira la falla con tus propios ojos. Desenchufa pve1: `/pve aprender cortar pve1`'
   - en: 'After ten seconds try to save web1, with the button on the card of `/pve node recover pve1`. No node sees its disk.'
     es: 'Tras diez segundos intenta salvar web1, con el botón de la tarjeta de `/pve nodo recuperar pve1`. Ningún nodo ve su disco.'
-  - en: 'Give pve1 its power back, and wait until it is online: `/pve learn restore pve1`'
-    es: 'Devuelve la energía a pve1 y espera a que esté en línea: `/pve aprender reconectar pve1`'
+  - en: 'Give pve1 its power back, and wait until it has booted: `/pve learn restore pve1`'
+    es: 'Devuelve la energía a pve1 y espera a que termine de arrancar: `/pve aprender reconectar pve1`'
   - en: >-
       Add the NAS, and confirm:
       `/pve storage add nas type:nfs server:172.16.1.20 export:/volume1/NASAccess content:images,iso`
