@@ -77,6 +77,13 @@ function followBoot(
     secondsSinceVote: (watchedMs - boot.votedSince) / 1000,
   })
 
+  // Without an uptime that shows a boot, a working node may just have had no `startall` to run.
+  const isUnprovedStall = progress.verdict === 'stalled' && progress.awaits === 'guests' && !boot.isConfirmed
+  if (isUnprovedStall && !bulkStart && !boot.isStallReported) {
+    delete node.boot
+    return
+  }
+
   if (progress.verdict === 'stalled' && !boot.isStallReported) {
     boot.isStallReported = true
     collector.report('node.boot-stalled', name, { node: name, cause: `boot-${progress.awaits}` })
