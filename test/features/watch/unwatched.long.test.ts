@@ -88,7 +88,7 @@ describe('after an hour without a watcher', () => {
 
   async function open() {
     const periods: UnwatchedPeriod[] = []
-    const sim = await startTestSim({ port: 0, seed: 1, speed: 0 })
+    const sim = await startTestSim({ grant: 'administrator', port: 0, seed: 1, speed: 0 })
     const cluster = await WatchedCluster.watch(testRedis, sim, async (period) => void periods.push(period))
     await cluster.addVm(100, 'mail', 'pve2')
     await cluster.addVm(101, 'wiki', 'pve3')

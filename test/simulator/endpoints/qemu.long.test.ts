@@ -184,10 +184,8 @@ const BEFORE: ReplayScript['before'] = {
     await pass(10)
   },
   '0636': async () => {
-    // A later graph depends on how much time passes here.
-    node('pve1').bootGaps = { api: 0, ha: 0, startall: 0 }
     powerOn(sim.cluster, node('pve1'))
-    await pass(20)
+    await pass(50)
     // The HA stack had moved these two.
     for (const vmid of [101, 102]) guest(vmid).node = 'pve2'
   },
@@ -227,6 +225,7 @@ const BEFORE: ReplayScript['before'] = {
   // Old enough for the oldest figures.
   '0716': () => {
     guest(112).keys.meta = 'creation-qemu=10.0.13,ctime=1000000000'
+    guest(112).createdAt = sim.cluster.clock.now() - 600
     node('pve1').bootedAt -= 3600
   },
   '0760': async () => {

@@ -42,7 +42,7 @@ export async function upgradeFrom(
   const origin = vi
     .spyOn(performance, 'timeOrigin', 'get')
     .mockImplementation(() => history.startSeconds * 1000 - performance.now())
-  const installation = await TestInstallation.start({ speed: 0 })
+  const installation = await TestInstallation.start({ speed: 0, grant: 'setup-with-screens' })
   origin.mockRestore()
   installation.isLab = true
   await replay(installation.sim, history)

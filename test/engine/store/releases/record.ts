@@ -34,7 +34,7 @@ import {
 import { askAsStudent } from './student.ts'
 
 const [name = '', story = '', release = '', laterRelease] = process.argv.slice(2)
-const installation = await TestInstallation.start({ speed: 0 })
+const installation = await TestInstallation.start({ speed: 0, grant: 'setup-with-screens' })
 installation.isLab = true
 const { cluster } = installation.sim
 const { clock } = cluster
