@@ -227,6 +227,12 @@ const BEFORE: ReplayScript['before'] = {
     guest(112).keys.meta = 'creation-qemu=10.0.13,ctime=1000000000'
     guest(112).createdAt = sim.cluster.clock.now() - 600
     node('pve1').bootedAt -= 3600
+    // The recorded VM had just started, so no row had its load. That must not depend on the minute of the test.
+    node('pve1').processes.get(112)!.startedAt += 86_400
+  },
+  '0729': () => {
+    const process = node('pve1').processes.get(112)
+    if (process) process.startedAt = sim.cluster.clock.now()
   },
   '0760': async () => {
     await call('POST', '/nodes/pve2/qemu/101/status/start')
