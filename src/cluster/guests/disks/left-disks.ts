@@ -9,7 +9,8 @@ import { defineTexts, interpolate, type Language } from '../../../core/language.
 import { requestEach } from '../../../core/parallel.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import type { GuestConfig, Proxmox } from '../../../proxmox/port.ts'
-import { readVolumes } from '../../storage/volumes.ts'
+import { getPrivilegeCoverage } from '../../access/rights.ts'
+import { readVolumes, storageLabel } from '../../storage/volumes.ts'
 import { parseConfig } from '../config/parse.ts'
 
 const en = {
@@ -47,7 +48,14 @@ export async function describeLeftDisks(proxmox: Proxmox, search: DiskSearch, la
     if (search.storage !== undefined) return entry.storage === search.storage
     return entry.content.some(isDiskContent)
   })
-  const { volumes, unread } = await readVolumes(proxmox, storages, { vmid })
+  const { volumes, unread, hidden } = await readVolumes(proxmox, storages, { vmid })
+
+  // A token that may not even allocate space on a storage has left no disk there.
+  const permissions = hidden.length > 0 ? await proxmox.permissions() : {}
+  for (const entry of storages.filter((candidate) => hidden.includes(storageLabel(candidate)))) {
+    const coverage = getPrivilegeCoverage(permissions, `/storage/${entry.storage}`, 'Datastore.AllocateSpace')
+    if (coverage === 'nowhere') unread.delete(storageLabel(entry))
+  }
 
   const usedVolids = configs.flatMap(listVolids)
   const text = configs.length === 0 ? texts[language].orphaned : texts[language].detached
