@@ -96,7 +96,10 @@ function followGuest(
   if (guest.state === 'off' || isStoppedByHa(observed) || isStoppedByPerson) return markOff(guest)
 
   const down = markDown(guest, estimateStopTime(guest, incident, at))
-  if (observed.isUnreachable) return down
+  // A node that has reset itself can vote again before any reading has missed it, and its API comes later.
+  const mayHaveReset = reading.isQuorate === false || reading.awaitedBoots?.includes(observed.node)
+  const isBootingWithoutApi = mayHaveReset && reading.nodesWithoutApi?.includes(observed.node)
+  if (observed.isUnreachable || isBootingWithoutApi) return down
   if (observed.running === true) return { ...guest, isSeenStopped: undefined, stopped: undefined, trouble: undefined }
   // A single request without an answer changes nothing, unless the guest was seen running on another node.
   if (observed.running === undefined) return recorded.node === observed.node ? guest : down

@@ -40,6 +40,8 @@ export interface ClusterReading {
   deletedGuests?: readonly string[]
   /** Why `guests` may lack some, if that was checked. */
   hiddenGuests?: Reason | undefined
+  /** The members to whose API the other nodes cannot connect. */
+  nodesWithoutApi?: readonly string[]
   /** The nodes that are away or still booting. Only the watcher knows them. */
   awaitedBoots?: readonly string[] | undefined
 }
@@ -80,7 +82,8 @@ export async function readCluster(
     observe(proxmox.clusterTasks(routeToPartition(mainPartition, options))),
     ...nodeRequests,
   ])
-  const rows = lists.flat()
+  const rows = lists.flatMap((list) => list.rows)
+  const nodesWithoutApi = lists.filter(({ lacksApi }) => lacksApi).map(({ node }) => node)
   const tasks = taskList.isKnown ? taskList.value : []
   const conditions = judgeRows(rows, listed, taskList)
   const migrations = tasks.filter(({ type, endtime }) => type === 'qmigrate' && endtime === undefined)
@@ -123,6 +126,7 @@ export async function readCluster(
     isSplit: partitions.length > 1,
     nodes: names.map((name) => ({ name, answers: reachable.has(name) })),
     guests: listed.map(toObservedGuest),
+    nodesWithoutApi,
     deletedGuests: findDeletedGuests(tasks),
     hiddenGuests: resources.hidden?.find(({ list }) => list === 'guests')?.reason,
   }
@@ -183,18 +187,24 @@ async function findPartitions(proxmox: Proxmox, options: CallOptions): Promise<C
 
 type NodeGuest = Pick<Guest, 'vmid' | 'node' | 'name' | 'status' | 'uptime'>
 
+/** pveproxy's status when it cannot connect to the node that a request is for. */
+const connectionFailedStatus = 595
+
 /** The guests whose state the node tells. */
 async function readNodeGuests(
   proxmox: Proxmox,
   node: string,
   wanted: readonly Guest[],
   options: CallOptions,
-): Promise<NodeGuest[]> {
+): Promise<{ node: string; rows: NodeGuest[]; lacksApi: boolean }> {
+  let lacksApi = false
   const kinds = new Set(wanted.map(({ kind }) => kind))
   const readList = async (kind: Guest['kind']): Promise<Omit<NodeGuest, 'node'>[]> => {
     try {
       return await proxmox.nodeGuests(node, kind, options)
     } catch (error) {
+      lacksApi ||= error instanceof PveError && error.status === connectionFailedStatus
+
       // Behind a gateway that does not pass this call, no incident would ever end without the cluster's list.
       const isUnsupported = error instanceof PveError && [404, 501].includes(error.status)
       return isUnsupported ? wanted.filter((guest) => guest.node === node && guest.kind === kind) : []
@@ -203,7 +213,7 @@ async function readNodeGuests(
 
   const lists = await Promise.all([...kinds].map(readList))
   const rows = lists.flat().filter(({ status }) => status !== 'unknown')
-  return rows.map((row) => ({ ...row, node }))
+  return { node, rows: rows.map((row) => ({ ...row, node })), lacksApi }
 }
 
 /** By VMID, in milliseconds: when somebody stopped a guest that has not been started since. */

@@ -7,8 +7,11 @@ import type { Scenario } from '../scenario.ts'
 export const outages: Scenario = {
   name: 'outages',
   what: 'Random power and network faults on 2, 3 and 5 nodes; no incident card says resolved, running or not running against the simulator, and every stopped guest gets a Start button. A point is a seeded sequence',
+  // In 14 and 668, a node resets itself and votes again before a reading has missed it.
   cases: async ({ short }) =>
-    short ? ['seeds 1 to 9'] : Array.from({ length: 20 }, (_, i) => `seeds ${i * 50 + 1} to ${i * 50 + 50}`),
+    short
+      ? ['seeds 1 to 9', 'seeds 14 to 14', 'seeds 668 to 668']
+      : Array.from({ length: 20 }, (_, i) => `seeds ${i * 50 + 1} to ${i * 50 + 50}`),
   async run(name) {
     const [first = 0, last = 0] = name.match(/\d+/g)!.map(Number)
     const failures: string[] = []
