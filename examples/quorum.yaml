@@ -46,7 +46,7 @@ hosts:
     password: ${PVE3_ROOT_PASSWORD}         # root's; only `quorum worker --root` reads it
     tls: { fingerprints: ["0123456789ABCDEF0123456789ABCDEF0123456789ABCDEF0123456789ABCDEF"] }   # or ca: FILE
     mac: bc:24:11:0a:0b:0c
-    # install:                              # to install Proxmox on it without a keyboard: docs/guide/unattended-install.md
+    # install:                              # to install Proxmox on it without a keyboard: docs/guide/cluster.md
     #   serial: ABC1234                     # of the server: dmidecode -s system-serial-number
     #   disk: { serial: S4EVNF0M123456 }    # this disk is erased; or { wwn: 0x… }
     #   passwordHash: ${PVE3_ROOT_HASH}     # mkpasswd -m yescrypt
@@ -184,7 +184,7 @@ drills:
 # Workers run the checks of the health report, with this pause between two rounds, and post new findings. docs/guide/health.md
 health: { background: on, every: 15m }
 
-# How long each machine keeps the files of the audit trail, 60d to 3650d. Redis has the last 30 days. docs/reference/running.md
+# How long each machine keeps the files of the audit trail, 60d to 3650d. Redis has the last 30 days. docs/guide/running.md
 audit: { keep: 400d }
 
 redis: { prefix: quorum }                   # keys begin with it; where Redis is stands in REDIS_URL

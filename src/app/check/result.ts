@@ -1,6 +1,6 @@
 /**
  * Judges what `quorum check` has read, and words it. The result is printed as it is with `--json`, so its fields are
- * promised to programs; docs/reference/check.md describes them.
+ * promised to programs; docs/guide/check.md describes them.
  *
  * A cluster is `sound` only without findings and without a failed read. `unread` also names what a healthy cluster
  * does not show, such as the file systems of a VM without an agent, or the backups to an auditor. What the failure of a node would do is a

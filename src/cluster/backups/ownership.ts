@@ -7,7 +7,7 @@
  *
  * The best evidence is the task that deleted or created the VMID, but task lists reach back only so far. Without it, a
  * backup counts as another guest's if it is older than the VM's creation time, or if both the name and the hardware ids
- * in it differ. docs/reference/backups.md has the limits, under "Reused VMIDs".
+ * in it differ. docs/guide/backups.md has the limits, under "Reused VMIDs".
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { isSameGuestSince, readVmidEvents, type VmidEvent } from '../../core/guests/guest-history.ts'

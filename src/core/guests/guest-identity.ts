@@ -3,7 +3,7 @@
  *
  * Proxmox gives a free VMID to the next guest. So a Delete button from last week could hit a VM that was created
  * yesterday. Whatever waits therefore stores a time on the cluster's clock, and this file searches the tasks since then
- * for a deletion or creation. See docs/reference/backups.md, "Reused VMIDs".
+ * for a deletion or creation. See docs/guide/backups.md, "Reused VMIDs".
  */
 import { UserError } from '../errors.ts'
 import { hasLeftCluster } from '../evidence/node-liveness.ts'

@@ -1,6 +1,6 @@
 /**
  * The schema of the `checks` in a lesson file, which say when a student has reached the goal.
- * docs/reference/lesson-files.md describes them for teachers.
+ * docs/guide/lesson-files.md describes them for teachers.
  *
  * A check is a map whose kind is named by one of its keys. For example, `{ guest: web1, state: running, node: pve2 }`
  * is a check of a guest, and `{ offline: any }` wants one node to be off.

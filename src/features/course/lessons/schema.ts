@@ -1,4 +1,4 @@
-/** The keys of a lesson file. docs/reference/lesson-files.md describes them for teachers. */
+/** The keys of a lesson file. docs/guide/lesson-files.md describes them for teachers. */
 import { z } from 'zod'
 import { leaf, map } from '../../blueprints/schema.ts'
 import { checkSchema } from '../checks/schema.ts'

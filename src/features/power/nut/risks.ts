@@ -121,7 +121,7 @@ function chooseRemedy(status: UpsStatus | undefined, shortfall: Shortfall): Reme
 const en = {
   risks: {
     'no-runtime':
-      'Without a runtime, the countdown begins only when the UPS reports a low battery. That can be too late for the shutdown. Check `FINALDELAY` in upsmon.conf and `override.battery.charge.low` in ups.conf: see docs/guide/nut.md.',
+      'Without a runtime, the countdown begins only when the UPS reports a low battery. That can be too late for the shutdown. Check `FINALDELAY` in upsmon.conf and `override.battery.charge.low` in ups.conf: see docs/guide/power.md.',
     'countdown-at-once':
       'The battery now lasts no longer than runtimeLeft, so any power cut begins the countdown at once.',
     'guests-unknown':
@@ -149,7 +149,7 @@ const texts = defineTexts({
   es: {
     risks: {
       'no-runtime':
-        'Sin ese dato, la cuenta regresiva empieza solo cuando el UPS avisa que la batería está baja. Puede ser tarde para el apagado. Revisa `FINALDELAY` en upsmon.conf y `override.battery.charge.low` en ups.conf: consulta docs/es/nut.md.',
+        'Sin ese dato, la cuenta regresiva empieza solo cuando el UPS avisa que la batería está baja. Puede ser tarde para el apagado. Revisa `FINALDELAY` en upsmon.conf y `override.battery.charge.low` en ups.conf: consulta docs/es/power.md.',
       'countdown-at-once':
         'Ahora la batería no dura más que runtimeLeft, así que cualquier corte inicia de inmediato la cuenta regresiva.',
       'guests-unknown':
