@@ -1,9 +1,10 @@
+import { readdirSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { faultOf, linesIn, textsOfCode, textsOfPage } from '../syntax/suggested-lines.ts'
 import { catalogue } from './fixtures/harness.ts'
 
-const dailyWorkPages = ['guide', 'reference', 'es', 'es/reference'].map((folder) => `docs/${folder}/daily-work.md`)
-const texts = [...textsOfCode(), ...['README.md', ...dailyWorkPages].flatMap((page) => textsOfPage(page))]
+const guides = readdirSync('docs/guide').flatMap((name) => [`docs/guide/${name}`, `docs/es/${name}`])
+const texts = [...textsOfCode(), ...['README.md', ...guides].flatMap((page) => textsOfPage(page))]
 const suggested = texts.flatMap((text) => linesIn(text, catalogue).map((line) => ({ at: text.at, ...line })))
 
 test('every command line that a text, a hint or a report suggests can be typed', () => {
