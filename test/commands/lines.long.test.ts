@@ -30,6 +30,11 @@ test('a line that does not exist is found, wherever it stands', () => {
   expect(hint('vm start {vmid}   # it waits')).toEqual([undefined])
 })
 
+test('a line that starts Node.js is not taken for a chat command', () => {
+  expect(text('`node dist/src/cli.js class`')).toEqual([undefined])
+  expect(text('`node eject pve1`')).toEqual([expect.stringContaining('node eject')])
+})
+
 const shellTools = [
   String.raw`pve(?:sh|sm|um|cm|sr|am|node|ceph)|proxmox-[\w-]+|ha-manager|vzdump|qm|qmrestore|pct|\{tool\}|(?<!/pve )ceph(?! (?:status|plan|setup|osd replace))`,
   '/usr/bin/ceph|systemctl|journalctl|chronyc|ifreload|apt|zpool|zfs|wipefs|pvs|vgs|lvs|ssh|scp|ping|nc|ip|ls|mv|rm|nano|echo|curl',

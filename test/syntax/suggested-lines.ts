@@ -141,6 +141,8 @@ export function faultOf({ line, whole }: Suggested, catalogue: Catalogue): strin
   const tokens = tokenize(line)
   const [first, second] = tokens
   if (first?.text === 'quorum' && second && shell.has(second.text)) return undefined
+  // With a script, `node` is Node.js and not the chat's group of commands.
+  if (first?.text === 'node' && second && /\.m?js$/.test(second.text)) return undefined
   if (!first) return 'is empty'
   const found = catalogue.findExact(tokens)
   if (!found) {
