@@ -58,6 +58,7 @@ async function countRequests(prepare: (cluster: SimCluster) => void): Promise<nu
   }
 }
 
+/** Counts the watcher's requests for Ceph, in simulated time. */
 export async function measure(): Promise<Figure[]> {
   const measured: Record<string, number> = {}
   for (const [name, prepare] of Object.entries(situations))

@@ -17,7 +17,11 @@ const lines = [
   ...['learn answer b', 'learn cut pve3', 'status', 'incident list', 'learn next'],
 ]
 
-/** A real `quorum class`. Each student does what an open page does: follows the stream and reads the cluster every second. */
+/**
+ * A real `quorum class`. Each student does what an open page does: follows the stream and reads the cluster every
+ * second. A class runs in one process, so answers queue up once it needs a whole core. Requests to a student's cluster
+ * go through a pipe, so the figures include almost no TLS. Challenges and the exam are not measured.
+ */
 export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const port = await findFreePort()
   const env = { QUORUM_DATA: await bench.folder() }

@@ -10,7 +10,11 @@ const sampleIntervalMs = 20
 const endTimeoutMs = 10 * 60_000
 const targetSeconds = 15
 
-/** How much of a shutdown on battery is Quorum's own waiting. The simulator runs in real time, all clusters side by side. */
+/**
+ * How much of a shutdown on battery is Quorum's own waiting. The simulator runs in real time, all clusters side by
+ * side. Setting HA's resources to `ignored` one by one counts as waiting, so many HA guests miss the target at a load
+ * average of 5 to 10.
+ */
 export const measure = (bench: BenchInstallation): Promise<Figure[]> =>
   Promise.all([
     measureShutdown('8.4', 'plain', bench),

@@ -60,7 +60,11 @@ async function timeScreens(cluster: SimCluster, chat: Chat) {
   }
 }
 
-/** All requests of a worker with the usual poll interval while it asks agents and runs the health checks, and what that covers. */
+/**
+ * All requests of a worker with the usual poll interval while it asks agents and runs the health checks, and what that
+ * covers. The times of `vm screen` include the simulator, which lists the guests and draws the screen on the same
+ * cores.
+ */
 export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const installation = await TestInstallation.start({ speed: 0, scenario: largeCluster() })
   bench.defer(() => installation.close())

@@ -1,6 +1,8 @@
 /**
  * A picture of 1920 × 1080, from the call to its PNG. A stand-in for the node sends prepared bytes, so Proxmox's own
  * time is left out. The client runs this file as a process of its own, whose memory is then only the client's.
+ *
+ * The way through Redis and the upload to the chat are left out too.
  */
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'

@@ -16,7 +16,11 @@ const idleMs = 20_000
 const targetTimesFloor = 1.5
 const targetMb = 220
 
-/** How long `quorum start` takes with each chat beside its floor, and the memory of all its processes when nothing happens. */
+/**
+ * How long `quorum start` takes with each chat beside its floor, and the memory of all its processes when nothing
+ * happens. The figures are medians. Unlike the floor, Quorum also compiles its code, checks the configuration, indexes
+ * the phrases, connects the chat and begins to watch.
+ */
 export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const sim = await startSim({ port: 0 })
   const slack = await startSlack({ users: [], channels: [] })

@@ -86,7 +86,10 @@ function timeLooks(work: (look: ClusterSnapshot) => void): number[] {
   return spent.slice(warmUps)
 }
 
-/** In a process of its own, because the CPU time would include collecting the garbage of the bench's other parts. */
+/**
+ * In a process of its own, because the CPU time would include collecting the garbage of the bench's other parts. It
+ * still includes the threads of this process's garbage collector, which cause most of the slow polls.
+ */
 export async function measure(): Promise<Figure[]> {
   return JSON.parse(execFileSync(process.execPath, ['dist/test/bench/run.js', '--program', 'watch-diff']).toString())
 }

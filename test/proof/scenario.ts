@@ -1,8 +1,8 @@
-/** One kind of trouble, tried at many points. A row of the table in docs/reference/reliability.md. */
+/** One kind of trouble, tried at many points. A row of the table in docs/reference/performance.md. */
 export interface Scenario {
   /** `npm run proof -- NAME` runs it alone. */
   name: string
-  /** What is done to the installation, and what must hold nevertheless. */
+  /** What is done to the installation, in a few words for the table. */
   what: string
   /** Its cases wait nearly all the time, so they run in addition to the others. */
   isIdle?: boolean

@@ -11,12 +11,12 @@ const survived = ({ points, failures }: Tried) => Math.max(0, points - failures.
 
 export const tableOf = (rows: readonly Row[]): string =>
   [
-    '| What was tried | Points tried | Survived |',
+    '| Fault | Trials | Passed |',
     '|---|--:|--:|',
     ...rows.map((row) => `| ${row.scenario.what} (\`${row.scenario.name}\`) | ${row.points} | ${survived(row)} |`),
   ].join('\n')
 
-const page = 'docs/reference/reliability.md'
+const page = 'docs/reference/performance.md'
 const place = /(?<=<!-- table -->\n)[\s\S]*(?=<!-- \/table -->)/
 
 /** Puts the table into the documentation, with the date and the commit that it is about. */
@@ -28,6 +28,6 @@ export function documentTable(table: string): void {
   const text = readFileSync(page, 'utf8')
   writeFileSync(
     page,
-    text.replace(place, () => `${table}\n\n${date}, commit ${commit}\n`),
+    text.replace(place, () => `${table}\n\nMeasured on ${date} at commit ${commit}.\n`),
   )
 }

@@ -22,10 +22,13 @@ const place = { user: 'luis', channel: 'ops' }
 /** More than a request that still hangs, the longest backoff and the rate limits take together. */
 const recoveryTimeoutMs = 180_000
 
-/** The minutes are real ones, since the timeouts and reconnects of both SDKs follow no other clock. A point is a job. */
+/**
+ * The minutes are real ones, since the timeouts and reconnects of both SDKs follow no other clock. A point is a job.
+ * The chat stand-ins give no answer or reset connections, while jobs run and end.
+ */
 export const chatOutage: Scenario = {
   name: 'chat-outage',
-  what: 'Stand-ins of Slack and Discord give no answer, or reset connections, for ten minutes while jobs run and end',
+  what: 'Slack and Discord are down for ten minutes',
   isIdle: true,
   cases: async ({ short }) => Object.keys(outages).filter((name) => short === (name === 'short')),
   async run(name) {

@@ -43,9 +43,10 @@ const otherTruePlans = [
   /^(?:vm migrate|node drain) .*any_bridge$/,
 ]
 
+/** A made-up state is judged only in answers, not in plans. */
 export const doubtfulReads: Scenario = {
   name: 'doubtful-reads',
-  what: 'Each read of each example fails, or gives a made-up state. The card stays true, or names what is unknown',
+  what: 'A read fails or returns an unknown state',
   cases: async ({ short }) => clusters.map((cluster) => `${cluster} ${short ? 'sample' : 'all'}`),
   async run(name) {
     const [cluster = '', extent] = name.split(' ')

@@ -51,9 +51,10 @@ const followsTask = ({ path, params }: InterceptedCall): boolean =>
 /** After this time a person cancels a job that still waits, for example for a decision. */
 const patienceSeconds = 400
 
+/** The card must not say "nothing" of a changed cluster, nor be green without reading the result back. */
 export const failedJobs: Scenario = {
   name: 'failed-jobs',
-  what: 'Every worker failing after each of its writes: its card never says "nothing" of a changed cluster, and is not green without a read-back',
+  what: 'A job fails after each of its writes',
   cases: async ({ short }) => (short ? ['sample'] : workerNames),
   async run(name) {
     if (name === 'sample') return trySample()

@@ -67,7 +67,7 @@ const ordered = ['100/status/reset', '100/status/shutdown', '100/config']
  */
 export const forger: Scenario = {
   name: 'forger',
-  what: 'Every Redis key of a running installation altered, swapped, replayed, filled with garbage, given another type, deleted',
+  what: 'Redis keys are altered, replayed or deleted',
   cases: async ({ short }) => (short ? ['short'] : forgeries),
   async run(name) {
     const opened = await openServices(settings)

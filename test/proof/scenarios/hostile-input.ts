@@ -22,10 +22,13 @@ const identities = [...Object.keys(roles), 'web:stranger']
 /** Processor time, which grows less on a busy machine than the time does. It includes that of the simulator and the garbage collector. */
 const maxCpuMs = 1000
 
-/** Jobs are queued but not run, and cards are rendered for Slack and Discord but not sent. A case is `COUNT with seed SEED`. */
+/**
+ * Jobs are queued but not run, and cards are rendered for Slack and Discord but not sent. A case is `COUNT with seed
+ * SEED`. Each input is followed from the parser to the queued job and the rendered card.
+ */
 export const hostileInput: Scenario = {
   name: 'hostile-input',
-  what: 'Hostile lines for every command (sent or completed), clicks, form values and texts of Proxmox, from parser to queued job and rendered card',
+  what: 'Commands, clicks, forms and Proxmox texts are hostile',
   // Small cases, since `audit verify` and `audit list` take longer with each refusal in the trail.
   cases: async ({ short }) =>
     short ? ['300 with seed 1'] : Array.from({ length: 20 }, (_, seed) => `5000 with seed ${seed}`),

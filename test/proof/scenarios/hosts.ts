@@ -4,9 +4,10 @@ import { findFalseAlarms, withAlerts } from '../loss-notice.ts'
 import type { Scenario } from '../scenario.ts'
 import { Workload } from '../workload.ts'
 
+/** Three workers and two bots run with the data folders of three hosts. A point is a `vm create` in flight. */
 export const hosts: Scenario = {
   name: 'hosts',
-  what: 'Three workers and two bots, as processes with the data folders of three hosts; the bot and worker of one are killed. A point is a `vm create` in flight',
+  what: 'One of three Quorum hosts dies',
   // Starting five processes and waiting for locks to expire takes too long for `npm test`.
   cases: async ({ short }) => (short ? [] : ['changes unanswered', 'tasks running']),
   async run(name) {

@@ -24,7 +24,7 @@ const maxRounds = 16
  */
 export const kill: Scenario = {
   name: 'kill',
-  what: 'Worker killed before and after each stored step and each change, for every worker',
+  what: 'The worker is killed at each step of a job',
   async cases({ short }) {
     if (short) return ['vm start db1']
     const found = workerNames.filter((worker) => declared.every((example) => example.worker !== worker))

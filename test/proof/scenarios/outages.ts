@@ -4,9 +4,13 @@ import { CardChecker } from '../../features/incidents/card-checker.ts'
 import { type Fault, type LabGuest, OutageLab } from '../../features/incidents/outage-lab.ts'
 import type { Scenario } from '../scenario.ts'
 
+/**
+ * No incident card may contradict the simulator, and every stopped guest must get a Start button. A point is a seeded
+ * sequence of faults on 2, 3 or 5 nodes.
+ */
 export const outages: Scenario = {
   name: 'outages',
-  what: 'Random power and network faults on 2, 3 and 5 nodes; no incident card says resolved, running or not running against the simulator, and every stopped guest gets a Start button. A point is a seeded sequence',
+  what: 'Nodes lose power or network at random',
   // In 14 and 668, a node resets itself and votes again before a reading has missed it.
   cases: async ({ short }) =>
     short

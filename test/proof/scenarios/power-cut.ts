@@ -47,7 +47,7 @@ const slowSecondMs = 250
  */
 export const powerCut: Scenario = {
   name: 'power-cut',
-  what: 'Mains fail and return for three nodes with Ceph and twelve guests, on 8.4 and 9.2, with the worker killed before and after each stored step and each change of the UPS rule, the shutdown and the start',
+  what: 'The worker is killed during a power cut and the restart',
   cases: async ({ short }) => (short ? ['sample'] : Object.keys(stories)),
   async run(name) {
     const story = stories[name] ?? sample

@@ -50,9 +50,10 @@ const lateSeconds = 12
 /** Less than the three minutes after which `node network` rightly says that the node is not back. */
 const readsFailSeconds = 120
 
+/** The fault comes at each change of a job, and in the reads after it. */
 export const proxmoxFaults: Scenario = {
   name: 'proxmox-faults',
-  what: 'Proxmox dead, answering 595 or 596, or truncating its answer, at each change of five jobs and in the reads after it; for one job also slower than the timeout',
+  what: 'Proxmox is down, is slow or truncates its answers',
   cases: async ({ short }) => (short ? ['short'] : examples.map(({ line }) => line)),
   async run(name) {
     const example = examples.find(({ line }) => line === name) ?? examples[0]!

@@ -74,9 +74,13 @@ const losses: Record<string, Loss> = {
   },
 }
 
+/**
+ * The loss comes at each stored step and change: under a running worker, with the worker's host, after the job's end,
+ * or by FLUSHALL.
+ */
 export const rollback: Scenario = {
   name: 'rollback',
-  what: "Redis loses data at each stored step and change of six jobs: under a running worker, together with the worker's host, after the job's end, or by FLUSHALL",
+  what: 'Redis loses data',
   async cases({ short }) {
     if (short) return ['vm-create, other host, upid:create', 'vm-cdrom, cut off, last card']
     return Object.keys(lines).flatMap((worker) => Object.keys(losses).map((loss) => `${worker}, ${loss}`))

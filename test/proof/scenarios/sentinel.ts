@@ -17,9 +17,13 @@ interface Server {
 
 type StartServer = (config: string[], ...flags: string[]) => Promise<Server>
 
+/**
+ * The master is killed, frozen, or killed with a worker while its replica is behind. A point is a `vm create` in
+ * flight.
+ */
 export const sentinel: Scenario = {
   name: 'sentinel',
-  what: 'Sentinel replaces a Redis master that is killed, frozen, or killed together with a worker while its replica is behind. A point is a `vm create` in flight',
+  what: 'Sentinel replaces the Redis master',
   // A failover takes too long for `npm test`.
   cases: async ({ short }) => (short ? [] : ['killed', 'frozen', 'replica behind']),
   async run(name) {

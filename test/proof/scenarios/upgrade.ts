@@ -11,9 +11,10 @@ const run = promisify(execFile)
 /** The commit of the previous version, and a command for which it has no worker. Update both after a release. */
 const previous = { commit: 'd245b1b', unknownCommand: 'vm create app template:debian-12-template vmid:500 start:false' }
 
+/** A point is a job in flight. */
 export const upgrade: Scenario = {
   name: 'upgrade',
-  what: 'A worker of the previous version runs beside a new one and is then killed. A point is a job in flight',
+  what: 'A worker of the previous version dies next to a new one',
   // Needs the history of the repository, and installs the packages of the previous version.
   cases: async ({ short }) => (short ? [] : [previous.commit]),
   async run(commit) {
