@@ -4,7 +4,7 @@
  * root's address and password are configured apart from the cluster's token, so they can lead to another cluster, even to one
  * with the same name and node names. Each installation of Proxmox makes a certificate authority of its own, and a node that
  * joins takes over that of its cluster. So both clients are asked for it. Machines that were cloned share their authority,
- * which is why the addresses and states of the nodes are compared too.
+ * which is why the addresses and states of the nodes are compared too. A clone in which those are equal passes.
  */
 import { Unavailable, UserError } from '../core/errors.ts'
 import { listUpNodes } from '../core/evidence/node-liveness.ts'

@@ -4,6 +4,8 @@
  * Proxmox leaves guests, storages, bridges and more out of its lists without an error. To a token without `VM.Audit`, a node
  * full of frozen VMs looks empty and healthy. Only the token's permissions tell the two apart. So a card says that guests or
  * storages may be missing, a guard refuses, and "there is no such thing" comes with the name of the privilege.
+ *
+ * `NoAccess` on a single guest or storage does not show in the token's permissions, so it is not detected.
  */
 
 import type { Command, CommonPlanContext, Plan } from '../command.ts'

@@ -3,6 +3,8 @@
  *
  * Such a file is a list of commands, each an array of strings with their lengths: `*2\r\n$3\r\nDEL\r\n$1\r\na\r\n`. It may begin
  * with a binary snapshot, which ends with its own checksum. The commands between MULTI and EXEC count only together.
+ *
+ * Commands have no checksum, so damage inside a value is not found.
  */
 
 export type AofState =

@@ -4,6 +4,8 @@
  * Redis and BullMQ store the end of a wait as a time of day. After a step of one hour, a lease of 10 s or a retry in 2 s would
  * last that hour. No wait can have more left than its whole length, so such a wait is restarted. This needs no knowledge of the
  * step, and so also works after a restart.
+ *
+ * Times that Quorum stores itself, such as the end of a maintenance window or a sign-in link, still follow the clock.
  */
 import { Job, type Worker } from 'bullmq'
 import { clockSlackMs } from '../../core/time.ts'

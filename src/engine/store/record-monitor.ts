@@ -7,6 +7,10 @@
  * `rolled-back`.
  *
  * The revisions are only in this process's memory, so a change made while no process runs is not detected here.
+ *
+ * A loss is also missed if Quorum overwrites it before the next check, or if an older text keeps the newer revision.
+ * Ended jobs, the inbox, the delivery queue, single web chat messages, locks, caches and sign-ins can be deleted
+ * unnoticed.
  */
 
 export type RecordKind =

@@ -4,6 +4,9 @@
  * A node that lost power and came back in that time looks as it did before, so no comparison reports it. Only its
  * uptime shows it: after three unwatched hours, a node that has been up for two has restarted. The uptimes are in the
  * list that is polled anyway.
+ *
+ * An uptime shows only the last start, and does not tell a guest's restart from its migration. No gap is noticed after
+ * Quorum's machine was suspended, because the steady clock stops with it.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'

@@ -7,6 +7,7 @@
  *
  * The tasks of earlier lists are therefore remembered. If two lists of a node do not overlap, there is a gap, and one
  * request for that node's history fills it. Until that succeeds, the watcher is told that tasks may be missing.
+ * Commands are not told.
  */
 import { observe } from '../../core/observed.ts'
 import { steadyNow } from '../../core/time.ts'

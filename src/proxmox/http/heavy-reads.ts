@@ -8,7 +8,7 @@
 import type { Reply } from '../replies/reply.ts'
 import { race } from './deadline.ts'
 
-/** It leaves one worker for everything else. */
+/** It leaves one worker for everything else. Each process counts only its own reads. */
 const maxSentPerNode = 2
 
 interface HeavyRead {

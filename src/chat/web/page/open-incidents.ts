@@ -62,6 +62,7 @@ function OpenIncident({ card, replies }: Thread): VNode {
   ${abort && fault && html`<${ErrorPart} error=${fault} alert=${true} />`}`
 }
 
+/** Counts by the browser's clock, so it is wrong by as much as that clock is. */
 function SecondsLeft({ endsAt }: { endsAt: string }): VNode {
   const [nowMs, setNowMs] = useState(Date.now)
   useEffect(() => {

@@ -183,6 +183,7 @@ async function explainSubject(context: Context, clusterFacts: ClusterFacts, subj
   return actions.length === 0 ? { ...card, fields } : { ...card, fields, actions }
 }
 
+/** The requester is sought in this many of the newest entries. For an older task, the token's user is named. */
 const maxAuditEntries = 2000
 
 /** A task of Quorum runs under its token. The audit trail has the person who asked for it. */

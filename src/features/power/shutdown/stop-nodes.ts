@@ -7,6 +7,8 @@
  *
  * A command is noted in the shutdown record before it is sent. After a crash, a node whose result is not stored gets
  * the command only if it has been running without a break, so a node that has booted again is not shut down twice.
+ *
+ * A reverse proxy hides refused connections, so a node behind one seems off some seconds too early.
  */
 import { mayHaveArrived } from '../../../cluster/hosts/node-presence.ts'
 import { askNode, interpretFailure, probeTimeoutMs, waitForPowerOff } from '../../../cluster/hosts/node-probe.ts'
