@@ -16,19 +16,19 @@ clusters:
       - https://10.0.0.2:8006
     # One token for everything but managing access:
     #   token: { id: quorum@pve!bot, secret: ${PVE_TOKEN_SECRET} }
-    # or, better, one for each purpose, so that the bot can only look:
+    # or, better, one for each purpose, so that the bot can only read:
     tokens:
       read: { id: quorum@pve!read, secret: ${PVE_READ_SECRET} }        # bot and workers: role PVEAuditor
       act: { id: quorum@pve!act, secret: ${PVE_ACT_SECRET} }           # workers
       access: { id: quorum-access@pve!access, secret: ${PVE_ACCESS_SECRET} }  # workers; only for the commands of `access`
-    tls:                                    # how a certificate that no public authority signed is trusted
+    tls:                                    # how to trust a certificate that no public CA has signed
       # System → Certificates on each node, or `pvenode cert info`: SHA-256, with or without colons
       fingerprints:
         - "AB:CD:EF:01:23:45:67:89:AB:CD:EF:01:23:45:67:89:AB:CD:EF:01:23:45:67:89:AB:CD:EF:01:23:45:67:89"
-      # ca: /etc/quorum/pve-root-ca.pem     # the cluster's own authority: /etc/pve/pve-root-ca.pem of any node
-    root: { password: ${PVE_ROOT_PASSWORD} }  # only `quorum worker --root` reads it, for what Proxmox refuses to tokens
-    poll: 2s                                # how often the watcher looks at HA and quorum
-    # ups:                                  # read through NUT; the channel hears of battery and mains
+      # ca: /etc/quorum/pve-root-ca.pem     # the cluster's own CA: /etc/pve/pve-root-ca.pem of any node
+    root: { password: ${PVE_ROOT_PASSWORD} }  # only a process with --root reads it, for what Proxmox refuses to tokens
+    poll: 2s                                # how often Quorum polls HA and quorum
+    # ups:                                  # read through NUT; power cuts are posted in the channel
     #   address: 10.0.0.9:3493              # where upsd listens; the port is 3493 unless written
     #   name: ups                           # as in ups.conf: upsc -l 10.0.0.9
     #   shutdown:                           # without it, Quorum never shuts the cluster down by itself
@@ -43,7 +43,7 @@ hosts:
   - name: pve3
     # cluster: main                         # needed if another cluster has a pve3 too
     endpoint: https://10.0.0.3:8006
-    password: ${PVE3_ROOT_PASSWORD}         # root's; only `quorum worker --root` reads it
+    password: ${PVE3_ROOT_PASSWORD}         # root's; only a process with --root reads it
     tls: { fingerprints: ["0123456789ABCDEF0123456789ABCDEF0123456789ABCDEF0123456789ABCDEF"] }   # or ca: FILE
     mac: bc:24:11:0a:0b:0c
     # install:                              # to install Proxmox on it without a keyboard: docs/guide/cluster.md
@@ -73,15 +73,15 @@ chat:
     guilds: ["123456789012345678"]          # the servers whose members discord:* means
     commands: all                           # daily: a short menu of slash commands; /pve takes all others
     # apiUrl: http://127.0.0.1:4004/api     # a stand-in server; ends in /api
-  web:                                      # the local chat; off unless this section stands here
+  web:                                      # the local chat; off unless this section is present
     listen: 127.0.0.1:8484
-    signIn: link                            # `quorum web-login NAME`. none believes any name: on loopback only
+    signIn: link                            # `quorum web-login NAME`. none accepts any name, on loopback only
 
-# Where Quorum posts, and, once the list is here, the only places where it takes commands (the web chat takes all).
+# The channels where Quorum posts. If you list any, other channels of Slack and Discord take no commands.
 channels:
   - cluster: main                           # commands typed there mean this cluster
     post: ["slack:C0123", "discord:456", "web:general"]
-    language: es                            # en or es: of cards that concern everybody there
+    language: es                            # en or es, for alerts and other shared cards
 
 # --- Who may do what: nobody by default ----------------------------------------------------------------------------
 
@@ -94,7 +94,7 @@ people:
     # ntfy:                                 # alerts and `page` also go to her phone; with a push contact, ids may be left out
     #   url: ${ANA_NTFY_URL}                # https://SERVER/TOPIC; if it is all you need, ntfy: ${ANA_NTFY_URL} will do
     #   token: ${NTFY_TOKEN}                # if the topic is protected
-    #   tls: { ca: ntfy-ca.pem }            # if a private authority has signed the server's certificate
+    #   tls: { ca: ntfy-ca.pem }            # if a private CA has signed the server's certificate
     # pushover: ${ANA_PUSHOVER_USER}        # her user key, short for { user: … }; needs oncall.pushover
   - name: luis
     ids: ["slack:U2"]
@@ -110,17 +110,17 @@ roles:
 # How many OTHER people must agree before it happens.
 approvals:
   drill: 1                                  # switching a node off on purpose
-  destroys: 1                               # what cannot be undone: delete, rollback, restore over a guest
-  endangers: 0                              # shutdown, reboot, network, join…: the asker confirms alone
+  destroys: 1                               # delete, rollback, restore over a guest, node update, cluster shutdown…
+  endangers: 0                              # shutdown, reboot, network, join…: the requester confirms alone
   access: 1                                 # Proxmox users and rights; operators and admins by `team add`
   solo: off                                 # a team of one: 5m confirms twice, that far apart; name types the target's name
 
 # --- When something breaks ---------------------------------------------------------------------------------------
 
 oncall:
-  tz: America/Guayaquil                     # of handoff and quiet
+  tz: America/Guayaquil                     # time zone of handoff and quiet
   rotation: { everyone: [ana, luis], handoff: "mon 09:00" }   # `oncall rotation` sets another one in the chat
-  quiet: "22:00-07:00"                      # holds warnings until morning, never a critical
+  quiet: "22:00-07:00"                      # holds warnings until morning, but no critical alerts
   policy:                                   # who is told, how long after it began, until somebody acknowledges
     critical:                               # channel; person (on call now); next (in the rotation); pager
       - { after: 0s, notify: [channel, person, pager] }
@@ -129,14 +129,14 @@ oncall:
       - { after: 0s, notify: [channel] }
     info:
       - { after: 0s, notify: [channel] }
-  pager:                                    # PagerDuty Events v2, or anything that speaks it
+  pager:                                    # PagerDuty Events v2, or a compatible service
     url: https://events.pagerduty.com/v2/enqueue
     key: ${PAGER_KEY}
     # hookSecret: ${PAGER_HOOK_SECRET}      # of PagerDuty's webhook, so that an acknowledgement there counts here
   # pushover: ${PUSHOVER_TOKEN}             # of your application in Pushover, short for { token: … }
   # severity: { backup.failed: critical }   # instead of an event's own: critical, warning or info
 
-# Rung only while every watcher has looked lately and a message was delivered; its silence is the alarm.
+# A dead man's switch: Quorum calls this URL only while it polls every cluster and can deliver messages.
 heartbeat:
   url: ${HEARTBEAT_URL}                     # of healthchecks.io, Uptime Kuma…; kept secret like a password
   every: 60s
@@ -146,9 +146,9 @@ heartbeat:
 http:                                       # health, webhooks, one-time links
   listen: 127.0.0.1:8485                    # left out and PORT set: 0.0.0.0:$PORT
   publicUrl: https://quorum.example.com     # as people reach it; without it no one-time links are sent
-  # tls: { cert: /etc/quorum/cert.pem, key: /etc/quorum/key.pem }   # unless something in front does it
+  # tls: { cert: /etc/quorum/cert.pem, key: /etc/quorum/key.pem }   # unless a reverse proxy terminates TLS
   monitoring: { listen: 127.0.0.1:8487 }    # /readyz and /metrics, for operators only: docs/guide/running.md
-  install: { listen: 10.0.0.10:8486 }       # answer files for unattended installs; off unless it stands here
+  install: { listen: 10.0.0.10:8486 }       # answer files for unattended installs; off unless set
   # With url: https://… in install, installers are given that address instead.
   hooks: { proxmox: { secret: "${PROXMOX_HOOK_SECRET}" } }   # Proxmox's notifications wake the watcher early: docs/guide/oncall.md
 
@@ -160,7 +160,7 @@ power:
   pve2: { mac: bc:24:11:01:02:04, webhook: ${PVE2_POWER_WEBHOOK} }
   # pve3: { redfish: { url: https://10.0.1.3, user: quorum, password: "${PVE3_BMC_PASSWORD}", tls: { fingerprints: ["AB:CD:…"] } } }   # or ca: FILE
 
-# What a guest's users would notice: watched all the time, and measured in drills. If several clusters have the VMID, write "main/vm:100".
+# TCP or HTTP checks of a guest's service, for alerts and drills. If several clusters have the VMID, write "main/vm:100".
 probes:
   "vm:100": { tcp: 10.0.0.50:3389 }
   "ct:101": { http: http://10.0.0.51/health }
@@ -187,4 +187,4 @@ health: { background: on, every: 15m }
 # How long each machine keeps the files of the audit trail, 60d to 3650d. Redis has the last 30 days. docs/guide/running.md
 audit: { keep: 400d }
 
-redis: { prefix: quorum }                   # keys begin with it; where Redis is stands in REDIS_URL
+redis: { prefix: quorum }                   # the prefix of all keys; REDIS_URL has the address

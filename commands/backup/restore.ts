@@ -121,6 +121,7 @@ export default defineCommand({
   aliases: { es: ['restaurar'] },
   role: 'operator',
   risk: 'changes',
+  somePlansNeed: ['approval'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: Args,
   positionals: ['guest', 'backup'],

@@ -27,6 +27,7 @@ export default defineCommand({
   aliases: { es: ['aplicar'] },
   role: 'operator',
   risk: 'endangers',
+  somePlansNeed: ['approval', 'admin'],
   isPlannedOnce: true,
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ file: arg.text(), until: arg.choice(sections).optional() }),

@@ -141,6 +141,7 @@ export default defineCommand({
   aliases: { es: ['unir'] },
   role: 'admin',
   risk: 'endangers',
+  somePlansNeed: ['approval'],
   needsPerson: true,
   permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [clusterJoin, clusterJoinAddress],

@@ -23,6 +23,7 @@ export default defineCommand({
   aliases: { es: ['crear'] },
   role: 'operator',
   risk: 'changes',
+  somePlansNeed: ['admin'],
   pools: ['pool'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({

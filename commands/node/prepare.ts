@@ -141,6 +141,7 @@ export default defineCommand({
   aliases: { es: ['preparar'] },
   role: 'admin',
   risk: 'changes',
+  somePlansNeed: ['approval'],
   cluster: false,
   everything: true,
   args: z.object({

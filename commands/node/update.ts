@@ -39,6 +39,7 @@ type Args = z.output<typeof updateArgs>
 export default defineCommand({
   aliases: { en: ['upgrade'], es: ['actualizar'] },
   role: 'operator',
+  requesterRole: 'admin',
   risk: 'destroys',
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: updateArgs,

@@ -209,6 +209,7 @@ export default defineCommand({
   aliases: { es: ['agregar'] },
   role: 'admin',
   risk: 'endangers',
+  somePlansNeed: ['approval'],
   permissions: [readPermissions.storages, readPermissions.nodes, readPermissions.cluster],
   args: z.object({
     id: arg.text(),

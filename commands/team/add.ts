@@ -18,6 +18,7 @@ export default defineCommand({
   aliases: { es: ['agregar', 'añadir'] },
   role: 'admin',
   risk: 'changes',
+  somePlansNeed: ['approval'],
   cluster: false,
   everything: true,
   args: z.object({

@@ -204,8 +204,13 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
   /** Other groups that have this command too: `vm start` is also `ct start`. */
   also?: readonly string[]
   aliases?: Aliases
+  /** The role that may request the command and approve it. */
   role: RequiredRole
+  /** Only this higher role may request it; `role` still approves. Its plans name it too, so that their jobs store it. */
+  requesterRole?: Role
   risk: Risk
+  /** What some of its plans ask for beyond `role` and `risk`. It is only shown in the help: the plans enforce it. */
+  somePlansNeed?: readonly ('approval' | 'admin')[]
   /**
    * A class of approvals in addition to those of its risk: `drill` breaks something on purpose, `access` changes rights. The
    * command then always needs a confirmation, and as many approvals as are configured for the class (one by default).

@@ -30,6 +30,10 @@ const upsRuleWorkers = ['cluster-shutdown', 'cluster-start']
 export const isRoleAtLeast = (held: Role | undefined, needed: RequiredRole): boolean =>
   needed === 'anyone' || (held !== undefined && roles.indexOf(held) >= roles.indexOf(needed))
 
+/** The lowest role that may request a command. That of its approvers can be lower. */
+export const roleToRequest = (command: { role: RequiredRole; requesterRole?: Role }): RequiredRole =>
+  command.requesterRole ?? command.role
+
 /** Where something is asked: roles are given per cluster, channel and pool. */
 export interface RoleScope {
   cluster?: string | undefined

@@ -15,7 +15,7 @@ import { interpolate, type Language } from '../core/language.ts'
 import type { FormField, Target } from '../core/message.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
-import { type Identity, isRoleAtLeast } from '../core/roles.ts'
+import { type Identity, isRoleAtLeast, roleToRequest } from '../core/roles.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
 import type { DispatchServices, TypedLine } from '../orders/events.ts'
 import { buildFormFields, describeMissing, formTitle } from '../orders/form.ts'
@@ -126,7 +126,7 @@ export class Forms {
 
     const place = { cluster: order.cluster, channel: target }
     const { role, pools } = await rightsFor(this.#services.access, command, identity, place)
-    if (!isRoleAtLeast(role, command.role)) return []
+    if (!isRoleAtLeast(role, roleToRequest(command))) return []
 
     const search = typed.trim().toLowerCase()
     const all = await choices(describeArg(schema), limitToPools(this.#live(order.cluster), pools))

@@ -10,7 +10,7 @@ import { type Language, type Locale, pickLanguage } from '../core/language.ts'
 import type { Target } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order } from '../core/order.ts'
-import type { Identity } from '../core/roles.ts'
+import { type Identity, roleToRequest } from '../core/roles.ts'
 import type { Catalogue, Entry } from '../syntax/catalogue.ts'
 import { assignArguments, type Token, tokenize } from '../syntax/parse.ts'
 import { unwrapLine } from '../syntax/pasted.ts'
@@ -46,7 +46,7 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
   if (pools === undefined) {
     requireRole(
       role,
-      { command: path, needs: command.role, identity, place: roleScope, language: locale.language },
+      { command: path, needs: roleToRequest(command), identity, place: roleScope, language: locale.language },
       services,
     )
   }

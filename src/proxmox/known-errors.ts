@@ -3,7 +3,7 @@ import { knownCephErrors } from './known-ceph-errors.ts'
 
 /**
  * Messages of Proxmox's API and task logs, the code of our explanation, and an example. The first match wins. Named groups become
- * the values of the text. docs/reference/errors.md is made from this table.
+ * the values of the text.
  */
 export const knownErrors: readonly [message: RegExp, code: SharedErrorCode, example: string][] = [
   ...knownCephErrors,

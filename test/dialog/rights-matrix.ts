@@ -10,7 +10,15 @@ import { UserError } from '../../src/core/errors.ts'
 import type { ActionId } from '../../src/core/message.ts'
 import type { OrderedJob, PendingOrder } from '../../src/core/order.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
-import { Access, type Grant, type Identity, isRoleAtLeast, type Role, roles } from '../../src/core/roles.ts'
+import {
+  Access,
+  type Grant,
+  type Identity,
+  isRoleAtLeast,
+  type Role,
+  roles,
+  roleToRequest,
+} from '../../src/core/roles.ts'
 import { Dispatch } from '../../src/dialog/dispatch.ts'
 import { Chain } from '../../src/engine/audit/chain.ts'
 import { Trail } from '../../src/engine/audit/trail.ts'
@@ -172,7 +180,7 @@ export function testRoles(entries: readonly Entry[]): void {
           const card = await say(account(platform, who), exampleLine(entry))
           const code = card.message.error?.code
           expect(code, mark).not.toBe('internal')
-          if (isRoleAtLeast(who === 'none' ? undefined : who, entry.command.role)) {
+          if (isRoleAtLeast(who === 'none' ? undefined : who, roleToRequest(entry.command))) {
             expect(denied, mark).not.toContain(code)
           } else {
             expect(denied, mark).toContain(code)

@@ -13,7 +13,7 @@ import { WebSignIn } from '../../cluster/access/web-sign-in.ts'
 import type { Config, Environment } from '../../config.ts'
 import { type Language, pickLanguage } from '../../core/language.ts'
 import { repeat } from '../../core/repeat.ts'
-import { isRoleAtLeast } from '../../core/roles.ts'
+import { isRoleAtLeast, roleToRequest } from '../../core/roles.ts'
 import { steadyNow } from '../../core/time.ts'
 import type { AuditedJobEnds } from '../../engine/jobs/audited-job-ends.ts'
 import { ChannelLog } from '../../engine/messaging/channel-log.ts'
@@ -214,7 +214,7 @@ function createCompleter({
       cluster,
       lists: isRoleAtLeast(role, 'viewer') ? services : undefined,
       proxmox: proxmox && (pools.length > 0 ? limitToPools(proxmox, pools) : proxmox),
-      may: ({ command }) => isRoleAtLeast(command.pools === undefined ? role : poolRole, command.role),
+      may: ({ command }) => isRoleAtLeast(command.pools === undefined ? role : poolRole, roleToRequest(command)),
       limit: maxCompletions,
     })
   }

@@ -6,7 +6,6 @@ import { configurationReference } from '../../config/reference.ts'
 import type { Language } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import { reference } from '../../dialog/help/reference.ts'
-import { errorReference } from '../../proxmox/error-reference.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 
 export function configure(command: Command): void {
@@ -23,7 +22,5 @@ export const generatedDocs = (catalogue: Catalogue, strings: Record<Language, St
     ['reference/commands.md', reference(catalogue, 'en', strings.en)],
     ['es/commands.md', reference(catalogue, 'es', strings.es)],
     ['reference/configuration.md', configurationReference()],
-    ['reference/errors.md', errorReference('en', strings.en)],
-    ['es/errors.md', errorReference('es', strings.es)],
     ['reference/least-privilege.md', renderLeastPrivilegePage(catalogue)],
   ])

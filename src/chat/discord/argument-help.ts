@@ -9,7 +9,7 @@ import type { Choice } from '../../core/cards/choices.ts'
 import type { Language } from '../../core/language.ts'
 import type { FormField, Target } from '../../core/message.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
-import { type Identity, isRoleAtLeast } from '../../core/roles.ts'
+import { type Identity, isRoleAtLeast, roleToRequest } from '../../core/roles.ts'
 import { describeArg, findArg } from '../../core/values/args.ts'
 import { type Addressing, chooseCluster, takesCommands } from '../../orders/choose-cluster.ts'
 import { buildFormFields } from '../../orders/form.ts'
@@ -68,7 +68,7 @@ export function argumentHelp(ports: Options): ArgumentHelp {
 
     const cluster = await chooseCluster(values.cluster, { identity, target }, ports)
     const { role, pools } = await rightsFor(ports.access, entry.command, identity, { cluster, channel: target })
-    return isRoleAtLeast(role, entry.command.role) ? { entry, cluster, pools } : undefined
+    return isRoleAtLeast(role, roleToRequest(entry.command)) ? { entry, cluster, pools } : undefined
   }
 
   function findVisibleCluster({ entry, cluster, pools }: AllowedCommand): ProxmoxPort | undefined {

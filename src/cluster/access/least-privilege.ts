@@ -6,7 +6,6 @@
  * bot that faces the chat, `act` for the workers that make changes, and optionally `access`. A token with `--privsep 1`
  * has only the permissions given to it; with `--privsep 0` it has all those of its user.
  */
-import { defineTexts } from '../../core/language.ts'
 import { privilegesByPath } from '../../core/permissions.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { listAllPrivileges, permissionsOf } from '../../syntax/command-permissions.ts'
@@ -62,78 +61,75 @@ clusters:
       act: { id: quorum@pve!act, secret: \${PVE_ACT_SECRET} }
 \`\`\``
 
-const pageTexts = defineTexts({
-  en: {
-    title: '# Least privilege',
-    intro:
-      '`quorum setup` creates these roles, the user and tokens for your version of Proxmox VE. To do it by hand, run these lines once, as root, on any node. Each `token add` prints a secret that is shown only once. **The first line is for version 9**; `pveversion` shows yours.',
-    older: 'An older version refuses the whole role if it does not know one privilege. Use its own first line:',
-    after:
-      'Give the secret of `read` to the bot and the secret of `act` to the workers. The token `act` has all permissions of its user; the token `read` only those of its own line. `QuorumLogs` lets both read the logs of the nodes, for `node log` and to tell why a node went down; everything else works without it.',
-    check:
-      'Then run `quorum doctor` (or `/pve doctor`). It checks the permissions of every command and prints the line to add what is missing.',
-    screens:
-      'Screens and keys (`vm screen`, `vm key`) are optional. They need `VM.Console`, which allows typing as well as looking, so never give it to the token `read`. `quorum setup --screens` gives it to the token `act`, and so does this line:',
-    why: '## Which command needs which privilege',
-    columns: ['Privilege of the token `act`', 'On', 'Commands'],
-    narrow:
-      'To limit Quorum to some guests, give the role on their pool and their storages instead of on `/` (`pveum acl modify /pool/web --users quorum@pve --roles Quorum,PVEAuditor`, the same for `/storage/NAME`), and keep `PVEAuditor` on `/`. New guests are in no pool, so `vm create` and `vm clone` do not work then. `quorum doctor` shows on which paths the permissions apply.',
-    access:
-      'The `access` commands (permissions and realms) use a token of their own, which only workers have, under `tokens: { access: { id: quorum-access@pve!access, secret: … } }`. Without it they are refused. `Permissions.Modify` on `/` can give every permission to everybody, this account included. Run these lines only if you want that from chat, or give the role on `/pool/NAME` to limit it to that pool.',
-    root: 'Proxmox refuses some calls to every token, even to one of root. They need `quorum start --root` or `quorum worker --root`. That includes restoring a guest with bind mounts, `lxc.*` settings, or USB or PCI devices, and these:',
-  },
-  es: {
-    title: '# Mínimo privilegio',
-    intro:
-      '`quorum setup` crea estos roles, el usuario y los tokens para tu versión de Proxmox VE. Para hacerlo a mano, ejecuta estas líneas una vez, como root, en cualquier nodo. Cada `token add` muestra un secreto que no se vuelve a mostrar. **La primera línea es para la versión 9**; `pveversion` muestra la tuya.',
-    older: 'Una versión anterior rechaza todo el rol si no conoce un privilegio. Usa su propia primera línea:',
-    after:
-      'Da el secreto de `read` al bot y el de `act` a los workers. El token `act` tiene todos los permisos de su usuario; el token `read`, solo los de su propia línea. `QuorumLogs` permite a ambos leer los registros de los nodos, para `node log` y para decir por qué se cayó un nodo; todo lo demás funciona sin él.',
-    check:
-      'Después ejecuta `quorum doctor` (o `/pve doctor`). Revisa los permisos de cada comando y muestra la línea para agregar lo que falta.',
-    screens:
-      'Las pantallas y las teclas (`vm screen`, `vm key`) son opcionales. Necesitan `VM.Console`, que permite escribir además de mirar, así que nunca se lo des al token `read`. `quorum setup --screens` se lo da al token `act`, igual que esta línea:',
-    why: '## Qué comando necesita qué privilegio',
-    columns: ['Privilegio del token `act`', 'En', 'Comandos'],
-    narrow:
-      'Para limitar Quorum a algunos guests, da el rol en su pool y en sus almacenamientos en vez de en `/` (`pveum acl modify /pool/web --users quorum@pve --roles Quorum,PVEAuditor`, y lo mismo con `/storage/NAME`), y deja `PVEAuditor` en `/`. Los guests nuevos no están en ningún pool, así que `vm create` y `vm clone` no funcionan entonces. `quorum doctor` muestra en qué rutas valen los permisos.',
-    access:
-      'Los comandos `access` (permisos y dominios) usan un token propio, que solo tienen los workers, en `tokens: { access: { id: quorum-access@pve!access, secret: … } }`. Sin él se rechazan. `Permissions.Modify` en `/` puede dar cualquier permiso a cualquiera, también a esta misma cuenta. Ejecuta estas líneas solo si quieres eso desde el chat, o da el rol en `/pool/NOMBRE` para limitarlo a ese pool.',
-    root: 'Proxmox rechaza algunas llamadas a todo token, incluso a uno de root. Necesitan `quorum start --root` o `quorum worker --root`. Eso incluye restaurar un guest con bind mounts, ajustes `lxc.*` o dispositivos USB o PCI, y estas:',
-  },
-})
+const formatScript = (lines: readonly string[]): string => ['```sh', ...lines, '```'].join('\n')
 
-/** The text of docs/reference/least-privilege.md, in both languages. */
+/** The text of docs/reference/least-privilege.md. */
 export function renderLeastPrivilegePage(catalogue: Catalogue): string {
-  const script = (major: number) => ['```sh', ...privilegeScript(catalogue, major), '```'].join('\n')
-  const olderRoles = Object.entries(olderRoleLines(catalogue)).map(([versions, line]) =>
-    [`${versions}:`, '', '```sh', line, '```'].join('\n'),
+  const olderRoles = Object.entries(olderRoleLines(catalogue)).map(
+    ([versions, line]) => `${versions}:\n\n${formatScript([line])}`,
   )
-  const calls = listRootCalls(catalogue)
+  const rootCalls = listRootCalls(catalogue).map((call) => `- ${call}`)
 
-  const parts = (['en', 'es'] as const).flatMap((language) => {
-    const texts = pageTexts[language]
-    const root = calls.length === 0 ? [] : [`${texts.root}\n\n${calls.map((line) => `- ${line}`).join('\n')}`]
-    return [
-      texts.title,
-      texts.intro,
-      script(newestMajor),
-      texts.older,
-      ...olderRoles,
-      texts.after,
-      configExample,
-      texts.check,
-      texts.narrow,
-      texts.screens,
-      ['```sh', extendRoleWithConsoleLine, '```'].join('\n'),
-      texts.access,
-      ['```sh', ...accessScript(catalogue), '```'].join('\n'),
-      texts.why,
-      formatTable(texts.columns, listPrivilegeRows(catalogue)),
-      ...root,
-    ]
-  })
-  return `${parts.join('\n\n')}\n`
+  return `# Least privilege
+
+\`quorum setup\` creates Quorum's roles, user and API tokens for your version of Proxmox VE. This page shows how to create
+them by hand, and which command needs which privilege. \`npm run docs\` generates it.
+
+## Create the tokens by hand
+
+Run these lines once, as root, on any node. Each \`token add\` prints a secret that is shown only once.
+**The first line is for version 9.** \`pveversion\` shows yours.
+
+${formatScript(privilegeScript(catalogue))}
+
+An older version refuses the whole role if it does not know one privilege. Use the first line for your version instead.
+
+${olderRoles.join('\n\n')}
+
+The bot needs only the token \`read\`, and the workers need both. The token \`act\` has all permissions of its user.
+These include \`Sys.Console\`, which Proxmox requires for changes to HA, and which also allows a node's console.
+
+The role \`QuorumLogs\` lets both tokens read the nodes' logs, for \`node log\` and to tell why a node went down.
+Everything else works without that role.
+
+${configExample}
+
+Then run \`quorum doctor\`. It checks the permissions of every command, and prints the line that adds what is missing.
+
+## Limit Quorum to some guests
+
+Keep \`PVEAuditor\` on \`/\`, and give the role \`Quorum\` only on the guests' pool:
+\`pveum acl modify /pool/web --users quorum@pve --roles Quorum,PVEAuditor\`. Do the same for each \`/storage/NAME\` that they use.
+Quorum then cannot create or clone a guest outside that pool. \`quorum doctor\` shows on which paths the permissions apply.
+
+## Allow screens and keys
+
+\`vm screen\` and \`vm key\` are optional, and need \`VM.Console\`. That privilege allows typing as well as looking, so never
+give it to the token \`read\`. \`quorum setup --screens\` gives it to the token \`act\`, and so does this line:
+
+${formatScript([extendRoleWithConsoleLine])}
+
+## Allow changes of permissions and realms
+
+The \`access\` commands need a third token, which only workers have. Configure it as \`tokens.access\`.
+**With \`Permissions.Modify\` on \`/\`, this token can give any permission to anybody, including itself.**
+To limit it to one pool, give its role on \`/pool/NAME\` instead.
+
+${formatScript(accessScript(catalogue))}
+
+## Which command needs which privilege
+
+These are the privileges of the token \`act\`.
+
+${formatTable(['Privilege', 'Path', 'Commands'], listPrivilegeRows(catalogue))}
+
+## What needs root
+
+Proxmox refuses some calls to every token, even to a token of root. They need \`quorum start --root\` or \`quorum worker --root\`.
+One is the restore of a guest with bind mounts, \`lxc.*\` settings, or USB or PCI devices. The others are:
+
+${rootCalls.join('\n')}
+`
 }
 
 /** Leaves out the entries that list a command under a second path. */

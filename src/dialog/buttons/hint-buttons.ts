@@ -10,7 +10,7 @@ import { readButtonTimestamp } from '../../core/guests/guest-identity.ts'
 import type { Message, MessageError } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Strings } from '../../core/ports.ts'
-import { isRoleAtLeast } from '../../core/roles.ts'
+import { isRoleAtLeast, roleToRequest } from '../../core/roles.ts'
 import type { Conversation } from '../../orders/alerts.ts'
 import { chooseCluster } from '../../orders/choose-cluster.ts'
 import type { DispatchServices } from '../../orders/events.ts'
@@ -114,5 +114,5 @@ async function canRun(
 
   const place = toRoleScope({ ...command, cluster: cluster ?? '' }, target)
   const rights = await bestEffort(rightsFor(access, command, identity, place), 'only a button is lost')
-  return isRoleAtLeast(rights?.role, command.role)
+  return isRoleAtLeast(rights?.role, roleToRequest(command))
 }

@@ -8,7 +8,7 @@
 import type { z } from 'zod'
 import type { Answer } from '../../core/command.ts'
 import { commandButton, type Field, type Table } from '../../core/message.ts'
-import { isRoleAtLeast } from '../../core/roles.ts'
+import { isRoleAtLeast, roleToRequest } from '../../core/roles.ts'
 import { type ArgFacts, describeArg } from '../../core/values/args.ts'
 import { takesAt } from '../../syntax/at-argument.ts'
 import { atStrings } from '../../syntax/at-texts.ts'
@@ -20,12 +20,14 @@ import {
   type HelpLength,
   holdersOf,
   isDiscord,
+  nameRequester,
   otherNames,
   poolLine,
   poolsFor,
   spellForReader,
   typingLanguage,
 } from './context.ts'
+import { findEffect } from './requirements.ts'
 
 type Argument = ArgFacts & { name: string }
 
@@ -159,9 +161,9 @@ function buildRightsFields(entry: Entry, context: HelpContext): Field[] {
   return fields
 }
 
-function describeRisk({ command: { risk, approval } }: Entry, { translate }: HelpContext): string {
-  if (approval === undefined) return translate(risk)
-  return `${translate(risk)}; ${approval === 'drill' ? translate('drill') : translate('access')}`
+function describeRisk(entry: Entry, { translate }: HelpContext): string {
+  const effect = translate(findEffect(entry))
+  return entry.command.somePlansNeed?.includes('approval') ? `${effect}; ${translate('mayNeedApproval')}` : effect
 }
 
 function describePools({ command: { pools } }: Entry, context: HelpContext): string {
@@ -171,12 +173,12 @@ function describePools({ command: { pools } }: Entry, context: HelpContext): str
 }
 
 function describeRole(entry: Entry, context: HelpContext): string {
-  const { translate, language, services } = context
-  const { role } = entry.command
-  if (role === 'anyone') return translate('anyone')
+  const { translate } = context
+  const role = roleToRequest(entry.command)
 
-  const name = services.strings[language].roles[role]
-  if (isRoleAtLeast(context.role, role)) return name
+  let name = nameRequester(entry, context)
+  if (entry.command.somePlansNeed?.includes('admin')) name += ` (${translate('mayNeedAdmin')})`
+  if (role === 'anyone' || isRoleAtLeast(context.role, role)) return name
 
   const pools = poolsFor(entry, context)
   if (pools.length > 0) return poolLine(role, pools, context)

@@ -2,10 +2,11 @@
 import type { Aliases } from '../../core/command.ts'
 import type { Language } from '../../core/language.ts'
 import type { Values } from '../../core/placeholders.ts'
-import { isRoleAtLeast, type Role, type RoleScope } from '../../core/roles.ts'
+import { isRoleAtLeast, type Role, type RoleScope, roleToRequest } from '../../core/roles.ts'
 import type { Services } from '../../core/services.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import { spellGroup, spellLine } from '../../syntax/spell-line.ts'
+import { findRequester } from './requirements.ts'
 
 /** Who asks for help, and where. */
 export interface HelpContext {
@@ -40,7 +41,14 @@ export function spellForReader(line: string, context: HelpContext): string {
 
 /** Whether the reader may run the command here, at least in some pools. */
 export const mayRunCommand = (entry: Entry, context: HelpContext): boolean =>
-  isRoleAtLeast(context.role, entry.command.role) || poolsFor(entry, context).length > 0
+  isRoleAtLeast(context.role, roleToRequest(entry.command)) || poolsFor(entry, context).length > 0
+
+/** Names who may request the command, in the reader's language. */
+export function nameRequester(entry: Entry, { translate, language, services }: HelpContext): string {
+  const requester = findRequester(entry)
+  if (requester === 'anyone' || requester === 'student' || requester === 'teacher') return translate(requester)
+  return services.strings[language].roles[requester]
+}
 
 export const poolsFor = ({ command: { role, pools } }: Entry, { inPools }: HelpContext): readonly string[] =>
   pools === undefined || role === 'anyone' ? [] : (inPools.get(role) ?? [])

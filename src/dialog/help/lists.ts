@@ -6,7 +6,7 @@
  */
 import type { Answer } from '../../core/command.ts'
 import { commandButton, type Field } from '../../core/message.ts'
-import { isRoleAtLeast, roles } from '../../core/roles.ts'
+import { isRoleAtLeast, roles, roleToRequest } from '../../core/roles.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import { byFrequencyOfUse } from '../../syntax/everyday.ts'
 import {
@@ -15,6 +15,7 @@ import {
   holdersOf,
   isDiscord,
   mayRunCommand,
+  nameRequester,
   otherNames,
   poolLine,
   spellForReader,
@@ -96,7 +97,7 @@ function forbiddenCommandFields(context: HelpContext): Field[] {
   const { translate, language, services } = context
   return roles.flatMap((needed) => {
     const forbidden = services.catalogue.entries.filter(
-      (entry) => entry.command.role === needed && !mayRunCommand(entry, context),
+      (entry) => roleToRequest(entry.command) === needed && !mayRunCommand(entry, context),
     )
     if (forbidden.length === 0) return []
 
@@ -115,7 +116,7 @@ function poolFields(context: HelpContext): Field[] {
 
 export function aboutGroup(group: string, extent: HelpLength, context: HelpContext): Answer {
   const { translate, language, services } = context
-  const { labels, roles: roleNames } = services.strings[language]
+  const { labels } = services.strings[language]
   const name = spellForReader(group, context)
   const entries = listGroupEntries(services.catalogue.entries, group)
   const allowedFirst = entries.toSorted((a, b) => Number(mayRunCommand(b, context)) - Number(mayRunCommand(a, context)))
@@ -130,10 +131,10 @@ export function aboutGroup(group: string, extent: HelpLength, context: HelpConte
   if (aliases.length === 0 && extent === 'for-programs') aliases.push(...Object.values(byLanguage).flat())
   if (aliases.length > 0) fields.push({ name: translate('also'), value: aliases.join(', '), weight: 'detail' })
 
-  const rows = shown.map(({ path, command }) => [
-    spellForReader(path, context),
-    command.text[language].summary,
-    command.role === 'anyone' ? translate('anyone') : roleNames[command.role],
+  const rows = shown.map((entry) => [
+    spellForReader(entry.path, context),
+    entry.command.text[language].summary,
+    nameRequester(entry, context),
   ])
 
   const card: Answer = {

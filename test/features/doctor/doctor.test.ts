@@ -63,9 +63,9 @@ test.each([
 
 const path = new URL('../../../docs/reference/least-privilege.md', import.meta.url)
 
-test('the least-privilege script of docs/ is the one that the commands ask for, in both languages', () => {
+test('the least-privilege script of docs/ is the one that the commands ask for', () => {
   const script = privilegeScript(catalogue).join('\n')
-  expect(readFileSync(path, 'utf8').split(script)).toHaveLength(3)
+  expect(readFileSync(path, 'utf8').split(script)).toHaveLength(2)
 })
 
 test('where Quorum runs is unknown while the members of a cluster cannot be read', async () => {
