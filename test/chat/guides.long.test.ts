@@ -24,10 +24,10 @@ test.each(['slack', 'discord'])('the Spanish guide for %s has the same commands'
 })
 
 test('the pages explain every scope of the Slack app and every option of the setup', () => {
-  expect(botScopes.filter((scope) => !readPage('reference/slack.md').includes(`\`${scope}\``))).toEqual([])
+  expect(botScopes.filter((scope) => !readPage('guide/slack.md').includes(`\`${scope}\``))).toEqual([])
   const setup = new Command()
   configure(setup)
-  expect(setup.options.filter(({ long }) => !readPage('reference/setup.md').includes(`\`${long}\``))).toEqual([])
+  expect(setup.options.filter(({ long }) => !readPage('guide/setup.md').includes(`\`${long}\``))).toEqual([])
 })
 
 test('register slack prints the manifest into a pipe, and with --link the link that carries it', async () => {

@@ -15,7 +15,9 @@ import type { Guest, Node, Proxmox, Resources, Task } from '../../proxmox/port.t
 
 /** Everybody who asks within this time gets the same answer of Proxmox, or the same failure. */
 const maxAgeMs = 5000
+/** If Proxmox has not answered by then, the panel says that the state is unknown. */
 const readTimeoutMs = 8000
+/** The panel only counts further guests. */
 const maxGuestsPerList = 24
 const maxTasks = 10
 
