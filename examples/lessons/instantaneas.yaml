@@ -12,7 +12,7 @@ start:
 
 goal: que web1 funcione y tenga un snapshot.
 steps:
-  - 'Toma un snapshot: `/pve vm instantánea web1 antes`'
+  - 'Toma un snapshot: `/pve vm instantánea web1 original`'
   - 'Míralo: `/pve vm instantáneas web1`'
 checks:
   - guest: web1

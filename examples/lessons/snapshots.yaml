@@ -12,7 +12,7 @@ start:
 
 goal: web1 runs and has a snapshot.
 steps:
-  - 'Take a snapshot: `/pve vm snapshot web1 before`'
+  - 'Take a snapshot: `/pve vm snapshot web1 original`'
   - 'Look at it: `/pve vm snapshots web1`'
 checks:
   - guest: web1

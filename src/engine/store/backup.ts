@@ -1,4 +1,7 @@
-/** Takes and restores a backup of Quorum's own data: its keys in Redis, and the files that belong to them. */
+/**
+ * Takes and restores a backup of Quorum's own data: its keys in Redis, and the files that belong to them.
+ * Both hold the whole backup in memory.
+ */
 import type { Backup } from './backup-file.ts'
 import { readDataFiles, restoreDataFiles } from './data-files.ts'
 import { recordLoss } from './data-loss.ts'

@@ -3,7 +3,8 @@
  *
  * Migrating from format 1 signs data that had no signature. Somebody who can write to Redis could delete the format
  * mark and plant unsigned data, to have it signed in a second migration. This file is out of their reach, so
- * `openStore` can refuse that.
+ * `openStore` can refuse that. A host with an empty data folder has no such file, so it cannot tell a first upgrade
+ * from a complete copy of Redis that was made before the upgrade.
  */
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -49,8 +49,8 @@ test.each(releases)('the examples of %s are answered as it answered them', async
   expect.soft(unused, 'accepted differences that no longer occur').toEqual([])
 })
 
-test('the reference on upgrades names each command with an accepted difference', () => {
-  const page = readFileSync('docs/reference/upgrading.md', 'utf8')
+test('the changelog names each command with an accepted difference', () => {
+  const page = readFileSync('CHANGELOG.md', 'utf8')
   const commands = acceptedDifferences.flatMap((entry) => entry.commands ?? [])
   expect(commands.filter((command) => !page.includes(`\`${command}\``))).toEqual([])
 })

@@ -7,7 +7,7 @@ import { taggedReleases } from './tags.ts'
 export interface AcceptedDifference {
   /** The newest release that answered in the earlier way. */
   until: string
-  /** How the typed lines begin. docs/reference/upgrading.md must name each. Absent: all commands. */
+  /** How the typed lines begin. CHANGELOG.md must name each. Absent: all commands. */
   commands?: string[]
   difference: RegExp
 }
