@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -6,7 +6,9 @@ import { type AddressInfo, connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
+import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { manualPages } from '../fixtures/manual-pages.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import { Chat } from '../fixtures/web-chat.ts'
 import { Buildah } from './image/buildah.ts'
@@ -99,10 +101,23 @@ async function expectToCreateVm({ commandLine, env }: Launcher, installation: Te
   expect(await (await fetch(`${installation.sim.control}/api/lab`)).text()).toContain('"first"')
 }
 
+/** Runs the image's Node with a script in place of dist/src/cli.js, the last word of the entry point. */
+async function expectManual({ commandLine, env }: Launcher): Promise<void> {
+  const [program = '', ...args] = commandLine([])
+  const root = join(args.pop()!, '../../..')
+  const paths = manualPages.map((page) => join(root, page))
+  const listMissing = 'process.argv.slice(1).filter((path) => !fs.existsSync(path)).join()'
+
+  const { stdout } = await promisify(execFile)(program, [...args, '--print', listMissing, ...paths], { env })
+  expect(stdout.trim(), 'pages that the image lacks').toBe('')
+}
+
 test('buildah builds the image, whose bot and worker create a VM', { timeout: buildTimeoutMs }, async ({ skip }) => {
   skip(!buildahState.canRun, 'buildah cannot run here')
   const { installation, setup } = await startSurroundings()
-  await expectToCreateVm(await buildah.build(checkout, setup), installation)
+  const image = await buildah.build(checkout, setup)
+  await expectManual(image)
+  await expectToCreateVm(image, installation)
 })
 
 test('without buildah, the lines of the build stage make a bot and a worker that create a VM', {
@@ -110,5 +125,7 @@ test('without buildah, the lines of the build stage make a bot and a worker that
 }, async ({ skip }) => {
   skip(buildahState.canRun, 'buildah has run these lines')
   const { installation, setup } = await startSurroundings()
-  await expectToCreateVm(await buildWithoutContainer(checkout, folder, setup), installation)
+  const image = await buildWithoutContainer(checkout, folder, setup)
+  await expectManual(image)
+  await expectToCreateVm(image, installation)
 })

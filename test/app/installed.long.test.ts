@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { CheckResult } from '../../src/app/check/result.ts'
 import { plantCommonFaults } from '../features/health/common-faults.ts'
 import { followGuide } from '../fixtures/guides.ts'
+import { manualPages } from '../fixtures/manual-pages.ts'
 import { until } from '../until.ts'
 import { asRoot, runQuorumCheck, startWatchedSim, trusting } from './check/run-quorum-check.ts'
 
@@ -25,6 +26,11 @@ beforeAll(async () => {
 }, 600_000)
 
 afterAll(() => rmSync(prefix, { recursive: true, force: true }))
+
+test('the package has every page of the manual, so that the links between them work', () => {
+  const installed = join(prefix, 'lib/node_modules/quorum')
+  expect(manualPages.filter((page) => !existsSync(join(installed, page)))).toEqual([])
+})
 
 async function expectPlantedFaults(installed: string, pve: '7.2' | '8.4' | '9.2', account: 'root' | 'auditor') {
   const sim = await startWatchedSim({ pve })

@@ -32,17 +32,17 @@ async function readStages(checkout: string): Promise<Instruction[][]> {
   return stages
 }
 
-/** .dockerignore excludes everything, and then names what the build gets: files, folders, and `folder/*.ending`. */
+/** .dockerignore excludes everything, and then names what the build gets: files, folders, and patterns like that of the manual. */
 async function listContext(checkout: string): Promise<string[]> {
   const rules = await readFile(join(checkout, '.dockerignore'), 'utf8')
   const paths: string[] = []
   for (const [, pattern = ''] of rules.matchAll(/^!(.+)$/gm)) {
-    const [folder = '', ending] = pattern.split('/*')
+    const [folder = '', ending] = pattern.split('/**/*')
     if (ending === undefined) {
       paths.push(pattern)
       continue
     }
-    const names = await readdir(join(checkout, folder))
+    const names = await readdir(join(checkout, folder), { recursive: true })
     paths.push(...names.filter((name) => name.endsWith(ending)).map((name) => join(folder, name)))
   }
   return paths
