@@ -16,7 +16,7 @@ const impactOn = async (name: string, kind = 'power') =>
     .join(' | ')
 
 test.each([
-  ['replicated', /restarts on pve[23].*loses what was written since the last sync/],
+  ['replicated', /restarts on pve[23].*lose what was written since the last sync/],
   ['half-replicated', /stays down.*scsi1 on tank has no replica/],
   ['one-replica', /restarts on pve3/],
   ['local-cloudinit', /restarts on/],

@@ -64,7 +64,7 @@ describe.each([
   })
 
   test('a node may reboot while Ceph is healthy', async () => {
-    expect(await textOf('node reboot pve1')).toContain('2 of 3 copies remain')
+    expect(await textOf('node reboot pve1')).toContain('2 of 3 copies would remain')
   })
 
   test('after a disk has failed, the status names its node and no other node may stop', async () => {
@@ -87,7 +87,7 @@ describe('a pool with k=2 and m=1', () => {
 
   test('lets no node stop, and is named', async () => {
     await addErasurePool()
-    expect(await refusalOf('node reboot pve1')).toContain('pool bulk has 2 of 3 chunks and no redundancy')
+    expect(await refusalOf('node reboot pve1')).toContain('pool bulk would have 2 of 3 chunks and no redundancy')
     expect(await refusalOf('node reboot pve1', 'es')).toContain('2 de 3 fragmentos y ninguna redundancia')
     expect((await say('impact pve1')).state).toBe('failed')
   })
@@ -108,7 +108,7 @@ describe('a pool with k=2 and m=1', () => {
 test('a pool with k=1 and m=2 lets a node stop, and the card counts chunks', async () => {
   addPoolWith('bulk', { dataChunkCount: 1, rule: rule('bulk', {}) })
   await settle()
-  expect(await textOf('node reboot pve1')).toContain('pool bulk has 2 of 3 chunks, 1 more than its data needs')
+  expect(await textOf('node reboot pve1')).toContain('pool bulk would have 2 of 3 chunks, 1 more than its data needs')
 })
 
 describe('with a pool on the one SSD of each node', () => {

@@ -28,7 +28,7 @@ test('a healthy Ceph shows its usage, the day on which it is full and slow disks
   expect(fieldOf(card, 'Storage vms')).toMatch(/\(50 %\); full around .* by 10 ?G\w* a day/)
   expect(fieldOf(card, 'Slow OSDs')).toContain('osd.3 (pve2) 400 ms')
   expect(fieldOf(await say('status'), 'Ceph')).toBe('healthy · 6 of 6 OSDs up')
-  expect(fieldOf(await say('impact pve1'), 'Ceph')).toContain('2 of 3 copies remain')
+  expect(fieldOf(await say('impact pve1'), 'Ceph')).toContain('2 of 3 copies would remain')
 })
 
 test('after a disk has failed, no other node is stopped and no drill runs until the data has recovered', async () => {

@@ -95,7 +95,7 @@ describe('with the idle node pve2 in maintenance mode', () => {
     setOption('crs', 'ha=static')
     expect(await predictionFor('impact pve1')).toEqual([
       'restarts on pve3',
-      'HA recovers it on pve3, the only node that can take it.',
+      'HA would recover it on pve3, the only node that can take it.',
     ])
   })
 })

@@ -73,7 +73,7 @@ describe('with running guests', () => {
 
   test('impact opens with what would happen, and calls no guest down', async () => {
     const { text } = await ask('impact pve1')
-    expect(text).toMatch(/^HA restarts app100/)
+    expect(text).toMatch(/^HA would restart app100/)
     expect(text).not.toContain('not running')
   })
 

@@ -14,30 +14,30 @@ import { listVerdicts, type NodeFacts, rateSurvival } from './impact-card.ts'
 import { listNames, type RenderContext } from './outlook.ts'
 
 const en = {
-  survives: 'The cluster survives the loss of any one node: no guest stays down',
+  survives: 'The cluster would survive the loss of any one node: no guest would stay down',
   worst: '{loss} (the worst case): {verdicts}',
   offline: 'Already offline: {nodes}',
-  down: 'Without service: {guests}',
+  down: 'Would be down: {guests}',
   tight: 'memory may not suffice',
   stale: 'a replica is outdated',
-  ownPart: 'Quorum itself stops',
+  ownPart: 'Quorum itself would stop',
   onlyNode: 'there is no other node',
-  nobody: 'no guest is affected',
+  nobody: 'no guest would be affected',
   details: 'Details: {node}',
 } as const
 
 const texts = defineTexts({
   en,
   es: {
-    survives: 'El clúster sobrevive a la pérdida de cualquier nodo: ningún guest queda caído',
+    survives: 'El clúster sobreviviría a la pérdida de cualquier nodo: ningún guest quedaría caído',
     worst: '{loss} (el peor caso): {verdicts}',
     offline: 'Ya fuera de línea: {nodes}',
-    down: 'Sin servicio: {guests}',
+    down: 'Se perdería el servicio de: {guests}',
     tight: 'puede faltar memoria',
     stale: 'una réplica está desactualizada',
-    ownPart: 'Quorum mismo se detiene',
+    ownPart: 'Quorum mismo se detendría',
     onlyNode: 'no hay otro nodo',
-    nobody: 'ningún guest se ve afectado',
+    nobody: 'ningún guest se vería afectado',
     details: 'Detalles: {node}',
   },
 })

@@ -56,6 +56,8 @@ export interface OutlookFacts {
   node: OutlookNode
   guests: readonly OutlookGuest[]
   hasQuorum: boolean
+  /** The node has not failed: somebody asks what would happen. */
+  isHypothetical?: boolean
   /** HA was disarmed: it restarts nothing. */
   isHaDisarmed?: boolean
   /** The online nodes whose HA service does not work. The manager still sends guests there, and nothing starts them. */

@@ -114,12 +114,13 @@ function summarizeNodeStop(
   const disclaimer = interpolate(labels.prediction, { node, kind })
   if (!isSudden(impact) || objections.includes('quorum-unknown')) return disclaimer
 
-  // These are the same sentences that `why` and the incident card show after the failure.
+  // These are the same forecasts that `why` and the incident card show after the failure.
   const { next } = describeOutlook(
     {
       node: { name: node, state: 'offline', isManager: isMaster, isOff: kind !== 'network' },
       guests: predictions.flatMap(toOutlookGuests),
       hasQuorum: after.quorate,
+      isHypothetical: true,
       isHaDisarmed: facts.isHaDisarmed,
     },
     context,

@@ -71,6 +71,22 @@ export const outlookEn = {
     error: '{guests} are in the HA state "error": HA does nothing for them, not even if their node fails.',
     frozen: '{guests} start when {node} is back from its reboot. No other node takes them over.',
   },
+  /** These replace the sentences above for a failure that has not happened. */
+  hypothetical: {
+    withoutQuorum:
+      'The cluster would have no quorum: nothing would be started or recovered, and nodes that run HA guests would reset themselves after 60 s.',
+    forecasts: {
+      restarts: 'HA would restart {guests} on {target} {when}.',
+      needsNode: 'HA does not manage {guests}, so no other node would take over.',
+      error: 'HA would do nothing for {guests}, because of the HA state "error".',
+      disarmed: 'HA is disarmed and would not restart {guests}.',
+      noTarget: 'HA would find no node that may run {guests}.',
+      maintenance: 'HA would not restart {guests}: the nodes that could take over are in maintenance mode.',
+      tied: 'HA would fail to start {guests} on another node: a disk, CD image or device exists only on {node}.',
+      frozen: '{guests} would start only when {node} is back. No other node would take over.',
+      noManager: 'HA has no working manager, so it would not recover {guests}.',
+    },
+  },
   actions: {
     overdue: 'Look at what keeps HA from restarting {guests}.',
     needsStart: 'Start {guests}.',
@@ -160,6 +176,21 @@ export const outlookEs = defineTranslation(outlookEn, {
     needsStart: '{guests} no tienen HA, así que nada los inicia.',
     error: '{guests} están en el estado «error» de HA: HA no hace nada, ni siquiera si falla su nodo.',
     frozen: '{guests} se iniciarán cuando {node} vuelva de su reinicio. Ningún otro nodo toma su lugar.',
+  },
+  hypothetical: {
+    withoutQuorum:
+      'El clúster se quedaría sin quórum: nada se iniciaría ni se recuperaría, y los nodos con guests en HA se reiniciarían solos a los 60 s.',
+    forecasts: {
+      restarts: 'HA reiniciaría {guests} en {target} {when}.',
+      needsNode: 'HA no gestiona {guests}, así que ningún otro nodo tomaría su lugar.',
+      error: 'HA no haría nada por {guests}, debido al estado «error» de HA.',
+      disarmed: 'HA está desarmada y no reiniciaría {guests}.',
+      noTarget: 'HA no encontraría un nodo que pueda ejecutar {guests}.',
+      maintenance: 'HA no reiniciaría {guests}: los nodos que podrían servir están en modo de mantenimiento.',
+      tied: 'HA no podría iniciar {guests} en otro nodo: un disco, una imagen de CD o un dispositivo solo existe en {node}.',
+      frozen: 'HA solo iniciaría {guests} al volver {node}. Ningún otro nodo tomaría su lugar.',
+      noManager: 'HA no tiene un gestor que funcione, así que no recuperaría {guests}.',
+    },
   },
   actions: {
     overdue: 'Mira qué le impide a HA reiniciar {guests}.',

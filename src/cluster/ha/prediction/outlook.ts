@@ -59,7 +59,7 @@ export function describeOutlook(facts: OutlookFacts, context: RenderContext): Ou
   const nextSentences: string[] = []
   const advice: Advice = { actions: [], commands: [] }
   if (!hasQuorum) {
-    nextSentences.push(texts.withoutQuorum)
+    nextSentences.push(facts.isHypothetical ? texts.hypothetical.withoutQuorum : texts.withoutQuorum)
     advice.actions.push(texts.restoreQuorum)
     advice.commands.push('quorum')
   }
@@ -114,7 +114,8 @@ function describeGroup({ forecast, target, guests }: ForecastGroup, facts: Outlo
 
   const pluralTexts: Partial<Record<Forecast, Template<keyof typeof values>>> = texts.forecastsMany
   const pluralText = guests.length > 1 ? pluralTexts[forecast] : undefined
-  let sentence = interpolate(pluralText ?? texts.forecasts[forecast], values)
+  const hypotheticalTexts: typeof pluralTexts = facts.isHypothetical ? texts.hypothetical.forecasts : {}
+  let sentence = interpolate(hypotheticalTexts[forecast] ?? pluralText ?? texts.forecasts[forecast], values)
 
   const protection = guests[0]?.protection
   if (protection?.verdict === 'unknown') sentence += ` ${describeUnread(protection.reason, context.strings)}`
