@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { generatedDocs } from '../../src/app/cli/docs.ts'
@@ -21,10 +21,13 @@ const findAll = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].m
 
 const readProse = (page: string) => read(page).replace(/^ *```[\s\S]*?^ *```$/gm, '')
 
+const listHeadings = (page: string) => findAll(readProse(page), /^#+ (.+)$/gm)
+const listLinks = (page: string) => findAll(readProse(page), /(?:\]\(|<img src=")(?!https?:)([^)"]+)/g)
+const listLinkedFiles = (page: string) => listLinks(page).map((link) => join(dirname(page), link.split('#')[0]!))
+
 /** Lists the anchors that GitHub gives to the headings of a page. */
 function listAnchors(page: string): string[] {
-  const headings = findAll(readProse(page), /^#+ (.+)$/gm)
-  return headings.map((heading) =>
+  return listHeadings(page).map((heading) =>
     heading
       .toLowerCase()
       .replace(/[^\p{L}\p{N} _-]/gu, '')
@@ -39,8 +42,51 @@ function isLinkBroken(page: string, link: string): boolean {
   return anchor !== undefined && !listAnchors(target).includes(anchor)
 }
 
-const manual = ['README.md', 'CONTRIBUTING.md', ...listFiles('docs', /\.md$/)]
+const manual = ['README.md', 'CONTRIBUTING.md', 'SECURITY.md', ...listFiles('docs', /\.md$/)]
 const sources = ['src', 'commands', 'workers'].flatMap((folder) => listFiles(folder, /\.(?:ts|mjs)$/))
+
+const translatedPages = [...listFiles('docs/guide', /\.md$/), 'docs/reference/limits.md', 'docs/reference/commands.md']
+const spanishPages = listFiles('docs/es', /\.md$/)
+const twinOf = (page: string) => `docs/es/${basename(page)}`
+
+const yamlFiles = ['src', 'examples'].flatMap((folder) => listFiles(folder, /\.yaml$/))
+const citingFiles = [
+  ...sources,
+  ...yamlFiles,
+  ...listFiles('test', /\.ts$/),
+  ...listFiles('examples', /\.service$/),
+  'Dockerfile',
+  'compose.yaml',
+]
+
+const listCitations = (text: string) => findAll(text, /(?<![\w-])(docs\/[\w/.-]+\.md(?:#[\p{L}\d_-]+)?)/gu)
+
+/** A title in quotes follows its page within the sentence, or stands before "in" and the page. */
+const sectionPatterns = [
+  /(?<page>docs\/[\w/-]+\.md)`?[\p{L} ,:(]{0,40}["«“](?<title>\p{Lu}[^"»”\n]*)["»”]/gu,
+  /["«“](?<title>\p{Lu}[^"»”\n]*)["»”] (?:in|of|en|de) `?(?<page>docs\/[\w/-]+\.md)/gu,
+]
+
+function listCitedSections(file: string): { page: string; title: string }[] {
+  const text = read(file)
+  if (!text.includes('docs/')) return []
+
+  const unwrapped = text.replace(/\n *(?:\*|\/\/|#) /g, ' ')
+  const matches = sectionPatterns.flatMap((pattern) => [...unwrapped.matchAll(pattern)])
+  return matches.map(({ groups }) => ({ page: groups!.page!, title: groups!.title! }))
+}
+
+/** Finds Spanish texts by their indentation: all that stands below the key `es`, or in a constant such as `impactEs`. */
+const listSpanishTexts = (file: string): string[] =>
+  read(file).match(/^( *)(?:es:|(?:export )?const (?:es|\w+Es)\b).*(?:\n+\1 .*)*/gm) ?? []
+
+function describeStructure(page: string) {
+  return {
+    headingLevels: findAll(readProse(page), /^(#+) /gm),
+    codeFences: findAll(read(page), /^ *(```)/gm).length,
+    tables: findAll(readProse(page), /^ *(\|[ :]*--)/gm).length,
+  }
+}
 
 test('the command reference in docs/ says what the commands say; `npm run docs` writes it anew', async () => {
   for (const [name, text] of generatedDocs(await loadCatalogue(), strings)) {
@@ -51,21 +97,40 @@ test('the command reference in docs/ says what the commands say; `npm run docs` 
 describe('links', () => {
   test('every relative link, picture and anchor of a page exists', () => {
     const broken = [...manual, 'CHANGELOG.md'].flatMap((page) =>
-      findAll(readProse(page), /(?:\]\(|<img src=")(?!https?:)([^)"]+)/g)
+      listLinks(page)
         .filter((link) => isLinkBroken(page, link))
         .map((link) => `${page}: ${link}`),
     )
     expect(broken).toEqual([])
   })
 
-  test('every page that the product names exists', () => {
-    const files = [...sources, ...listFiles('examples', /\.(?:yaml|service)$/), 'Dockerfile', 'compose.yaml']
-    const missing = files.flatMap((file) =>
-      findAll(read(file), /(?<![\w-])(docs\/[\w/.-]+\.md)/g)
-        .filter((page) => !exists(page))
-        .map((page) => `${file}: ${page}`),
+  test('every page and anchor that code, tests, examples or lessons cite exists', () => {
+    const missing = citingFiles.flatMap((file) =>
+      listCitations(read(file))
+        .filter((link) => isLinkBroken('README.md', link))
+        .map((link) => `${file}: ${link}`),
     )
     expect(missing).toEqual([])
+  })
+
+  test('every section that they cite by its title exists', () => {
+    const cited = citingFiles.flatMap((file) => listCitedSections(file).map((section) => ({ file, ...section })))
+
+    expect(cited.map(({ title }) => title)).toEqual(expect.arrayContaining(['Replay', 'When Redis loses data']))
+    expect(cited.filter(({ page, title }) => !exists(page) || !listHeadings(page).includes(title))).toEqual([])
+  })
+
+  test.each([
+    ['README.md', [...manual.filter((page) => !spanishPages.includes(page)), 'CHANGELOG.md', 'docs/es/README.md']],
+    ['docs/es/README.md', spanishPages],
+  ])('%s links to every page of its language', (readme, pages) => {
+    const linked = [readme, ...listLinkedFiles(readme)]
+    expect(pages.filter((page) => !linked.includes(page))).toEqual([])
+  })
+
+  test('every picture is shown on a page', () => {
+    const linked = manual.flatMap(listLinkedFiles)
+    expect(listFiles('docs/images', /\.\w+$/).filter((picture) => !linked.includes(picture))).toEqual([])
   })
 
   test('every source path that a page names exists', () => {
@@ -86,6 +151,34 @@ describe('links', () => {
         .map((name) => `${page}: ${name}`),
     )
     expect(missing).toEqual([])
+  })
+})
+
+describe('Spanish', () => {
+  test.each(translatedPages)('%s has a twin with the same headings, code blocks and tables', (page) => {
+    expect(describeStructure(twinOf(page))).toEqual(describeStructure(page))
+  })
+
+  test('every page but the README is a twin', () => {
+    expect(new Set(spanishPages)).toEqual(new Set(['docs/es/README.md', ...translatedPages.map(twinOf)]))
+  })
+
+  test('a page links to no English page that has a twin, except to its own original', () => {
+    const english = spanishPages.flatMap((page) =>
+      listLinkedFiles(page)
+        .filter((target) => translatedPages.includes(target) && twinOf(target) !== page)
+        .map((target) => `${page}: ${target}`),
+    )
+    expect(english).toEqual([])
+  })
+
+  test('a text of the product cites no English page that has a twin', () => {
+    const cited = [...sources, ...yamlFiles].flatMap(listSpanishTexts).flatMap(listCitations)
+
+    expect(cited).toEqual(
+      expect.arrayContaining(['docs/es/slack.md', 'docs/es/power.md', 'docs/es/cluster.md', 'docs/es/teaching.md']),
+    )
+    expect(cited.filter((link) => translatedPages.some((page) => link.startsWith(page)))).toEqual([])
   })
 })
 
