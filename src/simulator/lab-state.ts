@@ -1,4 +1,5 @@
 /** The real state of all nodes, for the control API and the picture in the web chat; Proxmox shows only what a node sees. */
+import { isShared } from './endpoints/storage/storage-types.ts'
 import { findProcess, formatSid, type GuestConfig } from './model/guests.ts'
 import { type ClusterConfig, isQuorate, isRunning, nodeByName, type SimCluster, type SimNode } from './model/model.ts'
 import { findBacking, isBlockedByStorage, isStorageOnNode, type StorageEntry } from './model/storages.ts'
@@ -7,6 +8,7 @@ import { measureUps, type UpsMeasures } from './ups/battery.ts'
 
 export interface LabState {
   scenario: string
+  startedAt: number
   clock: { now: number; speed: number }
   ups?: UpsMeasures | undefined
   /** Whether a node can still change the cluster. Single nodes always can. */
@@ -29,6 +31,7 @@ interface GuestState {
   status: string
   /** The state in HA, if HA manages the guest. */
   ha?: string
+  template?: true
 }
 
 interface TaskState {
@@ -44,6 +47,7 @@ export function labState(sim: SimCluster): LabState {
   const configs = [...new Set(sim.nodes.map((node) => node.config))]
   return {
     scenario: sim.scenario,
+    startedAt: sim.startedAt,
     clock: { now: sim.clock.now(), speed: sim.clock.speed },
     ups: sim.ups && measureUps(sim),
     quorate: sim.nodes.some((node) => isRunning(node) && isQuorate(sim, node)),
@@ -72,6 +76,7 @@ function guestState(sim: SimCluster, config: ClusterConfig, guest: GuestConfig):
 
   const haState = config.ha.manager.service_status?.[sid]?.state
   if (haState !== undefined) state.ha = haState
+  if (guest.template) state.template = true
   return state
 }
 
@@ -89,7 +94,7 @@ function storageStates(sim: SimCluster, config: ClusterConfig): LabState['storag
   return [...config.storages.values()].map((entry) => ({
     storage: entry.storage,
     type: entry.type,
-    shared: entry.shared,
+    shared: isShared(entry),
     nodes: nodes.filter((node) => isReachable(sim, node, entry)).map((node) => node.name),
   }))
 }

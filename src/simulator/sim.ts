@@ -111,6 +111,7 @@ export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
   const cluster: SimCluster = {
     pve: RELEASES[version],
     scenario: '',
+    startedAt: clock.now(),
     clock,
     random,
     hashOrder: createRandom(seed + 2),
@@ -181,6 +182,7 @@ async function issueIdentity(host: HostAddress, authority: NodeCertificate, nowM
 
 function loadScenario(cluster: SimCluster, setup: ScenarioSetup, identities: HostIdentity[], secrets: Secrets) {
   cluster.scenario = setup.name
+  cluster.startedAt = cluster.clock.now()
   cluster.shared.clear()
   cluster.directories.clear()
   setup.fill(cluster, identities, secrets)

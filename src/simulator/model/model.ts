@@ -223,6 +223,8 @@ export type SimEvent =
 export interface SimCluster {
   pve: PveRelease
   scenario: string
+  /** When the scenario was loaded, at the start or by a reset, in seconds of the simulated clock. */
+  startedAt: number
   clock: Clock
   random: Random
   /**

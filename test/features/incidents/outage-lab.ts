@@ -261,6 +261,7 @@ export class OutageLab {
 
 function createCluster(nodeCount: number): SimCluster {
   const sim: SimCluster = {
+    startedAt: 0,
     pve: RELEASES['9.2'],
     scenario: 'outages',
     clock: createClock({ speed: 0, wall: { now: () => beganMs, setTimeout: () => {}, clearTimeout: () => {} } }),
