@@ -14,12 +14,19 @@ const sayInSpanish = async (line: string): Promise<Message> =>
   forPeople(spellMessage(await harness.say(line), 'es', catalogue))
 
 describe('help', () => {
-  test('begins with plain words and the everyday commands', async () => {
-    const help = forPeople(await harness.say('help'))
+  test('begins with plain words and the main job', async () => {
+    const help = forPeople(await harness.say('help', 'admin'))
 
     expect(help.text).toContain('plain words')
     expect(help.table?.columns).toEqual(['Command', 'Description'])
-    expect(firstColumn(help)).toEqual(['status', 'vm list', 'vm create', 'vm start', 'backup run', 'incident list'])
+    expect(firstColumn(help)).toEqual([
+      'cluster join',
+      'vm create',
+      'ha group create',
+      'drill run',
+      'incident ack',
+      'status',
+    ])
     expect(linesOf(help)).toEqual(['help all'])
   })
 
@@ -91,12 +98,12 @@ describe('help', () => {
     const help = await sayInSpanish('ayuda')
 
     expect(firstColumn(help)).toEqual([
+      'vm crear',
+      'ha grupo crear',
+      'simulacro ejecutar',
+      'incidente reconocer',
       'estado',
       'vm listar',
-      'vm crear',
-      'vm iniciar',
-      'respaldo crear',
-      'incidente listar',
     ])
     expect(linesOf(help)).toEqual(['ayuda todos'])
     expect(firstColumn(await sayInSpanish('ayuda vm cambiar todos'))).toContain('memoria')

@@ -21,13 +21,15 @@ import {
   spellForReader,
 } from './context.ts'
 
-/** The first page shows the first few of these that its reader may run. */
+/** The first page shows the first few of these that its reader may run. The main job comes first, as in the lab's tour. */
 const firstCommands = [
+  'cluster join',
+  'vm create',
+  'ha group create',
+  'drill run',
+  'incident ack',
   'status',
   'vm list',
-  'vm create',
-  'vm start',
-  'backup run',
   'incident list',
   'whoami',
   'glossary',
@@ -37,7 +39,7 @@ const firstPageRows = 6
 const groupRows = 5
 const verbsPerGroupInDiscord = 5
 
-/** The everyday commands, and the topics under which all others are found. */
+/** The main commands, and the topics under which all others are found. */
 export function firstPage(context: HelpContext): Answer & { text: string } {
   const { translate, language, services, role } = context
   const allowed = services.catalogue.entries.filter((entry) => mayRunCommand(entry, context))
