@@ -139,6 +139,7 @@ function App(): VNode {
       ${course && room && html`<${course.parts.Panel} member=${course} room=${room} speaker=${speaker} lab=${panel.lab} threads=${allThreads} post=${postAndShow} />`}
       <main class="chat" aria-label=${strings.chat}>
         ${messages}
+        ${panel.Tour && html`<${panel.Tour} lab=${panel.lab} threads=${allThreads} settings=${settings} change=${change} />`}
         <${LinkLine} chat=${chat} strings=${strings} />
         <${Composer} key=${channel} draft=${draft} history=${history} onSend=${send}
           ask=${(text: string, signal: AbortSignal) => complete(speaker, channel, text, signal)} />

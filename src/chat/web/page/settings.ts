@@ -22,6 +22,8 @@ export interface Settings {
   theme: Theme
   /** What was typed, oldest first. */
   history: string[]
+  /** The `startedAt` of the lab in which the person ended the tour. A new lab offers it again. */
+  tourEndedIn?: number | undefined
 }
 
 const storageKey = 'quorum'
@@ -50,6 +52,7 @@ function loadSettings(): Settings {
     language: takeLanguageFromUrl() ?? stored.language ?? browserLanguage(),
     theme: stored.theme ?? 'system',
     history: stored.history ?? [],
+    tourEndedIn: stored.tourEndedIn,
   }
 }
 

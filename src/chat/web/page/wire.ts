@@ -27,6 +27,8 @@ export interface Completion {
 /** The answer of GET /api/lab. */
 export interface Lab {
   scenario: string
+  /** When the scenario was loaded, at the start or by a reset, in seconds of the simulated clock. */
+  startedAt: number
   clock: { now: string | number; speed: number }
   /** null if the nodes are not in a cluster. */
   quorate: boolean | null

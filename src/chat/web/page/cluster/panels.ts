@@ -20,6 +20,8 @@ import { GuestList, NodeCard } from './node.ts'
 import { Nodes, QuorumLine, Tasks } from './parts.ts'
 import { clusterStrings, useClusterStrings } from './texts.ts'
 
+export { Tour } from './tour.ts'
+
 interface LabPanelProps {
   polled: Polled<Lab> & { refresh(): void }
   speaker: Speaker

@@ -16,6 +16,8 @@ const clusterKind = document.documentElement.dataset.cluster
 const labIntervalMs = 1000
 const realIntervalMs = 3000
 
+type Parts = typeof import('../cluster/panels.ts')
+
 interface ClusterPanel {
   /** The simulated cluster, if the channel has one. */
   lab: Lab | undefined
@@ -24,6 +26,8 @@ interface ClusterPanel {
   summary: string
   /** The commands that an empty channel offers, if they are not the usual ones. */
   starters: string[] | undefined
+  /** Only the shared lab has a tour, and only where the person can choose whom to speak as. */
+  Tour: Parts['Tour'] | undefined
   /** Undefined while there is nothing to show. */
   view: VNode | undefined
 }
@@ -45,7 +49,7 @@ export function useClusterPanel(
   const hasLab = lab.link === 'live' || lab.link === 'lost'
 
   // The scripts of the panel are loaded once there is something to draw. A failed load is repeated with the next answer.
-  const [parts, setParts] = useState<typeof import('../cluster/panels.ts')>()
+  const [parts, setParts] = useState<Parts>()
   useEffect(() => {
     if (!parts && (hasLab || clusters.length > 0)) import('../cluster/panels.ts').then(setParts, () => undefined)
   }, [hasLab, lab.value, real.value])
@@ -61,6 +65,7 @@ export function useClusterPanel(
     isSimulated: hasLab,
     summary: parts?.summarize(clusters, speaker.language) ?? '',
     starters: lab.value && parts?.startersFor(lab.value, speaker.language),
+    Tour: commonLabAddress && lab.value && speaker.user ? parts?.Tour : undefined,
     view: draw(),
   }
 }

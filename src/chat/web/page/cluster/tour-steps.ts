@@ -1,0 +1,151 @@
+/**
+ * The steps of the lab's tour through the main job, with their texts and commands in both languages.
+ *
+ * The tour breaks pve3, because a lab that began without a cluster reaches Proxmox only through pve1. The VM that HA does
+ * not manage stays off that node, since a drill would ask to accept its downtime.
+ */
+import type { Language } from '../../../../core/language.ts'
+
+export const testedNode = 'pve3'
+
+/** `button` is the command that the step sends, or for `power-cut` the label of the lab's switch. */
+export interface TourStep extends Record<Language, { text: string; button: string }> {
+  kind: 'job' | 'power-cut' | 'acknowledge'
+}
+
+const buildCluster: TourStep[] = [
+  {
+    kind: 'job',
+    en: { text: 'Create a cluster on pve1, the first of three hosts.', button: '/pve cluster create office' },
+    es: { text: 'Crea un clúster en pve1, el primero de tres equipos.', button: '/pve cluster crear oficina' },
+  },
+  {
+    kind: 'job',
+    en: { text: 'Join the second host.', button: '/pve cluster join pve2' },
+    es: { text: 'Une el segundo equipo.', button: '/pve cluster unir pve2' },
+  },
+  {
+    kind: 'job',
+    en: { text: 'Join the third host, so that the cluster can lose one.', button: '/pve cluster join pve3' },
+    es: { text: 'Une el tercer equipo, para que el clúster pueda perder uno.', button: '/pve cluster unir pve3' },
+  },
+  {
+    kind: 'job',
+    en: {
+      text: 'Add the NAS, so that every node can reach the disks of the VMs.',
+      button: '/pve storage add nas type:nfs server:172.16.1.20 export:/volume1/NASAccess content:images,iso',
+    },
+    es: {
+      text: 'Agrega el NAS, para que todos los nodos tengan acceso a los discos de las VM.',
+      button:
+        '/pve almacenamiento agregar nas tipo:nfs servidor:172.16.1.20 exportación:/volume1/NASAccess contenido:imágenes,iso',
+    },
+  },
+]
+
+const createFromIso: TourStep = {
+  kind: 'job',
+  en: {
+    text: 'Create a VM from an ISO image.',
+    button: `/pve vm create web1 node:${testedNode} iso:debian-12.iso start:true`,
+  },
+  es: {
+    text: 'Crea una VM desde una imagen ISO.',
+    button: `/pve vm crear web1 nodo:${testedNode} iso:debian-12.iso iniciar:sí`,
+  },
+}
+
+const makeTemplate: TourStep[] = [
+  {
+    kind: 'job',
+    en: {
+      text: 'A new cluster has no template. Begin one with a VM from a cloud image.',
+      button: '/pve vm create debian-12-template node:pve1 image:debian-12 start:false',
+    },
+    es: {
+      text: 'Un clúster nuevo no tiene plantillas. Prepara una con una VM desde una imagen cloud.',
+      button: '/pve vm crear debian-12-template nodo:pve1 imagen:debian-12 iniciar:no',
+    },
+  },
+  {
+    kind: 'job',
+    en: { text: 'Convert that VM to a template.', button: '/pve vm template debian-12-template' },
+    es: { text: 'Convierte esa VM en una plantilla.', button: '/pve vm plantilla debian-12-template' },
+  },
+]
+
+const createFromTemplate: TourStep = {
+  kind: 'job',
+  en: {
+    text: 'Create a VM from the template. It needs no installation.',
+    button: '/pve vm create web2 node:pve1 template:debian-12-template',
+  },
+  es: {
+    text: 'Crea una VM desde la plantilla. No necesita instalación.',
+    button: '/pve vm crear web2 nodo:pve1 plantilla:debian-12-template',
+  },
+}
+
+const testFailover: TourStep[] = [
+  {
+    kind: 'job',
+    en: {
+      text: `Create a high availability (HA) group that prefers ${testedNode}, and then pve2.`,
+      button: `/pve ha group create web nodes:${testedNode}:2,pve2:1`,
+    },
+    es: {
+      text: `Crea un grupo de alta disponibilidad (HA) que prefiera ${testedNode} y luego pve2.`,
+      button: `/pve ha grupo crear web nodos:${testedNode}:2,pve2:1`,
+    },
+  },
+  {
+    kind: 'job',
+    en: {
+      text: 'Add web1 to the group. HA will restart it on another node if its own fails.',
+      button: '/pve ha add web1 group:web',
+    },
+    es: {
+      text: 'Agrega web1 al grupo. HA la reiniciará en otro nodo si el suyo falla.',
+      button: '/pve ha agregar web1 grupo:web',
+    },
+  },
+  {
+    kind: 'job',
+    en: {
+      text: `Test it with a drill. Quorum shuts ${testedNode} down, measures the downtime of web1 and starts the node again.`,
+      button: `/pve drill run ${testedNode}`,
+    },
+    es: {
+      text: `Pruébalo con un simulacro. Quorum apaga ${testedNode}, mide la caída de web1 y vuelve a encender el nodo.`,
+      button: `/pve simulacro ejecutar ${testedNode}`,
+    },
+  },
+  {
+    kind: 'power-cut',
+    en: {
+      text: 'Now cause a failure that Quorum does not expect. This is a switch of the lab, so it has no command.',
+      button: `Cut the power of ${testedNode}`,
+    },
+    es: {
+      text: 'Ahora provoca una falla que Quorum no espera. Es un interruptor del laboratorio, así que no tiene comando.',
+      button: `Cortar la energía de ${testedNode}`,
+    },
+  },
+  {
+    kind: 'acknowledge',
+    en: {
+      text: 'Quorum opened an incident. Acknowledge it, here or on its card, to stop the alerts.',
+      button: '/pve incident ack',
+    },
+    es: {
+      text: 'Quorum abrió un incidente. Reconócelo, aquí o en su tarjeta, para detener las alertas.',
+      button: '/pve incidente reconocer',
+    },
+  },
+]
+
+/** The other scenarios have guests of their own or are built from a blueprint, so they have no tour. */
+export const stepsByScenario: Partial<Record<string, TourStep[]>> = {
+  cluster: [createFromIso, createFromTemplate, ...testFailover],
+  empty: [...buildCluster, createFromIso, ...makeTemplate, createFromTemplate, ...testFailover],
+}

@@ -1,0 +1,154 @@
+/**
+ * The lab's tour: a box above the input line that shows one step of the main job at a time.
+ *
+ * A step's button sends its command as if it had been typed, and the answer appears in the chat. The tour never confirms
+ * or approves. The person does that on the card, as they would in Slack or Discord.
+ */
+import type { VNode } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { postAs, postMessage, toApiError } from '../api.ts'
+import { ErrorPart } from '../error-part.ts'
+import { html } from '../html.ts'
+import { Icon } from '../icons.ts'
+import { usePage } from '../page-context.ts'
+import { hrefOf } from '../route.ts'
+import type { Settings } from '../settings.ts'
+import type { Thread } from '../timeline.ts'
+import type { ApiError, Lab } from '../wire.ts'
+import { findTourProgress, isTestedNodeOff, type OpenStep } from './tour-progress.ts'
+import { type TourStep, testedNode } from './tour-steps.ts'
+
+/** These are people of the lab. Only an admin may join a node, and nobody may approve their own drill. */
+const requester = 'admin'
+const colleague = 'operator'
+
+/** At the speed of real servers, the drill alone takes several minutes. */
+const tourSpeed = 10
+
+const en = {
+  title: 'Tour',
+  end: 'End the tour',
+  introduction: `This tour shows how to create VMs and an HA group, test failover and answer an alert. It speeds the lab's clock up to ${tourSpeed}×.`,
+  running: 'The card above shows the progress.',
+  confirmation: 'Read the plan on the card above, and press Confirm.',
+  approval: `Another person must approve. To be your colleague, choose ${colleague} under “Speak as” in the menu, or press:`,
+  speakAsColleague: `Speak as ${colleague}`,
+  approveNow: `You are speaking as ${colleague}. Press Approve on the card above.`,
+  unnoticed: `${testedNode} is off. Wait until Quorum notices.`,
+  failed: 'This step did not finish, and its card says why. Try again, or start over with “Reset lab” under Cluster.',
+  followFailover: `The incident's card shows what HA does with web1. When web1 has recovered, start ${testedNode} again.`,
+  powerOn: `Power on ${testedNode}`,
+  finished: 'That was the tour. Ask “what is down?”, type help, or begin the course with learn start.',
+}
+
+const es: typeof en = {
+  title: 'Recorrido',
+  end: 'Terminar el recorrido',
+  introduction: `Este recorrido muestra cómo crear VM y un grupo de HA, probar el failover y atender una alerta. Acelera el reloj del laboratorio a ${tourSpeed}×.`,
+  running: 'La tarjeta de arriba muestra el avance.',
+  confirmation: 'Lee el plan en la tarjeta de arriba y presiona Confirmar.',
+  approval: `Otra persona debe aprobar. Para ser tu colega, elige ${colleague} en «Hablar como», en el menú, o presiona:`,
+  speakAsColleague: `Hablar como ${colleague}`,
+  approveNow: `Estás hablando como ${colleague}. Presiona Aprobar en la tarjeta de arriba.`,
+  unnoticed: `${testedNode} está apagado. Espera a que Quorum lo detecte.`,
+  failed:
+    'Este paso no terminó, y su tarjeta dice por qué. Inténtalo otra vez, o empieza de nuevo con «Restablecer», en Clúster.',
+  followFailover: `La tarjeta del incidente muestra qué hace HA con web1. Cuando web1 se recupere, vuelve a encender ${testedNode}.`,
+  powerOn: `Encender ${testedNode}`,
+  finished: 'Ese fue el recorrido. Pregunta «¿qué está caído?», escribe ayuda o empieza el curso con aprender empezar.',
+}
+
+const stringsByLanguage = { en, es }
+
+interface TourProps {
+  lab: Lab
+  threads: readonly Thread[]
+  settings: Settings
+  change(settings: Partial<Settings>): void
+}
+
+/** What the tour says, and the button below that. */
+interface Prompt {
+  text: string
+  button?: TourButtonProps
+}
+
+export function Tour({ lab, threads, settings, change }: TourProps): VNode | null {
+  const page = usePage()
+  const { language, channel } = page
+  const strings = stringsByLanguage[language]
+  const messages = threads.map(({ card }) => card)
+  const progress = findTourProgress(messages, lab)
+  const isEnded = settings.tourEndedIn === lab.startedAt
+
+  // On a phone, the buttons that the tour names are at the end of a card that is taller than the screen.
+  useEffect(() => {
+    if (isEnded || (progress.state !== 'confirmation' && progress.state !== 'approval')) return
+    document
+      .querySelector('.thread:last-child > .card.state-waiting .marks:last-child')
+      ?.scrollIntoView({ block: 'nearest' })
+  }, [progress.state, settings.user])
+  if (isEnded || progress.state === 'not-offered') return null
+
+  const speaker = { user: requester, language }
+  const switchPower = (power: 'on' | 'off'): Promise<unknown> =>
+    postAs(speaker, `/api/lab/nodes/${testedNode}`, { power })
+
+  async function takeStep(step: TourStep): Promise<void> {
+    // The answer comes in the channel, which an open thread would hide.
+    location.hash = hrefOf(channel)
+    if (lab.clock.speed < tourSpeed) await postAs(speaker, '/api/lab/clock', { speed: tourSpeed })
+    await (step.kind === 'power-cut' ? switchPower('off') : postMessage(speaker, channel, step[language].button))
+    change({ user: requester })
+  }
+
+  function describeStep({ state, step }: OpenStep): Prompt {
+    const button = { label: step[language].button, act: () => takeStep(step) }
+    if (state === 'ready') return { text: step[language].text, button }
+    if (state === 'failed') return { text: strings.failed, button }
+    if (state !== 'approval') return { text: strings[state] }
+
+    if (settings.user === colleague) return { text: strings.approveNow }
+    const act = async (): Promise<void> => change({ user: colleague })
+    return { text: strings.approval, button: { label: strings.speakAsColleague, act } }
+  }
+
+  function describeEnd(): Prompt {
+    if (!isTestedNodeOff(lab)) return { text: strings.finished }
+    return { text: strings.followFailover, button: { label: strings.powerOn, act: () => switchPower('on') } }
+  }
+
+  const { text, button } = progress.state === 'finished' ? describeEnd() : describeStep(progress)
+  const isOffer = progress.state === 'ready' && progress.number === 1
+  return html`<section class="tour" aria-label=${strings.title}>
+    <header>
+      <strong>${strings.title}</strong>
+      <span>${progress.state !== 'finished' && page.strings.step(progress.number, progress.stepCount)}</span>
+      <button type="button" class="icon-button" aria-label=${strings.end} title=${strings.end}
+        onClick=${() => change({ tourEndedIn: lab.startedAt })}><${Icon} name="close" /></button>
+    </header>
+    ${isOffer && html`<p class="introduction">${strings.introduction}</p>`}
+    <p aria-live="polite">${text}</p>
+    ${button && html`<${TourButton} key=${`${button.label} ${messages.length}`} ...${button} />`}
+  </section>`
+}
+
+interface TourButtonProps {
+  label: string
+  act(): Promise<unknown>
+}
+
+/** A second tap must not create a second VM, so the button stays disabled until a new message changes its key, or the request fails. */
+function TourButton({ label, act }: TourButtonProps): VNode {
+  const [isSent, setSent] = useState(false)
+  const [fault, setFault] = useState<ApiError>()
+
+  async function click(): Promise<void> {
+    setSent(true)
+    const error = await act().then(() => undefined, toApiError)
+    setFault(error)
+    if (error) setSent(false)
+  }
+  return html`<div class="actions"><button type="button" class="button primary" disabled=${isSent} onClick=${click}>${label}</button></div>
+    ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}`
+}

@@ -1,0 +1,106 @@
+/** Follows the lab's tour on a phone, by clicks alone. `TOUR_PICTURES=FOLDER` saves a screenshot before each click. */
+import type { Page } from 'playwright-core'
+import { describe, expect, type TestContext, test } from 'vitest'
+import type { LabState } from '../../../src/simulator/lab-state.ts'
+import { hasBrowser, startBrowser } from '../../chat/web/browser.ts'
+import { startLab } from '../../fixtures/lab-tour.ts'
+
+const texts = {
+  en: {
+    decision: /^(Confirm|Approve)$/,
+    approveNow: 'You are speaking as operator',
+    passed: /^Drill passed: .*web1/,
+    powerOn: 'Power on pve3',
+    finished: 'That was the tour',
+  },
+  es: {
+    decision: /^(Confirmar|Aprobar)$/,
+    approveNow: 'Estás hablando como operator',
+    passed: /^Simulacro superado: .*web1/,
+    powerOn: 'Encender pve3',
+    finished: 'Ese fue el recorrido',
+  },
+}
+type Language = keyof typeof texts
+
+async function openLab(scenario: string, locale: Language, { onTestFinished }: TestContext) {
+  const [chat, browser] = await Promise.all([
+    startLab(`--scenario ${scenario} --speed 1`, onTestFinished),
+    startBrowser(),
+  ])
+  onTestFinished(() => browser.close())
+
+  const page = await browser.newPage({ locale, viewport: { width: 390, height: 700 }, reducedMotion: 'reduce' })
+  page.setDefaultTimeout(180_000)
+  await page.goto(chat.url)
+  const readLab = async () => (await (await fetch(`${chat.url}/api/lab`)).json()) as LabState
+  return { chat, page, readLab }
+}
+
+const tourButton = (page: Page) => page.locator('.tour .actions button:enabled')
+
+function isOnScreen(element: Element): boolean {
+  const { x, y, width, height } = element.getBoundingClientRect()
+  return document.elementFromPoint(x + width / 2, y + height / 2) === element
+}
+
+/** Presses what the tour asks for until it shows the button `lastLabel`, and returns what was pressed. */
+async function followTour(page: Page, language: Language, lastLabel: string): Promise<string[]> {
+  const { decision, approveNow } = texts[language]
+  const asksToDecide = page.locator('.tour', { hasText: new RegExp(`Confirm|${approveNow}`) })
+  const cardButton = page.locator('.chat', { has: asksToDecide }).locator('.card button:enabled', { hasText: decision })
+  const button = tourButton(page).or(cardButton)
+
+  const labels: string[] = []
+  for (let label = await button.innerText(); label !== lastLabel; label = await button.innerText()) {
+    if (!decision.test(label)) expect(labels, 'a step that failed is offered again').not.toContain(label)
+    labels.push(label)
+    await expect.poll(() => button.evaluate(isOnScreen), { message: `${label} needs no scrolling` }).toBe(true)
+    if (process.env.TOUR_PICTURES)
+      await page.screenshot({ path: `${process.env.TOUR_PICTURES}/${language}-${labels.length}.png` })
+    await button.click()
+    await button.filter({ hasText: label }).waitFor({ state: 'detached' })
+  }
+  return labels
+}
+
+describe.skipIf(!hasBrowser)('the tour', () => {
+  test.for([
+    ['cluster', 'en', /^\/pve vm create/],
+    ['empty', 'es', /^\/pve cluster crear/],
+  ] as const)('leads through the main job: %s, %s', async ([scenario, language, firstStep], context) => {
+    const { chat, page, readLab } = await openLab(scenario, language, context)
+    const { passed, powerOn, finished } = texts[language]
+
+    const labels = await followTour(page, language, powerOn)
+
+    expect(labels[0]).toMatch(firstStep)
+    await chat.card(({ state, title }) => state === 'ok' && passed.test(title), 'the passed drill')
+    await chat.card(({ incidentState }) => incidentState === 'acknowledged', 'the acknowledged incident')
+    expect((await chat.messages()).filter(({ message }) => message.state === 'refused')).toEqual([])
+    const { guests, storages } = await readLab()
+    expect(guests.filter(({ template }) => !template).map(({ name }) => name)).toEqual(['web1', 'web2'])
+    expect(storages.find(({ type }) => type === 'nfs')?.shared).toBe(true)
+
+    await tourButton(page).click()
+    await page.getByText(finished).waitFor()
+  })
+
+  test('survives a cancelled step and a reload, ends when asked, and begins again after a reset', async (context) => {
+    const { chat, page } = await openLab('empty', 'en', context)
+    await tourButton(page).dblclick()
+    await page.getByRole('button', { name: 'Cancel' }).click()
+    await page.getByText('This step did not finish').waitFor()
+    expect(await page.locator('.said').count()).toBe(1)
+
+    await followTour(page, 'en', '/pve cluster join pve2')
+    await page.reload()
+    await page.getByText('Join the second host').waitFor()
+
+    await page.getByRole('button', { name: 'End the tour' }).click()
+    await page.locator('.tour').waitFor({ state: 'detached' })
+
+    await chat.post('/api/lab/reset', { scenario: 'empty' })
+    expect(await tourButton(page).innerText()).toBe('/pve cluster create office')
+  })
+})
