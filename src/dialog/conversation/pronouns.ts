@@ -39,6 +39,8 @@ const indefinitePattern = new RegExp(`\\b(?:an?|un[ao]?) (?:new )?(?:${guestNoun
 /** These go on with the subject without a pronoun: "and the disk?", "any snapshots?", "cuánta ram tiene". */
 const continuationPattern =
   /^\W*(?:and|y|what about|how about)\b|\b(?:tiene|esta|corre|sigue|usa|anda|le|snapshots|backups|respaldos|ip|happened|paso)\b/
+/** "¿Está caída?" goes on with the subject, but in "¿qué está caído?" the subject is what the person asks for. */
+const asksForSubjectPattern = /(?<!por )\b(?:que|algo|cual)(?: mas)? (?:esta|sigue|anda) (?!haciendo|usando|tan)/
 
 /** A bulk change by a pronoun must stay small enough to be read on its card. */
 export const maxNamesAtOnce = 10
@@ -124,7 +126,9 @@ function mayHaveSubject({ text, words }: Sentence, gap: Gap, alone: Reading | un
   if (gap.isPointedAt) return true
 
   if (alone) {
-    const isAboutAll = words.some(({ term }) => ['cluster', 'all', 'node'].includes(term))
+    const isAboutAll =
+      asksForSubjectPattern.test(normalizeWord(text)) ||
+      words.some(({ term }) => ['cluster', 'all', 'node'].includes(term))
     return !alone.isChange && !isAboutAll && continuationPattern.test(normalizeWord(text))
   }
 

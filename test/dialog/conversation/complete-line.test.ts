@@ -25,18 +25,30 @@ const previous = fc.constantFrom(
   'reboot web and web9',
 )
 
+const subject = {
+  guests: ['web'],
+  nodes: [],
+  hosts: ['pve1'],
+  list: ['web', 'db'],
+  isGone: false,
+  hasOtherObject: false,
+  isReplaced: async () => false,
+}
+
+test.each([
+  ['¿qué está caído?', 'typed'],
+  ['¿algo está caído?', 'typed'],
+  ['¿qué sigue caído?', 'typed'],
+  ['¿está caída?', 'subject'],
+  ['¿por qué está caída?', 'subject'],
+])('after a line about a guest, the source of "%s" is: %s', (text, source) => {
+  const context = { subject, previous: undefined, offered: [] }
+  expect(completeLine(text, context, createReader(inventory, catalogue, [])).source).toBe(source)
+})
+
 test('any line after any other is completed or asked about, and names no guest that was never mentioned', () => {
   fc.assert(
     fc.property(line, previous, fc.boolean(), (parts, sentence, isOpen) => {
-      const subject = {
-        guests: ['web'],
-        nodes: [],
-        hosts: ['pve1'],
-        list: ['web', 'db'],
-        isGone: false,
-        hasOtherObject: false,
-        isReplaced: async () => false,
-      }
       const context = { subject, previous: { sentence, isOpen, choices: undefined }, offered: [] }
       const completed = completeLine(parts.join(' '), context, createReader(inventory, catalogue, []))
 
