@@ -12,7 +12,7 @@ import { tokenize } from '../src/syntax/parse.ts'
 
 const atTopicPattern = /^(?:at|later|hora|a-las|m[aá]s tarde):?$/
 
-/** Shows the everyday commands, or explains one command or group. Each card fits a phone, and `all` shows the rest of it. */
+/** Shows the main commands, or explains one command or group. Each card fits a phone, and `all` shows the rest of it. */
 export default defineCommand({
   aliases: { es: ['ayuda'] },
   role: 'anyone',
@@ -29,6 +29,7 @@ export default defineCommand({
         text: 'Details: `/pve help vm create`. Add `--explain` to a command to see its plan without running it.',
         plainWords: 'Write in plain words, such as “what is down?” or “start web1”, or type a command.',
         plainWordsInDiscord: 'In `/pve`, write in plain words, such as “what is down?”, or choose a command.',
+        createVm: 'Create a VM from an ISO or a template',
         topics: 'More: help and a topic',
         clusterCommands: 'Everything about the cluster',
         allCommands: 'All commands',
@@ -82,6 +83,7 @@ export default defineCommand({
         text: 'Detalles: `/pve help vm create`. Agrega `--explain` a un comando para ver su plan sin ejecutarlo.',
         plainWords: 'Escribe con tus palabras, como «¿qué está caído?» o «inicia web1», o usa un comando.',
         plainWordsInDiscord: 'En `/pve`, escribe con tus palabras, como «¿qué está caído?», o elige un comando.',
+        createVm: 'Crear una VM desde una ISO o una plantilla',
         topics: 'Más: ayuda y un tema',
         clusterCommands: 'Todo lo del clúster',
         allCommands: 'Todos los comandos',

@@ -46,7 +46,10 @@ export function firstPage(context: HelpContext): Answer & { text: string } {
   const rows = firstCommands
     .flatMap((path) => allowed.filter((entry) => entry.path === path))
     .slice(0, firstPageRows)
-    .map(({ path, command }) => [spellForReader(path, context), command.text[language].summary])
+    .map(({ path, command }) => [
+      spellForReader(path, context),
+      path === 'vm create' ? translate('createVm') : command.text[language].summary,
+    ])
 
   const fields = poolFields(context)
   const hasRole = role !== undefined || fields.length > 0
