@@ -2,7 +2,7 @@
  * Types every chat line of the README and of each guide, in order, into a lab that nothing has prepared.
  * `LAB_CARDS=1` prints the cards, for somebody who writes a page.
  */
-import { readdirSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { expect, type TestContext, test } from 'vitest'
 import type { Message } from '../../src/core/message.ts'
 import { readTours, startLab, typeLine } from '../fixtures/lab-tour.ts'
@@ -46,6 +46,10 @@ test.for([
   expect(cards[2]?.title).toMatch(passed)
   expect(cards.filter(({ state }) => state === 'waiting')).toEqual([])
   expect(hasSentence(page)).toBe(true)
+
+  const blocks = [...readFileSync(page, 'utf8').matchAll(/^```(\w*)\n([\s\S]*?)\n```$/gm)]
+  const printedLines = blocks.flatMap(([, kind, body]) => (kind === 'sh' || kind === 'text' ? [] : body!.split('\n')))
+  expect(listLines(page), 'no line was left out').toEqual(printedLines)
 })
 
 // A twin gives the same orders, so it needs a lab of its own only for its sentences.

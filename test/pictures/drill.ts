@@ -1,5 +1,5 @@
 /**
- * Records a drill for the README, and takes the picture of its report.
+ * Records the README's first three lines in a new lab, and takes the picture of their drill's report.
  *
  * The recording is a series of screenshots of the real page. Each is taken when something has happened and is held for
  * as long as it takes to read, so the minutes of the drill become seconds.
@@ -11,15 +11,11 @@ import { cardWindow, type Studio, send, setSpeed, waitForCard } from './studio.t
 
 const texts = {
   en: {
-    request: 'turn off pve1 to see if ha works',
-    offer: /^Run a drill on pve1/,
     drill: /drill/i,
     passed: /^Drill passed.*web1 .*in \d/,
     report: 'drill report',
   },
   es: {
-    request: 'apaga pve1 para probar la alta disponibilidad',
-    offer: /^¿Ejecutar un simulacro en pve1/,
     drill: /simulacro/i,
     passed: /^Simulacro superado.*web1 .*en \d/,
     report: 'simulacro informe',
@@ -32,11 +28,11 @@ const recordingWindow = { width: 860, height: 620 }
 /** A faster clock leaves the drill too few readings to measure the downtime well. */
 const drillSpeed = 5
 
-const lettersPerFrame = 3
+const lettersPerFrame = 5
 
 export async function recordDrill(studio: Studio): Promise<void> {
   const strings = texts[studio.language]
-  const chat = await studio.startLab()
+  const chat = await studio.startUntouchedLab()
   await setSpeed(chat, drillSpeed)
   const page = await studio.open(chat.url, recordingWindow, 2)
 
@@ -53,19 +49,33 @@ export async function recordDrill(studio: Studio): Promise<void> {
     await hold(holdMs)
   }
 
-  await waitForCard(page, 'ok', /web1.*HA/)
-  await holdOnce('[data-node=pve1] .guest-running', 1200)
-  for (let length = lettersPerFrame; length < strings.request.length; length += lettersPerFrame) {
-    await page.locator('.entry').fill(strings.request.slice(0, length))
-    await hold(120)
+  const type = async (line: string) => {
+    for (let length = lettersPerFrame; length < line.length; length += lettersPerFrame) {
+      await page.locator('.entry').fill(line.slice(0, length))
+      // The list of completions would cover the cards.
+      await page.locator('.entry').blur()
+      await hold(120)
+    }
+    await page.locator('.entry').fill(line)
+    await page.locator('.entry').blur()
+    await hold(1000)
+    await page.locator('.entry').press('Enter')
   }
-  await page.locator('.entry').fill(strings.request)
-  await hold(1000)
-  await page.locator('.entry').press('Enter')
 
-  const offer = await waitForCard(page, 'offer', strings.offer)
+  const { createVm, addToHa, runDrill } = studio.readFirstLines()
+  await page.locator('.tour .icon-button').click()
+  await type(createVm)
+  await waitForCard(page, 'ok', /web1.*pve1/)
+  await holdOnce('[data-node=pve1] .guest-running', 2000)
+
+  await type(addToHa)
+  await waitForCard(page, 'ok', /web1.*HA/)
+  await hold(1500)
+
+  await type(runDrill)
+  const question = await waitForCard(page, 'waiting', strings.drill)
   await hold(3500)
-  await offer.locator('.button.danger').focus()
+  await question.locator('.actions .button').first().focus()
   await hold(600)
   await page.keyboard.press('Enter')
 

@@ -3,7 +3,7 @@
 import { writeFile } from 'node:fs/promises'
 import type { Browser, Locator, Page, ViewportSize } from 'playwright-core'
 import type { Language } from '../../src/core/language.ts'
-import { startLab, typeLine } from '../fixtures/lab-tour.ts'
+import { readTours, startLab, typeLine } from '../fixtures/lab-tour.ts'
 import type { Chat } from '../fixtures/web-chat.ts'
 import { encodePng } from './encode.ts'
 
@@ -15,15 +15,7 @@ const timeoutMs = 120_000
 /** A card is shown 480 px wide. This window is a little wider, and so tall that no card scrolls. */
 export const cardWindow = { width: 560, height: 1600 }
 
-/** The first lines of the README's tour. */
-const web1UnderHa = {
-  en: ['vm create name:web1 node:pve1 iso:debian-12.iso cores:2 memory:4G disk:32G', 'vm start web1', 'ha add web1'],
-  es: [
-    'vm crear nombre:web1 nodo:pve1 iso:debian-12.iso núcleos:2 memoria:4G disco:32G',
-    'vm iniciar web1',
-    'ha agregar web1',
-  ],
-}
+const readmes = { en: 'README.md', es: 'docs/es/README.md' }
 
 export class Studio {
   readonly language: Language
@@ -43,10 +35,21 @@ export class Studio {
     for (const cleanUp of this.#cleanUps) await cleanUp()
   }
 
+  /** Reads the first three lines of the README. */
+  readFirstLines(): { createVm: string; addToHa: string; runDrill: string } {
+    const [createVm, addToHa, runDrill] = readTours(readmes[this.language]).get('')!
+    return { createVm: createVm!, addToHa: addToHa!, runDrill: runDrill! }
+  }
+
+  startUntouchedLab(): Promise<Chat> {
+    return startLab('', (cleanUp) => this.onClose(cleanUp as CleanUp))
+  }
+
   /** Starts a lab in which web1 runs on pve1 under HA. Each further line must succeed too. */
   async startLab(furtherLines: string[] = []): Promise<Chat> {
-    const chat = await startLab('', (cleanUp) => this.onClose(cleanUp as CleanUp))
-    for (const line of [...web1UnderHa[this.language], ...furtherLines]) {
+    const chat = await this.startUntouchedLab()
+    const { createVm, addToHa } = this.readFirstLines()
+    for (const line of [createVm, addToHa, ...furtherLines]) {
       const card = await typeLine(chat, line)
       if (card.state !== 'ok') throw new Error(`${line}: ${JSON.stringify(card)}`)
     }
