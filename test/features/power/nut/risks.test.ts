@@ -118,5 +118,5 @@ test("the guide's times fit 70 HA guests on one node, and give no warning", asyn
 })
 
 test('the Spanish guide has the same configuration', () => {
-  expect(listGuideBlocks('docs/es/nut.md')).toEqual(listGuideBlocks('docs/guide/nut.md'))
+  expect(listGuideBlocks('docs/es/power.md')).toEqual(listGuideBlocks('docs/guide/power.md'))
 })
