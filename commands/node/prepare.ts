@@ -80,7 +80,7 @@ const text = defineTexts({
       },
       'not-installable': {
         says: 'quorum.yaml has no installation settings for "{given}". Hosts that have them: {names}',
-        hint: 'In quorum.yaml, under `hosts:`, add install: and mac: (docs/guide/cluster.md)',
+        hint: 'In quorum.yaml, under `hosts:`, add install: and mac: (`docs/guide/cluster.md`)',
       },
       'install-missing': { says: 'Settings are missing for {host}: {missing}.', hint: '{line}' },
       'install-setting': { says: '"{given}" is not valid for {arg}. Example: {example}.', hint: '{line}' },
@@ -127,7 +127,7 @@ const text = defineTexts({
       },
       'not-installable': {
         says: 'quorum.yaml no tiene ajustes de instalación para «{given}». Los equipos que los tienen: {names}',
-        hint: 'En quorum.yaml, bajo `hosts:`, agrega install: y mac: (docs/es/cluster.md)',
+        hint: 'En quorum.yaml, bajo `hosts:`, agrega install: y mac: (`docs/es/cluster.md`)',
       },
       'install-missing': { says: 'Faltan ajustes para {host}: {missing}.', hint: '{line}' },
       'install-setting': { says: '«{given}» no es válido para {arg}. Ejemplo: {example}.', hint: '{line}' },

@@ -58,7 +58,7 @@ test.each([
   ['node update', 'es', 'pide confirmación y, por defecto, la aprobación de otra persona'],
   ['node update', 'en', 'admin'],
   ['ct create', 'en', 'operator (admin for some plans)'],
-  ['storage add', 'en', 'makes changes: asks for confirmation; some plans need approval'],
+  ['storage add', 'en', 'asks for confirmation; some plans need approval'],
   ['learn reset', 'en', 'affects only your course and its simulated cluster'],
   ['language', 'en', 'changes only your own settings'],
   ['class grades', 'es', 'docente'],

@@ -109,7 +109,12 @@ const rooms: Record<string, string[]> = {
     'src/features/incidents/oncall/pages/find-recipient',
     'src/features/incidents/oncall/pages/page-clicks',
   ],
-  'commands/help': ['src/dialog/help/context', 'src/dialog/help/lists', 'src/dialog/help/about-command'],
+  'commands/help': [
+    'src/dialog/help/context',
+    'src/dialog/help/lists',
+    'src/dialog/help/about-command',
+    'src/dialog/help/requirements',
+  ],
   'workers/cluster/cluster-join-address': [
     'workers/cluster/cluster-join',
     'src/cluster/nodes/membership/join-facts',
@@ -153,11 +158,7 @@ describe.each(pieces.filter(({ name }) => !name.endsWith('/group')))('$name', ({
       expect(code).toMatch(new RegExp(`Error(?:\\.unchecked)?\\(\\s*'${refusal}'`))
     // Said by what follows: translate(`how-${restore}`).
     const begun = [...code.matchAll(/translate\(`([\w-]+)\$\{/g)].map(([, start]) => start!)
-    // `help` says a risk by its name.
-    const words = Object.keys(own.strings ?? {}).filter(
-      (word) =>
-        !['reads', 'changes', 'endangers', 'destroys'].includes(word) && !begun.some((start) => word.startsWith(start)),
-    )
+    const words = Object.keys(own.strings ?? {}).filter((word) => !begun.some((start) => word.startsWith(start)))
     for (const word of words) {
       const uses = [...code.matchAll(new RegExp(`\\b${word}\\b`, 'g'))].length
       expect(uses, `${word} is defined and never said`).toBeGreaterThan(2)
