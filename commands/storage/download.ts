@@ -148,7 +148,7 @@ export default defineCommand({
   examples: [
     {
       input:
-        'storage download https://cdimage.debian.org/debian-13.iso checksum:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef',
+        'storage download https://example.com/debian-13.iso checksum:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef',
       plans: 'storage-download',
     },
     { input: 'storage download debian-13-standard_13.6-1_amd64.tar.zst', plans: 'storage-download' },
