@@ -1,4 +1,5 @@
 import { expect } from 'vitest'
+import { parseSchedule } from '../../src/core/values/cron.ts'
 import { readLine } from '../../src/orders/read-order.ts'
 import { convertArguments, readArguments } from '../../src/syntax/parse.ts'
 import { catalogue } from '../commands/fixtures/harness.ts'
@@ -8,5 +9,8 @@ export function readOrder(line: string) {
   const { entry, rest } = readLine(line, catalogue)
   const { given, faults } = readArguments(rest, entry.command)
   expect(faults, line).toEqual([])
-  return { command: entry.file, args: convertArguments(given, entry.command) }
+  const args: Record<string, unknown> = { ...convertArguments(given, entry.command) }
+  // A schedule is free text, so "cada domingo" and "every sunday" are compared by their meaning.
+  if (typeof args.when === 'string') args.when = parseSchedule(args.when) ?? args.when
+  return { command: entry.file, args }
 }

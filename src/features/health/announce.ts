@@ -5,6 +5,8 @@
  * keys that contain this counter, and the counter is raised last. After a crash in between, the next round uses the
  * same keys and updates those messages instead of posting new ones. A snoozed finding is posted again when its snooze
  * ends.
+ *
+ * A permanent snooze is stored by VMID. A guest that gets the VMID before the old finding is forgotten inherits it.
  */
 import { CardStage } from '../../core/cards/outbox.ts'
 import { interpolate, type Locale } from '../../core/language.ts'

@@ -4,6 +4,8 @@
  *
  * Proxmox's own list `not-backed-up` counts disabled jobs as cover, so the jobs are read instead. An auditor may read
  * them, although it sees no backups.
+ *
+ * A directory storage that is not marked as shared counts as local, even if a network share is mounted there by hand.
  */
 import type { TokenRights } from '../../cluster/access/rights.ts'
 import type { Backup } from '../../cluster/backups/backups.ts'

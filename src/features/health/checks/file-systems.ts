@@ -4,6 +4,8 @@
  * For a VM, the figures come from the QEMU guest agent, a service inside it that lists every mount. Read-only, virtual
  * and network file systems are left out. Names from the agent are chosen by whoever controls the guest, so they are
  * sanitised before they reach the chat. ../file-systems/ decides which guests are read in a round.
+ *
+ * Inodes are not checked. The agent does not say whether ext4 or XFS is mounted read-only, so a full one is reported.
  */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { quote } from '../../../core/observed.ts'

@@ -1,6 +1,8 @@
 /**
  * Health check: finds nodes on which a newer kernel is installed than the one that runs. It takes effect only with a
  * reboot.
+ *
+ * The API does not show a pinned kernel, so an older one that is pinned looks like a pending reboot.
  */
 import { findPendingKernel } from '../../updates/pending-reboot.ts'
 import { type Check, defineFindingKind, findingWithFix } from '../check.ts'

@@ -1,6 +1,8 @@
 /**
  * Health check: finds a cluster with too few votes to keep quorum when a node fails, by the rule of `node check`. It
  * judges how the cluster is set up, not which nodes are online now. A single node needs no votes.
+ *
+ * The API does not show corosync's option `two_node`, so a cluster that uses it is reported too.
  */
 import { parseQdevice } from '../../../cluster/hosts/quorum.ts'
 import { checkVotes } from '../../../cluster/nodes/node-check.ts'
