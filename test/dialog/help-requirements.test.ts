@@ -4,9 +4,9 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { reference } from '../../src/dialog/help/reference.ts'
 import { findEffect, findRequester } from '../../src/dialog/help/requirements.ts'
 import type { Entry } from '../../src/syntax/catalogue.ts'
-import { prepareExamples } from './fixtures/example-cluster.ts'
-import { CommandHarness, catalogue, strings } from './fixtures/harness.ts'
-import { freezeCluster } from './fixtures/read-each-once.ts'
+import { prepareExamples } from '../commands/fixtures/example-cluster.ts'
+import { CommandHarness, catalogue, strings } from '../commands/fixtures/harness.ts'
+import { freezeCluster } from '../commands/fixtures/read-each-once.ts'
 
 const harness = await CommandHarness.open({ grant: 'setup-with-screens' })
 await prepareExamples(harness.sim.cluster, harness.proxmox)
