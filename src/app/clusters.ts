@@ -18,7 +18,8 @@ import { withSharedResources } from '../proxmox/cache.ts'
 import { createProxmox, createProxmoxWriter, type ProxmoxOptions } from '../proxmox/client.ts'
 import { createClusters } from '../proxmox/clusters.ts'
 import type { CallOptions } from '../proxmox/http/call-options.ts'
-import { KnownNodes, KnownNodesFile } from '../proxmox/http/known-nodes.ts'
+import { endpointOrigin } from '../proxmox/http/endpoints.ts'
+import { type KnownNode, KnownNodes, KnownNodesFile } from '../proxmox/http/known-nodes.ts'
 import type { TlsTrust } from '../proxmox/http/tls.ts'
 import type { Clusters, Proxmox } from '../proxmox/port.ts'
 import { withQuorumCheck } from '../proxmox/quorum-check.ts'
@@ -108,6 +109,22 @@ export const openWriters = (settings: Settings) => openClients(settings, 'act', 
 
 /** A simulated node names an address such as 172.16.1.104, which a real machine may have. No client connects without a fingerprint. */
 class LabNodes extends KnownNodes {
+  readonly #hosts: Config['hosts']
+
+  constructor(file: KnownNodesFile, hosts: Config['hosts']) {
+    super(file)
+    this.#hosts = hosts
+  }
+
+  /** A host that has joined still answers at its configured endpoint, so the lab can lose its first node. */
+  override learn(members: readonly KnownNode[]): void {
+    const reachableMembers = members.map((member) => {
+      const host = this.#hosts.find(({ name }) => name === member.name)
+      return host ? { ...member, origin: endpointOrigin(host.endpoint) } : member
+    })
+    super.learn(reachableMembers)
+  }
+
   override fingerprintAt(origin: string): string | undefined {
     return isLoopback(hostOf(new URL(origin))) ? super.fingerprintAt(origin) : undefined
   }
@@ -117,16 +134,16 @@ class LabNodes extends KnownNodes {
  * Addresses of each cluster's nodes, kept in `dataDir` so that a restart does not depend on the configured endpoints.
  */
 export function openNodes(
-  { clusters }: Config,
+  { clusters, hosts }: Config,
   dataDir: string,
   { isSimulated = false } = {},
 ): ReadonlyMap<string, KnownNodes> {
-  const Nodes = isSimulated ? LabNodes : KnownNodes
   return new Map(
     clusters.map((cluster) => {
       const settings = JSON.stringify([cluster.endpoints, readTlsTrust(cluster)])
       const trust = createHash('sha256').update(settings).digest('base64url')
-      return [cluster.name, new Nodes(new KnownNodesFile(join(dataDir, 'nodes', `${cluster.name}.json`), trust))]
+      const file = new KnownNodesFile(join(dataDir, 'nodes', `${cluster.name}.json`), trust)
+      return [cluster.name, isSimulated ? new LabNodes(file, hosts) : new KnownNodes(file)]
     }),
   )
 }
