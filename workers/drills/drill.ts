@@ -1,6 +1,6 @@
 /**
  * Runs an approved drill: breaks a node on purpose, measures how HA recovers its guests, and puts everything back.
- * docs/guide/drills.md explains the phases.
+ * Its phases prepare the drill, inject the fault, measure, restore the node, verify and report.
  *
  * A node must not stay broken because a job was interrupted. So this worker declares `restores`: a cancel does not
  * abort it, but asks it to restore the node early. Ceph's flag `noout`, which keeps Ceph from rebuilding the node's
