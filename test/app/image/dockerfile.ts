@@ -1,6 +1,6 @@
 /** Runs the lines of the Dockerfile without a container, in folders that stand for the file systems of its stages. */
 import { execFile } from 'node:child_process'
-import { cp, mkdir, readdir, readFile } from 'node:fs/promises'
+import { cp, mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 
@@ -32,20 +32,10 @@ async function readStages(checkout: string): Promise<Instruction[][]> {
   return stages
 }
 
-/** .dockerignore excludes everything, and then names what the build gets: files, folders, and patterns like that of the manual. */
+/** .dockerignore excludes everything, and then names the files and folders that the build gets. */
 async function listContext(checkout: string): Promise<string[]> {
   const rules = await readFile(join(checkout, '.dockerignore'), 'utf8')
-  const paths: string[] = []
-  for (const [, pattern = ''] of rules.matchAll(/^!(.+)$/gm)) {
-    const [folder = '', ending] = pattern.split('/**/*')
-    if (ending === undefined) {
-      paths.push(pattern)
-      continue
-    }
-    const names = await readdir(join(checkout, folder), { recursive: true })
-    paths.push(...names.filter((name) => name.endsWith(ending)).map((name) => join(folder, name)))
-  }
-  return paths
+  return [...rules.matchAll(/^!(.+)$/gm)].map(([, path]) => path!)
 }
 
 const moveBelow = (root: string, text: string): string => text.replaceAll(/(?<=^|[\s="])\/(?=\w)/g, `${root}/`)
