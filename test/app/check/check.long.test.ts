@@ -139,7 +139,7 @@ test('the node whose failure costs most comes first, with the guests that stay d
   const { impact } = await readJson(sim)
   expect(impact.map(({ node, state }) => `${node} ${state}`)).toEqual(['pve2 failed', 'pve1 ok', 'pve3 ok'])
   expect(impact[0]).toMatchObject({
-    text: expect.stringContaining('Would be down: app101'),
+    text: expect.stringContaining('Without service: app101'),
     guests: [{ sid: 'vm:101', outcome: 'down' }],
   })
 })

@@ -14,30 +14,30 @@ import { listVerdicts, type NodeFacts, rateSurvival } from './impact-card.ts'
 import { listNames, type RenderContext } from './outlook.ts'
 
 const en = {
-  survives: 'The cluster would survive the loss of any one node: no guest would stay down',
+  survives: 'The cluster survives the loss of any one node: no guest stays down',
   worst: '{loss} (the worst case): {verdicts}',
   offline: 'Already offline: {nodes}',
-  down: 'Would be down: {guests}',
+  down: 'Without service: {guests}',
   tight: 'memory may not suffice',
   stale: 'a replica is outdated',
-  ownPart: 'Quorum itself would stop',
+  ownPart: 'Quorum itself stops',
   onlyNode: 'there is no other node',
-  nobody: 'no guest would be affected',
+  nobody: 'no guest is affected',
   details: 'Details: {node}',
 } as const
 
 const texts = defineTexts({
   en,
   es: {
-    survives: 'El clúster sobreviviría a la pérdida de cualquier nodo: ningún guest quedaría caído',
+    survives: 'El clúster sobrevive a la pérdida de cualquier nodo: ningún guest queda caído',
     worst: '{loss} (el peor caso): {verdicts}',
     offline: 'Ya fuera de línea: {nodes}',
-    down: 'Se perdería el servicio de: {guests}',
+    down: 'Sin servicio: {guests}',
     tight: 'puede faltar memoria',
     stale: 'una réplica está desactualizada',
-    ownPart: 'Quorum mismo se detendría',
+    ownPart: 'Quorum mismo se detiene',
     onlyNode: 'no hay otro nodo',
-    nobody: 'ningún guest se vería afectado',
+    nobody: 'ningún guest se ve afectado',
     details: 'Detalles: {node}',
   },
 })
