@@ -17,6 +17,7 @@ const lab: Lab = {
 }
 const post = (author: string, message: Partial<Message>) => ({
   id: author === 'quorum' ? 'c-1' : 'm-1',
+  channel: 'general',
   seq: 1,
   revision: 1,
   at: new Date(1000).toISOString(),

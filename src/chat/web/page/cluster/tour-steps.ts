@@ -1,8 +1,8 @@
 /**
  * The steps of the lab's tour through the main job, with their texts and commands in both languages.
  *
- * The tour breaks pve3, because a lab that began without a cluster reaches Proxmox only through pve1. The VM that HA does
- * not manage stays off that node, since a drill would ask to accept its downtime.
+ * The tour breaks pve3, because the clone of the template stays on pve1. HA does not manage that VM, so a drill on its
+ * node would be refused until somebody accepts its downtime.
  */
 import type { Language } from '../../../../core/language.ts'
 
