@@ -8,11 +8,11 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { manualPages } from './manual-pages.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import { Chat } from '../fixtures/web-chat.ts'
 import { Buildah } from './image/buildah.ts'
 import { buildWithoutContainer, type ContainerSetup, type Launcher } from './image/dockerfile.ts'
+import { manualPages } from './manual-pages.ts'
 
 const checkout = join(import.meta.dirname, '../..')
 const buildTimeoutMs = 600_000

@@ -8,9 +8,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { CheckResult } from '../../src/app/check/result.ts'
 import { plantCommonFaults } from '../features/health/common-faults.ts'
 import { followGuide } from '../fixtures/guides.ts'
-import { manualPages } from './manual-pages.ts'
 import { until } from '../until.ts'
 import { asRoot, runQuorumCheck, startWatchedSim, trusting } from './check/run-quorum-check.ts'
+import { manualPages } from './manual-pages.ts'
 
 const checkout = join(import.meta.dirname, '../..')
 const prefix = mkdtempSync(join(tmpdir(), 'quorum-installed-'))
