@@ -75,7 +75,8 @@ async function startSampleClass(studio: Studio): ReturnType<typeof startClass> {
   const lessons = readBuiltInLessons()
   const files = new StudentFiles(join(testRedis.folder, 'students'), () => {})
   await files.readRecords()
-  await files.saveRecord(finishedStudent('Bruno', lessons))
+  const gradedLessons = lessons.filter(({ drawChallenge }) => drawChallenge)
+  await files.saveRecord(finishedStudent('Bruno', gradedLessons))
   for (const [name, count] of Object.entries(gradedLessonCounts)) {
     const results = lessons.slice(0, count).map(({ id }, index) => [id, gradedResult((index + count) % 3, 12 + index)])
     await files.saveRecord(studentWith(name, { lessonId: lessons[count]!.id, results: Object.fromEntries(results) }))
