@@ -35,7 +35,7 @@ export interface Check {
 
 /** What else goes on in the cluster, and where Quorum runs. */
 export interface ClusterActivity {
-  /** Proxmox tasks that a fault would break: backups, replications, migrations. */
+  /** Proxmox tasks that a fault would break, such as backups and migrations. A running replication is not seen. */
   tasks: readonly string[]
   /** The ids of Quorum's running jobs. */
   jobs: readonly string[]
