@@ -6,11 +6,9 @@
  */
 import type { z } from 'zod'
 import { UserError } from '../../core/errors.ts'
-import { bestEffort } from '../../core/observed.ts'
 import type { Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
-import type { CallOptions } from '../../proxmox/http/call-options.ts'
-import type { GuestConfig, GuestRef, Proxmox } from '../../proxmox/port.ts'
+import type { GuestConfig, Proxmox } from '../../proxmox/port.ts'
 import { isOn, parseOptions, printOptions } from './config/grammar.ts'
 import { parseConfig } from './config/parse.ts'
 import type { ConfigChange } from './config-change.ts'
@@ -115,13 +113,6 @@ export function describeNic(value: string | undefined, { guests }: Strings): str
   const parts = [bridge, tag && `VLAN ${tag}`, ip, gw && `gateway ${gw}`, isOn(link_down) && guests.disconnected]
   return parts.filter(Boolean).join(', ') || '-'
 }
-
-/** The IP addresses that a running guest reports. Undefined if it cannot be asked, such as a VM without a guest agent. */
-export const readAddresses = (
-  proxmox: Proxmox,
-  guest: GuestRef,
-  options?: CallOptions,
-): Promise<string[] | undefined> => bestEffort(proxmox.guestAddresses(guest, options), 'the addresses are then unknown')
 
 /** Before Proxmox VE 9 the guest agent needs `VM.Monitor`, which allows much more. Without it the addresses are unknown. */
 export const guestAgentPermission = { path: '/vms/{vmid}', privileges: ['VM.GuestAgent.Audit'], since: 9 } as const

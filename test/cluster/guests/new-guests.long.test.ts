@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { waitForAddress } from '../../../src/cluster/guests/create/first-start.ts'
 import { fail } from '../../../src/simulator/base/fault.ts'
 import { addVm } from '../../commands/fixtures/example-cluster.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { fieldOf, guestsOf, sshKey, tasksOf } from './installation.ts'
 import { type RunningQuorum, startQuorum } from './running-quorum.ts'
 
@@ -34,6 +36,20 @@ test.for([
     expect((await channel.type('vm snapshot win first')).error?.hint).toContain('disk:tpmstate0 storage:local-lvm')
   },
 )
+
+test.for([
+  ['8.4', 'ends at once, since the token may not ask the agent', []],
+  ['9.2', 'goes on while the agent is silent', undefined],
+] as const)('on Proxmox VE %s the wait for an address %s', async ([pve, , firstResult], { onTestFinished }) => {
+  const harness = await CommandHarness.open({ pve })
+  onTestFinished(() => harness.close())
+
+  const results: unknown[] = []
+  const pollUntil = async (poll: () => Promise<unknown>) => void results.push(await poll())
+  await waitForAddress({ proxmox: harness.proxmox, pollUntil } as never, { node: 'pve1', kind: 'qemu', vmid: 9000 })
+
+  expect(results).toEqual([firstResult])
+})
 
 describe('on Proxmox VE 9.2', () => {
   let quorum: RunningQuorum

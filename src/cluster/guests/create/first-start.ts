@@ -9,7 +9,7 @@
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import { optionalField } from '../../../core/message.ts'
-import { known } from '../../../core/observed.ts'
+import { known, observe } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { quoteForShell } from '../../../core/shell.ts'
 import type { StoredSteps } from '../../../core/steps.ts'
@@ -17,7 +17,6 @@ import type { Outcome } from '../../../core/worker.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
 import { describeStatus } from '../describe-guest.ts'
 import { runTask, taskType, type WithSteps } from '../guest-job.ts'
-import { readAddresses } from '../network.ts'
 import { readCondition, warnOfCondition } from '../read-condition.ts'
 import { chosenVmids } from './create-guest.ts'
 
@@ -43,10 +42,19 @@ export async function startNewGuest(context: WithSteps<'start'>, guest: GuestRef
 }
 
 /** The first address that the guest reports within a minute. */
-export const waitForAddress = (
+export async function waitForAddress(
   { proxmox, pollUntil }: WithSteps<never>,
   guest: GuestRef,
-): Promise<string | undefined> => pollUntil(async () => (await readAddresses(proxmox, guest))?.[0], addressPolling)
+): Promise<string | undefined> {
+  const addresses = await pollUntil(async () => {
+    const reading = await observe(proxmox.guestAddresses(guest))
+    if (reading.isKnown) return reading.value.length > 0 ? reading.value : undefined
+
+    // Before Proxmox VE 9, the tokens of `quorum setup` may not ask the guest agent. Waiting would not change that.
+    return reading.reason.kind === 'privilege' ? [] : undefined
+  }, addressPolling)
+  return addresses?.[0]
+}
 
 type StartedGuest = Required<Pick<Outcome, 'verified' | 'fields' | 'warnings'>>
 

@@ -13,7 +13,7 @@ export const newGuestEn = {
   copies: 'Data to copy',
   login: 'Log in',
   noAddress:
-    'It has reported no IP address within a minute. Look for {name} in your DHCP server, or set one: `vm nic set {vmid} ip:ADDRESS gateway:ADDRESS`',
+    'Quorum could not read its IP address. Look for {name} in your DHCP server, or set one: `vm nic set {vmid} ip:ADDRESS gateway:ADDRESS`',
   onlyStartLeft: 'It is complete. If it is not running: `vm start {vmid}`',
 } as const
 
@@ -29,7 +29,7 @@ export const newGuestEs = defineTranslation(newGuestEn, {
   copies: 'Datos por copiar',
   login: 'Para entrar',
   noAddress:
-    'No informó ninguna dirección IP en un minuto. Busca {name} en tu servidor DHCP, o asigna una: `vm nic set {vmid} ip:DIRECCIÓN gateway:DIRECCIÓN`',
+    'Quorum no pudo leer su dirección IP. Busca {name} en tu servidor DHCP, o asigna una: `vm nic set {vmid} ip:DIRECCIÓN gateway:DIRECCIÓN`',
   onlyStartLeft: 'La creación terminó. Si no está en ejecución: `vm start {vmid}`',
 })
 
