@@ -55,16 +55,17 @@ const createFromIso: TourStep = {
   },
 }
 
+/** A cloud image would need no installation, but the lab can also be a Proxmox VE 7, which cannot import one. */
 const makeTemplate: TourStep[] = [
   {
     kind: 'job',
     en: {
-      text: 'A new cluster has no template. Begin one with a VM from a cloud image.',
-      button: '/pve vm create debian-12-template node:pve1 image:debian-12 start:false',
+      text: 'A new cluster has no template. Create a VM for one. On real servers, you would then install its system.',
+      button: '/pve vm create debian-12-template node:pve1 iso:debian-12.iso',
     },
     es: {
-      text: 'Un clúster nuevo no tiene plantillas. Prepara una con una VM desde una imagen cloud.',
-      button: '/pve vm crear debian-12-template nodo:pve1 imagen:debian-12 iniciar:no',
+      text: 'Un clúster nuevo no tiene plantillas. Crea una VM para hacer una. En servidores reales, luego instalarías su sistema.',
+      button: '/pve vm crear debian-12-template nodo:pve1 iso:debian-12.iso',
     },
   },
   {
