@@ -1,9 +1,7 @@
 /** Takes the pictures of cards that need no drill: the health report, the plan of a shutdown, and an incident. */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { clusterStrings } from '../../src/chat/web/page/cluster/texts.ts'
-import type { Lab } from '../../src/chat/web/page/wire.ts'
-import type { Chat } from '../fixtures/web-chat.ts'
-import { until } from '../until.ts'
 import { cardWindow, type Studio, send, setSpeed, waitForCard } from './studio.ts'
 
 const texts = {
@@ -29,8 +27,8 @@ const texts = {
   },
 }
 
-/** Quorum reads in the background whether a new guest could start elsewhere. Until then, an incident says that it is not sure. */
-const guestsReadAfterSeconds = 6 * 60
+/** Quorum reads in the background, on the real clock, whether a new guest could start elsewhere. Until then, an incident says that it is not sure. */
+const guestsReadAfterMs = 65_000
 
 export async function takeCards(studio: Studio): Promise<void> {
   const strings = texts[studio.language]
@@ -47,11 +45,7 @@ export async function takeCards(studio: Studio): Promise<void> {
 export async function takeIncident(studio: Studio): Promise<void> {
   const strings = texts[studio.language]
   const chat = await studio.startLab(strings.db1WithoutHa)
-  const createdAt = await readLabSeconds(chat)
-  await until(
-    async () => (await readLabSeconds(chat)) > createdAt + guestsReadAfterSeconds,
-    'the reading of the guests',
-  )
+  await sleep(guestsReadAfterMs)
   const narrow = await studio.open(chat.url, cardWindow, 2)
   const wide = await studio.open(chat.url, { width: 1366, height: 900 })
 
@@ -64,9 +58,4 @@ export async function takeIncident(studio: Studio): Promise<void> {
   await waitForCard(wide, 'failed', strings.incident)
   await studio.savePng('web-chat', await wide.screenshot())
   await studio.savePng('incident', await (await waitForCard(narrow, 'failed', strings.incident)).screenshot())
-}
-
-async function readLabSeconds(chat: Chat): Promise<number> {
-  const lab = (await (await fetch(`${chat.url}/api/lab`)).json()) as Lab
-  return Number(lab.clock.now)
 }
