@@ -103,6 +103,8 @@ test('a night with jobs, an outside change, a failed backup and a node failure i
 
   powerOn(cluster, pve3)
   await awaitCard(({ title }) => title.startsWith('Resolved: node pve3'))
+  // The incident ends with the node's vote, but its tasks are unknown until its API has started too.
+  await cluster.clock.advance(60)
 
   const after = await say('eva', 'recap', isRecap)
   expect(listLines(after)).toEqual([
