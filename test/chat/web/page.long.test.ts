@@ -550,7 +550,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
   test('the switch for the mains is there only with a UPS, and shows its state', async () => {
     const page = await open()
     await page.getByRole('button', { name: 'Reset lab' }).waitFor()
-    expect(await page.getByText('UPS').count()).toBe(0)
+    expect(await page.getByText(/UPS/).count()).toBe(0)
 
     fixture.lab = { ...demoLab(), ups: { mains: 'on', chargePercent: 100 } }
     await page.getByRole('button', { name: 'Cut the mains' }).click()

@@ -114,7 +114,7 @@ test('a student passes a lesson in Spanish alone and its challenge, whatever the
   const { title, text } = (await student.say('learn start 14')).message
   expect(title).toBe('Lesson 14: Un camino de vuelta')
   await student.run(...commandsIn(text!.match(/^\d\. .*/gm)!.join()))
-  expect((await student.press(await student.reachQuestion(), 'B')).message.text).toContain('qm snapshot 100 antes')
+  expect((await student.press(await student.reachQuestion(), 'B')).message.text).toContain('qm snapshot 100 original')
 
   const goal = (await student.say('learn challenge')).message.text!
   const [, vm, gib] = /^(\w+) se cayó.* con (\d) GiB/.exec(goal)!
