@@ -35,9 +35,8 @@ const earlyFiles = [
 
 /** These are small too, and take up to a few minutes. They start halfway, so that none is left for the end. */
 const slowFiles = [
-  '/app/by-hand.long.test.ts',
   '/app/installed.long.test.ts',
-  '/app/readme.long.test.ts',
+  '/app/manual.long.test.ts',
   '/commands/dead-ends.long.test.ts',
   '/dialog/rights-matrix.long.test.ts',
   '/exam/buttons.long.test.ts',
