@@ -13,6 +13,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer, Server } from 'node:https'
 import { type AddressInfo, createServer as createTcpServer, type Server as TcpServer } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type WebSocket, WebSocketServer } from 'ws'
 import { PveFault } from './base/fault.ts'
 import { isRunning, lacksProxy, type NodeCertificate, type SimNode } from './model/model.ts'
@@ -198,13 +199,21 @@ async function answer(api: Api, node: SimNode, request: IncomingMessage, respons
     const carryOut = () => dispatch(api, node, call, auth, sent)
     const { intercept } = api.sim
     const intercepted = { ...call, params: sent.params, socket: request.socket }
-    sendReply(response, format, await (intercept ? intercept(intercepted, carryOut) : carryOut()))
+    const reply = await (intercept ? intercept(intercepted, carryOut) : carryOut())
+    await holdBackAnswer(api)
+    sendReply(response, format, reply)
   } catch (error) {
+    await holdBackAnswer(api)
     sendFault(response, format, error instanceof PveFault ? error : simulatorFault(error))
   } finally {
     // An unread body would block the connection.
     request.resume()
   }
+}
+
+/** The call has been carried out by now, so a client that gives up has still changed the cluster. */
+async function holdBackAnswer({ sim }: Api): Promise<void> {
+  if (sim.answerDelayMs) await sleep(sim.answerDelayMs, undefined, { ref: false })
 }
 
 /** pveproxy tries the port of a console for this long, and then drops the client without an answer. */

@@ -53,6 +53,8 @@ export interface SimOptions {
   authorities?: NodeCertificate[]
   /** Simulated seconds per real second, 0 to 1000. */
   speed?: number
+  /** Real milliseconds for which each answer is held back. `cluster.answerDelayMs` changes it later. @default 0 */
+  delayMs?: number
   /** Port of the control API. @default any free port */
   controlPort?: number
 }
@@ -119,6 +121,7 @@ export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
     shared: new Map(),
     directories: new Map(),
     listeners: new Set(),
+    answerDelayMs: options.delayMs,
   }
   loadScenario(cluster, setup, await issueIdentities(setup), secrets)
 

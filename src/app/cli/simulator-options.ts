@@ -13,6 +13,11 @@ export const addSimulatorOptions = (command: Command): Command =>
     .option('--port <number>', 'port of the first node; 0: any free ports', numberBetween(0, 65_533))
     .option('--seed <number>', 'the same seed gives the same cluster', numberBetween(0, 2 ** 31))
     .option('--speed <factor>', 'how much faster than real time the simulated clock runs', numberBetween(0, 1000))
+    .option(
+      '--delay-ms <number>',
+      'hold back each answer for this long, as a busy cluster does',
+      numberBetween(0, 30_000),
+    )
 
 export const numberBetween = (min: number, max: number) => (text: string) => {
   const value = Number(text)

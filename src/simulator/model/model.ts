@@ -249,6 +249,8 @@ export interface SimCluster {
   ha?: HaStack
   /** Absent unless `startUps` has given the cluster one. */
   ups?: SimUps
+  /** Every answer of the API is held back for this many real milliseconds, whatever the speed of the clock. */
+  answerDelayMs?: number
   /** Lets tests delay, refuse or lose calls. */
   intercept?: Intercept
 }
