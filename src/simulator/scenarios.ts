@@ -1,9 +1,10 @@
 /**
  * The scenarios with which a lab can start.
  *
- * Each has three hosts, a NAS, a disk array and an Active Directory. In `empty` and `azuay` the hosts are freshly
+ * Each has a NAS, a disk array and an Active Directory in its network. In `empty` and `azuay` three hosts are freshly
  * installed and in no cluster. `cluster` joins them, and adds the shared storages and a VM template. `odd` adds a guest
- * for each special case to that, and `ceph` adds a healthy Ceph with three VMs.
+ * for each special case to that, and `ceph` adds a healthy Ceph with three VMs. `single` and `pair` are small sites with
+ * one host and with two.
  */
 
 import { GIB } from './base/sizes.ts'
@@ -12,10 +13,11 @@ import type { Directory } from './model/access.ts'
 import type { NodeCertificate, SimCluster, SimNode } from './model/model.ts'
 import type { Backing, StorageEntry, Volume } from './model/storages.ts'
 import { addOddStates } from './odd/odd-states.ts'
+import { fillPair, fillSingle } from './small-sites.ts'
 import { formCluster, makeHost, writeHostsFiles } from './system/hosts.ts'
 import { addQuorumAccounts, type TokenGrant, type TokenSecrets } from './system/quorum-accounts.ts'
 
-export const SCENARIOS = ['cluster', 'empty', 'azuay', 'odd', 'ceph'] as const
+export const SCENARIOS = ['cluster', 'empty', 'azuay', 'odd', 'ceph', 'single', 'pair'] as const
 export type Scenario = (typeof SCENARIOS)[number]
 
 export interface HostAddress {
@@ -47,13 +49,15 @@ const HOSTS: HostAddress[] = [
   { name: 'pve3', ip: '172.16.1.105', domain: 'lab.test' },
 ]
 
+const HOST_COUNTS: Record<Scenario, number> = { cluster: 3, empty: 3, azuay: 3, odd: 3, ceph: 3, single: 1, pair: 2 }
+
 /** @param ips addresses of the nodes, instead of the default ones */
 export function createScenarioSetup(
   scenario: Scenario,
   ips: readonly string[] = [],
   grant: TokenGrant = 'setup',
 ): ScenarioSetup {
-  const hosts = HOSTS.map((host, i) => ({ ...host, ip: ips[i] ?? host.ip }))
+  const hosts = HOSTS.slice(0, HOST_COUNTS[scenario]).map((host, i) => ({ ...host, ip: ips[i] ?? host.ip }))
   return {
     name: scenario,
     hosts,
@@ -62,7 +66,7 @@ export function createScenarioSetup(
   }
 }
 
-export const isClustered = (scenario: Scenario): boolean => ['cluster', 'odd', 'ceph'].includes(scenario)
+export const isClustered = (scenario: Scenario): boolean => ['cluster', 'odd', 'ceph', 'pair'].includes(scenario)
 
 const HOUR_SECONDS = 3600
 
@@ -92,8 +96,11 @@ function populate(
 
   connectShared(sim)
   sim.directories.set('dc1.lab.test', activeDirectory())
-  if (isClustered(scenario)) addStoragesAndTemplate(sim)
+  if (scenario === 'single' || scenario === 'pair') addStoragesAndTemplate(sim, [NAS])
+  else if (isClustered(scenario)) addStoragesAndTemplate(sim, [NAS, ARRAY])
 
+  if (scenario === 'single') fillSingle(sim, NAS)
+  if (scenario === 'pair') fillPair(sim, NAS)
   if (scenario === 'odd') addOddStates(sim)
   if (scenario === 'ceph') {
     addCeph(sim)
@@ -189,11 +196,11 @@ const makeLun = (sim: SimCluster, number: number, size: number, holds: NonNullab
 })
 
 /** Adds the shared storages to storage.cfg, and a template on a thin pool, which allows linked clones. */
-function addStoragesAndTemplate(sim: SimCluster) {
+function addStoragesAndTemplate(sim: SimCluster, storages: StorageEntry[]) {
   const [first] = sim.nodes
   if (!first) return
   const { config } = first
-  for (const entry of [NAS, ARRAY]) config.storages.set(entry.storage, structuredClone(entry))
+  for (const entry of storages) config.storages.set(entry.storage, structuredClone(entry))
 
   const ctime = Math.floor(sim.clock.now()) - 20 * 24 * HOUR_SECONDS
   first.local.get('local-lvm')?.volumes.push({
