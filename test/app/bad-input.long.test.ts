@@ -8,7 +8,7 @@ import { program, TestInstallation } from '../fixtures/test-installation.ts'
 let installation: TestInstallation
 
 beforeAll(async () => {
-  installation = await TestInstallation.start({ speed: 10 })
+  installation = await TestInstallation.start({ speed: 10, transport: 'tls' })
 })
 
 afterAll(() => installation.close())

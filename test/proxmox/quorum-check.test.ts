@@ -11,7 +11,7 @@ import { startTestSim } from '../simulator/test-sim.ts'
 
 let sim: RunningSim
 beforeAll(async () => {
-  sim = await startTestSim({ port: 0, seed: 3, speed: 1 })
+  sim = await startTestSim({ port: 0, seed: 3, speed: 1, transport: 'tls' })
 })
 afterAll(() => sim.close())
 

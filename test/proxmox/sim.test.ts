@@ -10,7 +10,7 @@ import { startTestSim } from '../simulator/test-sim.ts'
 let sim: RunningSim
 let writer: ProxmoxWriter & { close(): Promise<void> }
 beforeAll(async () => {
-  sim = await startTestSim({ port: 0, seed: 7, speed: 20 })
+  sim = await startTestSim({ port: 0, seed: 7, speed: 20, transport: 'tls' })
   writer = createProxmoxWriter({
     cluster: 'lab',
     endpoints: sim.endpoints,

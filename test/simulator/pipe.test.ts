@@ -12,7 +12,7 @@ import { startTestSim } from './test-sim.ts'
 let sim: RunningSim
 
 beforeEach(async () => {
-  sim = await startTestSim({ port: 0, speed: 0 })
+  sim = await startTestSim({ port: 0, speed: 0, transport: 'tls' })
 })
 afterEach(() => sim.close())
 

@@ -10,7 +10,9 @@ const CONTAINER_TEMPLATE = 'local:vztmpl/debian-12-standard_12.12-1_amd64.tar.zs
 
 export class StillLab extends Caller {
   static async start(pve: SchemaVersion = '9.2'): Promise<StillLab> {
-    return new StillLab(await startTestSim({ port: 0, seed: 5, speed: 0, pve, grant: 'administrator' }))
+    return new StillLab(
+      await startTestSim({ port: 0, seed: 5, speed: 0, pve, grant: 'administrator', transport: 'tls' }),
+    )
   }
 
   get cluster() {
