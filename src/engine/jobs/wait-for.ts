@@ -6,6 +6,9 @@ import { PveError, TruncatedReply } from '../../proxmox/errors/errors.ts'
 /**
  * Reads the cluster every `intervalMs` until `read` returns a value, for at most `timeoutMs`. A failed read means "not yet", because
  * jobs wait exactly when nodes reboot, daemons restart and monitors elect.
+ *
+ * A slow answer may show the cluster as it was when it was asked. So a read from the first half of the time never has
+ * the last word, however late it ends.
  * @returns undefined if the time has passed and the last read showed that it has not happened
  * @throws the error of the last read if that failed, since nobody knows then whether it has happened; the signal's reason
  */
@@ -20,8 +23,10 @@ export async function waitFor<T>(
     signal.throwIfAborted()
 
     try {
+      const isEarlyRead = now() < deadlineMs - times.timeoutMs / 2
       const value = await read()
-      if (value !== undefined || now() >= deadlineMs) return value
+      if (value !== undefined) return value
+      if (now() >= deadlineMs && !isEarlyRead) return undefined
     } catch (error) {
       if (!isTemporaryFailure(error) || now() >= deadlineMs) throw error
     }

@@ -28,6 +28,14 @@ test.each([
   expect(await waitThrough([error, undefined, error, 'back'])).toBe('back')
 })
 
+test('one slow answer that takes the whole wait does not show that nothing has happened', async () => {
+  const results = [undefined, 'shown']
+  let reads = 0
+  const clock = { signal: new AbortController().signal, now: () => reads * 3000 }
+
+  expect(await waitFor(async () => results[reads++], { intervalMs: 0, timeoutMs: 3000 }, clock)).toBe('shown')
+})
+
 test('a wait whose last read failed does not claim that nothing has happened', async () => {
   await expect(waitThrough([undefined, shuttingDown])).rejects.toBe(shuttingDown)
 })
