@@ -245,5 +245,7 @@ async function answerWithoutRecord({
     return answer({ title: translate('isUp', { cluster }), text: translate('isUpText'), actions: [statusButton] })
   }
 
-  return offerToWake(offline, translate('someOff', { nodes: offline.join(', ') }))
+  const unwakeable = await drills.listUnwakeableNodes(cluster, offline)
+  const wakeable = offline.filter((node) => !unwakeable.includes(node))
+  return offerToWake(wakeable, translate('someOff', { nodes: offline.join(', ') }))
 }

@@ -136,7 +136,7 @@ export default defineCommand({
     if (!reading.isKnown) {
       const { reason } = reading
       const hasAnswered = reason.kind === 'error' || reason.kind === 'privilege'
-      const needsPerson = isOffline && (await services.drills.listManualPowerNodes(cluster)).includes(node)
+      const needsPerson = isOffline && (await services.drills.listUnwakeableNodes(cluster, [node])).includes(node)
       const { text, buttons } = adviseOnUnreachableNode({ node, needsPerson }, translate, strings)
 
       const card: Answer = {

@@ -232,7 +232,7 @@ export default defineWorker({
 
       const silence = seenBy === undefined ? 'offAlone' : 'left'
       const now = translate(power === 'powered-off' ? 'off' : silence)
-      const needsPerson = (await context.drills.listManualPowerNodes(job.cluster)).includes(node)
+      const needsPerson = (await context.drills.listUnwakeableNodes(job.cluster, [node])).includes(node)
       const powerOnHint = needsPerson
         ? interpolate(context.strings.ha.outlook.powerOnByHand, { node })
         : translate('wake', { node })

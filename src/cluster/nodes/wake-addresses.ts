@@ -1,6 +1,6 @@
 /**
- * Remembers in Redis which nodes have no Wake-on-LAN address, so that the advice for a failed node does not suggest a
- * `node wake` that cannot work.
+ * Remembers in Redis which nodes have a Wake-on-LAN address and which have none, so that the advice for a failed node
+ * does not suggest a `node wake` that cannot work. A node that failed before it was read is in neither list.
  *
  * Proxmox passes the request for a node's configuration on to that node, so it cannot be read when it matters: while
  * the node is off. `refresh` reads it beforehand, for a few nodes each time.
@@ -24,16 +24,24 @@ export class WakeAddresses {
     this.#prefix = prefix
   }
 
-  #key = (cluster: string): string => `${this.#prefix}:no-wake-address:${cluster}`
+  #missingKey = (cluster: string): string => `${this.#prefix}:no-wake-address:${cluster}`
+  #presentKey = (cluster: string): string => `${this.#prefix}:wake-address:${cluster}`
 
-  /** The nodes that had no address when they were last read. One that was never read may have one. */
+  /** The nodes that had no address when they were last read. */
   listMissing(cluster: string): Promise<string[]> {
-    return this.#redis.smembers(this.#key(cluster))
+    return this.#redis.smembers(this.#missingKey(cluster))
+  }
+
+  /** The nodes that had an address when they were last read. */
+  listPresent(cluster: string): Promise<string[]> {
+    return this.#redis.smembers(this.#presentKey(cluster))
   }
 
   async note(cluster: string, node: string, address: string | undefined): Promise<void> {
-    if (address === undefined) await this.#redis.sadd(this.#key(cluster), node)
-    else await this.#redis.srem(this.#key(cluster), node)
+    const missingKey = this.#missingKey(cluster)
+    const presentKey = this.#presentKey(cluster)
+    const [from, to] = address === undefined ? [presentKey, missingKey] : [missingKey, presentKey]
+    await Promise.all([this.#redis.srem(from, node), this.#redis.sadd(to, node)])
   }
 
   /** Reads the online nodes that are new, and some of the others in turn. What is known of a node that does not answer is kept. */

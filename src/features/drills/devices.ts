@@ -30,6 +30,17 @@ export async function listManualPowerNodes(
   return nodes.filter((node) => !powerControl(node).power).sort()
 }
 
+/** Those of these nodes for which no way to power them on is known. An address that was never read is no such way. */
+export async function listUnwakeableNodes(
+  cluster: string,
+  nodes: readonly string[],
+  addresses: Pick<WakeAddresses, 'listPresent'>,
+  { powerControl }: Pick<DrillServices, 'powerControl'>,
+): Promise<string[]> {
+  const withAddress = await addresses.listPresent(cluster)
+  return nodes.filter((node) => !withAddress.includes(node) && !powerControl(node).power).sort()
+}
+
 /**
  * Switches the power and the network of one cluster's nodes: by the power devices of the configuration, or by the simulator
  * of the lab, whose address is `labControl`.

@@ -21,6 +21,9 @@ export interface Drills {
   /** The nodes that only a person can power on: they have no power device, and were last seen without a Wake-on-LAN address. */
   listManualPowerNodes(cluster: string): Promise<string[]>
 
+  /** Those of these nodes for which no card offers `node wake`: only a person can power them on, or that is unknown. */
+  listUnwakeableNodes(cluster: string, nodes: readonly string[]): Promise<string[]>
+
   /** The reports of a cluster, newest first. */
   list(cluster: string): Promise<DrillReport[]>
 

@@ -71,6 +71,12 @@ export class ClusterObserver {
     })
   }
 
+  /** Every node that a card about these events may name, also if the cluster could not be read. */
+  async listNodeNames(events: readonly ClusterEvent[], { nodes }: Partial<ClusterReading>): Promise<string[]> {
+    const names = nodes?.map(({ name }) => name) ?? Object.keys((await this.#options.readWatchState()).nodes ?? {})
+    return [...new Set([...names, ...events.flatMap(({ node }) => node ?? [])])]
+  }
+
   /** Reads the cluster and which guests ran before these events, unless they are about neither guests nor nodes. */
   async readFor(events: readonly ClusterEvent[], incidents: readonly Incident[]): Promise<Partial<ClusterReading>> {
     const { readCluster, readWatchState, signal } = this.#options

@@ -58,8 +58,8 @@ interface Options {
   /** Looks for the cause of guests that died or froze. */
   diagnose?: Diagnose
   startBlockers?: StartBlockerCache
-  /** Knows which nodes only a person can power on. */
-  power?: { refresh(signal: AbortSignal): Promise<void>; listManualNodes(): Promise<string[]> }
+  /** Tells for which nodes Quorum knows no way to power them on. */
+  power?: { refresh(signal: AbortSignal): Promise<void>; listManualNodes(nodes: readonly string[]): Promise<string[]> }
   audit: WriteAudit
   /** Makes a short id from a value, always the same for the same value. */
   makeId(value: unknown): string
@@ -183,7 +183,7 @@ export class IncidentUpdater {
     const context = {
       ...reading,
       windows: await windows(),
-      manualPowerNodes: await power?.listManualNodes(),
+      manualPowerNodes: await power?.listManualNodes(await this.#observer.listNodeNames(events, reading)),
       severities,
       makeId,
       now: this.#options.incidentNow(),

@@ -191,8 +191,8 @@ export const incidentsEn = {
       'Check {nodes}: if they are off, power them on; if they are on, check their network cables and switch.',
     ],
     byHand: [
-      '{nodes} has no Wake-on-LAN address and no power device: use its power button or BMC.',
-      '{nodes} have no Wake-on-LAN address and no power device: use their power buttons or BMCs.',
+      '{nodes} has no known Wake-on-LAN address or power device: use its power button or BMC.',
+      '{nodes} have no known Wake-on-LAN address or power device: use their power buttons or BMCs.',
     ],
     repairNetwork: 'Check the cluster network (cables, switch) and the service corosync on each node.',
     resolved: 'Resolved: cluster {cluster} had no quorum for {time}',
@@ -558,8 +558,8 @@ export const incidentsEs = defineTranslation(incidentsEn, {
       'Revisa {nodes}: si están apagados, enciéndelos; si están encendidos, revisa sus cables de red y el switch.',
     ],
     byHand: [
-      '{nodes} no tiene dirección de Wake-on-LAN ni dispositivo de encendido: usa su botón de encendido o su BMC.',
-      '{nodes} no tienen dirección de Wake-on-LAN ni dispositivo de encendido: usa sus botones de encendido o sus BMC.',
+      '{nodes} no tiene dirección de Wake-on-LAN conocida ni dispositivo de encendido: usa su botón de encendido o su BMC.',
+      '{nodes} no tienen dirección de Wake-on-LAN conocida ni dispositivo de encendido: usa sus botones de encendido o sus BMC.',
     ],
     repairNetwork: 'Revisa la red del clúster (cables, switch) y el servicio corosync en cada nodo.',
     resolved: 'Resuelto: el clúster {cluster} estuvo sin quórum {time}',

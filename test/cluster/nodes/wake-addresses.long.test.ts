@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { WakeAddresses } from '../../../src/cluster/nodes/wake-addresses.ts'
+import { listManualPowerNodes, listUnwakeableNodes, openDevices } from '../../../src/features/drills/devices.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { answerWith } from '../../features/health/healthy-cluster.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
@@ -28,4 +29,19 @@ test('in a large cluster every node is read once, and then four at a time in tur
   expect(await refresh()).toEqual([1, 2, 3, 4, 5, 6])
   expect(await refresh()).toEqual([1, 2, 3, 4])
   expect(await refresh()).toEqual([1, 2, 5, 6])
+})
+
+test('a node that was never read is not offered to be woken, but may be tried', async () => {
+  const testRedis = await TestRedis.start()
+  onTestFinished(() => testRedis.close())
+
+  const { redis, prefix } = testRedis.newKeyspace()
+  const addresses = new WakeAddresses(redis, prefix)
+  const devices = openDevices({}, undefined)
+  await addresses.note('main', 'pve1', 'bc:24:11:00:00:01')
+  await addresses.note('main', 'pve2', 'bc:24:11:00:00:02')
+  await addresses.note('main', 'pve2', undefined)
+
+  expect(await listUnwakeableNodes('main', ['pve1', 'pve2', 'pve3'], addresses, devices)).toEqual(['pve2', 'pve3'])
+  expect(await listManualPowerNodes('main', addresses, devices)).toEqual(['pve2'])
 })

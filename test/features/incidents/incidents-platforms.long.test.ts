@@ -6,7 +6,6 @@ import { startOncall } from '../../../src/app/features/oncall/oncall.ts'
 import { openEventLog } from '../../../src/app/features/watch/watch.ts'
 import { localMembership } from '../../../src/app/membership.ts'
 import { openRuntime } from '../../../src/app/runtime.ts'
-import { WakeAddresses } from '../../../src/cluster/nodes/wake-addresses.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'
 import type { ClusterEvent, EventKind } from '../../../src/core/cluster-events.ts'
 import { severityOf } from '../../../src/features/watch/severity.ts'
@@ -75,8 +74,6 @@ async function startIncidentWorker(prefix: string) {
   const runtime = await openRuntime({ config, environment, key, name: 'worker', membership: localMembership(true) })
   const updaters = startIncidentUpdaters(runtime, openWriters(runtime), false)
   const oncall = startOncall(runtime, openIncidents(runtime, false))
-  const wakeAddresses = new WakeAddresses(runtime.queueRedis, runtime.prefix)
-  await until(async () => (await wakeAddresses.listMissing('main')).includes('pve1'), 'the address of pve1 to be read')
   const log = openEventLog(runtime, 'main')
   const report = async (kind: EventKind, more: Partial<ClusterEvent>) => {
     const at = new Date(Date.UTC(2026, 0, 1)).toISOString()

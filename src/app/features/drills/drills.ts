@@ -14,7 +14,7 @@ import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { wholeJobId } from '../../../core/worker.ts'
 import { draw } from '../../../features/charts/draw.ts'
-import { listManualPowerNodes, openDevices } from '../../../features/drills/devices.ts'
+import { listManualPowerNodes, listUnwakeableNodes, openDevices } from '../../../features/drills/devices.ts'
 import type { DrillServices } from '../../../features/drills/drills.ts'
 import { restoreWhileRedisFails } from '../../../features/drills/job/dead-man-switch.ts'
 import { snapshotOfWatcher } from '../../../features/drills/job/observe.ts'
@@ -68,6 +68,7 @@ export function openDrills(
     ...devicesOf(onlyCluster),
     ...openProbes(config.probes, labControl, { cluster: onlyCluster, read: async () => guestScope }),
     listManualPowerNodes: (cluster) => listManualPowerNodes(cluster, wakeAddresses, devicesOf(cluster)),
+    listUnwakeableNodes: (cluster, nodes) => listUnwakeableNodes(cluster, nodes, wakeAddresses, devicesOf(cluster)),
     noteWakeAddress: (cluster, node, address) => wakeAddresses.note(cluster, node, address),
     tz,
     nameOf: (identity) => runtime.access.nameOf(identity),

@@ -10,7 +10,7 @@ import { StartBlockerCache } from '../../../cluster/ha/prediction/start-blocker-
 import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { steadyNow } from '../../../core/time.ts'
-import { listManualPowerNodes, openDevices } from '../../../features/drills/devices.ts'
+import { listUnwakeableNodes, openDevices } from '../../../features/drills/devices.ts'
 import { expectedEventCard } from '../../../features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
 import type { ReadCluster } from '../../../features/incidents/cluster-observer.ts'
@@ -78,7 +78,7 @@ export function createIncidentUpdater(
     startBlockers: new StartBlockerCache(proxmox),
     power: {
       refresh: (signal) => wakeAddresses.refresh(cluster, proxmox, signal),
-      listManualNodes: () => listManualPowerNodes(cluster, wakeAddresses, devices),
+      listManualNodes: (nodes) => listUnwakeableNodes(cluster, nodes, wakeAddresses, devices),
     },
     makeId,
     now: Date.now,

@@ -17,7 +17,7 @@ export const outlookEn = {
     'The cluster has no quorum: nothing is started or recovered until it is back, and nodes that run HA guests reset themselves after 60 s.',
   restoreQuorum: 'Power on the nodes that are offline, or repair the network between them.',
   powerOn: 'Power on {node}.',
-  powerOnByHand: 'Use the power button or the BMC of {node}: it has no Wake-on-LAN address and no power device.',
+  powerOnByHand: 'Use the power button or the BMC of {node}: it has no known Wake-on-LAN address or power device.',
   checkNode: 'Check {node}: if it is off, power it on; if it is on, check its network cable and switch.',
   startFailed: 'start failed',
   storageUnavailable: 'storage unavailable',
@@ -124,7 +124,7 @@ export const outlookEs = defineTranslation(outlookEn, {
   restoreQuorum: 'Enciende los nodos que están fuera de línea, o repara la red entre ellos.',
   powerOn: 'Enciende {node}.',
   powerOnByHand:
-    'Usa el botón de encendido o el BMC de {node}: no tiene dirección de Wake-on-LAN ni dispositivo de encendido.',
+    'Usa el botón de encendido o el BMC de {node}: no tiene dirección de Wake-on-LAN conocida ni dispositivo de encendido.',
   checkNode: 'Revisa {node}: si está apagado, enciéndelo; si está encendido, revisa su cable de red y el switch.',
   startFailed: 'inicio fallido',
   storageUnavailable: 'almacenamiento no disponible',

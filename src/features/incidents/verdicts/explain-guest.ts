@@ -113,12 +113,13 @@ interface ClusterFacts extends HaSnapshot {
 }
 
 export async function readGuestContext({ proxmox, cluster, services, signal }: Context): Promise<ClusterFacts> {
-  const [ha, manualPowerNodes, incidents] = await Promise.all([
+  const [ha, incidents] = await Promise.all([
     readHa(proxmox, signal),
-    services.drills.listManualPowerNodes(cluster),
     observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
   ])
   const boots = await readBootingNodes(proxmox, ha.nodes)
+  const nodeNames = ha.nodes.map(({ name }) => name)
+  const manualPowerNodes = await services.drills.listUnwakeableNodes(cluster, nodeNames)
   const clusterFacts = {
     ...ha,
     boots,
