@@ -121,7 +121,7 @@ export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
     shared: new Map(),
     directories: new Map(),
     listeners: new Set(),
-    answerDelayMs: options.delayMs,
+    answerDelayMs: options.delayMs ?? 0,
   }
   loadScenario(cluster, setup, await issueIdentities(setup), secrets)
 

@@ -11,7 +11,7 @@ import type { ClusterEvent, EventKind } from '../../../src/core/cluster-events.t
 import { severityOf } from '../../../src/features/watch/severity.ts'
 import { newState } from '../../../src/features/watch/state.ts'
 import { cardWith, read, workspace } from '../../chat/slack/installation.ts'
-import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
 
