@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { addOddStates } from '../../src/simulator/odd/odd-states.ts'
-import { SuggestionWalk } from './dead-ends.ts'
+import { exampleLines, examplesAbout, SuggestionWalk } from './dead-ends.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
-import { CommandHarness, catalogue } from './fixtures/harness.ts'
+import { CommandHarness } from './fixtures/harness.ts'
 import { readEachOnce } from './fixtures/read-each-once.ts'
 
 let harness: CommandHarness
@@ -23,19 +23,6 @@ beforeAll(async () => {
 })
 afterAll(() => harness.close())
 
-const commands = catalogue.entries.filter(({ path, file }) => path === file).map(({ command }) => command)
-const examples = commands.flatMap((command) => command.examples.map(({ input }) => input))
-
-const exampleGuest = /(?<= )(?:web1|db1|app1|dns1|ha1)(?= |$)/
-const guestExamples = commands.flatMap((command) => {
-  const example = command.examples.find(({ input, refuses }) => !refuses && exampleGuest.test(input))
-  return example && !/ create /.test(example.input) ? [example.input] : []
-})
-const examplesAbout = ({ vmid }: { vmid: number }) => [
-  `ha add ${vmid}`,
-  ...guestExamples.map((line) => line.replace(exampleGuest, String(vmid))),
-]
-
 async function expectNoDeadEnd(lines: string[]) {
   readEachOnce(harness)
   for (const language of ['en', 'es']) {
@@ -47,7 +34,7 @@ async function expectNoDeadEnd(lines: string[]) {
   }
 }
 
-test('no example leads to a dead end on an odd cluster', () => expectNoDeadEnd(examples))
+test('no example leads to a dead end on an odd cluster', () => expectNoDeadEnd(exampleLines))
 
 test('nor does any command about an odd guest', () => expectNoDeadEnd(oddGuests.flatMap(examplesAbout)))
 
@@ -55,12 +42,12 @@ const onThirdNode = () => oddGuests.filter(({ node }) => node === 'pve3').flatMa
 
 test('nor while a node sends no statistics', async () => {
   harness.sim.cluster.nodes[2]!.reporting = false
-  await expectNoDeadEnd([...examples.filter((line) => /pve3|list|status/.test(line)), ...onThirdNode()])
+  await expectNoDeadEnd([...exampleLines.filter((line) => /pve3|list|status/.test(line)), ...onThirdNode()])
 })
 
 test('nor while a node is off', async () => {
   const { cluster } = harness.sim
   cutPower(cluster, cluster.nodes[2]!)
   await cluster.clock.advance(600)
-  await expectNoDeadEnd([...examples, ...onThirdNode()])
+  await expectNoDeadEnd([...exampleLines, ...onThirdNode()])
 })

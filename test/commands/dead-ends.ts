@@ -2,8 +2,21 @@ import type { Message } from '../../src/core/message.ts'
 import { linesIn } from '../syntax/suggested-lines.ts'
 import { type CommandHarness, catalogue } from './fixtures/harness.ts'
 
+const commands = catalogue.entries.filter(({ path, file }) => path === file).map(({ command }) => command)
+export const exampleLines = commands.flatMap((command) => command.examples.map(({ input }) => input))
+
+const exampleGuest = /(?<= )(?:web1|db1|app1|dns1|ha1)(?= |$)/
+const guestExamples = commands.flatMap((command) => {
+  const example = command.examples.find(({ input, refuses }) => !refuses && exampleGuest.test(input))
+  return example && !/ create /.test(example.input) ? [example.input] : []
+})
+export const examplesAbout = ({ vmid }: { vmid: number }) => [
+  `ha add ${vmid}`,
+  ...guestExamples.map((line) => line.replace(exampleGuest, String(vmid))),
+]
+
 /** What a person would put in place of a word in capitals. A line with another such word is not typed. */
-const placeholders: Record<string, string> = { STORAGE: 'Storage', SIZE: '+1G', NODES: 'pve1,pve2,pve3' }
+const usualPlaceholders: Record<string, string> = { STORAGE: 'Storage', SIZE: '+1G', NODES: 'pve1,pve2,pve3' }
 
 /** Their next step is a card from which a person has to choose: a list of snapshots, of failed checks, or a diagnosis. */
 const refusalsWithChoice = ['has-snapshots', 'migrate-snapshots', 'checks-failed', 'node-offline']
@@ -20,8 +33,10 @@ export class SuggestionWalk {
   readonly #visited = new Set<string>()
   readonly #stage: CommandHarness
   readonly #language: string
+  readonly #placeholders: Record<string, string>
 
-  constructor(harness: CommandHarness, language: string) {
+  constructor(harness: CommandHarness, language: string, placeholders = usualPlaceholders) {
+    this.#placeholders = placeholders
     this.#language = language
     this.#stage = harness
   }
@@ -37,7 +52,7 @@ export class SuggestionWalk {
     if (/^(?:help|doctor show:all)/.test(line)) return
     // The table of the doctor names the commands that it has checked. Its advice is in the fields.
     const advice = line === 'doctor' ? { ...card, table: { columns: [], rows: [] } } : card
-    for (const next of suggestionsOf(advice)) {
+    for (const next of suggestionsOf(advice, this.#placeholders)) {
       const { error } = await this.#type(next)
       if (error && isPlan(card) && nothingToUndo.includes(error.code)) continue
       // A corrected line can have a second fault, which was in the typed line too.
@@ -54,7 +69,7 @@ export class SuggestionWalk {
     const card = await this.#type(line)
     if (!card.error) return card.form !== undefined || isPlan(card)
     if (refusalsWithChoice.includes(card.error.code)) return true
-    for (const next of suggestionsOf(card)) if (await this.#leadsToChange(next, [...trail, line])) return true
+    for (const next of suggestionsOf(card, this.#placeholders)) if (await this.#leadsToChange(next, [...trail, line])) return true
     return false
   }
 
@@ -70,7 +85,7 @@ export class SuggestionWalk {
 
 const commandOf = (line: string) => line.split(' ', 2).join(' ')
 
-const textsOf = ({ title, text = '', fields = [], table, error }: Message): string[] => [
+export const textsOf = ({ title, text = '', fields = [], table, error }: Message): string[] => [
   title,
   text,
   ...fields.map(({ value }) => value),
@@ -79,7 +94,7 @@ const textsOf = ({ title, text = '', fields = [], table, error }: Message): stri
   error?.hint ?? '',
 ]
 
-function suggestionsOf(card: Message): string[] {
+export function suggestionsOf(card: Message, placeholders: Record<string, string>): string[] {
   const inTexts = textsOf(card).flatMap((text) => linesIn({ text, isHint: text === card.error?.hint }, catalogue))
   const lines = [
     ...(card.actions ?? []).flatMap(({ line }) => line ?? []),
