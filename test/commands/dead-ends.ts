@@ -69,7 +69,8 @@ export class SuggestionWalk {
     const card = await this.#type(line)
     if (!card.error) return card.form !== undefined || isPlan(card)
     if (refusalsWithChoice.includes(card.error.code)) return true
-    for (const next of suggestionsOf(card, this.#placeholders)) if (await this.#leadsToChange(next, [...trail, line])) return true
+    for (const next of suggestionsOf(card, this.#placeholders))
+      if (await this.#leadsToChange(next, [...trail, line])) return true
     return false
   }
 
