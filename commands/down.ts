@@ -29,7 +29,6 @@ import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 const maxGuests = 20
 const maxIncidents = 5
 const maxButtons = 4
-const timeoutMs = 4000
 
 export default defineCommand({
   aliases: { es: ['caídos'] },
@@ -121,7 +120,7 @@ export default defineCommand({
     const context = createRenderContext(services.strings, services.access, caller)
     const signals = await services.signals?.read(cluster)
     const [{ nodes, guests, isQuorate }, incidents, outage, tasks] = await Promise.all([
-      readCluster(proxmox, { isWanted: () => true, signals, timeoutMs, signal }),
+      readCluster(proxmox, { isWanted: () => true, signals, wait: 'probe', signal }),
       services.incidents.list({ cluster, live: true, limit: 50 }),
       proxmox
         .resources({ signal })

@@ -33,7 +33,6 @@ import type { MeasuredShutdown } from '../../src/features/power/shutdown-record.
 import clusterShutdown from '../../workers/cluster/cluster-shutdown.ts'
 
 const upsTimeoutMs = 2000
-const nodeTimeoutMs = 2000
 const maxExplainedResources = 10
 
 export default defineCommand({
@@ -98,7 +97,7 @@ export default defineCommand({
 
     const place = power.findOwnPlace(cluster)
     const ownShutdown = await describeOwnShutdown({ proxmox, translate, signal }, place, resources)
-    const answering = lacksQuorum ? await proxmox.reachableNodes({ signal, timeoutMs: nodeTimeoutMs }) : []
+    const answering = lacksQuorum ? await proxmox.reachableNodes({ signal, wait: 'urgent' }) : []
     const online = [...new Set([...listRemainingNodes(resources.nodes), ...answering])]
     const offline = listAbsentNodes(resources.nodes).filter((name) => !online.includes(name))
     const running = resources.guests.filter(

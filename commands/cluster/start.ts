@@ -31,7 +31,6 @@ import { waitForOthersMinutes } from '../../src/features/power/start/nodes.ts'
 import { Unreachable } from '../../src/proxmox/errors/errors.ts'
 import clusterStart from '../../workers/cluster/cluster-start.ts'
 
-const statusTimeoutMs = 3000
 const maxWakeButtons = 3
 const maxExplainedGuests = 10
 
@@ -167,7 +166,7 @@ async function refuseAmbiguousDevices(
   )
   if (ambiguousNodes.length === 0) return
 
-  const status = await observe(proxmox.clusterStatus({ signal, timeoutMs: statusTimeoutMs }))
+  const status = await observe(proxmox.clusterStatus({ signal, wait: 'probe' }))
   for (const { name } of ambiguousNodes) {
     const isSeenUp = status.isKnown && listUpNodes(status.value.members).includes(name)
     if (!isSeenUp) refuseAmbiguousDevice(drills.powerControl(name))
@@ -228,7 +227,7 @@ async function answerWithoutRecord({
     })
   }
 
-  const status = await proxmox.clusterStatus({ signal, timeoutMs: statusTimeoutMs }).catch((error: unknown) => {
+  const status = await proxmox.clusterStatus({ signal, wait: 'probe' }).catch((error: unknown) => {
     if (error instanceof Unreachable) return undefined
     throw error
   })

@@ -34,8 +34,6 @@ import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Guest, HaEntry, Node, StorageOnNode } from '../../src/proxmox/port.ts'
 import list from './list.ts'
 
-const answerTimeoutMs = 3000
-
 const commandText = defineTexts({
   en: {
     summary: 'Show a node: state, load, version, storages and guests',
@@ -113,7 +111,7 @@ export default defineCommand({
     const isOffline = hasLeftCluster(listedNode)
     const reading = isOffline
       ? unobserved('offline')
-      : await observe(proxmox.hostStatus(node, { signal, timeoutMs: answerTimeoutMs }))
+      : await observe(proxmox.hostStatus(node, { signal, wait: 'probe' }))
 
     const listedGuests = resources.guests.filter((guest) => guest.node === node && !guest.template)
     const namedGuests = await withKnownNames(listedGuests, services, cluster)

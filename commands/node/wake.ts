@@ -16,9 +16,6 @@ import { arg } from '../../src/core/values/args.ts'
 import { Unreachable } from '../../src/proxmox/errors/errors.ts'
 import nodeWake from '../../workers/nodes/node-wake.ts'
 
-/** A node without power answers nothing, and the usual wait for it would use up the time of the plan. */
-const silentAfterMs = 3000
-
 const redfish = {
   name: 'BMC (Redfish)',
   shell: `curl -u USER --json '{"ResetType":"On"}' https://BMC/redfish/v1/Systems/ID/Actions/ComputerSystem.Reset`,
@@ -99,7 +96,7 @@ export default defineCommand({
 
     // After a power cut no node answers, and a power device needs none.
     const needsNoNode = hasPowerDevice(drills.powerControl(args.node))
-    const limits = needsNoNode ? { signal, timeoutMs: silentAfterMs } : { signal }
+    const limits = needsNoNode ? { signal, wait: 'probe' as const } : { signal }
     const resources = await proxmox.resources(limits).catch((error: unknown) => {
       if (error instanceof Unreachable && needsNoNode) return 'silent' as const
       throw error

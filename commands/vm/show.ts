@@ -41,8 +41,6 @@ import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
 
 const maxAddresses = 6
-/** What takes longer is shown as unknown: Proxmox waits 3 s for a guest agent that does not run. */
-const detailsTimeoutMs = 1500
 const chartTimeoutMs = 2500
 
 const text = defineTexts({
@@ -187,17 +185,19 @@ async function readDetails({ proxmox, services, cluster, caller }: Context, fact
   }
 
   const [addresses, backups, snapshots, pending, chart] = await Promise.all([
-    reportsAddresses ? tryWithin(detailsTimeoutMs, () => proxmox.guestAddresses(guest)) : undefined,
-    tryWithin(detailsTimeoutMs, (signal) =>
+    reportsAddresses ? proxmox.pace.tryWithin('urgent', () => proxmox.guestAddresses(guest)) : undefined,
+    proxmox.pace.tryWithin('urgent', (signal) =>
       readGuestBackups({ proxmox, services, cluster, signal }, facts, guest.vmid),
     ),
-    tryWithin(detailsTimeoutMs, () => proxmox.snapshots(guest)),
-    tryWithin(detailsTimeoutMs, () => proxmox.pendingChanges(guest)),
+    proxmox.pace.tryWithin('urgent', () => proxmox.snapshots(guest)),
+    proxmox.pace.tryWithin('urgent', () => proxmox.pendingChanges(guest)),
     tryWithin(chartTimeoutMs, drawChart),
   ])
   const testFields =
     backups &&
-    (await tryWithin(detailsTimeoutMs, () => readTestFields({ proxmox, services, cluster, caller }, facts, backups)))
+    (await proxmox.pace.tryWithin('urgent', () =>
+      readTestFields({ proxmox, services, cluster, caller }, facts, backups),
+    ))
   return { addresses, backups, testFields, snapshots, pending, chart }
 }
 

@@ -34,11 +34,13 @@ import type { DispatchServices } from './events.ts'
 import { withLead } from './lead.ts'
 import { nameClusterInPlan } from './name-cluster.ts'
 import { shortTitle, showOnCard } from './order-card.ts'
-import { limitToPools, planTimeoutMs, requesterRights, requireRequesterRole } from './rights.ts'
+import { limitToPools, requesterRights, requireRequesterRole } from './rights.ts'
 import { isBeforeDue } from './schedule.ts'
 
 /** After this time the card says that the cluster is being read. */
 const progressAfterMs = 1200
+/** The limit for a command that concerns no cluster. */
+const withoutClusterMs = 20_000
 
 /**
  * Asks the command what the order would do. This only reads the cluster.
@@ -49,7 +51,8 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
   const command = services.catalogue.commandAt(path)
   const { role, pools } = await requesterRights(order, services)
   const strings = command.text[language].strings as Record<string, string> | undefined
-  const signal = AbortSignal.timeout(planTimeoutMs)
+  const client = cluster === '' ? undefined : services.clusters.get(cluster)
+  const signal = client?.pace.signal('plan') ?? AbortSignal.timeout(withoutClusterMs)
 
   const planWith = async (proxmox?: ProxmoxPort): Promise<Plan> => {
     // Lists show the requester's pools only. Other commands see all guests, to notice whom they would affect.
@@ -72,7 +75,6 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
   }
 
   const beganAtMs = steadyNow()
-  const client = cluster === '' ? undefined : services.clusters.get(cluster)
   let reader = client && withCurrentGuests(client)
   let hiddenLists: HiddenList[] = []
   if (reader && judgesWholeLists(command)) {

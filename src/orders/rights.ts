@@ -32,9 +32,6 @@ import type { DispatchServices } from './events.ts'
 
 type Clusters = Pick<DispatchServices['clusters'], 'get'>
 
-/** One line may read the cluster for this long, because people wait for the answer. */
-export const planTimeoutMs = 20_000
-
 /** Where an order or a job acts, for somebody who asks about it in this channel. */
 export const toRoleScope = (
   { cluster, everything, within }: Pick<Order, 'cluster' | 'everything' | 'within'>,
@@ -109,7 +106,7 @@ export async function locateOrder(order: Order, services: DispatchServices): Pro
   // For somebody who is limited to pools, guests outside of them do not exist.
   const { pools: allowedPools } = await requesterRights(order, services)
   const proxmox = limitToPools(services.clusters.get(order.cluster), allowedPools)
-  const signal = AbortSignal.timeout(planTimeoutMs)
+  const signal = proxmox.pace.signal('plan')
 
   const guests: PooledGuest[] = []
   const pools: string[] = []

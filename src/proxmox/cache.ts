@@ -106,7 +106,7 @@ function coalesceCalls<T>(call: Read<T>, pauseAfterCrowd: Pause | undefined): Re
   }
 
   return (options = {}) => {
-    if (options.avoid || options.prefer || options.timeoutMs !== undefined) return call(options)
+    if (options.avoid || options.prefer || options.wait || options.timeoutMs !== undefined) return call(options)
 
     callerCount += 1
     next ??= current.then(sendNext)

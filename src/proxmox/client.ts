@@ -172,6 +172,7 @@ function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Clien
     cluster: options.cluster,
     webUrl: endpointOrigin(options.endpoints[0]!),
     identity: engine.identity,
+    pace: endpoints.pace,
     close: () => engine.close(),
     capabilities: () => capabilities.get(),
     ...accessReads(client),

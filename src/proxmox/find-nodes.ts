@@ -18,9 +18,6 @@ import type { KnownNodes } from './http/known-nodes.ts'
 import { type ClusterStatus, ClusterStatusReply, type JoinInfo } from './replies/cluster.ts'
 import { HaStatusReply } from './replies/ha.ts'
 
-/** Longer than the 3 s by which Proxmox delays the refusal of a token. */
-const statusTimeoutMs = 5_000
-
 /** The calls by which a client finds out which nodes there are, and at which endpoint each answers. */
 export function nodeReads(
   { api, read }: Client,
@@ -55,11 +52,11 @@ export function nodeReads(
   }
 
   const requestStatuses = (origins: readonly string[], options?: CallOptions) =>
-    origins.map((only) => clusterStatus({ timeoutMs: statusTimeoutMs, ...options, only }))
+    origins.map((only) => clusterStatus({ wait: 'routine', ...options, only }))
 
   async function learnNodes(options?: CallOptions): Promise<void> {
     await Promise.allSettled(requestStatuses(endpoints.unidentified, options))
-    const joinDetails = await joinInfo(undefined, { timeoutMs: statusTimeoutMs, ...options })
+    const joinDetails = await joinInfo(undefined, { wait: 'routine', ...options })
     // A host that is in no cluster, or is just joining one, names no members.
     if (joinDetails) {
       knownNodes?.noteNames(joinDetails.members)

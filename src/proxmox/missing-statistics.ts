@@ -21,9 +21,6 @@ import {
   StorageStatisticsReply,
 } from './replies/resources.ts'
 
-/** The dead storage that blocks pvestatd often blocks these calls too, and every command waits for them. */
-const timeoutMs = 3000
-
 const toStorageKey = ({ node, storage }: StorageOnNode): string => `${node}/${storage}`
 
 /**
@@ -54,12 +51,12 @@ export class MissingStatistics {
       row.status === 'unknown' && !offline.includes(row.node) && !this.#failedStorages.has(toStorageKey(row))
     if (unreportedNodes.length === 0 && !resources.storages.some(needsDirectRead)) return resources
 
-    const statusCall = api({ ...callOptions, timeoutMs }).cluster.status.$get()
+    const statusCall = api({ ...callOptions, wait: 'probe' }).cluster.status.$get()
     const status = await bestEffort(read(ClusterStatusReply, statusCall), 'what is missing stays unknown')
     if (!status) return resources
 
     // A slow read would otherwise be repeated through each other endpoint, and all of them lead to the same node.
-    const options = { ...callOptions, timeoutMs, only: (await statusCall).endpoint }
+    const options = { ...callOptions, wait: 'probe', only: (await statusCall).endpoint } as const
     const online = listUpNodes(status.members)
     const completed = structuredClone(resources)
     const nodes = unreportedNodes.filter((name) => online.includes(name))

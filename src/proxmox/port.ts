@@ -23,6 +23,7 @@ import type { taskReads, taskWrites } from './calls/task.ts'
 import type { usageReads } from './calls/usage.ts'
 import type { nodeReads } from './find-nodes.ts'
 import type { CallOptions } from './http/call-options.ts'
+import type { Pace } from './http/pace.ts'
 import type { Version } from './replies/cluster.ts'
 
 export type * from './replies/access.ts'
@@ -67,6 +68,8 @@ export interface Proxmox
   readonly webUrl: string
   /** `user@realm` and token name that these calls are made as. */
   readonly identity: { user: string; tokenid?: string }
+  /** Gives time limits over several reads, which follow how fast the cluster answers. */
+  readonly pace: Pace
   capabilities(options?: CallOptions): Promise<Capabilities>
   /** The node that was asked about the cluster since this `steadyNow` because none has quorum. Only `withQuorumCheck` adds it. */
   nodeReadWithoutQuorum?(sinceMs: number): string | undefined

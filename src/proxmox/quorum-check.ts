@@ -30,8 +30,6 @@ const clusterCalls = [
 
 /** How long the result of a check is valid. */
 const validForMs = 2_000
-/** How long the other nodes get to answer. A node without power does not refuse a connection: it lets it time out. */
-const otherNodesTimeoutMs = 1_500
 /** For this long after no other node has answered, they are asked without waiting for them. */
 const knownDeadForMs = 60_000
 
@@ -77,7 +75,7 @@ export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
   }
 
   async function askOtherNodes(localSide: readonly string[]): Promise<ClusterStatus[]> {
-    const statuses = await proxmox.otherStatuses(localSide, { timeoutMs: otherNodesTimeoutMs })
+    const statuses = await proxmox.otherStatuses(localSide, { wait: 'urgent' })
     othersDeadUntilMs = statuses.length === 0 ? now() + knownDeadForMs : 0
     return statuses
   }

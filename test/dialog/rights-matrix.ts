@@ -27,6 +27,7 @@ import type { HealthStore } from '../../src/features/health/health-store.ts'
 import { incidentClicks } from '../../src/features/incidents/cards/incident-clicks.ts'
 import type { Oncall } from '../../src/features/incidents/oncall/oncall.ts'
 import type { Click, DispatchServices, TypedLine } from '../../src/orders/events.ts'
+import { Pace } from '../../src/proxmox/http/pace.ts'
 import type { Entry } from '../../src/syntax/catalogue.ts'
 import { MemoryConversations } from '../commands/fixtures/memory-conversations.ts'
 import { MemoryOncall, memoryTeam } from '../commands/fixtures/memory-oncall.ts'
@@ -66,8 +67,8 @@ export function exampleLine({ command, path, file }: Entry): string {
 export function startDispatch() {
   const reached = UserError.unchecked('reached')
   const touch = () => Promise.reject(reached)
-  const proxmox = new Proxy({} as ProxmoxPort, {
-    get: (_own, name) => (name === 'nodeReadWithoutQuorum' ? undefined : touch),
+  const proxmox = new Proxy({ pace: new Pace() } as ProxmoxPort, {
+    get: (own, name) => (name === 'nodeReadWithoutQuorum' || name === 'pace' ? own[name] : touch),
   })
   const cards = new Map<string, Card>()
   const pendingOrders = new Map<string, PendingOrder>()

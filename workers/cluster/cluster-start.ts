@@ -24,9 +24,6 @@ import { findRemainingWork, readReport } from '../../src/features/power/start/re
 import { describeReport } from '../../src/features/power/start/result-card.ts'
 import { startTexts } from '../../src/features/power/start/texts.ts'
 
-/** The card of a failed start must not wait long for a cluster that is off. */
-const leftoversTimeoutMs = 3000
-
 export default defineWorker({
   payload: StartOrder,
   permissions: [
@@ -74,7 +71,7 @@ export default defineWorker({
     if (isCancelledEarly) await expectClusterToStayOff(context)
   },
   async leftovers({ proxmox, translate }) {
-    const options = { timeoutMs: leftoversTimeoutMs }
+    const options = { wait: 'probe' } as const
     const [entries, flags] = await Promise.all([
       observe(proxmox.haStatus(options)),
       observe(proxmox.cephFlags(options)),

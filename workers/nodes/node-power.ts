@@ -31,7 +31,7 @@ import {
   mayHaveArrived,
   sendPowerCommand,
 } from '../../src/cluster/hosts/node-presence.ts'
-import { askNode, probeTimeoutMs, waitForPowerOff } from '../../src/cluster/hosts/node-probe.ts'
+import { askNode, waitForPowerOff } from '../../src/cluster/hosts/node-probe.ts'
 import { lacksApi, readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import { requireBoot } from '../../src/cluster/nodes/boot.ts'
 import { Unavailable, UserError } from '../../src/core/errors.ts'
@@ -299,10 +299,10 @@ type WaitContext = Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'drills'
 /** A node that has left the cluster may have lost only its cluster network, so the node and its BMC are asked. */
 async function waitUntilOff(context: WaitContext, node: string): Promise<Liveness | 'has-power'> {
   // From this request the client learns which endpoint belongs to the node.
-  await context.proxmox.otherStatuses([node], { timeoutMs: probeTimeoutMs })
+  await context.proxmox.otherStatuses([node], { wait: 'probe' })
 
   const checkSilence = async () => {
-    const answer = await askNode(context.proxmox, node, { onlyNode: node, timeoutMs: probeTimeoutMs })
+    const answer = await askNode(context.proxmox, node, { onlyNode: node, wait: 'probe' })
     return isAlive(judgeLiveness(answer)) ? undefined : 'silent'
   }
   const silence = await context.pollUntil(checkSilence, { intervalMs: 1000, timeoutMs: silentTimeoutMs })

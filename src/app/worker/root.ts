@@ -60,7 +60,7 @@ export function openRoot(
 
   /** Read again each time, because the join may have ended a moment ago, in another process. */
   async function readMemberFingerprints({ host }: RootPlace): Promise<string[]> {
-    const reading = clients.get(ownCluster).joinInfo(undefined, { avoid: [host], timeoutMs: connectTimeoutMs })
+    const reading = clients.get(ownCluster).joinInfo(undefined, { avoid: [host], wait: 'probe' })
     const info = await bestEffort(reading, 'without it, only the configured certificate is trusted')
     const fingerprint = info?.members.find(({ name }) => name === host)?.fingerprint
     return fingerprint ? [fingerprint] : []

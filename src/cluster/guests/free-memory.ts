@@ -18,16 +18,13 @@ type NodeMemory = Pick<Node, 'memory' | 'maxMemory'>
 
 export const freeMemoryOf = ({ maxMemory, memory }: NodeMemory): number => maxMemory - memory
 
-/** A slow node must not delay the answer. Its cache is then unknown. */
-const cacheTimeoutMs = 800
-
 /** Sends one request to each node that has a ZFS storage. */
 export async function readZfsCaches(proxmox: Proxmox, { nodes, storages }: Resources): Promise<ZfsCaches> {
   const pools = markOfflineStorages(storages, nodes).filter(
     ({ type, status }) => type === 'zfspool' && status === 'available',
   )
   const nodeNames = nodes.map(({ name }) => name).filter((name) => pools.some(({ node }) => node === name))
-  const signal = AbortSignal.timeout(cacheTimeoutMs)
+  const signal = proxmox.pace.signal('glance')
 
   const caches = await requestEach(nodeNames, async (node): Promise<[string, number | 'unknown']> => {
     const samples = await observe(proxmox.nodeUsage(node, 'hour', { signal }))

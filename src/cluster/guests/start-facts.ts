@@ -30,9 +30,6 @@ export interface StartFacts {
   bridges: ReadonlyMap<string, readonly string[] | 'unknown'>
 }
 
-/** The timeout is short, because a node that is asked may be the one that has just failed. */
-const nodeTimeoutMs = 2000
-
 /** Replication, mappings and bridges are read only if one of the configurations can depend on them. */
 export async function readStartFacts(
   proxmox: Proxmox,
@@ -79,7 +76,7 @@ async function readBridges(
 
   const { members } = await proxmox.clusterStatus({ signal })
   await requestEach(members.filter(isUp), async ({ name }) => {
-    const names = await observe(proxmox.bridges(name, { signal, timeoutMs: nodeTimeoutMs }))
+    const names = await observe(proxmox.bridges(name, { signal, wait: 'urgent' }))
     bridges.set(name, names.isKnown ? names.value : 'unknown')
   })
   return bridges
@@ -92,7 +89,7 @@ async function readReplicas(proxmox: Proxmox, signal: AbortSignal): Promise<Star
   const sourceNodes = [...new Set(plans.value.flatMap(({ source }) => source ?? []))]
   const stateRequests = sourceNodes.map((node) =>
     bestEffort(
-      proxmox.replication(node, { signal, timeoutMs: nodeTimeoutMs }),
+      proxmox.replication(node, { signal, wait: 'urgent' }),
       'the source may be the failed node, and a replica is never called current',
       [],
     ),

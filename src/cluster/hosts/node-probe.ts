@@ -17,7 +17,6 @@ import {
 } from '../../proxmox/errors/errors.ts'
 import type { RequestOptions } from '../../proxmox/http/engine.ts'
 
-export const probeTimeoutMs = 3000
 /** A node loses its network before it has written everything and switched off. */
 const powerOffTimeoutMs = 60_000
 

@@ -12,8 +12,6 @@ import type { Values } from '../../core/placeholders.ts'
 import type { ProxmoxRootPort, Strings } from '../../core/ports.ts'
 import type { Secret } from '../../core/secret.ts'
 
-const taskReadTimeoutMs = 2500
-
 type LoginTarget = Parameters<ProxmoxRootPort['open']>[0]
 export type RootClient = ReturnType<ProxmoxRootPort['open']>
 
@@ -60,9 +58,6 @@ export async function logInAsRoot(
 
 /** The error of a Proxmox task. Undefined while it runs, after success, or when it cannot be read. */
 export async function readFailure(client: Pick<RootClient, 'task'>, upid: string): Promise<string | undefined> {
-  const task = await bestEffort(
-    client.task(upid, { timeoutMs: taskReadTimeoutMs }),
-    'callers prove success by the cluster itself',
-  )
+  const task = await bestEffort(client.task(upid, { wait: 'probe' }), 'callers prove success by the cluster itself')
   return task && hasFailed(task) ? task.exit : undefined
 }

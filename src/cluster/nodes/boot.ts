@@ -20,7 +20,6 @@ import type { ClusterStatus, Proxmox } from '../../proxmox/port.ts'
 import { readTasks } from '../guests/guest-states.ts'
 import { askNode } from '../hosts/node-probe.ts'
 
-const answerTimeoutMs = 5000
 const intervalMs = 2000
 /** The judge ends the wait for `startall`. This limits only one that starts guests without end. */
 const maxGuestStartsMs = 24 * 3600_000
@@ -28,8 +27,8 @@ const maxGuestStartsMs = 24 * 3600_000
 /** When a node has booted, on its own clock. */
 export async function readBoot(proxmox: Proxmox, node: string): Promise<{ atSeconds: number; uptimeSeconds: number }> {
   // The clock is read first, so that a slow answer never makes the boot look later than it was.
-  const nowSeconds = await proxmox.nodeTime(node, { timeoutMs: answerTimeoutMs })
-  const { uptime } = await proxmox.hostStatus(node, { timeoutMs: answerTimeoutMs })
+  const nowSeconds = await proxmox.nodeTime(node, { wait: 'routine' })
+  const { uptime } = await proxmox.hostStatus(node, { wait: 'routine' })
   return { atSeconds: nowSeconds - uptime, uptimeSeconds: uptime }
 }
 

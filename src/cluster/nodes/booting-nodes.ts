@@ -13,7 +13,7 @@ import { requestEach } from '../../core/parallel.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { Node, Proxmox } from '../../proxmox/port.ts'
 import { outlookFields } from '../ha/prediction/outlook.ts'
-import { askNode, probeTimeoutMs } from '../hosts/node-probe.ts'
+import { askNode } from '../hosts/node-probe.ts'
 import { readBootProgress } from './boot.ts'
 
 /** The cluster's list has uptimes up to this late. */
@@ -40,7 +40,7 @@ async function readOpenBoots(proxmox: Proxmox, nodes: readonly Node[]): Promise<
     if (judgeBoot({ seen: { node, bootedAtSeconds, nowSeconds, haEntries: [], tasks } }).verdict !== 'booting') return
 
     // A booting node refuses connections. One that is silent may have failed again.
-    if ((await askNode(proxmox, node, { timeoutMs: probeTimeoutMs })).api === 'silent') return
+    if ((await askNode(proxmox, node, { wait: 'probe' })).api === 'silent') return
 
     // The cluster's list has only the last tasks, so the node itself decides.
     const boot = await readBootProgress(proxmox, node)

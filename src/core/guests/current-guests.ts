@@ -21,7 +21,6 @@ const stoppingTask = /^(?:qm|vz)(?:stop|shutdown|suspend|rollback)$/
 
 /** Only a request for the single VM shows a pause at once. The list catches up with any further ones. */
 const maxPauseReads = 5
-const pauseReadTimeoutMs = 2000
 
 /** Wraps a client so that `resources` has current states. Guests whose start has not succeeded get `openStart`. */
 export function withCurrentGuests<P extends ProxmoxPort>(proxmox: P): P {
@@ -93,7 +92,7 @@ function findDoubtfulPauses({ guests, nodes }: Resources, tasks: readonly Task[]
 
 async function readQemuStatuses(proxmox: ProxmoxPort, guests: readonly Guest[]): Promise<Map<number, Guest['status']>> {
   const statuses = guests.slice(0, maxPauseReads).map(async (guest): Promise<[number, Guest['status']]> => {
-    const state = await observe(proxmox.guestState(guest, { timeoutMs: pauseReadTimeoutMs }))
+    const state = await observe(proxmox.guestState(guest, { wait: 'urgent' }))
     return [guest.vmid, state.isKnown ? state.value.status : 'unknown']
   })
   return new Map(await Promise.all(statuses))

@@ -15,8 +15,6 @@ import type { ProxmoxPort } from '../ports.ts'
 type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
 type Guest = Resources['guests'][number]
 
-const nodeListTimeoutMs = 3000
-
 /** Lists whose new guests have been asked for their names: plans that share a list share the answers too. */
 const namedLists = new WeakMap<Resources, Promise<Resources>>()
 
@@ -58,11 +56,7 @@ export async function readFromNodes(
 ): Promise<Map<number, Pick<Guest, 'name' | 'status' | 'uptime'>>> {
   const lists = new Map(guests.map(({ node, kind }) => [`${node}/${kind}`, { node, kind }]))
   const answers = await requestEach([...lists.values()], ({ node, kind }) =>
-    bestEffort(
-      proxmox.nodeGuests(node, kind, { timeoutMs: nodeListTimeoutMs }),
-      'its guests stay as the cluster lists them',
-      [],
-    ),
+    bestEffort(proxmox.nodeGuests(node, kind, { wait: 'probe' }), 'its guests stay as the cluster lists them', []),
   )
   return new Map(answers.flat().map((guest) => [guest.vmid, guest]))
 }

@@ -18,8 +18,6 @@ export type VmidEvent =
 
 /** More than the task index of a node holds. */
 const taskLimit = 10_000
-/** A node that has just failed is still listed as online, and must not hold up a click. */
-const otherNodeTimeoutMs = 3000
 const restoreLogLineCount = 100
 
 /** The events of each of these VMIDs, oldest first, with one request per online node. */
@@ -54,7 +52,7 @@ async function readSucceededTasks(
   const lists = await requestEach(online, ({ name, status }) => {
     if (name === nodeOfGuest && isUp({ status })) return proxmox.tasks(name, filter)
     return bestEffort(
-      proxmox.tasks(name, filter, { timeoutMs: otherNodeTimeoutMs }),
+      proxmox.tasks(name, filter, { wait: 'probe' }),
       'as for an offline node, the creation time of the guest then decides',
       [],
     )

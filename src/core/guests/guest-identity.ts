@@ -16,7 +16,6 @@ import { isSameGuestSince, readVmidEvents } from './guest-history.ts'
 
 /** The cluster lists about 25 ended tasks of each node, so a shorter list is complete. */
 const completeListLength = 20
-const clockTimeoutMs = 2000
 
 /** Usually the cluster's recent tasks prove that nothing was replaced, which costs one request. */
 async function mayBeReplaced(proxmox: ProxmoxPort, { vmids, atSeconds, snapshot }: SeenGuests): Promise<boolean> {
@@ -82,7 +81,7 @@ export const hasCommandButtons = ({ actions = [] }: Message): boolean => actions
 export async function readButtonTimestamp(message: Message, proxmox: () => ProxmoxPort): Promise<number | undefined> {
   if (!hasCommandButtons(message)) return undefined
   try {
-    return await proxmox().nodeTime('localhost', { timeoutMs: clockTimeoutMs })
+    return await proxmox().nodeTime('localhost', { wait: 'urgent' })
   } catch {
     return undefined
   }

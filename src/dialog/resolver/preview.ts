@@ -33,8 +33,6 @@ export interface InexactLine {
 export const orderOf = (line: string, { said, locale, clusterArgument, services }: InexactLine): Promise<Order> =>
   readOrder({ ...said, text: line + clusterArgument }, locale, services)
 
-const inventoryTimeoutMs = 2000
-
 /** The names that the person could list themselves. Undefined without a role, and while the cluster does not answer. */
 export async function readInventory(inexactLine: InexactLine): Promise<Inventory | undefined> {
   const { services } = inexactLine
@@ -42,7 +40,7 @@ export async function readInventory(inexactLine: InexactLine): Promise<Inventory
     const order = await orderOf('vm list', inexactLine)
     const { pools } = await requesterRights(order, services)
     const proxmox = limitToPools(services.clusters.get(order.cluster), pools)
-    return await readResources(proxmox, AbortSignal.timeout(inventoryTimeoutMs))
+    return await readResources(proxmox, proxmox.pace.signal('urgent'))
   } catch {
     // Many lines need no name, and the command of any other reports the cause itself.
     return undefined

@@ -28,7 +28,6 @@ interface EndedRun extends RunOptions, Pick<RunContext<unknown, WorkerStrings>, 
 
 /** A job on many guests must not ask a failing cluster about each of them. Further tasks stay unknown. */
 const maxTaskReads = 10
-const taskReadTimeoutMs = 3000
 const maxListedSubjects = 8
 
 export async function describeLeftovers(run: EndedRun): Promise<string> {
@@ -84,7 +83,7 @@ async function withTaskEnds(writes: Write[], { exitsByUpid, proxmox }: EndedRun)
   const unfollowed = writes.flatMap(({ upid }) => upid ?? []).filter((upid) => !exits.has(upid))
 
   const readExit = async (upid: string): Promise<void> => {
-    const task = await observe(proxmox().task(upid, { timeoutMs: taskReadTimeoutMs }))
+    const task = await observe(proxmox().task(upid, { wait: 'probe' }))
     if (task.isKnown) exits.set(upid, task.value.exit)
   }
   await Promise.all(unfollowed.slice(-maxTaskReads).map(readExit))

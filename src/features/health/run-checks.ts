@@ -37,16 +37,12 @@ interface Budget {
   signal: AbortSignal
 }
 
-/** Shorter than the time limit of a command, so that a node that hangs costs only its own lines. */
-const answerTimeoutMs = 15_000
-/** Agents that hang cost the person who waits no more than this. */
-const askAgentsTimeoutMs = 5000
 const maxConcurrentChecks = 12
 
 /** Checks a cluster while somebody waits for the answer, and stores the report. */
 export async function checkNow(target: Target): Promise<Report> {
-  const signal = AbortSignal.timeout(answerTimeoutMs)
-  const agents = { maxCount: maxAgentsWhileWaiting, signal: AbortSignal.timeout(askAgentsTimeoutMs) }
+  const signal = target.proxmox.pace.signal('long')
+  const agents = { maxCount: maxAgentsWhileWaiting, signal: target.proxmox.pace.signal('routine') }
   return runChecks(target, { maxGuests: maxGuestsWhileWaiting, agents, gate: untilAborted(signal), signal })
 }
 

@@ -28,9 +28,6 @@ interface Options {
   signal: AbortSignal
 }
 
-/** An alert waits for this reading, so the timeout is short. */
-const alertTimeoutMs = 1500
-const refreshTimeoutMs = 6000
 const refreshIntervalMs = 6000
 
 /** Reads the cluster for incidents, and only while one of them depends on it. */
@@ -55,7 +52,7 @@ export class ClusterObserver {
 
     const wantedGuests = new Set(incidents.flatMap(listAffectedGuests))
     const isWanted = (guest: string): boolean => wantedGuests.has(guest)
-    const reading = await observe(readCluster({ isWanted, timeoutMs: refreshTimeoutMs, signal }))
+    const reading = await observe(readCluster({ isWanted, wait: 'routine', signal }))
     return reading.isKnown ? distrustLostNodes(reading.value, incidents) : {}
   }
 
@@ -94,7 +91,7 @@ export class ClusterObserver {
     const known = listKnownGuests(state)
     try {
       const checksVisibility = isOutage || events.some(({ kind }) => kind === 'node.lost')
-      const reading = await readCluster({ isWanted, checksVisibility, timeoutMs: alertTimeoutMs, signal })
+      const reading = await readCluster({ isWanted, checksVisibility, wait: 'urgent', signal })
       const guests = reading.guests.map((observed) => addHistory(observed, known.get(observed.guest)))
       return { ...reading, guests, awaitedBoots: listAwaitedBoots(state) }
     } catch {

@@ -13,12 +13,8 @@ import type { Field } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { timestampMarkup } from '../../core/time.ts'
-import { tryWithin } from '../../core/try-within.ts'
 import { listOpenWindows } from './maintenance.ts'
 import type { MutedGuest, Oncall } from './oncall/oncall.ts'
-
-/** Alerts and cards wait for the check. Without an answer the window holds, and the next event asks again. */
-const checkTimeoutMs = 4000
 
 /** Who ends a window in the audit trail, when no person does. */
 const watcherIdentity = 'quorum:watcher'
@@ -30,7 +26,7 @@ const texts = defineTexts({
 
 async function isReplaced(proxmox: ProxmoxPort, { sid, seenAtSeconds }: MutedGuest): Promise<boolean> {
   const seen = { vmids: [vmidOfSid(sid)], atSeconds: seenAtSeconds }
-  const replaced = await tryWithin(checkTimeoutMs, () => findReplacedGuests(proxmox, seen))
+  const replaced = await proxmox.pace.tryWithin('probe', () => findReplacedGuests(proxmox, seen))
   return replaced !== undefined && replaced.length > 0
 }
 

@@ -8,6 +8,7 @@
  * Without quorum (a majority of votes), the nodes may be split into partitions that do not see each other, such as pve1
  * and pve2 on one side and pve3 and pve4 on the other. Each partition is then found and asked separately.
  */
+
 import { isTestCopy } from '../../cluster/backups/test-copy.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import {
@@ -23,6 +24,7 @@ import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { bestEffort, type Observed, observe, type Reason } from '../../core/observed.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
+import type { Wait } from '../../proxmox/http/time-limits.ts'
 import type { ClusterStatus, Guest, Proxmox, Task } from '../../proxmox/port.ts'
 import { type ClusterSignals, findVerdict } from '../watch/signals/signals.ts'
 import { findDeletedGuests } from '../watch/stop-reasons.ts'
@@ -54,7 +56,7 @@ export interface ReadingOptions {
   /** Whether guests answer. Without it, a guest works once its process has started. */
   signals?: ClusterSignals | undefined
   /** For each request. */
-  timeoutMs: number
+  wait: Wait
   signal: AbortSignal
 }
 

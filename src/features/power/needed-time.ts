@@ -9,7 +9,6 @@
  * group, 2 × 30 for the other groups, 1 for each guest, 30 for HA and 60 for the node.
  */
 import { parseStartup, type Startup } from '../../cluster/guests/config/startup.ts'
-import { tryWithin } from '../../core/try-within.ts'
 import type { Guest, Proxmox } from '../../proxmox/port.ts'
 import type { UpsRule } from './power.ts'
 import { nodeReserveSeconds } from './shutdown/battery.ts'
@@ -23,7 +22,7 @@ export interface NeededTime {
 
 export interface ShutdownSources {
   /** Absent in a process without a token. */
-  proxmox: Pick<Proxmox, 'resources' | 'guestConfig'> | undefined
+  proxmox: Pick<Proxmox, 'resources' | 'guestConfig' | 'pace'> | undefined
   rule: UpsRule | undefined
   record: ShutdownRecord | undefined
 }
@@ -44,8 +43,6 @@ const haSeconds = 30
 
 /** The start order is only in the configuration of each guest, so every guest in the sample costs a request. */
 const sampleSize = 12
-/** This is short, because people need the state of the UPS most when the nodes do not answer. */
-const timeoutMs = 3000
 
 /** There is no time for a cluster that has neither a rule nor a measured shutdown. */
 export async function findNeededTime(sources: ShutdownSources): Promise<NeededTime | undefined> {
@@ -82,13 +79,13 @@ function estimateSeconds(guests: readonly StoppableGuest[], rule: UpsRule): numb
 /** Start orders come from a sample of the guests, and for the others from the last shutdown. */
 async function readRunningGuests({ proxmox, record }: ShutdownSources): Promise<StoppableGuest[] | undefined> {
   if (!proxmox) return undefined
-  const resources = await tryWithin(timeoutMs, (signal) => proxmox.resources({ signal }))
+  const resources = await proxmox.pace.tryWithin('probe', (signal) => proxmox.resources({ signal }))
   if (!resources || resources.hidden?.some(({ list }) => list === 'guests')) return undefined
 
   const running = resources.guests.filter(({ template, status }) => !template && status !== 'stopped')
   const startups = new Map(record?.guests.map(({ vmid, startup }) => [vmid, startup]))
   const readStartup = async (guest: Guest): Promise<void> => {
-    const config = await tryWithin(timeoutMs, (signal) => proxmox.guestConfig(guest, { signal }))
+    const config = await proxmox.pace.tryWithin('probe', (signal) => proxmox.guestConfig(guest, { signal }))
     if (config) startups.set(guest.vmid, parseStartup(config.startup))
   }
   await Promise.all(pickSample(running).map(readStartup))

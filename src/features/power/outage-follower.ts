@@ -32,7 +32,6 @@ interface Options {
 }
 
 const intervalMs = 5000
-const readTimeoutMs = 6000
 /** By then the nodes have booted and Ceph has settled, so a new problem is no longer one of the shutdown. */
 const backAfterMs = 10 * 60_000
 /** The further time that people have to arm HA and to switch on the other nodes. */
@@ -84,7 +83,7 @@ export class OutageFollower {
     const record = await power.readShutdown(cluster)
     const expectedSids = new Set(record?.guests.map(sidOf))
     const isWanted = (guest: string): boolean => expectedSids.has(guest)
-    const { guests } = await readCluster({ isWanted, timeoutMs: readTimeoutMs, signal: this.#stop.signal })
+    const { guests } = await readCluster({ isWanted, wait: 'routine', signal: this.#stop.signal })
 
     const at = view.clock ?? new Date(now()).toISOString()
     const startEndedAtMs = Date.parse(at) - (now() - until)

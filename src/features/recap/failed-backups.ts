@@ -18,7 +18,6 @@ export type BackupLogs = ReadonlyMap<string, readonly BackupResult[]>
 
 const maxFailedLogs = 8
 const maxLaterLogs = 8
-const logTimeoutMs = 1500
 
 export const isEndedBackup = ({ type, exit }: Task): boolean => type === 'vzdump' && exit !== undefined
 
@@ -43,7 +42,7 @@ export async function readBackupLogs(
   const logs = new Map<string, BackupResult[]>()
   await requestEach(tasksToRead, async ({ upid }) => {
     const log = await bestEffort(
-      proxmox.taskLog(upid, { start: 0, limit: 0 }, { timeoutMs: logTimeoutMs }),
+      proxmox.taskLog(upid, { start: 0, limit: 0 }, { wait: 'urgent' }),
       'the task is still told as failed',
     )
     if (log) logs.set(upid, log.lines.flatMap(parseBackupLine))

@@ -50,7 +50,6 @@ export interface ClusterNow {
   resources: Resources | undefined
 }
 
-const clusterTimeoutMs = 4000
 /** A smaller difference between the clocks is no more than the time of a request. */
 const clockToleranceMs = 5000
 
@@ -68,7 +67,7 @@ const maxIncidents = 500
 const minKeptTasks = 250
 
 export async function readClusterNow({ proxmox, services }: RecapContext): Promise<ClusterNow> {
-  const options = { timeoutMs: clusterTimeoutMs }
+  const options = { wait: 'probe' } as const
   const [resources, clusterSeconds] = await Promise.all([
     bestEffort(proxmox.resources(options), 'the recap names the gap'),
     bestEffort(proxmox.nodeTime('localhost', options), 'our own clock will do'),
@@ -169,10 +168,6 @@ async function findHistoryStart(
   if (oldestMs <= sinceMs || tasks.length >= limit) return oldestMs
 
   const filter = { until: Math.floor(sinceMs / 1000), limit: 1 }
-  const earlier = await bestEffort(
-    proxmox.tasks(oldest.node, filter, { timeoutMs: clusterTimeoutMs }),
-    'the recap names the gap',
-    [],
-  )
+  const earlier = await bestEffort(proxmox.tasks(oldest.node, filter, { wait: 'probe' }), 'the recap names the gap', [])
   return earlier.length > 0 ? sinceMs : oldestMs
 }

@@ -46,9 +46,6 @@ export interface Usage {
   tasks: Task[] | undefined
 }
 
-/** An overloaded cluster answers slowly, and that is when people ask. What takes even longer is shown as unknown. */
-const timeoutMs = 4000
-
 /** Proxmox needs two samples of a process to compute its CPU use, and reports 0 after the first. */
 const firstStatisticsSeconds = 10
 
@@ -64,14 +61,14 @@ export const findLatest = <Sample extends { cpu?: number | undefined }>(
 ): Sample | undefined => history.slice(-2).findLast(({ cpu }) => cpu !== undefined)
 
 export async function readUsage(
-  proxmox: Pick<Proxmox, 'nodeUsage'>,
+  proxmox: Pick<Proxmox, 'nodeUsage' | 'pace'>,
   listed: { nodes: readonly Node[]; guests: readonly Guest[] } & Pick<Usage, 'tasks'>,
   earlier: CounterReading | undefined,
 ): Promise<Usage> {
   const ratesByVmid = computeRates(earlier, listed.guests)
   const busiestNodes = rankNodes(listed, ratesByVmid).slice(0, maxHistories)
 
-  const signal = AbortSignal.timeout(timeoutMs)
+  const signal = proxmox.pace.signal('probe')
   const readNode = async (node: Node): Promise<NodeUsage> => {
     if (hasLeftCluster(node)) return { node, statistics: 'offline', history: [] }
     if (!busiestNodes.includes(node)) {
@@ -148,10 +145,10 @@ export interface GuestPast {
 }
 
 export async function readGuestPast(
-  proxmox: Pick<Proxmox, 'guestUsage' | 'tasks'>,
+  proxmox: Pick<Proxmox, 'guestUsage' | 'tasks' | 'pace'>,
   guest: GuestRef,
 ): Promise<GuestPast> {
-  const signal = AbortSignal.timeout(timeoutMs)
+  const signal = proxmox.pace.signal('probe')
   const [history, tasks] = await Promise.all([
     bestEffort(proxmox.guestUsage(guest, 'hour', { signal }), 'the card names a missing history', []),
     bestEffort(

@@ -34,10 +34,6 @@ type Requests = Pick<
 >
 type FastPart = 'manager' | 'ha' | 'status'
 
-/** Also limits how long a node that does not answer delays a snapshot. */
-const timeoutMs = 6_000
-/** A node waits 5 s for the monitors of Ceph before it says that they have no quorum. */
-const cephTimeoutMs = 15_000
 /** One slow request is sent per slot; a watcher that polls less often sends up to two at once. */
 const slotMs = 2_000
 const maxSlowRequestsPerPoll = 2
@@ -103,7 +99,7 @@ export class ClusterPoller {
     this.#slowAnswers = {}
     if (isQuorate(snapshot) !== true || isAnswerFromNonMember(state, snapshot)) return snapshot
 
-    const options: CallOptions = { timeoutMs }
+    const options: CallOptions = { wait: 'routine' }
     const node = answeredBy(snapshot)
     if (node !== undefined) options.prefer = node
     for (const request of this.#takeDueRequests(time.watchedMs)) void this.#sendSlow(request, options, snapshot, state)
@@ -114,7 +110,7 @@ export class ClusterPoller {
 
     if (state) this.#storages.startDueRounds(fullSnapshot, state)
     void this.#ceph
-      .poll(fullSnapshot, { ...options, timeoutMs: cephTimeoutMs })
+      .poll(fullSnapshot, { ...options, wait: 'long' })
       .then((answer) => Object.assign(this.#slowAnswers, answer))
     return fullSnapshot
   }
@@ -138,7 +134,7 @@ export class ClusterPoller {
     parts: readonly FastPart[],
   ): Promise<FastPart[]> {
     const { proxmox, onError } = this.#options
-    const callOptions = { timeoutMs, ...options }
+    const callOptions = { wait: 'routine', ...options } as const
     const calls = {
       manager: () => proxmox.managerStatus(callOptions),
       ha: () => proxmox.haStatus(callOptions),

@@ -20,7 +20,6 @@ export const maxHistoryTasks = 5000
 const maxRememberedPerNode = 1000
 /** A few consoles are usual, and not worth a request to each node before a command can answer. */
 const maxToleratedConsoles = 8
-const historyTimeoutMs = 2000
 /** An offline node keeps its last list, and must not delay every command. */
 const retryAfterMs = 30_000
 
@@ -100,9 +99,7 @@ export class RecentTasks {
     const { listed, ended, gapSince } = record
     if (gapSince === undefined) return record
 
-    const history = await observe(
-      this.#sources.readHistory(node, gapSince, { timeoutMs: historyTimeoutMs, ...options }),
-    )
+    const history = await observe(this.#sources.readHistory(node, gapSince, { wait: 'urgent', ...options }))
     if (!history.isKnown) return { ...record, failedAtMs: steadyNow() }
     return { listed, ended: mergeEnded(ended, history.value), gapSince: undefined }
   }

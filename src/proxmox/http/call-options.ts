@@ -1,6 +1,10 @@
+import type { Wait } from './time-limits.ts'
+
 export interface CallOptions {
   signal?: AbortSignal
-  /** Milliseconds over headers and body together, and over all endpoints that are tried. */
+  /** How long the answer is worth waiting for, over all endpoints that are tried. A slow cluster gets more time. */
+  wait?: Wait
+  /** A limit that ignores how fast the cluster answers. Quorum's own code names a `wait` instead. */
   timeoutMs?: number
   /** The node to ask first, if one of the endpoints is its own. */
   prefer?: string

@@ -13,6 +13,7 @@ import type { Duplex } from 'node:stream'
 import type { CallOptions } from './call-options.ts'
 import type { HeavyReads } from './heavy-reads.ts'
 import { type KnownNode, KnownNodes } from './known-nodes.ts'
+import type { Pace } from './pace.ts'
 
 /** Which endpoint to ask first, and which last. */
 export interface Preference extends Pick<CallOptions, 'prefer' | 'avoid'> {
@@ -74,6 +75,10 @@ export class Endpoints {
 
   get heavyReads(): HeavyReads {
     return this.#nodes.heavyReads
+  }
+
+  get pace(): Pace {
+    return this.#nodes.pace
   }
 
   /** All origins, the configured ones first. */

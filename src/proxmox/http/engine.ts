@@ -26,7 +26,7 @@ import type { Endpoints, Preference } from './endpoints.ts'
 import type { Sharing } from './heavy-reads.ts'
 import { encodeParams } from './params.ts'
 import { escapePath } from './paths.ts'
-import { findSlowCall } from './time-limits.ts'
+import { findSlowCall, waitLimitsMs } from './time-limits.ts'
 import type { TlsTrust } from './tls.ts'
 import { createTransport, type OutgoingRequest, type Transport } from './transport.ts'
 
@@ -79,8 +79,9 @@ export class Engine {
     method: string,
     { path, template }: { path: string; template: string },
     params: Readonly<Record<string, unknown>> | undefined,
-    options: RequestOptions,
+    given: RequestOptions,
   ): Promise<Reply> {
+    const options = given.wait ? { timeoutMs: waitLimitsMs[given.wait], ...given } : given
     const call = { method: method.toUpperCase() as Method, path: path.slice(apiPath.length) || '/' }
     const slowCall = findSlowCall(call.method, template.slice(apiPath.length))
     const defaultTimeoutMs = call.method === 'GET' ? this.#options.readTimeoutMs : this.#options.writeTimeoutMs

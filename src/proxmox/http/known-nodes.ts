@@ -10,6 +10,7 @@ import { dirname } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { z } from 'zod'
 import { HeavyReads } from './heavy-reads.ts'
+import { Pace } from './pace.ts'
 
 /** A node as another, trusted member of the cluster has described it. */
 const KnownNode = z.object({
@@ -76,6 +77,7 @@ export class KnownNodes {
   /** Origins whose last request failed, by whichever client. A client that has been idle then does not wait for them. */
   readonly silentOrigins = new Set<string>()
   readonly heavyReads = new HeavyReads()
+  readonly pace = new Pace()
   readonly #file: KnownNodesFile | undefined
   /** Origin → name of the node that answers there. */
   readonly #namesByOrigin = new Map<string, string>()

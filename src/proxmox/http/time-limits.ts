@@ -1,10 +1,38 @@
 /**
- * What Proxmox answers slowly. A node that takes long over one of these calls is not broken, so its endpoint counts as
- * good and no other is asked meanwhile.
+ * How long Quorum waits for a cluster that answers quickly. pace.ts adds time for one that does not.
+ *
+ * A caller names a kind of wait, never milliseconds. Without one, a call gets the usual limit, or that of `slowCalls`.
  */
 import type { Method } from '../errors/errors.ts'
 import type { Sharing } from './heavy-reads.ts'
 
+export const waitLimitsMs = {
+  /** A detail that the card can do without. */
+  glance: 800,
+  /** An alert or an answer waits, and the node may be the one that has just failed. */
+  urgent: 1500,
+  /** Asks a node that may well be off. */
+  probe: 3000,
+  /** Proxmox gives up on a guest agent after 3 s. */
+  agent: 4500,
+  /** Polls and jobs. It outlasts the 3 s after which Proxmox refuses a token, or gives up on another node. */
+  routine: 5000,
+  /** Enough to get past two endpoints that are off. */
+  patient: 8000,
+  usual: 10_000,
+  /** Proxmox itself waits 10 s for a lock or a dead NFS server, and 5 s for the monitors of Ceph. */
+  long: 15_000,
+  /** All reads for one line that a person has typed. */
+  plan: 20_000,
+  /** All reads of a run that nobody waits for. */
+  background: 30_000,
+} as const
+
+export type Wait = keyof typeof waitLimitsMs
+
+/**
+ * What even a healthy node answers slowly. Its endpoint still counts as good, and no other is asked meanwhile.
+ */
 interface SlowCall {
   method: Method
   /** Below `/api2/json`, with `*` for each argument. */
@@ -25,7 +53,7 @@ const slowCalls: readonly SlowCall[] = [
   // Runs journalctl over the whole time window to count its lines, however few are asked for.
   { method: 'GET', path: /^\/nodes\/\*\/syslog$/, limitMs: 30_000, sharing: 'next' },
   // Waits for a program inside a VM. Proxmox gives up on an agent that does not run after 3 s.
-  { method: 'GET', path: /^\/nodes\/\*\/qemu\/\*\/agent\/(?:get-fsinfo|info)$/, limitMs: 4500 },
+  { method: 'GET', path: /^\/nodes\/\*\/qemu\/\*\/agent\/(?:get-fsinfo|info)$/, limitMs: waitLimitsMs.agent },
   // Without quorum of Ceph's monitors, every node waits 5 s for them before it says so.
   { method: 'GET', path: /^\/(?:cluster|nodes\/\*)\/ceph\//, limitMs: 15_000 },
   // Both try every storage of the node, and wait 10 s for each dead NFS share. pveproxy gives up after 30 s.

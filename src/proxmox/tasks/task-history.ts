@@ -21,7 +21,6 @@ import { isUpid, parseUpid } from '../replies/upid.ts'
 
 type Filter = NonNullable<Parameters<Proxmox['tasks']>[1]>
 
-const nodeTimeoutMs = 4000
 /** What Proxmox returns without a `limit`. */
 const defaultPageLength = 50
 const shownIdPattern = /^t-[\da-f]{6}$/i
@@ -63,7 +62,7 @@ export async function readTasks(
 ): Promise<{ tasks: Task[]; unreadNodes: string[] }> {
   const lists = await requestEach(nodes, async ({ name, status }) => {
     if (!isUp({ status })) return 'unread'
-    const tasks = await observe(proxmox.tasks(name, { source: 'all', ...filter }, { timeoutMs: nodeTimeoutMs }))
+    const tasks = await observe(proxmox.tasks(name, { source: 'all', ...filter }, { wait: 'probe' }))
     return tasks.isKnown ? tasks.value : 'unread'
   })
 

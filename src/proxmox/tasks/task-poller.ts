@@ -58,8 +58,6 @@ const roundMs = 1_000
 const logsPerRound = 2
 /** A task's own status shows its end earlier than the list of the node. */
 const statusesPerRound = 1
-/** Longer than the 3 s after which a node reports that it cannot reach another one. */
-const timeoutMs = 5_000
 const logPageLines = 500
 /** After a crash, another process starts to poll after this time. */
 const leaseMs = 5 * roundMs
@@ -193,7 +191,7 @@ export class TaskPoller {
       // Many short tasks, such as consoles, can push an ended one off the first page.
       const limit = tasks.some((task) => task.isUnlisted) ? maxHistoryTasks : tasks.length + extraListRows
       const filter = { source: 'all', since, limit } as const
-      const list = await this.#options.proxmox.tasks(node, filter, { timeoutMs })
+      const list = await this.#options.proxmox.tasks(node, filter, { wait: 'routine' })
       const tasksByUpid = new Map(list.map((task) => [task.upid, task]))
       for (const task of tasks) {
         const listedTask = tasksByUpid.get(task.state.upid)
@@ -217,7 +215,7 @@ export class TaskPoller {
 
   async #readStatus(task: FollowedTask): Promise<void> {
     try {
-      task.update(await this.#options.proxmox.task(task.state.upid, { timeoutMs }))
+      task.update(await this.#options.proxmox.task(task.state.upid, { wait: 'routine' }))
     } catch (error) {
       if (error instanceof PveError && noSuchTask.test(error.fields.upid ?? '')) task.markVanished()
       else task.markUnreachable(this.#options.clock.now())
@@ -236,7 +234,7 @@ export class TaskPoller {
     const start = task.nextLogStart
     try {
       const page = { start, limit: logPageLines }
-      task.addLog(await this.#options.proxmox.taskLog(task.state.upid, page, { timeoutMs }), start, wasRunning)
+      task.addLog(await this.#options.proxmox.taskLog(task.state.upid, page, { wait: 'routine' }), start, wasRunning)
     } catch {
       task.skipLog()
     }

@@ -8,12 +8,14 @@ import { Access } from '../../../src/core/roles.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import { deliveryErrors } from '../../../src/engine/messaging/delivery.ts'
 import type { Click, TypedLine } from '../../../src/orders/events.ts'
+import { Pace } from '../../../src/proxmox/http/pace.ts'
 import { type DiscordStandIn, type DiscordStandInOptions, startDiscord } from '../../stand-ins/discord/index.ts'
 
 export const catalogue = await loadCatalogue()
 
 /** A cluster as completion and forms see it. */
 export const proxmox = {
+  pace: new Pace(),
   resources: async () => ({
     nodes: ['pve1', 'pve2', 'pve3'].map((name) => ({ name, status: name === 'pve3' ? 'offline' : 'online' })),
     storages: [{ storage: 'nas', node: 'pve1', shared: true, content: ['iso', 'images'], status: 'available' }],

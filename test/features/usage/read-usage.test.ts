@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { takeReading } from '../../../src/features/usage/counters.ts'
 import { rankGuests } from '../../../src/features/usage/findings.ts'
 import { maxHistories, readUsage } from '../../../src/features/usage/read-usage.ts'
+import { Pace } from '../../../src/proxmox/http/pace.ts'
 import type { Guest, Node } from '../../../src/proxmox/port.ts'
 
 function makeNode(name: string, cpu: number): Node {
@@ -18,6 +19,7 @@ test('of a large cluster only the busiest nodes are asked, also one that is busy
   const nodes = Array.from({ length: 64 }, (_, index) => makeNode(`pve${index + 1}`, index === 49 ? 0.95 : 0.1))
   const asked: string[] = []
   const proxmox = {
+    pace: new Pace(),
     async nodeUsage(node: string) {
       asked.push(node)
       return []

@@ -14,12 +14,10 @@ import type { Clusters } from '../../../proxmox/port.ts'
 import { scopeOfNodes } from '../../cluster-entries.ts'
 import type { Runtime } from '../../runtime.ts'
 
-const otherClusterTimeoutMs = 3000
-
 export async function readScopeOfGuests(clients: Clusters, cluster: string): Promise<ClusterScope> {
   const sidsByCluster = new Map<string, string[]>()
   const readSids = async (other: string): Promise<void> => {
-    const resources = await observe(clients.get(other).resources({ timeoutMs: otherClusterTimeoutMs }))
+    const resources = await observe(clients.get(other).resources({ wait: 'probe' }))
     if (resources.isKnown) sidsByCluster.set(other, resources.value.guests.map(sidOf))
   }
 

@@ -16,7 +16,6 @@ import { openIncidents } from '../incidents/incidents.ts'
 const mondayMorning = '0 9 * * 1'
 const dayMs = 24 * 3600_000
 const checkIntervalMs = 10 * 60_000
-const readTimeoutMs = 20_000
 
 export function startDrillReminder(
   runtime: Runtime,
@@ -28,7 +27,7 @@ export function startDrillReminder(
   const views = openQuorumCheckedReaders(runtime)
 
   const remind = async (cluster: string, monday: number) => {
-    const signal = AbortSignal.timeout(readTimeoutMs)
+    const signal = views.get(cluster).pace.signal('background')
     const groups = await readProvenGroups(views.get(cluster), drills, { cluster, signal, now: now() })
     if (!groups.some(({ overdue }) => overdue)) return
     for (const { target, renderContext } of posts(cluster)) {

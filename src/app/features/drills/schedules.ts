@@ -28,8 +28,6 @@ import { limitDrillsTo } from './limit-to-cluster.ts'
 import { startDrillReminder } from './reminder.ts'
 import { openScheduledRuns, type PlannedRun } from './scheduled-runs.ts'
 
-const readTimeoutMs = 20_000
-
 interface Parts {
   config: Config
   environment: Environment
@@ -79,7 +77,7 @@ function openScheduledDrills(
   return openScheduledRuns(runtime, { kind: drillScheduleKind, config, jobs, views, now, planRun })
 
   async function planRun({ cluster, approved, order, language }: DrillSchedule): Promise<PlannedRun> {
-    const signal = AbortSignal.timeout(readTimeoutMs)
+    const signal = views.get(cluster).pace.signal('background')
     const ownDrills = limitDrillsTo(cluster, drills, runtime, { clients: views, labControl: environment.labControl })
     const services = { ...factSources, drills: ownDrills }
     const facts = await readDrillFacts(views.get(cluster), { ...order, services, cluster, signal })

@@ -24,7 +24,6 @@ import { openScheduledRuns, openScheduleStore, type PlannedRun } from '../drills
 import type { WorkerContext } from '../types.ts'
 import { addLostStorages } from '../watch/watch.ts'
 
-const readTimeoutMs = 30_000
 /** This bounds the card and the requests of a run. The other guests come first in the next one. */
 const maxGuestsPerRun = 50
 
@@ -44,7 +43,7 @@ export function startTestSchedules({ runtime, config, jobs, services }: WorkerCo
     const { cluster, language, withinMs, timeoutSeconds } = schedule
     const texts = restoreTestTexts[language]
     const proxmox = views.get(cluster)
-    const signal = AbortSignal.timeout(readTimeoutMs)
+    const signal = proxmox.pace.signal('background')
 
     const resources = await readResources(proxmox, signal)
     const { backups, unread } = await readAllBackups({ proxmox, services, cluster, signal }, resources)

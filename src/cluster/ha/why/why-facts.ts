@@ -101,10 +101,6 @@ interface ReadOptions {
   explainError(error: string): string | undefined
 }
 
-/** The whole answer is due within 3 s, so the guest's node gets less than that. */
-const nodeTimeoutMs = 2000
-/** A node needs 10 to 12 s to say that an NFS server is dead, and a command has 20 s. */
-const storageTimeoutMs = 15_000
 const maxActiveTasks = 1000
 
 /** Adds what the guest's node, the storages and the task list report to the HA state of the cluster. */
@@ -156,7 +152,7 @@ async function readFromGuestNode(
   guest: Guest,
   signal: AbortSignal,
 ): Promise<Partial<WhyFacts>> {
-  const options = { signal, timeoutMs: nodeTimeoutMs }
+  const options = { signal, wait: 'urgent' } as const
   const stateReading = observe(proxmox.guestState(guest, options))
   const configReading = observe(proxmox.guestConfig(guest, options))
   const [state, config, facts, staleLock] = await Promise.all([
@@ -250,7 +246,7 @@ async function readLostDisks(
     .filter((row) => disks.some(({ storage }) => storage === row.storage))
     .map(async ({ node, storage }) => ({
       storage,
-      state: await observe(proxmox.tryStorage(node, storage, { signal, timeoutMs: storageTimeoutMs })),
+      state: await observe(proxmox.tryStorage(node, storage, { signal, wait: 'long' })),
     }))
 
   for (const { storage, state } of await Promise.all(readings)) {

@@ -15,11 +15,9 @@ import { refuseAmbiguousDevice } from '../power-device.ts'
 /** How long a job waits for a person to paste its lines, and how often it looks for their result. */
 export const pastePolling = { intervalMs: 2000, timeoutMs: 15 * 60_000 }
 
-const answerTimeoutMs = 2000
-
 /** The nodes that answer Quorum directly. A node without power takes the whole time limit. */
 export const readAnsweringNodes = (proxmox: Proxmox, signal: AbortSignal): Promise<string[]> =>
-  proxmox.reachableNodes({ signal, timeoutMs: answerTimeoutMs })
+  proxmox.reachableNodes({ signal, wait: 'urgent' })
 
 /** The first of these nodes that answers Quorum directly. */
 export async function findAnswering(

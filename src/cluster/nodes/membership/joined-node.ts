@@ -23,7 +23,6 @@ import type { JoinContext, JoinNames, JoinTask } from './start-join.ts'
 /** On real hardware it takes 8 to 14 s until the members see the vote of a new node. */
 const voteTimeoutMs = 180_000
 const pollIntervalMs = 1000
-const logTimeoutMs = 2500
 /** How long a task may take to be listed, and a certificate to be shown by an API that answers. */
 const appearTimeoutMs = 60_000
 
@@ -63,7 +62,7 @@ async function saveLog(
   savedLines: readonly string[],
 ): Promise<readonly string[]> {
   const log = await bestEffort(
-    client.taskLog(upid, { start: 0, limit: 0 }, { timeoutMs: logTimeoutMs }),
+    client.taskLog(upid, { start: 0, limit: 0 }, { wait: 'probe' }),
     'the log only adds detail',
   )
   if (!log || log.lines.length === savedLines.length) return savedLines

@@ -26,7 +26,7 @@ export function openNewHostAccess(
 ): RootAccess {
   /** The join replaces the confirmed certificate by one of the cluster. */
   async function readMemberFingerprints(name: string): Promise<string[]> {
-    const info = await proxmox.joinInfo(undefined, { avoid: [name], timeoutMs: connectTimeoutMs })
+    const info = await proxmox.joinInfo(undefined, { avoid: [name], wait: 'probe' })
     const namedMembers = info?.members.filter((member) => member.name === name) ?? []
     return namedMembers.flatMap((member) => member.fingerprint || [])
   }

@@ -53,7 +53,6 @@ export const snapshotIntervalMs = 250
 export const maxBlindMs = 60_000
 /** Without a watcher the observer reads the cluster itself, but only in every third round: it takes three requests. */
 const roundsPerOwnSnapshot = 3
-const requestTimeoutMs = 5000
 
 interface Question {
   /** Asked again after this many rounds. */
@@ -156,7 +155,7 @@ export class ClusterObserver {
     }
   }
 
-  #requestOptions = () => ({ avoid: [this.#context.payload.node], timeoutMs: requestTimeoutMs })
+  #requestOptions = () => ({ avoid: [this.#context.payload.node], wait: 'routine' }) as const
 
   async #askTime({ online }: WatcherSnapshot): Promise<void> {
     const { payload, proxmox } = this.#context
@@ -250,7 +249,7 @@ const taskKey = ({ node, type, id, starttime }: ClusterTask) => `${node}/${type}
 
 /** Reads the cluster through any node but the one that fails. */
 export async function readSnapshot(proxmox: ProxmoxPort, failingNode: string): Promise<WatcherSnapshot> {
-  const options = { avoid: [failingNode], timeoutMs: requestTimeoutMs }
+  const options = { avoid: [failingNode], wait: 'routine' } as const
   const [status, entries, manager] = await Promise.all([
     proxmox.clusterStatus(options),
     proxmox.haStatus(options),

@@ -33,8 +33,6 @@ export type NodeHistory =
 
 const recentSeconds = 86_400
 const departureWithinSeconds = 7 * 86_400
-/** A person waits for the answer, and a node that has just failed never gives one. */
-const timeoutMs = 5000
 /** The time of a boot is computed from two answers, so two readings of it differ a little. */
 const sameBootSeconds = 30
 
@@ -44,7 +42,7 @@ export async function readNodeHistory(
   { services, signal }: { services: Pick<Services, 'incidents' | 'trail'>; signal: AbortSignal },
 ): Promise<NodeHistory> {
   const { members } = await proxmox.clusterStatus({ signal })
-  const sources = { proxmox, members, trail: services.trail, options: { signal, timeoutMs } }
+  const sources = { proxmox, members, trail: services.trail, options: { signal, wait: 'routine' } } as const
   if (hasLeftCluster({ status })) return readDeparture(sources, node)
 
   const [reading, incidents = []] = await Promise.all([

@@ -17,7 +17,6 @@ import { isFailedCall, type ShutdownJob } from './shutdown-job.ts'
  */
 export const shutdownFlags = ['noout', 'norebalance'] as const
 
-const timeoutMs = 10_000
 /** Iteration 1 of the step `ceph` stores its result. Each flag has one of the next. */
 const firstFlagIteration = 2
 
@@ -41,12 +40,12 @@ export async function setCephFlags(shutdown: ShutdownJob): Promise<string[]> {
   const { proxmox, applyOnce, translate } = shutdown.context
   const { record } = shutdown
 
-  const { state } = await readCeph(proxmox, { timeoutMs })
+  const { state } = await readCeph(proxmox, { wait: 'usual' })
   if (state === 'absent') return []
   if (state !== 'running') return [translate('flagsNotSet')]
 
   // The node that answers may have no Ceph.
-  const options: CallOptions = { timeoutMs }
+  const options: CallOptions = { wait: 'usual' }
   const monitor = record.nodes.find(({ isCephMonitor }) => isCephMonitor)
   if (monitor) options.prefer = monitor.name
 

@@ -39,7 +39,6 @@ export interface GuestStop {
 /** A request that has failed this often is not sent again. */
 export const maxFailedRequests = 3
 
-const timeoutMs = 10_000
 const resumePolling = { intervalMs: 400, timeoutMs: 15_000 }
 const resumableStates = ['paused', 'suspended']
 /** A VM in one of these states would not notice a request to shut down. */
@@ -81,11 +80,11 @@ async function resumeIfPaused(
   { proxmox, startTaskOnce, pollUntil }: ShutdownContext,
   guest: RunningGuest,
 ): Promise<string | undefined> {
-  const readStatus = async (): Promise<string> => (await proxmox.guestState(guest, { timeoutMs })).status
+  const readStatus = async (): Promise<string> => (await proxmox.guestState(guest, { wait: 'usual' })).status
   let status = await readStatus()
 
   if (guest.kind === 'qemu' && resumableStates.includes(status)) {
-    const resume = () => proxmox.guestPower(guest, 'resume', {}, { timeoutMs })
+    const resume = () => proxmox.guestPower(guest, 'resume', {}, { wait: 'usual' })
     const task = { node: guest.node, types: ['qmresume'], id: String(guest.vmid), send: resume }
     await startTaskOnce('guests', task, findStopIteration(guest.vmid, 0))
 
@@ -102,7 +101,7 @@ async function resumeIfPaused(
 export async function findStaleLocks({ proxmox }: ShutdownContext, stops: readonly GuestStop[]): Promise<GuestStop[]> {
   const locked = stops.filter(({ sighting }) => sighting.lock !== undefined)
   const lists = await requestEach([...new Set(locked.map(({ guest }) => guest.node))], async (node) => {
-    const tasks = await observe(proxmox.tasks(node, { source: 'active' }, { timeoutMs }))
+    const tasks = await observe(proxmox.tasks(node, { source: 'active' }, { wait: 'usual' }))
     if (!tasks.isKnown) return []
 
     // A backup of several guests has no VMID.
@@ -136,7 +135,7 @@ function sendStopRequest(
     node: guest.node,
     types: [taskType(guest, action), 'hastop'],
     id: String(guest.vmid),
-    send: () => proxmox.guestPower(guest, action, params, { timeoutMs }),
+    send: () => proxmox.guestPower(guest, action, params, { wait: 'usual' }),
   }
   return startTaskOnce('guests', task, action === 'shutdown' ? iteration : iteration + 1)
 }
@@ -146,8 +145,10 @@ export async function wasStoppedByForce({ proxmox }: ShutdownContext, stop: Gues
   const { guest, request } = stop
   const filter = { source: 'all', vmid: guest.vmid, since: request?.atSeconds ?? stop.turnAtSeconds ?? 0 } as const
   const tasks =
-    (await bestEffort(proxmox.tasks(guest.node, filter, { timeoutMs }), 'no card says that a guest was not forced')) ??
-    []
+    (await bestEffort(
+      proxmox.tasks(guest.node, filter, { wait: 'usual' }),
+      'no card says that a guest was not forced',
+    )) ?? []
 
   return tasks.some(({ type, starttime, endtime = starttime }) => {
     if (type === taskType(guest, 'stop')) return true
@@ -162,7 +163,7 @@ export async function abortBackups(
   node: string,
   iteration: number,
 ): Promise<void> {
-  const listBackups = () => proxmox.tasks(node, { source: 'active', typefilter: 'vzdump' }, { timeoutMs })
+  const listBackups = () => proxmox.tasks(node, { source: 'active', typefilter: 'vzdump' }, { wait: 'usual' })
   const listRunning = async () => (await listBackups()).filter(({ endtime }) => endtime === undefined)
   const abort = {
     call: `DELETE /nodes/${node}/tasks`,

@@ -13,8 +13,6 @@ import type { ProxmoxWriterPort } from '../../../core/ports.ts'
 import type { ChangeEffect } from '../../../core/worker.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 
-const timeoutMs = 15_000
-
 interface StateChange {
   sid: string
   from: 'started' | 'ignored'
@@ -23,7 +21,7 @@ interface StateChange {
 
 /** The requested state of each resource, by its id. `enabled` is an old name of `started`. */
 export async function readHaStates(proxmox: Proxmox): Promise<Map<string, string>> {
-  const resources = await proxmox.haResources({ timeoutMs })
+  const resources = await proxmox.haResources({ wait: 'long' })
   return new Map(resources.map(({ sid, state }) => [sid, state === 'enabled' ? 'started' : state]))
 }
 
@@ -39,7 +37,7 @@ export function buildStateChange(
     isDone: async () => mayBeSent && (await readHaStates(proxmox)).get(sid) !== from,
     send: () => {
       mayBeSent = true
-      return proxmox.updateHaResource(sid, { state: to }, { timeoutMs })
+      return proxmox.updateHaResource(sid, { state: to }, { wait: 'long' })
     },
   }
 }

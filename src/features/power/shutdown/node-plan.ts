@@ -8,7 +8,6 @@
  *
  * The plan is stored as a step, so a job that resumes after a crash does not plan again with half of the nodes off.
  */
-import { probeTimeoutMs } from '../../../cluster/hosts/node-probe.ts'
 import { readVoters } from '../../../cluster/hosts/voters.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
 import { type NodeOrder, orderNodes } from './node-order.ts'
@@ -22,7 +21,7 @@ export interface NodePlan extends NodeOrder {
   firstNodes?: string[]
 }
 
-const callOptions = { timeoutMs: probeTimeoutMs }
+const callOptions = { wait: 'probe' } as const
 const haAnswerTimeoutMs = 10_000
 
 /** @param leftVmids the guests that may still run */

@@ -45,8 +45,6 @@ const endTones: Record<NodeEnd, Tone> = {
   'absent-off': 'off',
 }
 
-const timeoutMs = 5000
-
 export function describeShutdown(
   context: ShutdownContext,
   record: ShutdownRecord,
@@ -147,7 +145,7 @@ export async function describeEarlyEnd(
 
 /** A node may have missed its command, or have reset itself, while nobody watched. */
 async function describeNodesNow({ proxmox, translate }: ShutdownContext): Promise<string> {
-  const running = await observe(proxmox.reachableNodes({ timeoutMs }))
+  const running = await observe(proxmox.reachableNodes({ wait: 'routine' }))
   return running.isKnown ? translate('nodesRunNow', { nodes: running.value.join(', ') }) : translate('leftUnknown')
 }
 
@@ -180,9 +178,9 @@ export async function listLeftovers(
   if (!beginning) return []
 
   const [resources, entries, flags] = await Promise.all([
-    observe(withCurrentGuests(proxmox).resources({ timeoutMs })),
-    observe(proxmox.haStatus({ timeoutMs })),
-    bestEffort(proxmox.cephFlags({ timeoutMs }), 'it fails without Ceph, and the journal lists the writes'),
+    observe(withCurrentGuests(proxmox).resources({ wait: 'routine' })),
+    observe(proxmox.haStatus({ wait: 'routine' })),
+    bestEffort(proxmox.cephFlags({ wait: 'routine' }), 'it fails without Ceph, and the journal lists the writes'),
   ])
   const ranVmids = new Set(beginning.runningVmids)
   const guests = resources.isKnown ? resources.value.guests : []

@@ -36,8 +36,6 @@ export interface GuestSurvey {
   offVmids: number[]
 }
 
-const timeoutMs = 5000
-
 /** Proxmox refuses to stop a guest while it is locked, such as by a backup or a migration. */
 export const takesRequests = ({ sighting }: { sighting: GuestObservation }): boolean =>
   sighting.state === 'running' && sighting.lock === undefined
@@ -58,7 +56,7 @@ export async function readGuestObservations(
   const observations = new Map<number, GuestObservation>()
   await requestEach([...guestsByList.values()], async (expected) => {
     const { node, kind } = expected[0]!
-    const rows = await observe(proxmox.nodeGuests(node, kind, { timeoutMs }))
+    const rows = await observe(proxmox.nodeGuests(node, kind, { wait: 'routine' }))
 
     for (const { vmid } of expected) observations.set(vmid, { state: rows.isKnown ? 'gone' : 'unknown' })
     if (!rows.isKnown) return
@@ -135,5 +133,5 @@ async function readConfig(
 ): Promise<GuestConfig> {
   if (state === 'unknown') return {}
   if (payload.orderedBy === 'person') return proxmox.guestConfig(guest)
-  return (await bestEffort(proxmox.guestConfig(guest, { timeoutMs }), 'it only decides the order')) ?? {}
+  return (await bestEffort(proxmox.guestConfig(guest, { wait: 'routine' }), 'it only decides the order')) ?? {}
 }

@@ -36,7 +36,6 @@ const durationIteration = 2
 
 /** Further passes stop what somebody, or HA, has started meanwhile. */
 const maxPasses = 3
-const timeoutMs = 5000
 const upsAnswerTimeoutMs = 10_000
 
 export async function runShutdown(context: ShutdownContext): Promise<OutcomeWith<'cluster'>> {
@@ -173,13 +172,13 @@ async function remember(
   }
 
   // The switch of the cluster network may have gone with the mains, while each node still answers at its own address.
-  const answering = lacksQuorum ? await proxmox.reachableNodes({ timeoutMs }) : []
+  const answering = lacksQuorum ? await proxmox.reachableNodes({ wait: 'routine' }) : []
   const online = [...new Set([...listUpNodes(status.members), ...answering])]
   const readTime = (name: string) =>
-    bestEffort(proxmox.nodeTime(name, { timeoutMs }), 'the clock of another node will do')
+    bestEffort(proxmox.nodeTime(name, { wait: 'routine' }), 'the clock of another node will do')
   const [survey, monitors, times] = await Promise.all([
     surveyGuests(context, online),
-    readMonitorNodes(proxmox, online, { timeoutMs }),
+    readMonitorNodes(proxmox, online, { wait: 'routine' }),
     Promise.all(online.map(readTime)),
   ])
 

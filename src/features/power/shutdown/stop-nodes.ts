@@ -11,7 +11,7 @@
  * A reverse proxy hides refused connections, so a node behind one seems off some seconds too early.
  */
 import { mayHaveArrived } from '../../../cluster/hosts/node-presence.ts'
-import { askNode, interpretFailure, probeTimeoutMs, waitForPowerOff } from '../../../cluster/hosts/node-probe.ts'
+import { askNode, interpretFailure, waitForPowerOff } from '../../../cluster/hosts/node-probe.ts'
 import { sumVotes } from '../../../cluster/hosts/quorum.ts'
 import { Unavailable } from '../../../core/errors.ts'
 import { isAlive, judgeLiveness, listUpNodes } from '../../../core/evidence/node-liveness.ts'
@@ -50,8 +50,6 @@ export type NodeEnd =
   | 'absent-on'
   | 'absent-off'
 
-/** A node that is left behind without quorum may reset itself after a minute, so one slow call must not hold up the others. */
-const commandTimeoutMs = 8000
 const maxCommandAttempts = 3
 /** A node that has the command answers until its HA service has ended its round. */
 const appearTimeoutMs = 30_000
@@ -64,7 +62,7 @@ const intervalMs = 500
 const exposedIteration = 1000
 
 async function probeNode({ proxmox }: ShutdownContext, node: SeenNode, route: Preference): Promise<NodeAnswer> {
-  const options = { ...route, timeoutMs: probeTimeoutMs }
+  const options = { ...route, wait: 'probe' } as const
   try {
     // In this order, the time between the two reads cannot look like a boot.
     const nowSeconds = await proxmox.nodeTime(node.name, options)
@@ -101,7 +99,7 @@ export class NodeStopper {
   async commandAll({ mayFence }: { mayFence: boolean }): Promise<void> {
     const shutdown = this.#shutdown
     const { record } = shutdown
-    const readTime = () => shutdown.context.proxmox.nodeTime('localhost', { timeoutMs: probeTimeoutMs })
+    const readTime = () => shutdown.context.proxmox.nodeTime('localhost', { wait: 'probe' })
     const nowSeconds = (await bestEffort(readTime(), 'an earlier time also tells a later boot')) ?? record.seenAtSeconds
 
     const { firstNodes = [], waves } = this.#plan
@@ -202,7 +200,7 @@ export class NodeStopper {
   /** A node that has only lost corosync still runs its guests. */
   async #readAbsentEnd(name: string): Promise<NodeEnd> {
     const { context } = this.#shutdown
-    const answer = await askNode(context.proxmox, name, { onlyNode: name, timeoutMs: probeTimeoutMs })
+    const answer = await askNode(context.proxmox, name, { onlyNode: name, wait: 'probe' })
     if (isAlive(judgeLiveness(answer))) return 'absent-on'
 
     const power = await waitForPowerOff(context, name, 0)
@@ -227,7 +225,7 @@ export class NodeStopper {
 
   async #deliver(node: SeenNode, iteration: number): Promise<Delivery> {
     const { proxmox, applyOnce, job } = this.#shutdown.context
-    const options: CallOptions = { prefer: this.#findGateway(node.name) ?? node.name, timeoutMs: commandTimeoutMs }
+    const options: CallOptions = { prefer: this.#findGateway(node.name) ?? node.name, wait: 'patient' }
     let isAnswerLost = false
 
     const command = {
@@ -263,7 +261,7 @@ export class NodeStopper {
     if (this.#plan.waves.length === 1 || battery?.isBatteryLow) return false
     if (!mayFence) return true
 
-    const votes = await observe(context.proxmox.corosyncNodes({ timeoutMs: probeTimeoutMs }))
+    const votes = await observe(context.proxmox.corosyncNodes({ wait: 'probe' }))
     if (!votes.isKnown) return false
 
     const laterNodes = this.#plan.waves.slice(1).flat()
@@ -281,7 +279,7 @@ export class NodeStopper {
 
     const check = async (): Promise<'over' | undefined> => {
       await shutdown.refresh()
-      const status = await observe(proxmox.clusterStatus({ avoid: wave, timeoutMs: probeTimeoutMs }))
+      const status = await observe(proxmox.clusterStatus({ avoid: wave, wait: 'probe' }))
       if (status.isKnown) gone = leaving.filter((name) => !listUpNodes(status.value.members).includes(name))
       return gone.length === leaving.length || isLastMinute(shutdown.battery) ? 'over' : undefined
     }

@@ -24,7 +24,6 @@ export interface ClusterReturn {
 
 /** A node that still answers this long after its command has never got it. Its last guest gets three minutes to stop. */
 const downTimeoutMs = 5 * 60_000
-const answerTimeoutMs = 5000
 
 export async function readClusterReturn(proxmox: Proxmox, record: ShutdownRecord): Promise<ClusterReturn> {
   const status = await readBestStatus(proxmox).catch(ignoreSilence)
@@ -48,7 +47,7 @@ async function readBestStatus(proxmox: Proxmox): Promise<ClusterStatus> {
   if (first.cluster?.quorate !== false) return first
 
   const seenByFirst = first.members.filter((member) => member.local || isUp(member)).map(({ name }) => name)
-  const others = await proxmox.otherStatuses(seenByFirst, { timeoutMs: answerTimeoutMs })
+  const others = await proxmox.otherStatuses(seenByFirst, { wait: 'routine' })
   return others.find(({ cluster }) => cluster?.quorate) ?? first
 }
 

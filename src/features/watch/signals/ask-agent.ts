@@ -10,7 +10,6 @@ import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { GuestRef, Proxmox } from '../../../proxmox/port.ts'
 import type { SignalOutcome } from './signals.ts'
 
-const timeoutMs = 4500
 /** A node that is upgraded is noticed within this time. */
 const versionMaxAgeMs = 3600_000
 const versionRetryMs = 60_000
@@ -38,7 +37,7 @@ export class AgentAsker {
   }
 
   async readVersion(node: string, nowMs: number): Promise<void> {
-    const version = await this.#occupy(node, () => observe(this.#proxmox.nodeVersion(node, { timeoutMs })))
+    const version = await this.#occupy(node, () => observe(this.#proxmox.nodeVersion(node, { wait: 'agent' })))
     if (!version.isKnown) {
       this.#supportByNode.set(node, { verdict: 'api-error', validUntilMs: nowMs + versionRetryMs })
       return
@@ -52,7 +51,7 @@ export class AgentAsker {
     // The node that takes a request checks the privilege too, by the rules of its own version.
     const avoid = [...this.#supportByNode].flatMap(([node, { verdict }]) => (verdict === 'old-proxmox' ? node : []))
     try {
-      await this.#occupy(vm.node, () => this.#proxmox.pingAgent(vm, { timeoutMs, avoid }))
+      await this.#occupy(vm.node, () => this.#proxmox.pingAgent(vm, { wait: 'agent', avoid }))
       return 'answer'
     } catch (error) {
       return classifyFailure(error)

@@ -4,6 +4,7 @@ import { ups } from '../../../../src/config/ups-kinds.ts'
 import { findNeededTime, type ShutdownSources } from '../../../../src/features/power/needed-time.ts'
 import { describeUpsRisk, findUpsRisks } from '../../../../src/features/power/nut/risks.ts'
 import type { UpsRule, UpsStatus, UpsThresholds } from '../../../../src/features/power/power.ts'
+import { Pace } from '../../../../src/proxmox/http/pace.ts'
 import type { Guest, GuestRef } from '../../../../src/proxmox/port.ts'
 import { listGuideBlocks, readGuideFile } from '../../../fixtures/nut-guide.ts'
 import { makeShutdownRecord } from '../shutdown-records.ts'
@@ -26,6 +27,7 @@ function makeCluster({ guestCount = 10, orderCount = 3 } = {}) {
   const readVmids: number[] = []
   return {
     readVmids,
+    pace: new Pace(),
     resources: async () => ({ guests, nodes: [], storages: [] }),
     async guestConfig({ vmid }: GuestRef) {
       readVmids.push(vmid)
