@@ -23,6 +23,7 @@ import { labState } from './lab-state.ts'
 import { fillFileSystem } from './model/file-systems.ts'
 import { setLoad } from './model/load.ts'
 import { isRunning, nodeByName, type SimCluster, type SimNode } from './model/model.ts'
+import { changeQdevice, QDEVICE_FAULTS } from './model/qdevice.ts'
 
 const GUEST_FAULTS: Record<string, (sim: SimCluster, vmid: number) => void> = {
   crash: crashGuest,
@@ -48,6 +49,7 @@ const NODE_FAULTS: Record<string, (sim: SimCluster, node: SimNode) => void> = {
   poweroff: (sim, node) => shutDown(sim, node, 'shutdown', 'shell'),
   reboot: (sim, node) => shutDown(sim, node, 'reboot', 'shell'),
 }
+for (const fault of QDEVICE_FAULTS) NODE_FAULTS[fault] = (_sim, node) => changeQdevice(node, fault)
 
 const chooseFault = (names: string[]) =>
   z.strictObject({ fault: z.enum(names) }).describe(`{"fault":"${names.join('|')}"}`)

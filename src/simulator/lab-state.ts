@@ -2,6 +2,7 @@
 import { isShared } from './endpoints/storage/storage-types.ts'
 import { findProcess, formatSid, type GuestConfig } from './model/guests.ts'
 import { type ClusterConfig, isQuorate, isRunning, nodeByName, type SimCluster, type SimNode } from './model/model.ts'
+import { countQdeviceVotes, hasQdeviceVote } from './model/qdevice.ts'
 import { findBacking, isBlockedByStorage, isStorageOnNode, type StorageEntry } from './model/storages.ts'
 import type { TaskRecord } from './model/task-record.ts'
 import { measureUps, type UpsMeasures } from './ups/battery.ts'
@@ -14,6 +15,8 @@ export interface LabState {
   /** Whether a node can still change the cluster. Single nodes always can. */
   quorate: boolean
   nodes: { name: string; power: string; network: string; online: boolean; votes: number }[]
+  /** `isVoting`: every node that is online has its vote. */
+  qdevice?: { votes: number; isVoting: boolean } | undefined
   guests: GuestState[]
   storages: { storage: string; type: string; shared: boolean; nodes: string[] }[]
   /** Newest first. */
@@ -58,6 +61,7 @@ export function labState(sim: SimCluster): LabState {
       online: isRunning(node) && node.member,
       votes: node.config.corosync?.nodes.find(({ name }) => name === node.name)?.votes ?? 0,
     })),
+    qdevice: qdeviceState(sim),
     guests: configs.flatMap((config) => [...config.guests.values()].map((guest) => guestState(sim, config, guest))),
     storages: configs.flatMap((config) => storageStates(sim, config)),
     tasks: sim.nodes
@@ -66,6 +70,15 @@ export function labState(sim: SimCluster): LabState {
       .slice(0, SHOWN_TASKS)
       .map(taskState),
   }
+}
+
+function qdeviceState({ nodes }: SimCluster): LabState['qdevice'] {
+  const corosync = nodes.find(({ config }) => config.corosync?.qdevice)?.config.corosync
+  if (!corosync) return undefined
+
+  const online = nodes.filter((node) => node.config.corosync === corosync && isRunning(node) && node.member)
+  const isVoting = online.length > 0 && online.every((node) => hasQdeviceVote(corosync, node, online.length))
+  return { votes: countQdeviceVotes(corosync), isVoting }
 }
 
 function guestState(sim: SimCluster, config: ClusterConfig, guest: GuestConfig): GuestState {

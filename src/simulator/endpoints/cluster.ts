@@ -10,6 +10,7 @@ import { badParams, fail } from '../base/fault.ts'
 import { parseProperties, splitList } from '../base/properties.ts'
 import type { Json } from '../base/reply.ts'
 import { clusterNodes, isQuorate, seesOnline } from '../model/model.ts'
+import { getConfigVersion } from '../model/qdevice.ts'
 import { authId } from '../requests/permissions.ts'
 import { bit, type Context, type Routes, withCfsLock } from '../requests/router.ts'
 import { countVotes } from '../system/paste.ts'
@@ -42,7 +43,8 @@ function status(ctx: Context): Json {
   }))
   if (!corosync) return members
 
-  const { name, version, nodes } = corosync
+  const { name, nodes } = corosync
+  const version = getConfigVersion(corosync)
   const quorate = bit(isQuorate(ctx.sim, ctx.node) && !hasQuorumByLoweredVotes(ctx))
   return [{ id: 'cluster', type: 'cluster', name, version, nodes: nodes.length, quorate }, ...members]
 }

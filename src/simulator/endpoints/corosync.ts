@@ -8,6 +8,7 @@
 import { fail, PveFault } from '../base/fault.ts'
 import { sha1Hex } from '../base/random.ts'
 import { type Corosync, type CorosyncNode, nodeByName } from '../model/model.ts'
+import { getConfigVersion, isConnectedToQdevice } from '../model/qdevice.ts'
 import type { Context, Routes } from '../requests/router.ts'
 import {
   addMember,
@@ -78,7 +79,7 @@ const totem = (corosync: Corosync) => ({
   version: '2',
   secauth: 'on',
   cluster_name: corosync.name,
-  config_version: String(corosync.version),
+  config_version: String(getConfigVersion(corosync)),
   ip_version: 'ipv4-6',
   link_mode: 'passive',
   token_coefficient: '125',
@@ -108,8 +109,8 @@ function joinInformation(ctx: Context) {
   }
 }
 
-function qdevice({ config, node }: Context): { State?: string } {
-  const device = config.corosync?.qdevice
-  if (!device) return {}
-  return { State: device.isConnected && !node.isolated ? 'Connected' : 'Connect failed' }
+/** Proxmox asks the socket of the node's own service, and answers as without a QDevice if there is no socket. */
+function qdevice({ config: { corosync }, node }: Context): { State?: string } {
+  if (!corosync?.qdevice || node.qdeviceFault === 'ended') return {}
+  return { State: isConnectedToQdevice(corosync, node) ? 'Connected' : 'Connect failed' }
 }

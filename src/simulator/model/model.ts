@@ -25,6 +25,7 @@ import type { Journal } from './journal.ts'
 import type { Mapping } from './mappings.ts'
 import type { Matcher, Notifications } from './notifications.ts'
 import type { PackageUpdate, UpdatedPackage } from './packages.ts'
+import { countQdeviceVotes, hasQdeviceVote } from './qdevice.ts'
 import type { ReplicationJob } from './replication.ts'
 import type { StatisticsStall } from './stats.ts'
 import type { Backing, DiskPool, StorageEntry } from './storages.ts'
@@ -45,7 +46,7 @@ export interface Corosync {
   name: string
   version: number
   nodes: CorosyncNode[]
-  /** It has one vote with an even number of nodes, and otherwise one less than there are nodes. */
+  /** `isConnected`: its server answers. Each node's own service is in `SimNode.qdeviceFault`. */
   qdevice?: { isConnected: boolean }
 }
 
@@ -161,6 +162,8 @@ export interface SimNode {
   member: boolean
   /** Corosync on the node itself has noticed that it lost the others. */
   isolated: boolean
+  /** Its service corosync-qdevice has ended, which a boot repairs, or runs and cannot reach the server. */
+  qdeviceFault?: 'ended' | 'disconnected'
   /** Set by `pvecm expected`. Corosync never expects fewer votes than are present. */
   expectedVotes?: number
   /** pmxcfs is being restarted: no ticket or token can be checked. */
@@ -305,18 +308,17 @@ export function isQuorate(sim: SimCluster, node: SimNode): boolean {
   if (!corosync) return true
 
   let votes = 0
-  let expected = 0
+  let seenNodeCount = 0
+  let expected = countQdeviceVotes(corosync)
   for (const entry of corosync.nodes) {
     expected += entry.votes
     const other = nodeByName(sim, entry.name)
-    if (other && seesOnline(node, other)) votes += entry.votes
-  }
+    if (!other || !seesOnline(node, other)) continue
 
-  if (corosync.qdevice) {
-    const deviceVotes = corosync.nodes.length % 2 === 0 ? 1 : corosync.nodes.length - 1
-    expected += deviceVotes
-    if (corosync.qdevice.isConnected && !node.isolated) votes += deviceVotes
+    votes += entry.votes
+    seenNodeCount += 1
   }
+  if (hasQdeviceVote(corosync, node, seenNodeCount)) votes += countQdeviceVotes(corosync)
 
   if (node.expectedVotes !== undefined) expected = Math.max(node.expectedVotes, votes)
   return votes >= Math.floor(expected / 2) + 1

@@ -33,6 +33,7 @@ export interface Lab {
   /** null if the nodes are not in a cluster. */
   quorate: boolean | null
   nodes: LabNode[]
+  qdevice?: { votes: number; isVoting: boolean } | undefined
   guests: LabGuest[]
   storages: LabStorage[]
   tasks: LabTask[]

@@ -102,6 +102,7 @@ export function powerOn(sim: SimCluster, node: SimNode) {
   delete node.offBy
   node.bootedAt = sim.clock.now()
   node.services.clear()
+  if (node.qdeviceFault === 'ended') delete node.qdeviceFault
   // chrony sets the clock when it starts.
   delete node.clockAhead
   bootNewestKernel(node)

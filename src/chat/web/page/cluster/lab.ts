@@ -18,11 +18,11 @@ const minEpochMs = 1e11
 /** Changes the lab. `path`: below the lab's address. */
 type ChangeLab = (path: string, body: object) => void
 
-export function describeLabQuorum({ nodes, quorate }: Lab): PanelQuorum {
+export function describeLabQuorum({ nodes, quorate, qdevice }: Lab): PanelQuorum {
   const sumVotes = (voters: LabNode[]): number => voters.reduce((sum, node) => sum + node.votes, 0)
-  const expected = sumVotes(nodes)
+  const expected = sumVotes(nodes) + (qdevice?.votes ?? 0)
   if (quorate === null || expected === 0) return { state: 'standalone' }
-  const present = sumVotes(nodes.filter((node) => node.online))
+  const present = sumVotes(nodes.filter((node) => node.online)) + (qdevice?.isVoting ? qdevice.votes : 0)
   return { state: quorate ? 'quorate' : 'lost', votes: { present, expected } }
 }
 
