@@ -12,6 +12,7 @@ import { readEachNodeStop, readNodeStop } from '../src/cluster/ha/node-stop.ts'
 import { anyNodeImpactCard } from '../src/cluster/ha/prediction/any-node-card.ts'
 import { drillKinds } from '../src/cluster/ha/prediction/impact.ts'
 import { type NodeFacts, nodeImpactCard, storageImpactCard } from '../src/cluster/ha/prediction/impact-card.ts'
+import { locateQuorumIn } from '../src/cluster/ha/prediction/own-loss.ts'
 import { findStorage } from '../src/cluster/storage/find-storage.ts'
 import { closestMatches } from '../src/core/closest-matches.ts'
 import { answer, defineCommand, type PlanContext } from '../src/core/command.ts'
@@ -113,11 +114,11 @@ export default defineCommand({
       proxmox.storageConfig({ signal }),
     ])
 
-    const readFacts = async (placement: PlacementFacts, name: string): Promise<NodeFacts> => {
-      const ip = placement.status.members.find((member) => member.name === name)?.ip
-      const ownParts = ip === undefined ? [] : await services.doctor.ownServicesAt([ip])
-      return { placement, ownParts, isHaDisarmed: disarmedState(placement.ha) !== undefined }
-    }
+    const readFacts = async (placement: PlacementFacts): Promise<NodeFacts> => ({
+      placement,
+      own: await locateQuorumIn(placement, services.power, cluster),
+      isHaDisarmed: disarmedState(placement.ha) !== undefined,
+    })
 
     const { kind } = args
     const remainingNodes = listRemainingNodes(nodes)
@@ -126,8 +127,9 @@ export default defineCommand({
       const vmids = chooseGuestsToRead(guests)
       const needsConfig = ({ vmid }: Guest): boolean => vmids.has(vmid)
       const { stops, snapshot } = await readEachNodeStop(proxmox, { nodes: remainingNodes, kind }, needsConfig, signal)
-      const losses = stops.map(async (stop) => ({ stop, facts: await readFacts(snapshot, stop.impact.node) }))
-      return answer(anyNodeImpactCard(await Promise.all(losses), context))
+      const facts = await readFacts(snapshot)
+      const losses = stops.map((stop) => ({ stop, facts }))
+      return answer(anyNodeImpactCard(losses, context))
     }
 
     const what = named ?? pickClockNode({ nodes })
@@ -136,7 +138,7 @@ export default defineCommand({
     const storage = storages.find((row) => row.storage.toLowerCase() === lowerCaseName)?.storage
     if (storage !== undefined && !node) {
       const placement = await readPlacementFacts(proxmox, () => true, signal)
-      return answer(storageImpactCard(storage, undefined, placement, context.strings))
+      return answer(storageImpactCard(storage, undefined, await readFacts(placement), context.strings))
     }
 
     if (!node) {
@@ -152,11 +154,11 @@ export default defineCommand({
     if (args.kind === 'storage') {
       const lost = chooseLostStorage(args.storage, storages, name, { cluster, userError })
       const placement = await readPlacementFacts(proxmox, (guest) => guest.node === name, signal)
-      return answer(storageImpactCard(lost, name, placement, context.strings))
+      return answer(storageImpactCard(lost, name, await readFacts(placement), context.strings))
     }
 
     const { snapshot: placement, ...stop } = await readNodeStop(proxmox, { node: name, kind: args.kind }, signal)
-    return answer(nodeImpactCard(stop, await readFacts(placement, name), context))
+    return answer(nodeImpactCard(stop, await readFacts(placement), context))
   },
 })
 

@@ -12,12 +12,14 @@ import { z } from 'zod'
 import { readCeph } from '../../src/cluster/ceph/read.ts'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
+import { locateBot } from '../../src/cluster/hosts/own-place.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { defineCommand, type Explanation, planJob } from '../../src/core/command.ts'
 import { listAbsentNodes, listRemainingNodes, pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { readResources } from '../../src/core/guests/find.ts'
 import { interpolate } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
+import { bestEffort } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import { tryWithin } from '../../src/core/try-within.ts'
@@ -75,13 +77,14 @@ export default defineCommand({
     const { power, drills } = services
     const strings = services.strings[caller.language]
     const labels = shutdownTexts[caller.language].strings
-    const [resources, entries, options, ceph, ups, record] = await Promise.all([
+    const [resources, entries, options, ceph, ups, record, status] = await Promise.all([
       readResources(proxmox, signal),
       proxmox.haStatus({ signal }),
       proxmox.clusterOptions({ signal }),
       readCeph(proxmox, { signal }),
       tryWithin(upsTimeoutMs, () => power.readUps(cluster)),
       power.readShutdown(cluster),
+      bestEffort(proxmox.clusterStatus({ signal }), 'without addresses only quorum.yaml says where Quorum runs'),
     ])
 
     if (!isPowerEnding(ups)) refuseWithoutQuorum({ entries }, cluster)
@@ -96,7 +99,8 @@ export default defineCommand({
     }
 
     const place = power.findOwnPlace(cluster)
-    const ownShutdown = await describeOwnShutdown({ proxmox, translate, signal }, place, resources)
+    const own = locateBot(power, cluster, { members: status?.members ?? resources.nodes, guests: resources.guests })
+    const ownShutdown = await describeOwnShutdown({ proxmox, translate, signal }, own, resources)
     const answering = lacksQuorum ? await proxmox.reachableNodes({ signal, wait: 'urgent' }) : []
     const online = [...new Set([...listRemainingNodes(resources.nodes), ...answering])]
     const offline = listAbsentNodes(resources.nodes).filter((name) => !online.includes(name))

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { readOwnNodes } from '../../src/cluster/hosts/own-place.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { overdueCard, readProvenGroups } from '../../src/features/drills/overdue.ts'
@@ -21,7 +22,10 @@ export default defineCommand({
   examples: [{ input: 'drill overdue', answers: true }],
   async plan({ proxmox, cluster, services, caller, signal }) {
     const { drills, strings } = services
-    const groups = await readProvenGroups(proxmox, drills, { cluster, signal })
-    return answer(overdueCard(groups, drills.proofMaxAgeMs, { ...caller, strings: strings[caller.language] }))
+    const [groups, ownNodes] = await Promise.all([
+      readProvenGroups(proxmox, drills, { cluster, signal }),
+      readOwnNodes(proxmox, services.power, { cluster, signal }),
+    ])
+    return answer(overdueCard(groups, drills.proofMaxAgeMs, { ...caller, strings: strings[caller.language] }, ownNodes))
   },
 })

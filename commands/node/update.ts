@@ -9,15 +9,18 @@
  * line on each node.
  */
 import { z } from 'zod'
-import { vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
+import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import type { ClusterModel } from '../../src/cluster/ha/cluster-model.ts'
 import { type Drain, planDrain } from '../../src/cluster/ha/drain.ts'
+import { locateQuorumIn } from '../../src/cluster/ha/prediction/own-loss.ts'
+import type { OwnLocation } from '../../src/cluster/hosts/own-place.ts'
 import { repositoryErrors, requireRepositories } from '../../src/cluster/hosts/packages/repositories.ts'
 import { kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { requireRootAccess } from '../../src/cluster/nodes/root-access.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -147,12 +150,21 @@ export default defineCommand({
     const stays = drains.flatMap((drain) => drain.stays)
     const restarting = moves.filter((move) => kindOfMove(move) === 'restarts')
     const copied = moves.filter(({ localDisks }) => localDisks)
-    const ownServices = await services.doctor.ownServicesAt(chosenMembers.flatMap(({ ip }) => ip ?? []))
+    const own = await locateQuorumIn(facts.snapshot, services.power, cluster)
+    const ownNodes = own.kind === 'node' ? [own.node, ...own.redisNodes] : own.redisNodes
 
     if (restarting.length > 0) warnings.push(translate('restarts', { guests: listGuests(restarting) }))
     if (copied.length > 0) warnings.push(translate('copies', { guests: listGuests(copied) }))
     if (stays.length > 0 && args.reboot) warnings.push(translate('shutDown', { guests: listGuests(stays) }))
-    if (ownServices.length > 0) warnings.push(translate('ownNode'))
+    if (ownNodes.some((node) => nodes.includes(node))) warnings.push(translate('ownNode'))
+    warnings.push(
+      ...warnOfOwnGuest(
+        own,
+        { moves: restarting, stays: args.reboot ? stays : [] },
+        facts.model,
+        services.strings[caller.language],
+      ),
+    )
 
     const job = nodeUpdate.job({
       nodes,
@@ -190,6 +202,19 @@ export default defineCommand({
     })
   },
 })
+
+/** `moves` are those that restart their guest, and `stays` the guests that are shut down. */
+function warnOfOwnGuest(own: OwnLocation, { moves, stays }: Drain, model: ClusterModel, { hosts }: Strings): string[] {
+  if (own.kind === 'unknown') return [interpolate(hosts.ownUnknown, { stated: own.stated })]
+  if (own.kind !== 'guest') return []
+
+  const isOwn = ({ sid }: { sid: string }): boolean => sid === sidOf(own.guest)
+  if (!moves.some(isOwn) && !stays.some(isOwn)) return []
+
+  // The job starts the other guests after the reboot, which it cannot do for its own.
+  const comesBack = moves.some(isOwn) || model.managed.some(isOwn) || model.guests.find(isOwn)?.onBoot
+  return [interpolate(hosts.ownGuest[comesBack ? 'restarts' : 'stops'], { vmid: own.guest.vmid })]
+}
 
 function requireDrainable(
   { node, stays }: Drain & { node: string },

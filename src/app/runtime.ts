@@ -81,6 +81,7 @@ async function readCatalogue(): Promise<Catalogue> {
 export interface Runtime {
   /** Its people, roles and rotation change with `team` and `oncall rotation`, so read them each time. */
   config: Config
+  environment: Environment
   log: Logger
   recordCrypto: RecordCrypto
   /** Redis commands on it wait until Redis is back: for queues and background work. */
@@ -213,6 +214,7 @@ export function createRuntime(
     subscriber,
     prefix,
     nodes: openNodes(config, environment.dataDir, { isSimulated: environment.labControl !== undefined }),
+    environment,
     catalogue,
     access,
     team,

@@ -231,6 +231,12 @@ export type Leftover = string | Undone
 /** How one of several parallel parts has ended. A result that could not be verified is among its warnings. */
 export type PartResult = Pick<Outcome, 'warnings' | 'isSkipped'> & { error?: MessageError }
 
+/** What a job does to a guest. After `restarts`, Proxmox runs it again without Quorum's help. */
+export interface Interruption {
+  vmid: number
+  effect: 'stops' | 'restarts' | 'expires' | 'erases'
+}
+
 export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings = WorkerStrings> {
   payload: S
   /** The Proxmox privileges that its calls need, beyond those of every job. `quorum doctor` checks them. */
@@ -243,6 +249,8 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
   unstoppable?: true
   /** The jobs that one of these is made of, in their order; each keeps its own rules: who may run it, what may be stopped. */
   parts?(payload: z.output<S>): readonly JobRequest[]
+  /** The guests that this job takes out of service. Its plan warns if Quorum runs in one of them. */
+  interrupts?(payload: z.output<S>): readonly Interruption[]
   /** Once started, it always ends by itself after restoring what it changed. It reads `readStopRequest` to end early. */
   restores?: true
   /** Names of what only one job may touch at a time: `guest:100`, `cluster`. */

@@ -34,6 +34,7 @@ import type { DispatchServices } from './events.ts'
 import { withLead } from './lead.ts'
 import { nameClusterInPlan } from './name-cluster.ts'
 import { shortTitle, showOnCard } from './order-card.ts'
+import { warnOfOwnGuest } from './own-guest.ts'
 import { limitToPools, requesterRights, requireRequesterRole } from './rights.ts'
 import { isBeforeDue } from './schedule.ts'
 
@@ -94,7 +95,8 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
     })
 
   const amended = commandPlan.kind === 'answer' ? undefined : services.amendPlan?.(commandPlan, order, command)
-  const plan = noteHiddenLists(amended ?? commandPlan, hiddenLists, { command, cluster, language })
+  const warned = warnOfOwnGuest(amended ?? commandPlan, order, services)
+  const plan = noteHiddenLists(warned, hiddenLists, { command, cluster, language })
   if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
   await refuseUnlessItCanWait(order, plan, services)
 

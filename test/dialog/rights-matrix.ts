@@ -117,7 +117,7 @@ export function startDispatch() {
     incidents: new Proxy({} as DispatchServices['incidents'], {
       get: (_, name) => (name === 'ofCard' ? async () => undefined : touch),
     }),
-    doctor: { examine: async () => acted('doctor', []), ownServicesAt: async () => acted('doctor', []) },
+    doctor: { examine: async () => acted('doctor', []) },
     audit: async (entry) => void audited.push(entry),
     trail: new Trail(new Chain(randomBytes(32), 'matrix'), log, () => []),
     outbox: { put: async (card) => Boolean(cards.set(card.key, card)), find: async (key) => cards.get(key) },

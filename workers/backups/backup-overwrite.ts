@@ -31,6 +31,7 @@ export default defineWorker({
   permissions: restorePermissions,
   unstoppable: true,
   needsRoot,
+  interrupts: ({ vmid }) => [{ vmid, effect: 'erases' }],
   locks: listGuestLocks,
   text: {
     en: {

@@ -31,6 +31,7 @@ const stateIteration = 2
 export default defineWorker({
   payload: GuestId.extend({ storage: z.string(), mode: z.enum(['snapshot', 'suspend', 'stop']) }),
   permissions: backupPermissions,
+  interrupts: ({ vmid, mode }) => (mode === 'snapshot' ? [] : [{ vmid, effect: 'restarts' }]),
   locks: listGuestLocks,
   text: {
     en: {

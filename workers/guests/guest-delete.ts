@@ -25,6 +25,7 @@ export default defineWorker({
     digest: z.string().optional(),
   }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Allocate'] }],
+  interrupts: ({ vmid }) => [{ vmid, effect: 'erases' }],
   locks: ({ vmid }) => [`guest:${vmid}`],
   text: {
     en: {

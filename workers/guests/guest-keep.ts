@@ -30,6 +30,8 @@ export default defineWorker({
     lifetime: z.int().optional(),
   }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Config.Options', 'VM.Snapshot'] }],
+  interrupts: ({ vmid, snapshot, lifetime }) =>
+    snapshot === undefined && lifetime !== undefined ? [{ vmid, effect: 'expires' }] : [],
   locks: listGuestLocks,
   text: {
     en: {

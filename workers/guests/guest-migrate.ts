@@ -29,6 +29,7 @@ export default defineWorker({
     { path: '/vms/{vmid}', privileges: ['VM.Migrate'] },
     { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
   ],
+  interrupts: ({ vmid, kind, running }) => (running && kind === 'lxc' ? [{ vmid, effect: 'restarts' }] : []),
   locks: listGuestLocks,
   text: {
     en: {

@@ -60,6 +60,10 @@ export default defineWorker({
     maySkip: z.boolean().optional(),
   }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
+  interrupts({ vmid, action }) {
+    if (action === 'start' || action === 'resume') return []
+    return [{ vmid, effect: action === 'reboot' || action === 'reset' ? 'restarts' : 'stops' }]
+  },
   locks: listGuestLocks,
   text: {
     en: {

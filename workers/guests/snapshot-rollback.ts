@@ -30,6 +30,7 @@ export default defineWorker({
   payload: GuestId.extend({ snapshot: z.string(), start: z.boolean() }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot', 'VM.PowerMgmt'] }],
   unstoppable: true,
+  interrupts: ({ vmid }) => [{ vmid, effect: 'erases' }],
   locks: listGuestLocks,
   text: {
     en: {

@@ -54,6 +54,10 @@ export type HaConfigPayload = z.infer<typeof payloadSchema>
 export default defineWorker({
   payload: payloadSchema,
   permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Console'] }],
+  interrupts: ({ changes }) =>
+    changes
+      .filter(({ what, to }) => what === 'resource' && (to?.state === 'stopped' || to?.state === 'disabled'))
+      .map(({ id }) => ({ vmid: vmidOfSid(id), effect: 'stops' })),
   locks: () => ['ha'],
   text: {
     en: {

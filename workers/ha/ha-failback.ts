@@ -10,7 +10,12 @@
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { type MoveFromNode, moveSchema } from '../../src/cluster/ha/planned-move.ts'
-import { moveGuests, moveTimeoutMs, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import {
+  listRestarts,
+  moveGuests,
+  moveTimeoutMs,
+  warnOfMovedGuests,
+} from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
@@ -24,6 +29,7 @@ export default defineWorker({
     { path: '/', privileges: ['Sys.Console'] },
     { path: '/vms/{vmid}', privileges: ['VM.Migrate'] },
   ],
+  interrupts: ({ moves }) => listRestarts(moves),
   locks: ({ moves }) => [
     'ha',
     ...new Set(moves.map(({ target }) => `node:${target}`)),

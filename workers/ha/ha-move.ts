@@ -9,7 +9,7 @@
  * starts over.
  */
 import { z } from 'zod'
-import { titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
+import { kindOfSid, titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { readHaPlace } from '../../src/cluster/ha/place.ts'
 import { hasFailed } from '../../src/core/evidence/task-exit.ts'
@@ -37,6 +37,10 @@ export default defineWorker({
     failsBack: z.boolean().optional(),
   }),
   permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Console'] }],
+  interrupts: ({ sid, along, how }) =>
+    [sid, ...along]
+      .filter((moved) => how === 'relocate' || kindOfSid(moved) === 'lxc')
+      .map((moved) => ({ vmid: vmidOfSid(moved), effect: 'restarts' })),
   locks: ({ sid }) => ['ha', `guest:${vmidOfSid(sid)}`],
   text: {
     en: {

@@ -19,7 +19,12 @@ import {
   readFailback,
   setFailback,
 } from '../../src/cluster/nodes/maintenance/failback.ts'
-import { moveGuests, moveTimeoutMs, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import {
+  listRestarts,
+  moveGuests,
+  moveTimeoutMs,
+  warnOfMovedGuests,
+} from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -38,6 +43,7 @@ export default defineWorker({
     { path: '/', privileges: ['Sys.Console'] },
     { path: '/vms/{vmid}', privileges: ['VM.Migrate'] },
   ],
+  interrupts: ({ moves }) => listRestarts(moves),
   locks: ({ node, moves }) => ['ha', `node:${node}`, ...moves.map(({ sid }) => `guest:${vmidOfSid(sid)}`)],
   text: {
     en: {

@@ -18,7 +18,12 @@ import {
   readFailback,
   setFailback,
 } from '../../src/cluster/nodes/maintenance/failback.ts'
-import { moveGuests, moveTimeoutMs, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import {
+  listRestarts,
+  moveGuests,
+  moveTimeoutMs,
+  warnOfMovedGuests,
+} from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -36,6 +41,7 @@ export default defineWorker({
     { path: '/', privileges: ['Sys.Console'] },
     { path: '/vms/{vmid}', privileges: ['VM.Migrate'] },
   ],
+  interrupts: ({ moves = [] }) => listRestarts(moves),
   locks: ({ node, moves = [] }) => ['ha', `node:${node}`, ...moves.map(({ sid }) => `guest:${vmidOfSid(sid)}`)],
   text: {
     en: {

@@ -77,6 +77,10 @@ async function readLosses(proxmox: Proxmox, nodes: string[], signal: AbortSignal
     (guest) => !guest.template && nodes.includes(guest.node),
     signal,
   )
-  const facts = { placement: snapshot, ownParts: [], isHaDisarmed: disarmedState(snapshot.ha) !== undefined }
+  const facts: NodeLoss['facts'] = {
+    placement: snapshot,
+    own: { kind: 'not-found', redisNodes: [] },
+    isHaDisarmed: disarmedState(snapshot.ha) !== undefined,
+  }
   return stops.map((stop) => ({ stop, facts }))
 }

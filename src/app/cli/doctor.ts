@@ -24,10 +24,10 @@ import { discordPermissions } from '../bot/discord.ts'
 import {
   connectTimeoutMs,
   inspectInstallation,
-  network,
   openClusterInspector,
   slackCardValidator,
 } from '../features/doctor/doctor.ts'
+import { network } from '../features/power/own-place.ts'
 import { loadCatalogue, strings } from '../runtime.ts'
 import { openTeamStore, withTeam } from '../team.ts'
 import { languageOption } from './terminal-language.ts'

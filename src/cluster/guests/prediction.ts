@@ -72,6 +72,7 @@ interface Prediction {
   values: Values
   reason?: Reason
   blocksShutdown?: true
+  isOwnWithoutHa?: true
   tight?: true
   replica?: keyof Strings['ha']['impact']['replicas']
 }
@@ -93,7 +94,8 @@ export function describePrediction(prediction: Prediction, strings: Strings): [t
   if (prediction.tight) consequences.push(interpolate(tight, values))
 
   // Each code has values of its own, which the prediction carries as a plain record.
-  const reasons = [interpolateUnchecked(predictions[prediction.code], values)]
+  const mainReason = prediction.isOwnWithoutHa ? strings.ha.impact.ownGuest : predictions[prediction.code]
+  const reasons = [interpolateUnchecked(mainReason, values)]
   if (prediction.reason) reasons.push(describeUnread(prediction.reason, strings))
   if (prediction.replica) reasons.push(replicas[prediction.replica])
 

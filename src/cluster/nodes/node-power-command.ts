@@ -22,11 +22,13 @@ import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import { lossFields, requireSafeLoss } from '../ceph/loss.ts'
 import { lossErrors } from '../ceph/texts.ts'
+import { guestTitle } from '../guests/guest.ts'
 import { describePrediction } from '../guests/prediction.ts'
 import { hasNoTarget, readNodeStop } from '../ha/node-stop.ts'
 import type { Impact, Prediction } from '../ha/prediction/impact.ts'
 import { outcomeTones } from '../ha/prediction/impact-card.ts'
 import { describeQuorum } from '../ha/prediction/outlook.ts'
+import { listStoppedParts, locateQuorumIn } from '../ha/prediction/own-loss.ts'
 import { hasLoweredVotes } from '../ha/prediction/quorum-outcome.ts'
 import { hasPowerDevice } from './power-device.ts'
 
@@ -92,8 +94,10 @@ export function nodePowerCommand(
       if (objections.includes('ceph-unsafe')) requireSafeLoss(cephLoss, caller.language)
 
       const { after, predictions } = impact
-      const address = snapshot.status.members.find(({ name }) => name === node)?.ip
-      const ownServices = address === undefined ? [] : await services.doctor.ownServicesAt([address])
+      const own = await locateQuorumIn(snapshot, services.power, cluster)
+      const ownServices = listStoppedParts(own, impact).map((part) =>
+        part === 'bot' && own.kind === 'guest' ? guestTitle(own.guest) : part,
+      )
       const canPowerOn = wakeAddress !== undefined || hasPowerDevice(services.drills.powerControl(node))
       const isInCluster = snapshot.status.cluster !== undefined
       const policy = snapshot.options?.shutdownPolicy ?? 'conditional'
@@ -126,6 +130,7 @@ export function nodePowerCommand(
       if (stoppedWithoutHa.length > 0)
         warnings.push(interpolate(power.outside, { guests: listGuests(stoppedWithoutHa) }))
       if (ownServices.length > 0) warnings.push(interpolate(power.lives, { what: ownServices.join(', ') }))
+      if (own.kind === 'unknown') warnings.push(interpolate(strings.hosts.ownUnknown, { stated: own.stated }))
       if (isInCluster && staysOff) warnings.push(interpolate(power.noWake, { node }))
 
       return planJob(worker.job({ node, action, lone: otherNodes.length === 0 }), {

@@ -130,6 +130,17 @@ export const hostsEn = {
     },
   },
   drained: 'Node {node} is drained. To use it again: node undrain {node}',
+  ownGuest: {
+    stops:
+      'Quorum itself runs in guest {vmid}. It stops too: no answers and no alerts until you start that guest in Proxmox.',
+    restarts:
+      'Quorum itself runs in guest {vmid}. It is interrupted: no answers and no alerts until that guest runs again.',
+    expires: 'Quorum itself runs in guest {vmid}. When that guest expires, Quorum stops and nobody is alerted.',
+    erases:
+      'Quorum itself runs in guest {vmid}. It stops and loses what it has stored there, so this card may never finish.',
+  },
+  ownUnknown:
+    'Where Quorum itself runs is unknown: runsQuorumOn in quorum.yaml names {stated}, which is not seen running in this cluster.',
   drainedState: '{state}, drained',
   closed: {
     maintenance:
@@ -314,6 +325,18 @@ export const hostsEs = defineTranslation(hostsEn, {
     },
   },
   drained: 'El nodo {node} está vaciado. Para volver a usarlo: node undrain {node}',
+  ownGuest: {
+    stops:
+      'El propio Quorum funciona en el guest {vmid}. También se detiene: no habrá respuestas ni alertas hasta que inicies ese guest en Proxmox.',
+    restarts:
+      'El propio Quorum funciona en el guest {vmid}. Se interrumpe: no habrá respuestas ni alertas hasta que ese guest vuelva a funcionar.',
+    expires:
+      'El propio Quorum funciona en el guest {vmid}. Cuando ese guest venza, Quorum se detiene y nadie recibe alertas.',
+    erases:
+      'El propio Quorum funciona en el guest {vmid}. Se detiene y pierde lo que guardó ahí, así que esta tarjeta puede quedar sin terminar.',
+  },
+  ownUnknown:
+    'No se sabe dónde funciona el propio Quorum: runsQuorumOn en quorum.yaml indica {stated}, que no se ve en ejecución en este clúster.',
   drainedState: '{state}, vaciado',
   closed: {
     maintenance:

@@ -7,6 +7,7 @@
  * command line and a running bot can share it.
  */
 import { setMaxListeners } from 'node:events'
+import { locateBot, type OwnPlace } from '../../cluster/hosts/own-place.ts'
 import type { Fault } from '../../config/faults.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { Language } from '../../core/language.ts'
@@ -33,13 +34,7 @@ import {
 import { commandChecks, commandChecksWithoutVersion } from './command-checks.ts'
 import { type ConfiguredEntries, entryChecks } from './entry-checks.ts'
 import { faultChecks, type InstallationFacts, installationChecks, keyFitChecks } from './installation-checks.ts'
-import {
-  type ClusterAddresses,
-  isRedisLocal,
-  type Locations,
-  locationChecks,
-  ownServicesAt,
-} from './location-checks.ts'
+import { type ClusterAddresses, isRedisLocal, type Locations, locationChecks } from './location-checks.ts'
 import type { Check, Doctor } from './port.ts'
 import { redisChecks } from './redis-checks.ts'
 import { assignArea, type CheckResult, createTranslator, type Translate } from './say.ts'
@@ -49,6 +44,7 @@ export interface WatchedCluster {
   name: string
   endpoints: readonly string[]
   isPinned: boolean
+  ownPlace: OwnPlace
   certificate(endpoint: string): Promise<CertificateInspection>
   /** Clients with the token `read`, if this process has it: for all endpoints, and for one of them. */
   read: Proxmox | undefined
@@ -110,7 +106,6 @@ export function createDoctor(ports: DoctorPorts): Doctor {
         ...clusterResults.flatMap(({ checks }) => checks),
       ]
     },
-    ownServicesAt: (addresses) => ownServicesAt(ports, addresses),
   }
 }
 
@@ -125,21 +120,28 @@ async function examineCluster(
   translate: Translate,
 ): Promise<{ checks: Check[]; site: ClusterAddresses }> {
   const { read, name, isPinned } = cluster
-  const [status, version, readReport, actReport, accessReport, rootReport, ups, endpoints] = await Promise.all([
-    read ? read.clusterStatus({ signal }).catch(asError) : new Error(translate('noReading')),
-    read ? observe(read.version({ signal })) : unobserved('no-answer'),
-    cluster.rights('read', signal),
-    cluster.rights('act', signal),
-    cluster.rights('access', signal),
-    observe(cluster.hasRoot()),
-    examineUps(cluster, shutdowns, language),
-    Promise.all(
-      cluster.endpoints.map((endpoint) => {
-        const certificate = () => cluster.certificate(endpoint)
-        return endpointCheck({ endpoint, isPinned, certificate, proxmox: cluster.at(endpoint), now, signal }, translate)
-      }),
-    ),
-  ])
+  const [status, version, readReport, actReport, accessReport, rootReport, ups, resources, endpoints] =
+    await Promise.all([
+      read ? read.clusterStatus({ signal }).catch(asError) : new Error(translate('noReading')),
+      read ? observe(read.version({ signal })) : unobserved('no-answer'),
+      cluster.rights('read', signal),
+      cluster.rights('act', signal),
+      cluster.rights('access', signal),
+      observe(cluster.hasRoot()),
+      examineUps(cluster, shutdowns, language),
+      cluster.ownPlace.kind === 'guest' && read
+        ? bestEffort(read.resources({ signal }), 'its place is then unknown')
+        : undefined,
+      Promise.all(
+        cluster.endpoints.map((endpoint) => {
+          const certificate = () => cluster.certificate(endpoint)
+          return endpointCheck(
+            { endpoint, isPinned, certificate, proxmox: cluster.at(endpoint), now, signal },
+            translate,
+          )
+        }),
+      ),
+    ])
 
   const members = status instanceof Error ? [] : status.members
   const hasRoot = rootReport.isKnown && rootReport.value
@@ -161,7 +163,9 @@ async function examineCluster(
     ...assignArea({ area: 'command', cluster: name }, commands),
   ]
   const nodes = await resolveNodeAddresses(cluster, members, network)
-  return { checks, site: { cluster: name, nodes, isPartial: members.length === 0 } }
+  const setting = { findOwnPlace: () => cluster.ownPlace, listOwnAddresses: () => [] }
+  const stated = locateBot(setting, name, { members, guests: resources?.guests ?? [] })
+  return { checks, site: { cluster: name, nodes, stated, isPartial: members.length === 0 } }
 }
 
 async function examineUps(

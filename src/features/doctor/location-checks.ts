@@ -1,7 +1,10 @@
 /**
- * Finds out whether Quorum or its Redis runs on a node of a cluster that it watches, by comparing IP addresses. If that
- * node fails, Quorum fails with it and cannot report the failure.
+ * Finds out whether Quorum or its Redis runs on a node of a cluster that it watches, by `runsQuorumOn` and
+ * by IP addresses. If that node fails, Quorum fails with it and cannot report the failure.
  */
+
+import { guestTitle } from '../../cluster/guests/guest.ts'
+import type { BotLocation } from '../../cluster/hosts/own-place.ts'
 import type { RedisAddress } from '../../config/redis-url.ts'
 import { type CheckResult, result, type Translate } from './say.ts'
 
@@ -27,6 +30,8 @@ export interface ClusterAddresses {
   nodes: Addresses
   /** Its members could not be read, so only the addresses of its endpoints are known. */
   isPartial?: boolean
+  /** Where `runsQuorumOn` puts Quorum in this cluster. */
+  stated?: BotLocation
 }
 
 async function resolveRedisAddresses({ redis: { at }, network }: Locations): Promise<Addresses> {
@@ -43,17 +48,10 @@ export async function isRedisLocal(locations: Locations): Promise<boolean> {
   return addresses.length > 0 && addresses.every((address) => network.own().includes(address))
 }
 
-/** Which parts of Quorum run on the machine with these addresses. */
-export async function ownServicesAt(locations: Locations, addresses: Addresses): Promise<('bot' | 'redis')[]> {
+/** The addresses of the machine that Redis runs on. */
+export async function resolveRedisMachine(locations: Locations): Promise<Addresses> {
   if (!locations.network) return []
-
-  const botHost = locations.network.own()
-  const redisHost = (await isRedisLocal(locations)) ? botHost : await resolveRedisAddresses(locations)
-
-  const services: ('bot' | 'redis')[] = []
-  if (botHost.some((address) => addresses.includes(address))) services.push('bot')
-  if (redisHost.some((address) => addresses.includes(address))) services.push('redis')
-  return services
+  return (await isRedisLocal(locations)) ? locations.network.own() : resolveRedisAddresses(locations)
 }
 
 export async function locationChecks(
@@ -61,16 +59,33 @@ export async function locationChecks(
   sites: readonly ClusterAddresses[],
   translate: Translate,
 ): Promise<CheckResult[]> {
-  if (!locations.network || sites.length === 0) return []
-  const botCheck = checkLocation(translate('locationBot'), locations.network.own(), sites, translate)
-  if (await isRedisLocal(locations)) return [botCheck]
-  return [botCheck, checkLocation(translate('locationRedis'), await resolveRedisAddresses(locations), sites, translate)]
+  const stated = sites.flatMap((site) => checkStatedPlace(site, translate))
+  if (!locations.network || sites.length === 0) return stated
+
+  const byAddress = checkLocation(translate('locationBot'), locations.network.own(), sites, translate)
+  const botChecks = stated.length > 0 && byAddress.verdict !== 'warn' ? stated : [byAddress]
+  if (await isRedisLocal(locations)) return botChecks
+  return [
+    ...botChecks,
+    checkLocation(translate('locationRedis'), await resolveRedisAddresses(locations), sites, translate),
+  ]
 }
 
-/**
- * Warns if Quorum or Redis runs on a node of a watched cluster. It cannot find out whether they run in a guest of the
- * cluster, which would be as bad.
- */
+function checkStatedPlace({ cluster, stated: own }: ClusterAddresses, translate: Translate): CheckResult[] {
+  if (!own || own.kind === 'not-found') return []
+
+  const what = translate('locationBot')
+  if (own.kind === 'unknown')
+    return [result('unknown', what, translate('locationUnseen', { stated: own.stated, cluster }))]
+
+  const found =
+    own.kind === 'guest'
+      ? translate('locationGuest', { guest: guestTitle(own.guest), node: own.node, cluster })
+      : translate('locationWarn', { address: own.node, cluster })
+  return [result('warn', what, found, translate('locationMove', { cluster }))]
+}
+
+/** Warns if Quorum or Redis has the address of a node of a watched cluster. */
 function checkLocation(
   what: string,
   addresses: Addresses,

@@ -20,8 +20,6 @@ export interface Check {
 export interface Doctor {
   /** Runs all checks. Failed checks are results too, so it never rejects. `clusters`: default all. */
   examine(ask: { language: Language; clusters?: readonly string[]; signal: AbortSignal }): Promise<Check[]>
-  /** Which parts of Quorum run at one of these addresses. Always empty in the lab. */
-  ownServicesAt(addresses: readonly string[]): Promise<('bot' | 'redis')[]>
 }
 
 /** The worst result, for the title and the exit code. */

@@ -56,6 +56,8 @@ const en = {
   locationBot: 'Machine of Quorum',
   locationPass: 'not a node of a watched cluster',
   locationWarn: '{address} is a node of cluster {cluster}: if this node fails, no alert is sent',
+  locationGuest: '{guest} on node {node} of cluster {cluster}: if this node fails, no alert is sent',
+  locationUnseen: 'unknown: runsQuorumOn names {stated}, which is not seen running in cluster {cluster}',
   locationUnknown: 'unknown: the node addresses could not be read',
   locationMove:
     '# Run it on a machine outside of cluster {cluster}, or configure a heartbeat: heartbeat.url in quorum.yaml',
@@ -240,6 +242,8 @@ export const strings = defineTexts({
     locationBot: 'Máquina de Quorum',
     locationPass: 'no es un nodo de un clúster vigilado',
     locationWarn: '{address} es un nodo del clúster {cluster}: si este nodo falla, no se envía ninguna alerta',
+    locationGuest: '{guest} en el nodo {node} del clúster {cluster}: si este nodo falla, no se envía ninguna alerta',
+    locationUnseen: 'desconocido: runsQuorumOn indica {stated}, que no se ve en ejecución en el clúster {cluster}',
     locationUnknown: 'desconocido: no se pudieron leer las direcciones de los nodos',
     locationMove:
       '# Ejecútalo en una máquina fuera del clúster {cluster}, o configura un heartbeat: heartbeat.url en quorum.yaml',

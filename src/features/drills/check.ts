@@ -8,10 +8,15 @@
  * The checks are pure. Each passes, warns or fails, and all are returned, so that a person sees every obstacle at once.
  */
 import { type CephLoss, isLayoutUnknown } from '../../cluster/ceph/loss.ts'
-import type { ClusterModel } from '../../cluster/ha/cluster-model.ts'
+import { guestTitle } from '../../cluster/guests/guest.ts'
+import { sidOf } from '../../cluster/guests/ha-state.ts'
+import { findBlocker } from '../../cluster/guests/start-blockers.ts'
+import { type ClusterModel, openNodesOf } from '../../cluster/ha/cluster-model.ts'
 import { isUnsettled, judgeStop, type NodeStop } from '../../cluster/ha/node-stop.ts'
 import type { Impact, LossKind, Prediction } from '../../cluster/ha/prediction/impact.ts'
+import { listStoppedParts } from '../../cluster/ha/prediction/own-loss.ts'
 import { isBlockedByHardware } from '../../cluster/ha/prediction/predict-guest.ts'
+import type { OwnLocation } from '../../cluster/hosts/own-place.ts'
 import { hasPowerDevice, type PowerControl } from '../../cluster/nodes/power-device.ts'
 import type { StorageCut } from '../../cluster/storage/storage-cut.ts'
 import type { HaVerdict } from '../../core/evidence/ha-protection.ts'
@@ -31,6 +36,8 @@ export interface Check {
   about: string
   /** The guests that must be accepted by name for the check to pass. */
   accept?: readonly string[]
+  /** The command after which it would pass. */
+  remedy?: string
 }
 
 /** What else goes on in the cluster, and where Quorum runs. */
@@ -41,8 +48,7 @@ export interface ClusterActivity {
   jobs: readonly string[]
   /** The ids of the open incidents. */
   incidents: readonly string[]
-  /** The services of Quorum that run on the node, such as the bot or its Redis. */
-  lives: readonly string[]
+  own: OwnLocation
   /** Quorum reaches the cluster only through this node. */
   isOnlyWay: boolean
 }
@@ -248,8 +254,29 @@ export function listStartedAtBoot({ guests, managed }: ClusterModel, node: strin
 }
 
 /** Quorum itself must survive the fault, and must see the cluster meanwhile. */
-function checkOwnServices(facts: ClusterActivity): Check[] {
-  return [failIfAny('lives', facts.lives), failIf('only-way', facts.isOnlyWay)]
+function checkOwnServices(facts: CommonFacts): Check[] {
+  return [checkOwnPlace(facts), failIf('only-way', facts.isOnlyWay)]
+}
+
+function checkOwnPlace({ own, impact, model }: CommonFacts): Check {
+  const stoppedParts = listStoppedParts(own, impact)
+  if (own.kind === 'guest' && stoppedParts.includes('bot')) {
+    const check = failed('lives', guestTitle(own.guest))
+    const guest = model.guests.find(({ sid }) => sid === sidOf(own.guest))
+    const target = guest && findMigrationTarget(model, guest)
+    return target ? { ...check, remedy: `vm migrate ${own.guest.vmid} ${target} local:true` } : check
+  }
+
+  if (stoppedParts.length > 0) return failIfAny('lives', stoppedParts)
+  if (own.kind === 'unknown') return warned('own-place', own.stated)
+  return passed(own.kind === 'not-found' ? 'lives' : 'own-place')
+}
+
+function findMigrationTarget(model: ClusterModel, guest: ClusterModel['guests'][number]): string | undefined {
+  if (guest.offlineOnlyDevices?.length) return undefined
+
+  const blockers = guest.migrationBlockers ?? guest.startBlockers
+  return openNodesOf(model).find(({ name }) => name !== guest.node && !findBlocker(blockers, name))?.name
 }
 
 /** Something must be able to cause the fault, and to power the node on afterwards. */
@@ -307,5 +334,6 @@ export function describeCheck(check: Check, node: string, texts: Strings['ha']['
   const { code, result, about, accept = [] } = check
   const template = result === 'pass' ? texts.checks[code] : texts.failedChecks[code]
   const text = interpolate(template, { node, accept: accept.join(',') })
-  return about === '' ? text : `${text} (${about})`
+  const finding = about === '' ? text : `${text} (${about})`
+  return check.remedy === undefined ? finding : `${finding}\n\`${check.remedy}\``
 }

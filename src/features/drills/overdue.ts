@@ -97,18 +97,24 @@ function findProofs(reports: readonly DrillReport[]): ReadonlyMap<string, Proof>
 
 const maxRows = 20
 
-/** The groups that no drill has tested for `maxAgeMs`, as a chat message. */
-export function overdueCard(groups: readonly ProvenGroup[], maxAgeMs: number, context: ReportContext): Message {
+/** The groups that no drill has tested for `maxAgeMs`, as a chat message. It suggests none of Quorum's `ownNodes`. */
+export function overdueCard(
+  groups: readonly ProvenGroup[],
+  maxAgeMs: number,
+  context: ReportContext,
+  ownNodes: readonly string[] = [],
+): Message {
   const days = maxAgeMs / (24 * 3600_000)
   const { labels, overdue: texts } = context.strings.ha.drill
   const overdue = groups.filter((group) => group.overdue)
   const [first] = overdue
   if (!first) return { title: interpolate(texts.none, { days }), state: 'ok' }
 
+  const testable = overdue.flatMap(({ guests }) => guests).find(({ node }) => !ownNodes.includes(node))
   return {
     title: interpolate(overdue.length === 1 ? texts.one : texts.many, { count: overdue.length, days }),
     state: 'warning',
-    text: interpolate(texts.next, { node: first.guests[0]!.node }),
+    text: interpolate(testable ? texts.next : texts.besideQuorum, { node: (testable ?? first.guests[0]!).node }),
     table: {
       columns: [texts.group, labels.guests, texts.tested],
       rows: overdue

@@ -33,7 +33,7 @@ export function planFields({ impact }: DrillPlan, { kind }: DrillOrder, strings:
 export function describeInDrill(prediction: Prediction, strings: Strings): { outcome: string; reason: string } {
   const texts = strings.ha.drill
   const values = { ...prediction.values, node: prediction.from, guest: vmidOfSid(prediction.sid) }
-  if (prediction.code === 'not-ha')
+  if (prediction.code === 'not-ha' && !prediction.isOwnWithoutHa)
     return { outcome: interpolate(texts.again, values), reason: interpolate(texts.alone, values) }
 
   const [outcome, reason] = describePrediction(prediction, strings)

@@ -12,7 +12,9 @@ import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { type PlacementFacts, readPlacementFacts } from '../../cluster/guests/prediction.ts'
 import { modelCluster } from '../../cluster/ha/cluster-model.ts'
 import { type Impact, predictNodeLoss } from '../../cluster/ha/prediction/impact.ts'
+import { locateQuorumIn, markOwnGuest } from '../../cluster/ha/prediction/own-loss.ts'
 import { storageImpact } from '../../cluster/ha/prediction/storage-cut.ts'
+import type { OwnPlaceSources } from '../../cluster/hosts/own-place.ts'
 import { type PowerControl, refuseAmbiguousDevice } from '../../cluster/nodes/power-device.ts'
 import { readStorageCut, type StorageCut } from '../../cluster/storage/storage-cut.ts'
 import { judgeHa } from '../../core/evidence/ha-protection.ts'
@@ -68,7 +70,7 @@ export function planDrill(facts: DrillFacts, order: DrillOrder): DrillPlan {
     return { impact, checks, withinSeconds: impact.down.to + toleranceSeconds }
   }
 
-  const impact = predictNodeLoss(model, { node, kind })
+  const impact = markOwnGuest(predictNodeLoss(model, { node, kind }), facts.own)
   const checks = checkNodeFault({ ...common, kind, impact, expectsNothing })
   return { impact, checks, withinSeconds: impact.down.to + toleranceSeconds }
 }
@@ -88,7 +90,7 @@ export const selectApprovedPart = ({ impact, checks }: DrillPlan) => ({
 })
 
 /** The facts that Proxmox knows. */
-type ClusterFacts = Omit<DrillFacts, 'jobs' | 'incidents' | 'lives' | 'powerControl'>
+type ClusterFacts = Omit<DrillFacts, 'jobs' | 'incidents' | 'own' | 'powerControl'>
 
 type FaultTarget = Pick<DrillOrder, 'node' | 'storage'>
 
@@ -121,7 +123,7 @@ export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: 
 interface FactSources {
   jobs: Pick<Services['jobs'], 'list'>
   incidents: Pick<Services['incidents'], 'list'>
-  doctor: Pick<Services['doctor'], 'ownServicesAt'>
+  power: OwnPlaceSources
   drills: Pick<Services['drills'], 'powerControl' | 'refuseAmbiguousProbes'>
 }
 
@@ -141,13 +143,12 @@ export async function readDrillFacts(
   const affected = facts.look.ha.guests.filter((guest) => guest.node === node && guest.status !== 'stopped')
   await services.drills.refuseAmbiguousProbes?.(affected.map(sidOf))
 
-  const ip = facts.look.status.members.find(({ name }) => name === node)?.ip
   return {
     ...facts,
     // Queued jobs do not count, or two queued drills would each be refused because of the other.
     jobs: jobs.filter(({ state }) => state === 'running' || state === 'retrying').map(({ id }) => id),
     incidents: incidents.map(({ id }) => id),
-    lives: ip === undefined ? [] : await services.doctor.ownServicesAt([ip]),
+    own: await locateQuorumIn(facts.look, services.power, cluster),
     powerControl: services.drills.powerControl(node),
   }
 }

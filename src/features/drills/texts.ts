@@ -47,7 +47,9 @@ export const drillEn = {
     acpi: 'The guests on {node} respond to a shutdown request.',
     drives: 'The other nodes can reach the disks and CD images of all guests that move.',
     memory: 'The other nodes have enough memory.',
-    lives: 'Neither Quorum nor its Redis runs on {node}.',
+    lives:
+      'Quorum and its Redis were not found at the address of {node}. If they run in a guest, set runsQuorumOn in quorum.yaml.',
+    'own-place': 'The fault on {node} does not stop the machine that Quorum runs on.',
     'only-way': 'Quorum reaches the cluster through other nodes too.',
     means: 'The lab or a power device can cut the power of {node}.',
     wake: 'Proxmox has a Wake-on-LAN address for {node}. Whether its BIOS obeys is unknown until it is tried.',
@@ -94,6 +96,8 @@ export const drillEn = {
       'The other nodes cannot reach its disks or CD image, so it cannot start there. First: vm cdrom GUEST eject, or use a shared storage',
     memory: 'The other nodes may not have enough memory for it.',
     lives: 'Quorum or its Redis runs on {node}. Move it to another host first.',
+    'own-place':
+      'Whether Quorum runs on {node} is unknown: what runsQuorumOn in quorum.yaml names is not seen running.',
     'only-way':
       'Quorum reaches the cluster only through {node} and would not see what happens. Add another node to `endpoints:` of the cluster in quorum.yaml.',
     means: 'Nothing here can cut the power of {node}. Configure: power: { {node}: { redfish: … } }',
@@ -225,6 +229,8 @@ export const drillEn = {
     group: 'Group or rule',
     tested: 'Last tested',
     never: 'never: {guests}',
+    besideQuorum:
+      'Quorum itself runs on {node}, so a drill there is refused. To see what to do first: drill plan {node}',
     noGroup: 'in no group',
   },
   schedule: {
@@ -314,7 +320,9 @@ export const drillEs = defineTranslation(drillEn, {
     acpi: 'Los guests de {node} responden a una solicitud de apagado.',
     drives: 'Los otros nodos llegan a los discos e imágenes de CD de todos los guests que se mueven.',
     memory: 'Los otros nodos tienen memoria suficiente.',
-    lives: 'Ni Quorum ni su Redis están en {node}.',
+    lives:
+      'No se encontró a Quorum ni a su Redis en la dirección de {node}. Si están en un guest, define runsQuorumOn en quorum.yaml.',
+    'own-place': 'La falla en {node} no detiene la máquina en la que funciona Quorum.',
     'only-way': 'Quorum llega al clúster también por otros nodos.',
     means: 'El laboratorio o un dispositivo de energía puede cortar la energía de {node}.',
     wake: 'Proxmox tiene la dirección de Wake-on-LAN de {node}. No se sabe si su BIOS obedece hasta probarlo.',
@@ -361,6 +369,8 @@ export const drillEs = defineTranslation(drillEn, {
       'Los otros nodos no llegan a sus discos o a su imagen de CD, así que ahí no se puede iniciar. Primero: vm cdrom GUEST eject, o usa un almacenamiento compartido',
     memory: 'Los otros nodos quizás no tengan memoria suficiente.',
     lives: 'Quorum o su Redis están en {node}. Primero muévelos a otro equipo.',
+    'own-place':
+      'No se sabe si Quorum está en {node}: lo que indica runsQuorumOn en quorum.yaml no se ve en ejecución.',
     'only-way':
       'Quorum llega al clúster solo por {node} y no vería lo que pasa. Agrega otro nodo a `endpoints:` del clúster en quorum.yaml.',
     means: 'Aquí nada puede cortar la energía de {node}. Configura: power: { {node}: { redfish: … } }',
@@ -492,6 +502,8 @@ export const drillEs = defineTranslation(drillEn, {
     group: 'Grupo o regla',
     tested: 'Última prueba',
     never: 'nunca: {guests}',
+    besideQuorum:
+      'El propio Quorum funciona en {node}, así que ahí se rechaza un simulacro. Para ver qué hacer antes: drill plan {node}',
     noGroup: 'en ningún grupo',
   },
   schedule: {

@@ -5,6 +5,8 @@
  * A UPS is read through Network UPS Tools (NUT). The optional UPS rule in quorum.yaml shuts the cluster down before the
  * battery is empty, and starts it again when the mains are back.
  */
+
+import type { OwnPlaceSources } from '../../cluster/hosts/own-place.ts'
 import type { ShutdownRecord } from './shutdown-record.ts'
 import type { UpsState } from './ups/outage.ts'
 
@@ -60,10 +62,7 @@ export interface UpsRule {
   stableForMs: number
 }
 
-/** Where quorum.yaml says that Quorum itself runs. */
-export type OwnPlace = { kind: 'guest'; vmid: number } | { kind: 'node'; node: string } | { kind: 'not-stated' }
-
-export interface Power {
+export interface Power extends OwnPlaceSources {
   /** The newest shutdown of the cluster. */
   readShutdown(cluster: string): Promise<ShutdownRecord | undefined>
   saveShutdown(cluster: string, record: ShutdownRecord): Promise<void>
@@ -76,5 +75,4 @@ export interface Power {
   readUpsState(cluster: string): Promise<UpsState>
   /** There is none unless quorum.yaml turns it on. */
   findUpsRule(cluster: string): UpsRule | undefined
-  findOwnPlace(cluster: string): OwnPlace
 }

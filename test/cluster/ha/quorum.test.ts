@@ -137,7 +137,7 @@ const noOtherFacts = {
   tasks: [],
   jobs: [],
   accepted: [],
-  lives: [],
+  own: { kind: 'not-found' as const, redisNodes: [] },
   isOnlyWay: false,
   powerControl: { power: true, network: true, storage: true, restore: 'lab' },
   incidents: [],

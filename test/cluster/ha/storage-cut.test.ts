@@ -101,7 +101,7 @@ function checks(guests: ModelGuest[], more: object = {}) {
       tasks: [],
       jobs: [],
       accepted: [],
-      lives: [],
+      own: { kind: 'not-found' as const, redisNodes: [] },
       isOnlyWay: false,
       incidents: [],
       powerControl: { storage: true },
@@ -120,7 +120,7 @@ test.each<[string, ModelGuest[], object, string[]]>([
   ['nothing on it', [guest('vm:100')], {}, ['fail used']],
   ['no lab', [still], { powerControl: { storage: false } }, ['fail lab']],
   ['a backup', [still], { tasks: ['vzdump 100 (pve1)'] }, ['fail busy']],
-  ['the bot lives there', [still], { lives: ['bot'] }, ['fail lives']],
+  ['the bot lives there', [still], { own: { kind: 'node', node: 'pve1', redisNodes: [] } }, ['fail lives']],
   ['no other node answers us', [still], { isOnlyWay: true }, ['fail only-way']],
   [
     'the node reaches it no more',

@@ -46,7 +46,7 @@ function facts(more: Partial<NodeFaultFacts> = {}): NodeFaultFacts {
     ...{
       jobs: [],
       accepted: [],
-      lives: [],
+      own: { kind: 'not-found' as const, redisNodes: [] },
       isOnlyWay: false,
       powerControl: { power: true, network: true, storage: true, restore: 'lab' },
       incidents: [],
@@ -84,7 +84,7 @@ test.each<[string, Partial<NodeFaultFacts>, CheckCode[]]>([
   ['an agent that has no lock', { lrm: 'wait_for_agent_lock' }, ['lrm']],
   ['a backup', { tasks: ['vzdump 100'] }, ['busy']],
   ['another job', { jobs: ['j-1'] }, ['jobs']],
-  ['the bot lives there', { lives: ['bot'] }, ['lives']],
+  ['the bot lives there', { own: { kind: 'node', node: 'pve1', redisNodes: [] } }, ['lives']],
   ['no other node that answers us', { isOnlyWay: true }, ['only-way']],
   [
     'no hand at the plug',

@@ -7,9 +7,7 @@
  * A process can test only the tokens that it has. For the others it reads what workers have reported with
  * `reportRights`.
  */
-import { lookup } from 'node:dns/promises'
 import { accessSync, constants, existsSync } from 'node:fs'
-import { networkInterfaces } from 'node:os'
 import { dirname } from 'node:path'
 import { readTokenRights, type TokenInspection } from '../../../cluster/access/rights.ts'
 import { listOwnHosts } from '../../../cluster/nodes/ownership.ts'
@@ -22,7 +20,6 @@ import type { ValidateCards } from '../../../features/doctor/card-checks.ts'
 import type { ChatInspectors } from '../../../features/doctor/chat-checks.ts'
 import { createDoctor, type WatchedCluster } from '../../../features/doctor/doctor.ts'
 import type { InstallationFacts } from '../../../features/doctor/installation-checks.ts'
-import { type Network, ownServicesAt } from '../../../features/doctor/location-checks.ts'
 import type { OncallFacts } from '../../../features/doctor/oncall-checks.ts'
 import type { Doctor } from '../../../features/doctor/port.ts'
 import { type RightsReportStore, reportIntervalMs } from '../../../features/doctor/rights-board.ts'
@@ -39,6 +36,7 @@ import { clientOptions, readTlsTrust } from '../../clusters.ts'
 import { createErrorExplainer } from '../../explain-error.ts'
 import type { Runtime } from '../../runtime.ts'
 import { findReach } from '../oncall/contacts.ts'
+import { networkOf, toOwnPlace } from '../power/own-place.ts'
 import { readUpsOf } from '../power/power.ts'
 import { type TokenTest, testTokensIntervalMs } from './tokens.ts'
 
@@ -49,18 +47,6 @@ const endpointTimeoutMs = 8000
 type Cluster = Config['clusters'][number]
 type Route = Pick<ProxmoxOptions, 'endpoints' | 'nodes' | 'readTimeoutMs'>
 type Client = Proxmox & { close(): Promise<void> }
-
-/** This machine, and the names that it can resolve. */
-export const network: Network = {
-  own: () =>
-    Object.values(networkInterfaces()).flatMap((all) => (all ?? []).map(({ address }) => address.toLowerCase())),
-  resolve: async (host) => {
-    const addresses = await bestEffort(lookup(host, { all: true }), 'a machine without an address is shown as unknown')
-    return (addresses ?? []).map(({ address }) => address.toLowerCase())
-  },
-}
-
-const networkOf = ({ labControl }: Environment) => (labControl === undefined ? { network } : {})
 
 /** The checks of the chat command `doctor`. They use the connections of the running bot. */
 export function openDoctor(parts: {
@@ -127,6 +113,7 @@ export function openClusterInspector(
   return {
     name,
     endpoints,
+    ownPlace: toOwnPlace(cluster.runsQuorumOn),
     isPinned: (tls.fingerprints?.length ?? 0) > 0,
     certificate: (endpoint) => inspectCertificate(endpointOrigin(endpoint), readTlsTrust(cluster), connectTimeoutMs),
     read: ownClients.read,
@@ -199,12 +186,6 @@ function findWriteError(dir: string): string | undefined {
     return (error as NodeJS.ErrnoException).code ?? String(error)
   }
 }
-
-/** The part of the doctor that workers need: which parts of Quorum run at an address. */
-export const openServiceLocator = (environment: Environment): Pick<Doctor, 'ownServicesAt'> => ({
-  ownServicesAt: (addresses) =>
-    ownServicesAt({ redis: { at: environment.redis }, ...networkOf(environment) }, addresses),
-})
 
 /**
  * Reports to the bot, now and every few minutes, what the tokens of this worker may do and whether it has root's password. After

@@ -4,6 +4,8 @@
  * With `drills.remind: weekly`, every worker does so every ten minutes, for 24 hours from 9:00. The card has the same
  * key each time, so it is posted once, even if no worker was running at 9:00.
  */
+
+import { readOwnNodes } from '../../../cluster/hosts/own-place.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { repeat } from '../../../core/repeat.ts'
 import { findNextCronTime } from '../../../engine/store/queues.ts'
@@ -12,6 +14,7 @@ import { overdueCard, readProvenGroups } from '../../../features/drills/overdue.
 import { openQuorumCheckedReaders } from '../../clusters.ts'
 import type { Runtime } from '../../runtime.ts'
 import { openIncidents } from '../incidents/incidents.ts'
+import { openOwnPlaceSources } from '../power/own-place.ts'
 
 const mondayMorning = '0 9 * * 1'
 const dayMs = 24 * 3600_000
@@ -30,8 +33,11 @@ export function startDrillReminder(
     const signal = views.get(cluster).pace.signal('background')
     const groups = await readProvenGroups(views.get(cluster), drills, { cluster, signal, now: now() })
     if (!groups.some(({ overdue }) => overdue)) return
+
+    const sources = openOwnPlaceSources(config, runtime.environment)
+    const ownNodes = await readOwnNodes(views.get(cluster), sources, { cluster, signal })
     for (const { target, renderContext } of posts(cluster)) {
-      const message = overdueCard(groups, drills.proofMaxAgeMs, renderContext)
+      const message = overdueCard(groups, drills.proofMaxAgeMs, renderContext, ownNodes)
       const key = `overdue-${recordCrypto.name([cluster, monday, target]).slice(0, 12)}`
       await outbox.put({ key, target, message, language: renderContext.language, order: CardStage.final })
     }

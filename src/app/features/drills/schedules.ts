@@ -21,8 +21,8 @@ import { createRenderContext } from '../../../features/incidents/cards/incident-
 import type { Incidents } from '../../../features/incidents/incidents.ts'
 import { openQuorumCheckedReaders } from '../../clusters.ts'
 import { type Runtime, strings } from '../../runtime.ts'
-import { openServiceLocator } from '../doctor/doctor.ts'
 import { openIncidents } from '../incidents/incidents.ts'
+import { openOwnPlaceSources } from '../power/own-place.ts'
 import { addLostStorages } from '../watch/watch.ts'
 import { limitDrillsTo } from './limit-to-cluster.ts'
 import { startDrillReminder } from './reminder.ts'
@@ -73,7 +73,7 @@ function openScheduledDrills(
   { config, environment, drills, jobs, incidents, now }: Parts & { incidents: Incidents; now(): number },
 ): Pick<ScheduleActions, 'checkConditions' | 'start'> {
   const views = addLostStorages(runtime, openQuorumCheckedReaders(runtime))
-  const factSources = { jobs, incidents, doctor: openServiceLocator(environment) }
+  const factSources = { jobs, incidents, power: openOwnPlaceSources(config, environment) }
   return openScheduledRuns(runtime, { kind: drillScheduleKind, config, jobs, views, now, planRun })
 
   async function planRun({ cluster, approved, order, language }: DrillSchedule): Promise<PlannedRun> {

@@ -9,14 +9,15 @@ import type { Config } from '../../../config.ts'
 import { readNutUps } from '../../../features/power/nut/client.ts'
 import { judgeReading } from '../../../features/power/nut/judge.ts'
 import { UpsObserver } from '../../../features/power/nut/observer.ts'
-import type { OwnPlace, Power, UpsReading } from '../../../features/power/power.ts'
+import type { Power, UpsReading } from '../../../features/power/power.ts'
 import { ShutdownStore } from '../../../features/power/shutdown-store.ts'
 import { UpsStore } from '../../../features/power/ups/ups-store.ts'
 import type { Runtime } from '../../runtime.ts'
+import { openOwnPlaceSources } from './own-place.ts'
 
 type Cluster = Config['clusters'][number]
 
-export function openPower({ config, queueRedis, prefix, recordCrypto }: Runtime): Power {
+export function openPower({ config, environment, queueRedis, prefix, recordCrypto }: Runtime): Power {
   const shutdowns = new ShutdownStore(queueRedis, prefix, recordCrypto)
   const upsStates = new UpsStore(queueRedis, prefix, recordCrypto)
   const findCluster = (name: string) => config.clusters.find((cluster) => cluster.name === name)
@@ -39,16 +40,10 @@ export function openPower({ config, queueRedis, prefix, recordCrypto }: Runtime)
     readRawUps: (cluster) => readUpsOf(findCluster(cluster)),
     readUpsState: (cluster) => upsStates.read(cluster),
     findUpsRule,
-    findOwnPlace: (cluster) => toOwnPlace(findCluster(cluster)?.runsQuorumOn),
+    ...openOwnPlaceSources(config, environment),
   }
 }
 
 export async function readUpsOf(cluster: Cluster | undefined): Promise<UpsReading> {
   return cluster?.ups ? readNutUps(cluster.ups) : { state: 'not-configured' }
-}
-
-function toOwnPlace(stated: Cluster['runsQuorumOn']): OwnPlace {
-  if (stated?.guest !== undefined) return { kind: 'guest', vmid: stated.guest }
-  if (stated?.node !== undefined) return { kind: 'node', node: stated.node }
-  return { kind: 'not-stated' }
 }

@@ -24,6 +24,7 @@ import { startJob } from '../../../orders/execute.ts'
 import { planOrder } from '../../../orders/planning.ts'
 import { locateOrder, requireRequesterRole } from '../../../orders/rights.ts'
 import { toMessageError } from '../../../syntax/error-message.ts'
+import { isOwnGuest } from '../../hosts/own-place.ts'
 import { guestTitle } from '../guest.ts'
 import { guestButton } from '../guest-job.ts'
 import { filterText, listNames } from '../selection.ts'
@@ -124,7 +125,10 @@ async function askWhetherToKeep(
   if (snapshot === undefined) {
     // People get at least half of the notice, also if no worker was running when the question was due.
     const dueAt = Math.max(first.at, Math.ceil(nowSeconds + noticeSeconds(first) / 2))
-    const text = interpolate(texts.guestText, { time: timestampMarkup(dueAt * 1000, order) })
+    let text = interpolate(texts.guestText, { time: timestampMarkup(dueAt * 1000, order) })
+    const own = expiries.find(({ vmid }) => isOwnGuest(services.power.findOwnPlace(order.cluster), vmid))
+    if (own) text += `\n${interpolate(strings.hosts.ownGuest.expires, { vmid: own.vmid })}`
+
     await postCard(
       first,
       { title: interpolate(texts.guestTitle, { guest }), state: 'waiting', text, actions },

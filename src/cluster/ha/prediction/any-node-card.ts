@@ -12,6 +12,7 @@ import { commandButton, type Field } from '../../../core/message.ts'
 import type { NodeStop } from '../node-stop.ts'
 import { listVerdicts, type NodeFacts, rateSurvival } from './impact-card.ts'
 import { listNames, type RenderContext } from './outlook.ts'
+import { listStoppedParts } from './own-loss.ts'
 
 const en = {
   survives: 'The cluster survives the loss of any one node: no guest stays down',
@@ -86,7 +87,7 @@ function rateLoss({ stop, facts }: NodeLoss, context: RenderContext) {
 
   const parts = listVerdicts(stop, context.strings)
   if (stop.objections.includes('only-node')) parts.push(strings.onlyNode)
-  if (facts.ownParts.length > 0) parts.push(strings.ownPart)
+  if (listStoppedParts(facts.own, stop.impact).length > 0) parts.push(strings.ownPart)
   if (predictions.some(({ tight }) => tight)) parts.push(strings.tight)
   if (predictions.some(({ replica }) => replica === 'stale')) parts.push(strings.stale)
   const verdicts = parts.join(', ') || (hidden ? context.strings.common.unknown : strings.nobody)

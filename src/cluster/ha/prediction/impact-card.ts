@@ -20,19 +20,20 @@ import { formatSize } from '../../../core/values/args.ts'
 import { isSafeLoss, lossFields } from '../../ceph/loss.ts'
 import { impactCaveats } from '../../ceph/texts.ts'
 import { describePrediction, describeUnread, type PlacementFacts } from '../../guests/prediction.ts'
+import type { OwnLocation } from '../../hosts/own-place.ts'
 import { listGroupsPerhapsOn } from '../../storage/lun.ts'
 import { listStoragesLostWith } from '../../storage/storage-cut.ts'
 import { modelCluster } from '../cluster-model.ts'
 import type { NodeStop } from '../node-stop.ts'
 import { type Impact, type Prediction, toOutlookGuests } from './impact.ts'
 import { describeOutlook, describeQuorum, type RenderContext } from './outlook.ts'
+import { findOwnPrediction, listStoppedParts, markOwnGuest } from './own-loss.ts'
 import { hasLoweredVotes } from './quorum-outcome.ts'
 import { predictStorageLoss, storageImpact } from './storage-cut.ts'
 
 export interface NodeFacts {
   placement: PlacementFacts
-  /** The parts of Quorum itself that run on the node. */
-  ownParts: readonly ('bot' | 'redis')[]
+  own: OwnLocation
   isHaDisarmed: boolean
 }
 
@@ -52,7 +53,7 @@ export function nodeImpactCard(stop: NodeStop, facts: NodeFacts, context: Render
     fields: listNodeFields(stop, facts, context),
   }
 
-  const rows = listAffected(stop.impact).map((prediction) => [
+  const rows = listAffected(markOwnGuest(stop.impact, facts.own)).map((prediction) => [
     nameGuest(prediction),
     ...predictionCells(prediction, strings),
   ])
@@ -86,12 +87,12 @@ function rateNodeStop(stop: NodeStop, facts: NodeFacts): State {
 }
 
 /** Whether the cluster and all guests of the node work again after the loss. */
-export function rateSurvival({ impact, objections }: NodeStop, { ownParts }: NodeFacts): 'ok' | 'warning' | 'failed' {
+export function rateSurvival({ impact, objections }: NodeStop, { own }: NodeFacts): 'ok' | 'warning' | 'failed' {
   const predictions = listAffected(impact)
   const outcomes = predictions.map(({ outcome }) => outcome)
 
   const hasSeriousObjection = objections.some((objection) => seriousObjections.includes(objection))
-  if (hasSeriousObjection || ownParts.length > 0 || outcomes.includes('down')) return 'failed'
+  if (hasSeriousObjection || listStoppedParts(own, impact).length > 0 || outcomes.includes('down')) return 'failed'
 
   const isQuorumAtRisk = objections.includes('quorum-unknown')
   const isRecoveryUncertain = outcomes.includes('waits') || outcomes.includes('unknown')
@@ -128,11 +129,7 @@ function summarizeNodeStop(
   return next === '' ? disclaimer : `${next}\n${disclaimer}`
 }
 
-function listNodeFields(
-  stop: NodeStop,
-  { placement, ownParts }: NodeFacts,
-  { strings, language }: RenderContext,
-): Field[] {
+function listNodeFields(stop: NodeStop, { placement, own }: NodeFacts, { strings, language }: RenderContext): Field[] {
   const { card: labels } = strings.ha.impact
   const { impact, cephLoss } = stop
   const fields: Field[] = [{ name: labels.quorum, value: describeQuorumAfter(stop, strings) }]
@@ -148,8 +145,12 @@ function listNodeFields(
     fields.push({ name: labels.downtime, value: interpolate(labels.downtimeIs, downtime) })
   }
 
-  for (const part of ownParts) {
-    fields.push({ name: labels.lives, value: part === 'bot' ? labels.livesBot : labels.livesRedis })
+  for (const part of listStoppedParts(own, impact)) {
+    fields.push({ name: labels.lives, value: part === 'bot' ? labels.livesBot : labels.livesRedis, tone: 'bad' })
+  }
+  if (own.kind === 'unknown') {
+    const value = interpolate(strings.hosts.ownUnknown, { stated: own.stated })
+    fields.push({ name: strings.common.warning, value, tone: 'unknown' })
   }
 
   for (const nodeMemory of impact.memory) {
@@ -225,7 +226,7 @@ function addVerdicts(title: string, verdicts: readonly string[]): string {
 export function storageImpactCard(
   storage: string,
   node: string | undefined,
-  placement: PlacementFacts,
+  { placement, own }: NodeFacts,
   strings: Strings,
 ): Answer {
   const { card: labels, titles } = strings.ha.impact
@@ -238,13 +239,18 @@ export function storageImpactCard(
   if (otherLostStorages.length > 0) fields.push({ name: labels.storageWith, value: otherLostStorages.join(', ') })
   if (assumed.length > 0) fields.push({ name: labels.storageAssumed, value: assumed.join(', ') })
 
+  const warnOfOwnGuest = (predictions: readonly Prediction[]): Field[] => {
+    const isHanging = findOwnPrediction(own, predictions)?.outcome === 'stalls'
+    return isHanging ? [{ name: strings.common.warning, value: labels.livesBot, tone: 'bad' }] : []
+  }
+
   if (node !== undefined) {
     const { predictions } = storageImpact(model, { storage, gone: lostStorages, node })
     return {
       ...describeGuests(predictions, placement, strings),
       title: addVerdicts(interpolate(titles.storage, { node, storage }), countOutcomes(predictions, strings)),
       text: interpolate(labels.storageHolds, { node, storage }),
-      fields,
+      fields: [...fields, ...warnOfOwnGuest(predictions)],
     }
   }
 
@@ -257,7 +263,7 @@ export function storageImpactCard(
     ...describeGuests(predictions, placement, strings),
     title: addVerdicts(interpolate(labels.storageTitle, { storage }), countOutcomes(predictions, strings)),
     text: predictions.length > 0 || placement.ha.hidden ? labels.storageHint : labels.storageNobody,
-    fields: [{ name: labels.storageSeen, value: nodeNames.join(', ') }, ...fields],
+    fields: [{ name: labels.storageSeen, value: nodeNames.join(', ') }, ...fields, ...warnOfOwnGuest(predictions)],
   }
 }
 

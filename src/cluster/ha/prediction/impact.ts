@@ -49,6 +49,8 @@ export interface Prediction {
   possibleTargets?: string[]
   /** The node to which HA moves it back later (failback). */
   home?: string
+  /** Quorum itself runs in it, and HA does not manage it. */
+  isOwnWithoutHa?: true
   code: PredictionCode
   values: Record<string, string | number>
   /** Why the outcome is unknown. */

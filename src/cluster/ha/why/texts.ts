@@ -69,6 +69,7 @@ export const reasonsEn = {
   'disk-lost':
     '{key} is on storage {storage}, which {node} cannot reach: programs inside wait for their disk. HA does not notice that and moves nothing. See: storage show {storage}',
   'runs-as-wanted': 'HA keeps it running. No rule prefers a node for it.',
+  'runs-quorum': 'Quorum itself runs in it: if {node} fails, nobody is alerted.',
   'runs-unmanaged': 'It is not managed by HA: if {node} fails, it stays down. To change that: ha add {vmid}',
   'is-template': 'It is a template. To make a VM from it: vm clone {vmid} name:NAME',
   'rule-ignored': 'Proxmox ignores rule {rule}, which names it, because it cannot be fulfilled:',
@@ -160,6 +161,7 @@ export const reasonsEs = defineTranslation(reasonsEn, {
   'disk-lost':
     '{key} está en el almacenamiento {storage}, al que {node} no llega: los programas adentro esperan su disco. HA no lo nota y no migra nada. Mira: storage show {storage}',
   'runs-as-wanted': 'HA la mantiene en ejecución. Ninguna regla prefiere un nodo para ella.',
+  'runs-quorum': 'El propio Quorum funciona ahí: si falla {node}, nadie recibe alertas.',
   'runs-unmanaged': 'No tiene HA: si falla {node}, deja de funcionar. Para cambiarlo: ha add {vmid}',
   'is-template': 'Es una plantilla. Para crear una VM con ella: vm clone {vmid} name:NAME',
   'rule-ignored': 'Proxmox ignora la regla {rule}, que la nombra, porque no se puede cumplir:',

@@ -27,6 +27,8 @@ import { type Affinities, toAffinities } from '../affinity.ts'
 export interface WhyFacts {
   /** The guest's id in HA, such as `vm:100`. */
   sid: string
+  /** Quorum itself runs in it. */
+  isOwn?: boolean
   /** Left out if HA still manages a guest that no longer exists. */
   guest?: GuestState
   /** The answer to `GET /cluster/ha/status/current`. */

@@ -85,6 +85,7 @@ function explainProtection(protection: Protection, { node }: HaStatusEntry): Rea
 function explainUnmanaged(facts: WhyFacts, { template, status, node }: GuestState): Reason {
   if (template) return reason('is-template')
   if (isOffline(facts, node)) return reason('node-offline', { node })
+  if (status !== 'stopped' && facts.isOwn) return reason('runs-quorum', { node })
   if (status !== 'stopped') return reason('runs-unmanaged', { node })
   return explainStopped(facts, node)
 }

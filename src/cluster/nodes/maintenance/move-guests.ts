@@ -13,7 +13,7 @@ import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
-import type { RunContext } from '../../../core/worker.ts'
+import type { Interruption, RunContext } from '../../../core/worker.ts'
 import { kindOfSid, vmidOfSid } from '../../guests/ha-state.ts'
 import { warnUnlessWorking } from '../../guests/read-condition.ts'
 import type { StayingGuest } from '../../ha/drain.ts'
@@ -115,6 +115,11 @@ export function kindOfMove({ sid, running, localDisks }: PlannedMove): 'cold' | 
   if (kindOfSid(sid) === 'lxc') return 'restarts'
   return localDisks ? 'copied' : 'live'
 }
+
+export const listRestarts = (moves: readonly PlannedMove[]): Interruption[] =>
+  moves
+    .filter((move) => kindOfMove(move) === 'restarts')
+    .map(({ sid }) => ({ vmid: vmidOfSid(sid), effect: 'restarts' }))
 
 export function describeStay({ sid, name, why, key }: StayingGuest, node: string, { hosts }: Strings): Field {
   const reason = interpolate(hosts.stays[why], { key, node, guest: vmidOfSid(sid) })

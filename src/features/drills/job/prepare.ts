@@ -14,6 +14,7 @@ import { type NooutOwner, setNoout } from '../../../cluster/ceph/noout.ts'
 import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { modelCluster } from '../../../cluster/ha/cluster-model.ts'
 import type { Impact } from '../../../cluster/ha/prediction/impact.ts'
+import { locateQuorumIn } from '../../../cluster/ha/prediction/own-loss.ts'
 import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
 import { isWorking } from '../../../core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
@@ -110,8 +111,9 @@ async function readBaseline(context: DrillContext) {
   const { node } = payload
 
   const clusterFacts = await readClusterFacts(withCurrentGuests(proxmox), payload, signal)
-  // Jobs, incidents and the hosts of Quorum were checked when the drill was ordered.
-  const facts = { ...clusterFacts, jobs: [], incidents: [], lives: [], powerControl: drills.powerControl(node) }
+  const own = await locateQuorumIn(clusterFacts.look, context.power, context.job.cluster)
+  // Jobs and incidents were checked when the drill was ordered.
+  const facts = { ...clusterFacts, jobs: [], incidents: [], own, powerControl: drills.powerControl(node) }
   const { impact, checks, withinSeconds } = planDrill(facts, payload)
 
   const failure = describeFailure(checks, payload, strings)

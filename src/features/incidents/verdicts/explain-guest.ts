@@ -25,6 +25,7 @@ import { describeOutlook, outlookFields } from '../../../cluster/ha/prediction/o
 import type { ReasonCode } from '../../../cluster/ha/why/reason.ts'
 import { findReasons } from '../../../cluster/ha/why/why.ts'
 import { readWhyFacts, type WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
+import { isOwnGuest } from '../../../cluster/hosts/own-place.ts'
 import { describeBoot } from '../../../cluster/nodes/boot.ts'
 import {
   type BootingNodes,
@@ -164,6 +165,7 @@ async function explainSubject(context: Context, clusterFacts: ClusterFacts, subj
     const who = await findRequester(lastTask.upid ?? '', context)
     if (who) facts.lastTask = { ...lastTask, user: who.person ?? renderContext.nameOf(who.identity) }
   }
+  facts.isOwn = isOwnGuest(context.services.power.findOwnPlace(context.cluster), subject.vmid)
   const card = describeGuest(clusterFacts, subject, facts, renderContext)
   if (!subject.guest || status === undefined || ['stopped', 'no-answer', 'unknown'].includes(status)) return card
 

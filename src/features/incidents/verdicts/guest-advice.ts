@@ -19,6 +19,7 @@ export const normalReasons: readonly ReasonCode[] = [
   'off-as-wanted',
   'off-disabled',
   'runs-unmanaged',
+  'runs-quorum',
   'off-unmanaged',
   'stopped-by',
   'never-started',

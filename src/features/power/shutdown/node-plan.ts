@@ -8,6 +8,7 @@
  *
  * The plan is stored as a step, so a job that resumes after a crash does not plan again with half of the nodes off.
  */
+import { isOwnGuest, locateBot } from '../../../cluster/hosts/own-place.ts'
 import { readVoters } from '../../../cluster/hosts/voters.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
 import { type NodeOrder, orderNodes } from './node-order.ts'
@@ -33,21 +34,23 @@ export async function readNodePlan(
   const { proxmox, power, job } = shutdown.context
   const { record } = shutdown
   const slowNodes = record.guests.filter(({ vmid }) => leftVmids.includes(vmid)).map(({ node }) => node)
-  const [directNodes, watchdogs] = await Promise.all([
+  const [directNodes, watchdogs, status] = await Promise.all([
     proxmox.reachableNodes(callOptions),
     readWatchdogs(shutdown, nodes, slowNodes),
+    bestEffort(proxmox.clusterStatus(callOptions), 'without addresses only quorum.yaml says where Quorum runs'),
   ])
 
   const place = power.findOwnPlace(job.cluster)
-  let ownNode: string | undefined
-  if (place.kind === 'node') ownNode = place.node
-  if (place.kind === 'guest') ownNode = record.guests.find(({ vmid }) => vmid === place.vmid)?.node
+  const members = status?.members ?? record.nodes
+  // The record has the guests as they ran before the shutdown.
+  const ownGuest = record.guests.find(({ vmid }) => isOwnGuest(place, vmid))
+  const ownNode = ownGuest?.node ?? locateBot(power, job.cluster, { members, guests: [] }).node
 
   const places = nodes.map((name) => ({
     name,
     isCephMonitor: record.nodes.some((node) => node.name === name && node.isCephMonitor),
     isDirect: directNodes.includes(name),
-    runsQuorum: name.toLowerCase() === ownNode?.toLowerCase(),
+    runsQuorum: name === ownNode,
   }))
   const order = orderNodes(places)
   if (watchdogs.exposedNodes.length === 0) return { ...order, watchdogs }
