@@ -68,7 +68,8 @@ export function withCache(
  * moment. Nobody gets an answer that was requested before they asked, so a job sees what was done before it got its locks, and its
  * own writes. Callers share the answer's objects and must not change them.
  * @param pauseAfterCrowd starts with each request that many callers share. The next request waits for its end, and so collects more
- * callers. Without it, requests follow each other as fast as Proxmox answers.
+ * callers. Without it, requests follow each other as fast as Proxmox answers. Once in each pause, a request may also
+ * run beside another, so that the second of two people does not wait for two answers.
  */
 export function withSharedResources<P extends Proxmox>(proxmox: P, pauseAfterCrowd?: Pause): P {
   return {
@@ -94,22 +95,41 @@ function coalesceCalls<T>(call: Read<T>, pauseAfterCrowd: Pause | undefined): Re
   let current: Promise<unknown> = Promise.resolve()
   let next: Promise<T> | undefined
   let callerCount = 0
+  let openCount = 0
+  let isCrowd = false
+  let hasJustOverlapped = false
 
   function sendNext(): Promise<T> {
-    const isCrowd = callerCount >= crowdSize
+    isCrowd = callerCount >= crowdSize
     next = undefined
     callerCount = 0
 
-    const request = call()
+    openCount += 1
+    const request = call().finally(() => {
+      openCount -= 1
+    })
     current = Promise.allSettled([request, isCrowd ? pauseAfterCrowd?.() : undefined])
     return request
+  }
+
+  async function awaitTurn(): Promise<void> {
+    const mayOverlap = pauseAfterCrowd !== undefined && openCount === 1 && !isCrowd && !hasJustOverlapped
+    if (!mayOverlap) {
+      await current
+      return
+    }
+
+    hasJustOverlapped = true
+    void pauseAfterCrowd().then(() => {
+      hasJustOverlapped = false
+    })
   }
 
   return (options = {}) => {
     if (options.avoid || options.prefer || options.wait || options.timeoutMs !== undefined) return call(options)
 
     callerCount += 1
-    next ??= current.then(sendNext)
+    next ??= awaitTurn().then(sendNext)
     return options.signal ? race(next, options.signal) : next
   }
 }

@@ -78,6 +78,24 @@ describe.each(['resources', 'clusterTasks', 'haStatus', 'managerStatus'] as cons
     expect(new Set(await Promise.all(later))).toEqual(new Set(['after the pause']))
   })
 
+  test('does not make a second person wait for the request of the first, once in each pause', async () => {
+    const { read, requests } = shareRead(name, () => new Promise(() => {}))
+    void read()
+    await setImmediate()
+    const second = read()
+    await setImmediate()
+    requests[0]!.answer('before they asked')
+    expect(requests).toHaveLength(2)
+
+    await setImmediate()
+    void read()
+    await setImmediate()
+    expect(requests).toHaveLength(2)
+
+    requests[1]!.answer('after they asked')
+    expect(await second).toBe('after they asked')
+  })
+
   test('ends for a caller who cancels, and still answers the others', async () => {
     const { read, requests } = shareRead(name)
     const cancel = new AbortController()

@@ -1,5 +1,8 @@
+import { setImmediate } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { createProxmox } from '../../src/proxmox/client.ts'
+import { Unreachable } from '../../src/proxmox/errors/errors.ts'
+import type { CallOptions } from '../../src/proxmox/http/call-options.ts'
 import { Endpoints } from '../../src/proxmox/http/endpoints.ts'
 import { KnownNodes } from '../../src/proxmox/http/known-nodes.ts'
 import { withQuorumCheck } from '../../src/proxmox/quorum-check.ts'
@@ -119,6 +122,34 @@ test('nodes that are known to be dead are not waited for again', async () => {
   expect(await proxmox.clusterStatus()).toBe(status)
   expect(otherStatuses).toHaveBeenCalledTimes(2)
 })
+
+test.each([
+  { firstAnswerFrom: 'pve2', counts: 'first' },
+  { firstAnswerFrom: 'pve1', counts: 'second' },
+  { firstAnswerFrom: 'nobody', counts: 'second' },
+])(
+  'when pve2 answers the check and $firstAnswerFrom the read beside it, the $counts read counts',
+  async ({ firstAnswerFrom, counts }) => {
+    const resources = vi
+      .fn()
+      .mockResolvedValue('second')
+      .mockImplementationOnce(async ({ onAnswer }: CallOptions) => {
+        if (firstAnswerFrom === 'nobody')
+          throw new Unreachable({ method: 'GET', path: '/cluster/resources' }, 'lab', [])
+        onAnswer?.(firstAnswerFrom)
+        return 'first'
+      })
+    const clusterStatus = async ({ onAnswer }: CallOptions) => {
+      await setImmediate()
+      onAnswer?.('pve2')
+      return { cluster: { quorate: true }, members: [] }
+    }
+
+    const answer = withQuorumCheck({ clusterStatus, resources } as never, () => 0).resources()
+    expect(resources).toHaveBeenCalledOnce()
+    expect(await answer).toBe(counts)
+  },
+)
 
 test('a client that has been idle does not begin with a node that another one found dead', () => {
   const nodes = new KnownNodes()

@@ -10,4 +10,6 @@ export interface CallOptions {
   prefer?: string
   /** Nodes to ask last: one that a drill shuts down, or one whose answer another node should confirm. */
   avoid?: readonly string[]
+  /** Is told which endpoint has answered, for each request of the call. */
+  onAnswer?(endpoint: string): void
 }

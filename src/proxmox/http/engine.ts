@@ -161,6 +161,8 @@ export class Engine {
       options,
     )
 
+    options.onAnswer?.(answer.endpoint)
+
     // Tickets become invalid when the cluster's key changes. With 401 nothing was changed, so a write may be repeated too.
     if (answer.status === 401 && mayRetry && this.#credentials.discard(session)) {
       const newSession = await this.#awaitSession(call, deadline)
