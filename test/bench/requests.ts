@@ -7,6 +7,8 @@ export interface Seen {
   method: string
   /** Without /api2/json and without the query. */
   path: string
+  /** `user@realm!name`, if the request has a token. */
+  tokenId?: string | undefined
   /** When the answer was written; absent while it is not. */
   answeredAt?: number
 }
@@ -27,7 +29,8 @@ export function onRequests(endpoints: readonly string[], seen: (request: Seen) =
     const { request } = message as { request: IncomingMessage }
     if (!ports.has(request.socket.localPort ?? 0)) return
     const path = (request.url ?? '').replace(/^\/api2\/json/, '').replace(/\?.*$/s, '')
-    const one = { at, method: request.method ?? '', path }
+    const tokenId = /^PVEAPIToken=([^=]+)/.exec(request.headers.authorization ?? '')?.[1]
+    const one = { at, method: request.method ?? '', path, tokenId }
     open.set(request, one)
     seen(one)
   }
