@@ -71,7 +71,7 @@ export default defineConfig({
     hookTimeout: 180_000,
     expect: { poll: { timeout: 120_000 } },
     server: { deps: { external: [/\/dist\/(?:src|commands|workers)\//] } },
-    setupFiles: ['test/fixtures/local-network.ts', 'test/fixtures/node-settings.ts'],
+    setupFiles: ['test/fixtures/local-network.ts', 'test/fixtures/node-settings.ts', 'test/setup.ts'],
     // V8 starts with a young generation of under 1 MB, and collects it hundreds of times while it grows.
     execArgv: ['--min-semi-space-size=32', '--max-semi-space-size=32'],
     // `minimal` prints only failures and the summary.

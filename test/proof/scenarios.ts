@@ -8,6 +8,7 @@ import { hosts } from './scenarios/hosts.ts'
 import { kill } from './scenarios/kill.ts'
 import { outages } from './scenarios/outages.ts'
 import { powerCut } from './scenarios/power-cut.ts'
+import { properties } from './scenarios/properties.ts'
 import { proxmoxFaults } from './scenarios/proxmox-faults.ts'
 import { rollback } from './scenarios/rollback.ts'
 import { sentinel } from './scenarios/sentinel.ts'
@@ -28,4 +29,5 @@ export const scenarios: readonly Scenario[] = [
   chatOutage,
   forger,
   hostileInput,
+  properties,
 ]

@@ -16,7 +16,7 @@ let sharedAuthorities: Promise<NodeCertificate[]> | undefined
 
 /** A test that needs two clusters which do not trust each other calls `startSim`. */
 export async function startTestSim({ transport, ...options }: TestSimOptions): Promise<RunningSim> {
-  const sim = await startWithSharedCertificates(options)
+  const sim = await startWithSharedCertificates({ seed: 1, ...options })
   if ((transport ?? chooseTransport(sim, options)) === 'pipes') connectAllByPipes(sim)
   return sim
 }

@@ -20,6 +20,9 @@ import { startDiscord } from '../../stand-ins/discord/index.ts'
 import { startSlack } from '../../stand-ins/slack/index.ts'
 import { until } from '../../until.ts'
 
+/** Each cluster gets secrets of its own. */
+let simCount = 0
+
 const users = [{ name: 'ana' }, { name: 'luis' }]
 const [slack, discord] = await Promise.all([
   startSlack({
@@ -38,7 +41,7 @@ const onDiscord = { chat: 'discord', discordToken: discord.token, admin: 'ana', 
 /** An empty folder, and a cluster that has never seen Quorum. */
 async function openSite(options: SimOptions = {}) {
   // Proxmox delays each refusal by three seconds.
-  const sim = await startSim({ port: 0, speed: 30, ...options })
+  const sim = await startSim({ port: 0, seed: ++simCount, speed: 30, ...options })
   const folder = mkdtempSync(join(tmpdir(), 'quorum-setup-'))
   onTestFinished(() => sim.close().then(() => rmSync(folder, { recursive: true })))
   const { access } = sim.cluster.nodes[0]!.config

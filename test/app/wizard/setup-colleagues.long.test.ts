@@ -13,7 +13,7 @@ import { workspace } from '../../chat/slack/installation.ts'
 import { startDiscord } from '../../stand-ins/discord/index.ts'
 
 const [sim, slack, discord] = await Promise.all([
-  startSim({ port: 0, speed: 30 }),
+  startSim({ port: 0, seed: 1, speed: 30 }),
   workspace(),
   startDiscord({ users: [{ name: 'ana' }, { name: 'luis' }, { name: 'eva' }], channels: [{ name: 'ops' }] }),
 ])

@@ -55,6 +55,6 @@ test('any line after any other is completed or asked about, and names no guest t
       if (!completed.asks) expect(completed.sentence).not.toContain(blank)
       expect(completed.sentence).not.toMatch(/\b(?:files|dns)\b/)
     }),
-    { seed: 47, numRuns: 1000 },
+    { numRuns: 1000 },
   )
 })

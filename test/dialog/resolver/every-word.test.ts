@@ -46,6 +46,6 @@ test('a name, a day or a negation that is added to a sentence changes its offer,
       const after = listOffers(typed.replace(/[?!.]*$/, separator + words))
       expect(after.filter((offer) => before.includes(offer))).toEqual([])
     }),
-    { seed: 47, numRuns: 1500 },
+    { numRuns: 1500 },
   )
 })

@@ -124,7 +124,7 @@ test('events and stored state are the same with and without the index, whatever 
     expect(JSON.stringify(comparisons)).toBe(JSON.stringify(watchWithoutIndex(polls)))
     for (const { kind } of comparisons.flatMap(({ events }) => events)) kinds.add(kind)
   })
-  fc.assert(property, { numRuns: 60, seed: 1 })
+  fc.assert(property, { numRuns: 60 })
 
   // These depend on time, on an uptime that went back, or on the row of a node.
   const indirectKinds = ['stuck', 'died', 'no-target', 'restarted', 'recovered', 'running', 'moved', 'unmanaged']

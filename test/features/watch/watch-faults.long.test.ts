@@ -33,7 +33,7 @@ beforeAll(async () => {
   const [testRedis, authority, started] = await Promise.all([
     TestRedis.start(),
     createAuthority(),
-    startSim({ port: 0, speed: 0 }),
+    startSim({ port: 0, seed: 1, speed: 0 }),
   ])
   sim = started
   doors = await Promise.all(sim.endpoints.map((endpoint, i) => door(authority, endpoint, i)))

@@ -6,8 +6,6 @@ import { ScreenError } from '../../../src/proxmox/errors/screen-error.ts'
 import type { Screen } from '../../../src/proxmox/port.ts'
 import * as rfb from './rfb-stream.ts'
 
-const seeded = { seed: 48, numRuns: 300 }
-
 const screens: fc.Arbitrary<Screen> = fc
   .tuple(fc.integer({ min: 2, max: 12 }), fc.integer({ min: 2, max: 12 }))
   .chain(([width, height]) =>
@@ -59,7 +57,7 @@ test('the picture is the same wherever its bytes are split', () => {
   const property = fc.property(streams, pieceSizes, ({ screen, bytes }, sizes) => {
     expect(read(bytes, sizes)).toEqual(screen)
   })
-  fc.assert(property, seeded)
+  fc.assert(property, { numRuns: 300 })
 })
 
 test('a stream that is cut gives no picture', () => {
@@ -67,7 +65,7 @@ test('a stream that is cut gives no picture', () => {
     expect(read(bytes.subarray(0, cut % bytes.length), sizes)).toBeUndefined()
     expect(read(bytes.subarray(0, -1))).toBeUndefined()
   })
-  fc.assert(property, seeded)
+  fc.assert(property, { numRuns: 300 })
 })
 
 test('damaged and random bytes give a whole picture, nothing or a ScreenError, within 34 MB', () => {
@@ -98,7 +96,7 @@ test('damaged and random bytes give a whole picture, nothing or a ScreenError, w
     })
     expect(allocatedBytes).toBeLessThan(34e6)
   })
-  fc.assert(property, { ...seeded, numRuns: 1000 })
+  fc.assert(property, { numRuns: 1000 })
   expect([...outcomes].sort()).toEqual(['nothing', 'password-refused', 'picture', 'protocol', 'too-large'])
 })
 
@@ -144,5 +142,5 @@ test('a PNG has exactly the pixels of its screen', async () => {
   const property = fc.asyncProperty(screens, async (screen) => {
     expect(rfb.decodePng(await encodePng(screen))).toEqual(screen)
   })
-  await fc.assert(property, { ...seeded, numRuns: 30 })
+  await fc.assert(property, { numRuns: 30 })
 })

@@ -1,0 +1,46 @@
+/**
+ * Runs the test files that have properties with a new seed, whereas the tests always use the same one. Each case names its seed,
+ * and `PROOF_SEED=N npm test -- FILE` repeats it.
+ */
+import { execFile } from 'node:child_process'
+import { randomInt } from 'node:crypto'
+import { readdirSync, readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { promisify } from 'node:util'
+import type { Scenario } from '../scenario.ts'
+
+const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vitest.config.ts']
+
+function listFilesWithProperties(): string[] {
+  const files = readdirSync('test', { recursive: true, encoding: 'utf8' }).map((file) => `test/${file}`)
+  return files.filter((file) => file.endsWith('.test.ts') && usesFastCheck(file))
+}
+
+/** Itself, or through a helper in its folder. */
+function usesFastCheck(file: string): boolean {
+  const source = readFileSync(file, 'utf8')
+  const helpers = [...source.matchAll(/ from '(\.\/[\w-]+\.ts)'$/gm)].map(([, path]) => join(dirname(file), path!))
+  return [file, ...helpers].some((path) => readFileSync(path, 'utf8').includes("from 'fast-check'"))
+}
+
+export const properties: Scenario = {
+  name: 'properties',
+  what: 'Test files with random inputs get a new seed',
+  async cases({ short }) {
+    if (short) return []
+
+    const seed = process.env.PROOF_SEED ?? randomInt(2 ** 31)
+    return listFilesWithProperties().map((file) => `${file} with seed ${seed}`)
+  },
+  async run(name) {
+    const [file = '', seed] = name.split(' with seed ')
+    // Cases run side by side, and must not each merge dist/ into the same folder.
+    const env = { ...process.env, PROOF_SEED: seed, QUORUM_TEST_PROGRAM: 'dist', REDIS_URL: undefined, NO_COLOR: '1' }
+    try {
+      await promisify(execFile)(process.execPath, [...vitest, file], { env })
+      return { points: 1, failures: [] }
+    } catch (error) {
+      return { points: 1, failures: [`PROOF_SEED=${seed} npm test -- ${file}\n${(error as Error).message}`] }
+    }
+  },
+}
