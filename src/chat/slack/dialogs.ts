@@ -2,8 +2,8 @@
  * Opens Quorum's forms as modal dialogs in Slack, and handles what people do in them. modal.ts draws them.
  *
  * Slack allows 3 s for each step: to open a dialog with the `trigger_id` of a command or click, to answer a submission,
- * and to return suggestions. So the lookups have shorter limits and a fallback. For example, if checking the values
- * takes too long, they are stored unchecked, and the bot checks them when it handles the form.
+ * and to return suggestions. So the lookups for an answer have shorter limits and a fallback. For example, if checking
+ * the values takes too long, they are stored unchecked, and the bot checks them when it handles the form.
  *
  * A form belongs to a card, one of Quorum's messages. Submitting or closing it is stored as a click on that card.
  */
@@ -13,6 +13,7 @@ import { bestEffort } from '../../core/observed.ts'
 import type { OpenForm } from '../../dialog/forms.ts'
 import { translate } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
+import { callTimeoutMs } from './clients.ts'
 import { classifyFailure } from './failure.ts'
 import type { ListenPorts } from './listen.ts'
 import {
@@ -33,12 +34,15 @@ import { identityOf } from './place.ts'
 import { cut } from './texts.ts'
 
 /** Parts of the 3 s within which Slack wants an answer. */
-const findTimeoutMs = 1800
+const reopenTimeoutMs = 1800
 const checkTimeoutMs = 800
 const completeTimeoutMs = 2000
 const maxFieldErrorLength = 300
 
-/** Opens the dialog that `find` returns; `none` if it returns none. */
+/**
+ * Opens the dialog that `find` returns; `none` if it returns none. The event is acknowledged by now, so giving up early gains
+ * nothing: Slack itself says if the dialog comes too late.
+ */
 export async function openDialog(
   { interactive, health, log }: ListenPorts,
   trigger_id: string,
@@ -46,7 +50,7 @@ export async function openDialog(
   find: () => Promise<OpenForm | undefined>,
 ): Promise<'opened' | 'none' | 'failed'> {
   try {
-    const form = await withTimeLimit(findTimeoutMs, find())
+    const form = await withTimeLimit(callTimeoutMs, find())
     if (form === undefined) return 'none'
 
     const view = modal(form, target)
@@ -110,7 +114,7 @@ function listenToSubmissions(app: App, { inbox, forms, membership, log }: Listen
     // One value can make an advanced field necessary, such as the server for the type of a storage.
     if (Object.keys(faults).length > 0 && hasMoreOptions(view)) {
       const form = await bestEffort(
-        withTimeLimit(findTimeoutMs, forms.reopen({ ...metadata, identity })),
+        withTimeLimit(reopenTimeoutMs, forms.reopen({ ...metadata, identity })),
         'the faults are then shown in the form as it is',
       )
       if (form) return ack({ response_action: 'update', view: withAllFields(view, form, faults) })
