@@ -1,8 +1,4 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { startBot } from '../../src/app/bot/bot.ts'
-import { localMembership } from '../../src/app/membership.ts'
-import { startWorker } from '../../src/app/worker/worker.ts'
-import { loadConfig, readEnvironment } from '../../src/config.ts'
 import { stateIcons } from '../../src/core/message.ts'
 import { workspace } from '../chat/slack/installation.ts'
 import { Channel, guestsOf } from '../cluster/guests/installation.ts'
@@ -23,8 +19,6 @@ interface Platform {
   violations: readonly string[]
 }
 
-/** How fast the bot answers is tested elsewhere. Here no limit may depend on the speed of the machine. */
-const noHurryMs = 120_000
 const users = [
   { name: 'ana', locale: 'en-US' },
   { name: 'luis', locale: 'en-US' },
@@ -48,7 +42,7 @@ async function openWebChat(): Promise<Platform> {
 }
 
 async function openSlack(): Promise<Platform> {
-  const slack = await workspace({ users, ackTimeoutMs: noHurryMs })
+  const slack = await workspace({ users })
   onTestFinished(() => slack.close())
   return {
     chat: { slack: { botToken: slack.botToken, appToken: slack.appToken, apiUrl: slack.apiUrl } },
@@ -59,7 +53,7 @@ async function openSlack(): Promise<Platform> {
 }
 
 async function openDiscord(): Promise<Platform> {
-  const discord = await startDiscord({ users, channels: [{ name: 'ops' }], ackTimeoutMs: noHurryMs })
+  const discord = await startDiscord({ users, channels: [{ name: 'ops' }] })
   onTestFinished(() => discord.close())
   return {
     chat: { discord: { token: discord.token, guilds: [discord.guildId], apiUrl: discord.apiUrl } },
@@ -71,7 +65,7 @@ async function openDiscord(): Promise<Platform> {
 
 /** Three hosts that are in no cluster, and a bot and a root worker in this process. */
 async function startQuorum({ chat, admins, signIn }: Platform) {
-  const installation = await TestInstallation.start({ scenario: 'azuay', speed: 50 })
+  const installation = await TestInstallation.start({ scenario: 'azuay', speed: 50, transport: 'tls' })
   onTestFinished(() => installation.close())
 
   const { cluster, control, endpoints, fingerprints, root } = installation.sim
@@ -82,23 +76,9 @@ async function startQuorum({ chat, admins, signIn }: Platform) {
     password: root.password,
   }))
   const power = Object.fromEntries(hosts.map(({ name }) => [name, { webhook: `${control}/api/lab/nodes/${name}` }]))
-  const env = await installation.environment('main-job', {
-    hosts,
-    power,
-    chat,
-    roles: [{ role: 'admin', who: admins }],
-  })
-
-  const common = {
-    environment: { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), takeoverMs: noHurryMs },
-    key: Buffer.from(env.QUORUM_KEY!, 'hex'),
-    membership: localMembership(true),
-    tempo: 10,
-  }
-  const worker = await startWorker({ ...common, config: loadConfig({ role: 'root-worker', env }), root: true })
-  onTestFinished(() => worker.close())
-  const bot = await startBot({ ...common, config: loadConfig({ role: 'bot', env }) })
-  onTestFinished(() => bot.close())
+  const settings = { hosts, power, chat, roles: [{ role: 'admin', who: admins }] }
+  await installation.localWorker('main-job', settings, { root: true, tempo: 10 })
+  const bot = await installation.bot('main-job', settings, { tempo: 10 })
 
   return { installation, admin: signIn(bot.web) }
 }

@@ -38,7 +38,7 @@ function appendZeros(cwd: string): void {
 }
 
 test('quorum start runs jobs after its Redis was killed and damaged, says so, and has its data after a restart', async () => {
-  const sim = await startSim({ port: 0, speed: 50 })
+  const sim = await startSim({ port: 0, seed: 1, speed: 50 })
   const cwd = mkdtempSync(join(tmpdir(), 'quorum-start-'))
   onTestFinished(() => sim.close().then(() => rmSync(cwd, { recursive: true, force: true, maxRetries: 3 })))
   const listen = '127.0.0.1:0'

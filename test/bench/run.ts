@@ -14,6 +14,7 @@ const parts: Record<string, () => Promise<Part>> = {
   'first-message': () => import('./first-message.ts'),
   'job-overhead': () => import('./job-overhead.ts'),
   'slack-acks': () => import('./slack-acks.ts'),
+  'chat-limits': () => import('./chat-limits.ts'),
   'many-creates': () => import('./many-creates.ts'),
   resolver: () => import('./resolver.ts'),
   start: () => import('./start.ts'),

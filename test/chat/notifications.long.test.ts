@@ -2,10 +2,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { forbidden } from '../../src/simulator/base/fault.ts'
 import { TestInstallation } from '../fixtures/test-installation.ts'
-import { Chat } from '../fixtures/web-chat.ts'
+import type { Chat } from '../fixtures/web-chat.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import { elementsOf, type SlackStandIn } from '../stand-ins/slack/index.ts'
-import { cardWith, inProcessBot, inProcessWorker, read, workspace } from './slack/installation.ts'
+import { cardWith, read, workspace } from './slack/installation.ts'
 
 let installation: TestInstallation
 let slack: SlackStandIn
@@ -41,9 +41,9 @@ beforeAll(async () => {
       { role: 'viewer', who: [`slack:${slack.users.ana}`] },
     ],
   }
-  const bot = await inProcessBot(installation, 'notified', settings, { tempo: 20 })
-  running = [await inProcessWorker(installation, 'notified', settings), bot]
-  web = new Chat(bot.web!)
+  const bot = await installation.bot('notified', settings, { tempo: 20 })
+  running = [await installation.localWorker('notified', settings), bot]
+  web = bot
 })
 
 afterAll(async () => {

@@ -4,10 +4,10 @@ import { connect } from '../../src/engine/store/redis.ts'
 import { setScreenFault } from '../../src/simulator/faults/guest-faults.ts'
 import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import { TestInstallation, until, type WorkerProcess } from '../fixtures/test-installation.ts'
-import { Chat } from '../fixtures/web-chat.ts'
+import type { Chat } from '../fixtures/web-chat.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../stand-ins/slack/index.ts'
-import { chatOf, inProcessBot, read, workspace } from './slack/installation.ts'
+import { chatOf, read, workspace } from './slack/installation.ts'
 
 const prefix = 'screens'
 /** How every PNG begins in base64. */
@@ -62,9 +62,9 @@ beforeAll(async () => {
     roles: [...base.roles, { role: 'operator', who: [`discord:${discord.users.eva}`, 'web:operator'] }],
   }
   worker = await installation.worker(prefix, config)
-  const bot = await inProcessBot(installation, prefix, config)
+  const bot = await installation.bot(prefix, config)
   closers.unshift(() => bot.close())
-  web = new Chat(bot.web!)
+  web = bot
 })
 
 afterAll(async () => {

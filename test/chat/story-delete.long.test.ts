@@ -5,10 +5,10 @@ import { Chain, type StoredEntry } from '../../src/engine/audit/chain.ts'
 import { verify } from '../../src/engine/audit/verify.ts'
 import { connect, type Redis } from '../../src/engine/store/redis.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
-import { Chat } from '../fixtures/web-chat.ts'
+import type { Chat } from '../fixtures/web-chat.ts'
 import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import { elementsOf, type SlackStandIn } from '../stand-ins/slack/index.ts'
-import { cardWith, inProcessBot, inProcessWorker, read, workspace } from './slack/installation.ts'
+import { cardWith, read, workspace } from './slack/installation.ts'
 
 const prefix = 'deleted'
 let installation: TestInstallation
@@ -47,9 +47,9 @@ beforeAll(async () => {
       { role: 'admin', who: ['web:auditor'] },
     ],
   }
-  const bot = await inProcessBot(installation, prefix, settings)
-  running = [await inProcessWorker(installation, prefix, settings), bot]
-  chat = new Chat(bot.web!)
+  const bot = await installation.bot(prefix, settings)
+  running = [await installation.localWorker(prefix, settings), bot]
+  chat = bot
   redis = connect(parseRedisUrl(installation.redis.url), 'queue', () => {})
 })
 

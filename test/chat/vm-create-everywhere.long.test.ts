@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { TestInstallation } from '../fixtures/test-installation.ts'
-import { Chat } from '../fixtures/web-chat.ts'
+import type { Chat } from '../fixtures/web-chat.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../stand-ins/slack/index.ts'
-import { chatOf, inProcessBot, inProcessWorker, openModal, read, workspace } from './slack/installation.ts'
+import { chatOf, openModal, read, workspace } from './slack/installation.ts'
 
 /** One installation with all three chats; what is told here is told the same way in each. */
 let installation: TestInstallation
@@ -28,11 +28,11 @@ beforeAll(async () => {
     chat: { ...base.chat, discord: { token: discord.token, guilds: [discord.guildId], apiUrl: discord.apiUrl } },
     roles: [...base.roles, { role: 'operator', who: [`discord:${discord.users.eva}`, 'web:operator'] }],
   }
-  const bot = await inProcessBot(installation, 'everywhere', config)
+  const bot = await installation.bot('everywhere', config)
   closers.unshift(() => bot.close())
-  const worker = await inProcessWorker(installation, 'everywhere', config)
+  const worker = await installation.localWorker('everywhere', config)
   closers.unshift(() => worker.close())
-  web = new Chat(bot.web!)
+  web = bot
 })
 afterAll(async () => {
   for (const close of closers) await close()

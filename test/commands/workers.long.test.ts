@@ -1,7 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { localMembership } from '../../src/app/membership.ts'
-import { startWorker } from '../../src/app/worker/worker.ts'
-import { loadConfig, parseRedisUrl, readEnvironment } from '../../src/config.ts'
+import { parseRedisUrl } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
 import { connect } from '../../src/engine/store/redis.ts'
 import { IncidentStore } from '../../src/features/incidents/incident-store.ts'
@@ -17,15 +15,7 @@ const closers: (() => Promise<unknown>)[] = []
 beforeAll(async () => {
   installation = await TestInstallation.start({ speed: 20 })
   closers.push(() => installation.close())
-  const env = await installation.environment('workers')
-  const environment = {
-    ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }),
-    redis: parseRedisUrl(installation.redis.url),
-  }
-  const config = loadConfig({ role: 'worker', env })
-  const key = Buffer.from(env.QUORUM_KEY!, 'hex')
-  const worker = await startWorker({ config, environment, key, membership: localMembership(true), tempo: 4 })
-  closers.unshift(() => worker.close())
+  await installation.localWorker('workers', {}, { tempo: 4 })
   chat = await installation.bot('workers')
 })
 

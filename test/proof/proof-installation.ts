@@ -13,7 +13,7 @@ import { createProxmox } from '../../src/proxmox/client.ts'
 import type { Reply } from '../../src/simulator/base/reply.ts'
 import type { InterceptedCall } from '../../src/simulator/model/intercept.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
-import { TestInstallation, until } from '../fixtures/test-installation.ts'
+import { shortTakeoverMs, TestInstallation, until } from '../fixtures/test-installation.ts'
 import type { Chat, Listed } from '../fixtures/web-chat.ts'
 import { connectByPipes } from '../simulator/piped-nodes.ts'
 import { withoutRandom } from './cluster-state.ts'
@@ -103,7 +103,7 @@ export class ProofInstallation {
     await prepare(installation)
     proof.#settings = { ...settingsOf(installation), ...readSettings() }
     installation.sim.cluster.intercept = (call, carryOut) => proof.#intercept(call, carryOut)
-    proof.bot = await installation.bot(prefix, proof.#settings)
+    proof.bot = await installation.bot(prefix, proof.#settings, { takeoverMs: shortTakeoverMs })
     // Orders are planned before the first worker starts, which has root's password.
     await new RightsReportStore(proof.redis, prefix, installation.recordCrypto).post('main', 'root', true)
     return proof

@@ -3,7 +3,6 @@ import { openQuorumCheckedReaders } from '../../src/app/clusters.ts'
 import { openJobService, openRuntime } from '../../src/app/runtime.ts'
 import { openPlanning } from '../../src/app/worker/planning.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
-import { partsOf } from '../chat/slack/installation.ts'
 import { prepareExamples } from '../commands/fixtures/example-cluster.ts'
 import { TestInstallation } from '../fixtures/test-installation.ts'
 
@@ -16,7 +15,7 @@ export async function openServices(settings: object) {
   const proxmox = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
   await prepareExamples(cluster, proxmox)
   cluster.clock.setSpeed(0)
-  const parts = await partsOf(installation, 'bot', prefix, settings)
+  const parts = await installation.settingsOf('bot', prefix, settings)
   const runtime = await openRuntime({ ...parts, name: 'proof' })
   const jobs = openJobService(runtime, openQuorumCheckedReaders(runtime))
   const ends = openAuditedJobEnds(runtime, installation.folder)

@@ -1,8 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
-import { Chat } from '../../fixtures/web-chat.ts'
 import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
-import { inProcessBot } from '../slack/installation.ts'
 
 let installation: TestInstallation
 let discord: DiscordStandIn
@@ -41,8 +39,11 @@ test('the whole way: slash, card edited until the end, confirmation, refusal to 
 
   const { choices } = await discord.autocomplete('vm create', { iso: 'deb' }, 'iso', ana)
   expect(choices.map(({ value }) => value)).toContain('debian-12.iso')
+  // The command is acknowledged before Proxmox answers.
+  const letProxmoxAnswer = installation.holdRequests()
   const asked = await discord.slash('vm create', { name: 'web1', iso: 'debian-12.iso', disk: '8G' }, ana)
-  expect(asked.elapsedMs).toBeLessThan(3000)
+  letProxmoxAnswer()
+  expect(asked.response).toBeDefined()
   const card = await discord.until(said('(web1) creada en'), 60_000)
   expect(card.edits).toBeGreaterThan(0)
   expect(discord.messages('ops')).toHaveLength(1)
@@ -89,10 +90,10 @@ test('a Discord that is away when the bot starts keeps nothing else from working
   const web = { listen: '127.0.0.1:0', signIn: 'none' }
   const { chat, roles } = settings()
   const more = { chat: { ...chat, web }, roles: [...roles, { role: 'viewer', who: ['web:viewer'] }] }
-  const bot = await inProcessBot(installation, 'away', more)
+  const bot = await installation.bot('away', more)
   const ready = async () => (await (await fetch(`${bot.monitoring}/readyz`)).json()) as { parts: { discord: boolean } }
   expect((await ready()).parts.discord).toBe(false)
-  const chatting = new Chat(bot.web!)
+  const chatting = bot
   await chatting.say('viewer', '/pve whoami')
   await chatting.card(({ state }) => state === 'info', 'an answer')
   discord.outage(false)

@@ -5,7 +5,6 @@ import { BullOutbox } from '../../../src/engine/messaging/outbox.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
-import { inProcessBot, inProcessWorker } from '../slack/installation.ts'
 import { adapter } from './fixture.ts'
 
 let installation: TestInstallation
@@ -46,8 +45,8 @@ beforeAll(async () => {
     channels: [{ cluster: 'main', post: ['ops', 'forum', 'hidden', 'textual'].map(target) }],
   }
   discord.error('bulk_set_guild_application_commands', 50001)
-  const bot = await inProcessBot(installation, 'places', config)
-  const worker = await inProcessWorker(installation, 'places', config)
+  const bot = await installation.bot('places', config)
+  const worker = await installation.localWorker('places', config)
   const redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
   outbox = new BullOutbox(redis, 'places', installation.recordCrypto)
   running = [worker, bot, outbox, { close: () => redis.disconnect() }, discord, installation]

@@ -6,17 +6,16 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { parseEnv } from 'node:util'
 import { parse, stringify } from 'yaml'
-import { startBot } from '../../../src/app/bot/bot.ts'
 import { localMembership } from '../../../src/app/membership.ts'
 import { createFlagDialog } from '../../../src/app/wizard/dialog.ts'
 import { runSetup } from '../../../src/app/wizard/run-setup.ts'
 import { textsIn } from '../../../src/app/wizard/texts.ts'
-import { startWorker } from '../../../src/app/worker/worker.ts'
-import { type Env, loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'
+import type { Env } from '../../../src/config.ts'
 import { startPrivateRedis } from '../../../src/engine/store/private-redis.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
+import { longTakeoverMs, startLocalBot, startLocalWorker } from '../../fixtures/bot-and-worker.ts'
 import { childEnv } from '../../fixtures/child-env.ts'
 import { until } from '../../until.ts'
 import type { Chat, Shown } from './chats.ts'
@@ -68,18 +67,17 @@ export class GuidedInstallation {
     const redis = await startPrivateRedis({ dir: this.#folder, kind: 'test' })
     this.#running.push({ close: () => redis.stop() })
     const variables = parseEnv(readFileSync(join(this.#folder, 'quorum.env'), 'utf8')) as Env
-    const env = { ...this.#env, ...variables, LOG_LEVEL: 'silent' }
-    const parts = {
-      environment: { ...readEnvironment(env), redis: parseRedisUrl(redis.url) },
-      key: Buffer.from(variables.QUORUM_KEY!, 'hex'),
+    const env = { ...this.#env, ...variables, REDIS_URL: redis.url, LOG_LEVEL: 'silent' }
+    const options = {
+      takeoverMs: longTakeoverMs,
       membership: localMembership(false),
       // Incidents wait for a minute to pass on the cluster, whose clock runs faster here.
       labTime: () => Math.round(this.clusters.get('main')!.cluster.clock.now() * 1000),
     }
 
     const untilWatched = this.#countPolls()
-    this.#running.push(await startWorker({ ...parts, config: loadConfig({ role: 'worker', env }), tempo: 4 }))
-    this.#running.push(await startBot({ ...parts, config: loadConfig({ role: 'bot', env }), tempo: 10 }))
+    this.#running.push(await startLocalWorker(env, { ...options, tempo: 4 }))
+    this.#running.push(await startLocalBot(env, { ...options, tempo: 10 }))
     await untilWatched()
   }
 

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { elementsOf, type SlackStandIn } from '../../stand-ins/slack/index.ts'
-import { cardWith, chatOf, inProcessWorker, openModal, read, slashUntilModal, workspace } from './installation.ts'
+import { cardWith, chatOf, openModal, read, workspace } from './installation.ts'
 
 let installation: TestInstallation
 let slack: SlackStandIn
@@ -33,7 +33,7 @@ async function open(more: object = {}, { withWorker = true } = {}) {
   const bot = await installation.bot(prefix, config)
   close.unshift(() => bot.close())
   if (withWorker) {
-    const worker = await inProcessWorker(installation, prefix, config)
+    const worker = await installation.localWorker(prefix, config)
     close.unshift(() => worker.close())
   }
   return { bot, prefix, config }
@@ -56,8 +56,7 @@ async function showAllFields(user: string) {
 describe('a command that lacks something', () => {
   test('opens a modal with live lists at once; filled in, it runs on the same card', async () => {
     await open()
-    const { elapsedMs, view, lineCount } = await slashUntilModal(slack, 'vm create memory:1G', { user: 'luis', ...ops })
-    expect(elapsedMs).toBeLessThan(3000)
+    const view = await openModal(slack, 'vm create memory:1G', { user: 'luis', ...ops })
     expect(view.title).toBe('/pve vm create')
     const kinds = Object.fromEntries(
       elementsOf(await showAllFields('luis')).map(({ actionId, element }) => [actionId, element.type]),
@@ -75,7 +74,7 @@ describe('a command that lacks something', () => {
     expect(slack.view('luis')).toBeUndefined()
     const card = await cardWith(slack, 'ops', '(web1) created')
     expect(read(card)).toContain('pve2')
-    expect(slack.messages('ops')).toHaveLength(lineCount)
+    expect(slack.messages('ops')).toHaveLength(1)
     // Sent twice, as when an answer got lost.
     await slack.redeliver(sent)
     expect(slack.violations).toEqual([])
@@ -147,6 +146,17 @@ describe('a command that lacks something', () => {
     await slack.until(() => slack.view('luis'))
     expect(slack.violations).toEqual([])
   })
+})
+
+test('a command is acknowledged before Proxmox answers', async () => {
+  await open({}, { withWorker: false })
+  const letProxmoxAnswer = installation.holdRequests()
+
+  const { ack } = await slack.slash('/pve', 'vm list', { user: 'luis', ...ops })
+  letProxmoxAnswer()
+
+  expect(ack).toBeDefined()
+  await cardWith(slack, 'ops', 'debian-12-template')
 })
 
 test('the line that a hint suggests is a button, also on a card that one person sees', async () => {

@@ -13,7 +13,7 @@ import { listen, listenAndHangUp } from '../../fixtures/tcp.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { elementsOf, type SlackStandIn, viewProblems } from '../../stand-ins/slack/index.ts'
 import { worst } from '../renderings.ts'
-import { cardWith, inProcessBot, inProcessWorker, partsOf, read, workspace } from './installation.ts'
+import { cardWith, read, workspace } from './installation.ts'
 
 let installation: TestInstallation
 let slack: SlackStandIn
@@ -49,7 +49,7 @@ async function startBot(more: object = {}) {
     ...more,
   }
   const prefix = `home${++botCount}`
-  closeBot = (await inProcessBot(installation, prefix, config, { tempo: 20 })).close
+  closeBot = (await installation.bot(prefix, config, { tempo: 20 })).close
   return { prefix, config }
 }
 
@@ -111,7 +111,7 @@ test('a role that is limited to a pool shows neither the cluster nor its inciden
 
 test('a confirmation waits for its requester, then the approval for the other operator', async () => {
   const { prefix, config } = await startBot()
-  const worker = await inProcessWorker(installation, prefix, config)
+  const worker = await installation.localWorker(prefix, config)
   onTestFinished(() => worker.close())
   await slack.slash('/pve', 'vm delete debian-12-template', { user: 'luis', channel: 'ops' })
   const card = await cardWith(slack, 'ops', 'Confirm')
@@ -137,7 +137,7 @@ test('a confirmation waits for its requester, then the approval for the other op
 
 test('an open incident has a link to its card', async () => {
   const { prefix, config } = await startBot()
-  const runtime = await openRuntime({ ...(await partsOf(installation, 'worker', prefix, config)), name: 'worker' })
+  const runtime = await openRuntime({ ...(await installation.settingsOf('worker', prefix, config)), name: 'worker' })
   const updaters = startIncidentUpdaters(runtime, openWriters(runtime), false)
   onTestFinished(async () => {
     await Promise.all(updaters.map((updater) => updater.stop()))
@@ -188,7 +188,7 @@ test.for([
   const { prefix, config } = await startBot({
     clusters: [{ name: 'main', endpoints, tokens, tls: { ca: `${installation.folder}/ca.pem` } }],
   })
-  const runtime = await openRuntime({ ...(await partsOf(installation, 'bot', prefix, config)), name: 'bot' })
+  const runtime = await openRuntime({ ...(await installation.settingsOf('bot', prefix, config)), name: 'bot' })
   onTestFinished(() => runtime.close())
   const store = new ShutdownStore(runtime.queueRedis, prefix, installation.recordCrypto)
   await store.save('main', makeShutdownRecord(Date.now(), { orderedBy: 'ups' }))

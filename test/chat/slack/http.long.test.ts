@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { manifest } from '../../../src/chat/slack/manifest.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { elementsOf, type SlackStandIn } from '../../stand-ins/slack/index.ts'
-import { cardWith, chatOf, inProcessBot, inProcessWorker, read, slashUntilModal, workspace } from './installation.ts'
+import { cardWith, chatOf, openModal, read, workspace } from './installation.ts'
 
 let installation: TestInstallation
 let slack: SlackStandIn
@@ -14,14 +14,11 @@ beforeAll(async () => {
   installation = await TestInstallation.start({ speed: 10 })
   slack = await workspace()
   const config = chatOf(slack, {}, 'http')
-  const bot = await inProcessBot(installation, 'http', config, { lab: true })
-  const worker = await inProcessWorker(installation, 'http', config)
+  const bot = await installation.bot('http', config, { lab: true })
+  const worker = await installation.localWorker('http', config)
   url = `${bot.http}/slack/events`
   slack.deliverTo(url)
   close = [() => bot.close(), () => worker.close(), () => slack.close(), () => installation.close()]
-  // The first command loads modules and connects, which on a busy machine can outlast the time in which a modal opens.
-  await slack.mention({ user: 'luis', channel: 'other', text: 'vm create' })
-  await cardWith(slack, 'other', 'still needs')
 })
 afterAll(async () => {
   for (const one of close) await one()
@@ -59,9 +56,7 @@ const mention = (text: string, more: object = {}) =>
 
 describe('signed HTTP', () => {
   test('a command, its modal and a button come and go as over sockets; each card says that it is simulated', async () => {
-    const { ack, elapsedMs, view } = await slashUntilModal(slack, 'vm create', { user: 'luis', ...ops })
-    expect(ack).toBeDefined()
-    expect(elapsedMs).toBeLessThan(3000)
+    const view = await openModal(slack, 'vm create', { user: 'luis', ...ops })
     expect(elementsOf(view).length).toBeGreaterThan(3)
     expect((await slack.submit({ user: 'luis', values: { name: 'over-http', disk: '8G' } })).errors).toEqual({})
     expect(read(await cardWith(slack, 'ops', '(over-http) created'))).toContain('SIMULATED')

@@ -1,14 +1,14 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { elementsOf, type SlackStandIn } from '../../stand-ins/slack/index.ts'
-import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
+import { cardWith, chatOf, read, workspace } from './installation.ts'
 
 let installation: TestInstallation
 let slack: SlackStandIn
 let bot: { close(): unknown }
 let worker: { close(): unknown }
 
-const startBot = () => inProcessBot(installation, 'messages', chatOf(slack), { tempo: 10 })
+const startBot = () => installation.bot('messages', chatOf(slack), { tempo: 10 })
 const toldOfEdit = (channel: string) =>
   slack.until(() => slack.ephemerals('luis').find((one) => one.channel === channel && /edited messages/.test(one.text)))
 const cardsIn = (channel: string) => slack.messages(channel).filter(({ user }) => user === slack.botUserId)
@@ -17,7 +17,7 @@ beforeAll(async () => {
   installation = await TestInstallation.start({ speed: 50 })
   slack = await workspace()
   bot = await startBot()
-  worker = await inProcessWorker(installation, 'messages', chatOf(slack))
+  worker = await installation.localWorker('messages', chatOf(slack))
 })
 afterEach(() => expect(slack.violations).toEqual([]))
 afterAll(async () => {
@@ -106,7 +106,7 @@ test('a restarted bot sends the result to the person who ordered the job if its 
   await bot.close()
   slack.archiveChannel(slack.channels.still!)
   bot = await startBot()
-  worker = await inProcessWorker(installation, 'messages', chatOf(slack))
+  worker = await installation.localWorker('messages', chatOf(slack))
 
   expect(read(await cardWith(slack, await slack.dm('ana'), '(moved) creada'))).toContain('(moved) creada en pve')
 })

@@ -5,7 +5,7 @@ import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
-import { chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
+import { chatOf, read, workspace } from './installation.ts'
 
 /** Waits for Slack pass this much faster, so that ten minutes are three seconds. */
 const tempo = 200
@@ -26,9 +26,9 @@ beforeAll(async () => {
   slack = await workspace()
   closers.unshift(() => slack.close())
   const config = chatOf(slack)
-  const bot = await inProcessBot(installation, 'outage', config, { tempo })
+  const bot = await installation.bot('outage', config, { tempo })
   closers.unshift(() => bot.close())
-  const worker = await inProcessWorker(installation, 'outage', config)
+  const worker = await installation.localWorker('outage', config)
   closers.unshift(() => worker.close())
   redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
   closers.unshift(async () => redis.disconnect())

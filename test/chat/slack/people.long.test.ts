@@ -4,7 +4,7 @@ import { botScopes } from '../../../src/chat/slack/manifest.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
-import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
+import { cardWith, chatOf, read, workspace } from './installation.ts'
 
 let installation: TestInstallation
 let slack: SlackStandIn
@@ -80,8 +80,8 @@ describe('a role by user group', () => {
         { role: 'viewer', who: ['slack:*'] },
       ],
     })
-    const bot = await inProcessBot(installation, 'groups', config)
-    const worker = await inProcessWorker(installation, 'groups', config)
+    const bot = await installation.bot('groups', config)
+    const worker = await installation.localWorker('groups', config)
     await slack.slash('/pve', 'vm create name:by-group disk:8G', { user: 'luis', ...ops })
     await cardWith(slack, 'ops', '(by-group) created')
     await slack.slash('/pve', 'vm create name:never', { user: 'ana', ...ops })

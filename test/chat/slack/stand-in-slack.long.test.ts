@@ -65,9 +65,8 @@ describe.each([
     const { errors } = await connect(slack)
     slack.rateLimit('chat.update', 1, 0)
 
-    const { ack, elapsedMs } = await slack.slash('/pve', 'vm start 100', inOps)
+    const { ack } = await slack.slash('/pve', 'vm start 100', inOps)
     expect(ack).toEqual({})
-    expect(elapsedMs).toBeLessThan(3000)
     const card = await slack.until(() => slack.messages('ops').find(({ edits }) => edits === 1))
     expect(card).toMatchObject({ text: 'vm start 100: done', metadata: { event_payload: { id: '7' } } })
     expect(textsIn(card.blocks)).toEqual(['vm start 100: done', 'Cancel'])

@@ -4,7 +4,7 @@ import { BullOutbox } from '../../../src/engine/messaging/outbox.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
-import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
+import { cardWith, chatOf, read, workspace } from './installation.ts'
 
 let installation: TestInstallation
 let slack: SlackStandIn
@@ -23,8 +23,8 @@ beforeAll(async () => {
   const config = chatOf(slack, {
     roles: [{ role: 'admin', who: [`slack:${slack.users.luis}`, `slack:${slack.users.ana}`] }],
   })
-  const bot = await inProcessBot(installation, 'uninvited', config, { tempo: 10 })
-  running = [await inProcessWorker(installation, 'uninvited', config), bot, slack, installation]
+  const bot = await installation.bot('uninvited', config, { tempo: 10 })
+  running = [await installation.localWorker('uninvited', config), bot, slack, installation]
   directMessages = await slack.dm('luis')
   for (const name of ['web1', 'db1']) {
     await type(`vm create name:${name} disk:1G`, 'ops')

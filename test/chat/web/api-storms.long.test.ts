@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { listenTo } from '../../fixtures/event-stream.ts'
-import { TestInstallation } from '../../fixtures/test-installation.ts'
+import { shortTakeoverMs, TestInstallation } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 
 let installation: TestInstallation
@@ -9,7 +9,7 @@ let bot: Chat
 
 beforeAll(async () => {
   installation = await TestInstallation.start()
-  bot = await installation.bot('storm')
+  bot = await installation.bot('storm', {}, { takeoverMs: shortTakeoverMs })
 })
 
 afterAll(() => installation.close())

@@ -5,7 +5,7 @@ import { openRuntime } from '../../../src/app/runtime.ts'
 import { restoreBackup, takeBackup } from '../../../src/engine/store/backup.ts'
 import { readOncallContext } from '../../../src/features/incidents/oncall/paging.ts'
 import { listEscalationOrder } from '../../../src/features/incidents/oncall/rotation.ts'
-import { cardWith, partsOf, workspace } from '../../chat/slack/installation.ts'
+import { cardWith, workspace } from '../../chat/slack/installation.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 
@@ -29,7 +29,7 @@ const settings = (chat: object) => ({
 
 async function openWorkerRuntime(prefix: string, chat: object) {
   const runtime = await openRuntime({
-    ...(await partsOf(installation, 'worker', prefix, settings(chat))),
+    ...(await installation.settingsOf('worker', prefix, settings(chat))),
     name: 'worker',
   })
   onTestFinished(() => runtime.close())

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { inProcessBot, inProcessWorker, workspace } from '../../chat/slack/installation.ts'
+import { workspace } from '../../chat/slack/installation.ts'
 import { personInDiscord, personInSlack } from '../../fixtures/person.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { startDiscord } from '../../stand-ins/discord/index.ts'
@@ -28,8 +28,8 @@ test.concurrent.for(cases)(
       roles: [{ role: 'operator', who: users.map(({ name }) => `${platform.toLowerCase()}:${standIn.users[name]}`) }],
     }
     const processes = [
-      await inProcessWorker(installation, 'tuesday', settings, { tempo: 5 }),
-      await inProcessBot(installation, 'tuesday', settings, { tempo: 5 }),
+      await installation.localWorker('tuesday', settings, { tempo: 5 }),
+      await installation.bot('tuesday', settings, { tempo: 5 }),
     ]
     try {
       await playTuesday(installation, isSlack ? personInSlack(standIn) : personInDiscord(standIn), language)

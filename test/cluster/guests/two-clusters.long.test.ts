@@ -1,14 +1,11 @@
 /** The main job on `test`, beside a running cluster `main` with the same cluster name, node names and VMIDs. */
 import { expect, test } from 'vitest'
-import { localMembership } from '../../../src/app/membership.ts'
-import { startWorker } from '../../../src/app/worker/worker.ts'
-import { loadConfig, readEnvironment } from '../../../src/config.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
 import { addVm } from '../../commands/fixtures/example-cluster.ts'
 import { RedfishStandIn } from '../../features/drills/redfish-stand-in.ts'
-import { realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { Channel, fieldOf, guestsOf } from './installation.ts'
 
 const listHosts = ({ cluster, endpoints, root }: RunningSim) =>
@@ -65,16 +62,7 @@ test('the main job on the second cluster sends the first no write', async ({ onT
   const installation = await TestInstallation.start({ speed: 50, scenario: 'azuay' })
   onTestFinished(() => installation.close())
   const settings = configure(main, switchOfMain, installation)
-  const env = await installation.environment('two', settings)
-  const worker = await startWorker({
-    config: loadConfig({ role: 'root-worker', env }),
-    environment: readEnvironment({ ...env, ...realTakeover, LOG_LEVEL: 'error' }),
-    key: Buffer.from(env.QUORUM_KEY!, 'hex'),
-    membership: localMembership(true),
-    root: true,
-    tempo: 4,
-  })
-  onTestFinished(() => worker.close())
+  await installation.localWorker('two', settings, { root: true, tempo: 4 })
 
   const channel = new Channel(await installation.bot('two', settings))
   const type = (line: string) => channel.type(`${line} cluster:test`)

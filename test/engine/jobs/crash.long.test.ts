@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { realTakeover, shortTakeoverMs, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 
 /** Worlds side by side, and how often the process with the workers of all is killed. */
@@ -90,7 +90,7 @@ test(`kill -9 of the worker at ${worlds * kills} random moments of a create and 
 })
 
 test('Redis killed -9 and started again in the middle of a job: one machine, job and message ok', async () => {
-  const bot = await installation.bot('redis-gone')
+  const bot = await installation.bot('redis-gone', {}, { takeoverMs: shortTakeoverMs })
   const worker = await installation.worker('redis-gone')
   await bot.say('operator', 'vm create survivor node:pve1 disk:8G')
   await bot.card(({ progress }) => progress?.label !== undefined, 'the job to run')

@@ -5,9 +5,8 @@ import * as backup from '../../../src/app/cli/backup.ts'
 import * as restore from '../../../src/app/cli/restore.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
-import { startBoth } from '../../fixtures/bot-and-worker.ts'
-import { TestInstallation, until } from '../../fixtures/test-installation.ts'
-import { Chat } from '../../fixtures/web-chat.ts'
+import { type LocalBot, shortTakeoverMs, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 
 type Env = Record<string, string>
 
@@ -15,7 +14,7 @@ const hourMs = 3600_000
 const realNow = Date.now
 
 let installation: TestInstallation
-let running: Awaited<ReturnType<typeof startBoth>> | undefined
+let running: LocalBot | undefined
 /** How far Quorum's clock is ahead. It is set only while Quorum is stopped. */
 let aheadMs = 0
 let machineCount = 0
@@ -43,8 +42,8 @@ async function stop(): Promise<void> {
 async function restart(env: Env, { afterMs = 0 } = {}): Promise<Chat> {
   await stop()
   aheadMs += afterMs
-  running = await startBoth({ ...env, LOG_LEVEL: 'silent' })
-  return new Chat(running.web)
+  running = await installation.both(env, { takeoverMs: shortTakeoverMs })
+  return running
 }
 
 function newMachine(env: Env): Env {

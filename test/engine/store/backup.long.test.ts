@@ -9,15 +9,14 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import { isInUse } from '../../../src/engine/store/presence.ts'
 import { connectOnce, type Redis } from '../../../src/engine/store/redis.ts'
 import { readSnapshot, writeSnapshot } from '../../../src/engine/store/snapshot.ts'
-import { startBoth } from '../../fixtures/bot-and-worker.ts'
-import { TestInstallation, until } from '../../fixtures/test-installation.ts'
-import { Chat } from '../../fixtures/web-chat.ts'
+import { type LocalBot, shortTakeoverMs, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
 
 type Env = Record<string, string>
 let installation: TestInstallation
 let redis: Redis
 let env: Env
-let running: Awaited<ReturnType<typeof startBoth>>
+let running: LocalBot
 const path = (name: string) => join(installation.folder, name)
 const newMachine = (db: number): Env => ({
   ...env,
@@ -47,8 +46,8 @@ beforeAll(async () => {
   installation = await TestInstallation.start({ speed: 100 })
   redis = await connectOnce(parseRedisUrl(installation.redis.url))
   env = { ...(await installation.environment('q')), LOG_LEVEL: 'silent' }
-  running = await startBoth(env)
-  await succeed(new Chat(running.web), 'vm create before', 'before')
+  running = await installation.both(env, { takeoverMs: shortTakeoverMs })
+  await succeed(running, 'vm create before', 'before')
   await run(backup, env, path('plain.gz'))
   await run(backup, env, path('with-key.gz'), '--with-key')
 })
@@ -75,7 +74,7 @@ test('a backup is private, holds no key unless asked, and overwrites nothing', a
 
 test('a new machine gets history and audit trail from one file', async () => {
   expect(await run(restore, newMachine(1), path('with-key.gz'))).toContain('Restored the backup')
-  const chat = await installation.both(newMachine(1))
+  const chat = await installation.both(newMachine(1), { takeoverMs: shortTakeoverMs })
   expect((await chat.messages('before')).at(-1)?.message.state).toBe('ok')
   await succeed(chat, 'audit verify', 'audit')
 })
@@ -103,14 +102,14 @@ test('a file that cannot be restored is refused before anything is written', asy
 })
 
 test('newer data is replaced only on request and while Quorum is stopped, and is saved first', async () => {
-  await succeed(new Chat(running.web), 'vm create after', 'after')
+  await succeed(running, 'vm create after', 'after')
   await expect(run(restore, env, path('plain.gz'), '--replace')).rejects.toThrow('Quorum is running')
   await running.close()
   await until(async () => !(await isInUse(redis, 'q')), 'the end of the connections')
   await expect(run(restore, env, path('plain.gz'))).rejects.toThrow('--replace')
   const [, copy] = /saved in (\S+)\./.exec(await run(restore, env, path('plain.gz'), '--replace'))!
   expect(gunzipSync(readFileSync(copy!)).toString()).toContain('vm create after')
-  const chat = await installation.both(env)
+  const chat = await installation.both(env, { takeoverMs: shortTakeoverMs })
   expect(await chat.messages('after')).toEqual([])
   await succeed(chat, 'audit verify', 'audit')
 })

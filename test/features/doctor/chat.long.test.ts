@@ -1,10 +1,7 @@
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { localMembership } from '../../../src/app/membership.ts'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
-import { startWorker } from '../../../src/app/worker/worker.ts'
 import { privilegeScript } from '../../../src/cluster/access/least-privilege.ts'
-import { loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { Shell } from '../../fixtures/pveum.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
@@ -46,16 +43,7 @@ afterAll(async () => {
   for (const close of closers) await close()
 })
 
-async function openWorker() {
-  const env = await installation.environment('least', { clusters: clusters() })
-  const environment = {
-    ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }),
-    redis: parseRedisUrl(installation.redis.url),
-  }
-  const config = loadConfig({ role: 'worker', env })
-  const key = Buffer.from(env.QUORUM_KEY!, 'hex')
-  return startWorker({ config, environment, key, membership: localMembership(true) })
-}
+const openWorker = () => installation.localWorker('least', { clusters: clusters() })
 
 /** Types a line, decides what it asks for, and waits for the end of it. */
 async function done(line: string, user = 'operator', language = 'en'): Promise<Message> {

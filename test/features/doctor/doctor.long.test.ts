@@ -323,7 +323,7 @@ describe('least privilege', () => {
     ['8.4', 'Proxmox VE 8.2, 8.3, 8.4'],
     ['7.2', 'Proxmox VE 7'],
   ] as const)('Proxmox VE %s refuses the role of version 9 and accepts its own', async (pve, versions) => {
-    const older = await startSim({ port: 0, pve, grant: 'administrator' })
+    const older = await startSim({ port: 0, seed: 1, pve, grant: 'administrator' })
     const onOlder = new Shell(older)
     onTestFinished(() => onOlder.close().then(older.close))
     await expect(onOlder.run(privilegeScript(catalogue)[0]!)).rejects.toThrow('invalid privilege')

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { ownAddresses, until } from '../../fixtures/test-installation.ts'
+import { ownAddresses, shortTakeoverMs, until } from '../../fixtures/test-installation.ts'
 import { DrillWorld, errorBeyondUncertainty, secondsOf } from './world.ts'
 
 let killed: DrillWorld
@@ -45,7 +45,10 @@ describe.concurrent('a crash in the middle of a drill', () => {
 
   test('Redis is killed: the worker powers the node on without it, and ends the drill when Redis is back', async () => {
     const { installation, more } = silent
-    const [bot] = await Promise.all([installation.bot('drills', more), installation.worker('drills', more)])
+    const [bot] = await Promise.all([
+      installation.bot('drills', more, { takeoverMs: shortTakeoverMs }),
+      installation.worker('drills', more),
+    ])
     silent.chat = bot
     installation.sim.cluster.clock.setSpeed(50)
     const card = await silent.orderDrill('drill run pve1 kind:power')

@@ -3,7 +3,6 @@ import { openReaders } from '../../../src/app/clusters.ts'
 import { startIncidentUpdaters } from '../../../src/app/features/incidents/updaters.ts'
 import { startWatchers } from '../../../src/app/features/watch/watch.ts'
 import { openRuntime } from '../../../src/app/runtime.ts'
-import { partsOf } from '../../chat/slack/installation.ts'
 import { until } from '../../until.ts'
 import { openOutdatedCluster } from './cluster.ts'
 
@@ -17,7 +16,7 @@ test('the migrations of `node update` are in its thread, with the names of the g
     tls: { ca: `${proof.installation.folder}/ca.pem` },
     poll: '250ms',
   }
-  const parts = await partsOf(proof.installation, 'worker', 'proof', {
+  const parts = await proof.installation.settingsOf('worker', 'proof', {
     clusters: [main],
     channels: [{ post: ['web:general'] }],
   })

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import { chatOf, inProcessBot, inProcessWorker, read, workspace } from '../../chat/slack/installation.ts'
+import { chatOf, read, workspace } from '../../chat/slack/installation.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
@@ -84,7 +84,7 @@ async function tryOutage(
       return isOnce ? [] : [`${vm}: ${vmsNamed(vm).length} VMs, with the cards ${JSON.stringify(cards)}`]
     })
 
-  const processes = [await inProcessBot(installation, prefix, config)]
+  const processes: { close(): Promise<void> }[] = [await installation.bot(prefix, config)]
   try {
     for (const { vm, isLast, standIn, createVm, loseAnswer, texts } of orders) {
       // So the bot cannot know, for the whole outage, whether this card was posted.
@@ -92,7 +92,7 @@ async function tryOutage(
       const posted = standIn.until(() => texts().some((text) => text.includes(vm)), 60_000)
       await Promise.all([createVm(vm), posted.then(() => isLast && standIn.outage(kind))])
     }
-    processes.push(await inProcessWorker(installation, prefix, config))
+    processes.push(await installation.localWorker(prefix, config))
     await pause(minutes * 60_000)
     await until(() => orders.every(({ vm }) => vmsNamed(vm).length > 0), 'the jobs to run during the outage')
     for (const { standIn } of platforms) standIn.outage(false)

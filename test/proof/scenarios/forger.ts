@@ -8,7 +8,6 @@ import { Inbox } from '../../../src/engine/messaging/inbox.ts'
 import { openQueue } from '../../../src/engine/store/queues.ts'
 import type { RecordKind } from '../../../src/engine/store/record-monitor.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
-import { inProcessBot, inProcessWorker } from '../../chat/slack/installation.ts'
 import { until } from '../../until.ts'
 import { alter, forgedText, restore, rewrite, takeSnapshot } from '../forgeries.ts'
 import type { Scenario, Tried } from '../scenario.ts'
@@ -71,8 +70,8 @@ export const forger: Scenario = {
   cases: async ({ short }) => (short ? ['short'] : forgeries),
   async run(name) {
     const opened = await openServices(settings)
-    const bot = await inProcessBot(opened.installation, prefix, settings)
-    const worker = await inProcessWorker(opened.installation, prefix, settings)
+    const bot = await opened.installation.bot(prefix, settings, { takeoverMs: shortTakeoverMs })
+    const worker = await opened.installation.localWorker(prefix, settings, { takeoverMs: shortTakeoverMs })
     try {
       const state = await createState(opened, bot.web!, name === 'short')
       return await forgeAll(name === 'short' ? 'replayed' : (name as Forgery), state, name === 'short')

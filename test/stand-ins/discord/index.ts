@@ -1,5 +1,6 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { defaultAckTimeoutMs } from '../ack-timeout.ts'
 import { createFaults } from '../slack/faults.ts'
 import type { Fields } from '../slack/fields.ts'
 import { ApiError } from './api-error.ts'
@@ -52,7 +53,7 @@ export async function startDiscord(options: DiscordStandInOptions): Promise<Disc
     violations: transcript.violations,
   })
   const dispatch = (payload: Fields) => gateway.dispatch('INTERACTION_CREATE', payload)
-  const ackTimeoutMs = options.ackTimeoutMs ?? 3000
+  const ackTimeoutMs = options.ackTimeoutMs ?? defaultAckTimeoutMs
   const interactions = createInteractions({ transcript, now, newId, ackTimeoutMs, dispatch })
   const threadCreated = (thread: Fields) => gateway.dispatch('THREAD_CREATE', { ...thread, newly_created: true })
   const handle = createRest({

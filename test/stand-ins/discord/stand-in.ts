@@ -6,7 +6,7 @@ import type { Operation } from './routes.ts'
 import type { ApiCall, DiscordMessage } from './transcript.ts'
 
 export interface DiscordStandInOptions extends GuildOptions {
-  /** Discord gives an app 3 s; tests of an app that does not answer may take less. */
+  /** For tests of an app that does not answer. @default see ../ack-timeout.ts */
   ackTimeoutMs?: number
   /** How often the bot is to send a heartbeat; Discord's own 41.25 s when left out. */
   heartbeatMs?: number

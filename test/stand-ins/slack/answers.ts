@@ -70,7 +70,7 @@ export function argumentFindings(
   if (method.startsWith('views.')) {
     const found: MessageProblem[] = viewProblems(args.view).map((says) => ({ says, refusal: 'invalid_arguments' }))
     const expired = at.triggers.isExpired(string(args.trigger_id))
-    return expired ? [...found, { says: 'the trigger is older than 3 s', refusal: 'expired_trigger_id' }] : found
+    return expired ? [...found, { says: 'the trigger has expired', refusal: 'expired_trigger_id' }] : found
   }
   const found = POSTING.includes(method) ? messageProblems(method, args) : []
   if (at.channel?.hasBot !== false || !/^(chat\.post|files\.complete)/.test(method)) return found

@@ -1,6 +1,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
+import { defaultAckTimeoutMs } from '../ack-timeout.ts'
 import { createClosures } from './closures.ts'
 import { type ChatSender, createDeliverer } from './delivery.ts'
 import { createFaults } from './faults.ts'
@@ -43,7 +44,8 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
 
   const transcript = createTranscript()
   const views = createViews(transcript.changed)
-  const triggers = createTriggers(workspace, now)
+  const { ackTimeoutMs = defaultAckTimeoutMs } = options
+  const triggers = createTriggers(workspace, now, ackTimeoutMs)
   const record = createRecorder(transcript, views, triggers)
   const act = createAct(workspace, record)
   const faults = createFaults()
@@ -51,7 +53,7 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
   const socketMode = createSocketMode(port, transcript.changed)
   const responseUrls = createResponseUrls({ transcript, act, now, publicUrl })
   let sender: ChatSender = socketMode.sender
-  const deliverer = createDeliverer(() => sender, transcript, options.ackTimeoutMs ?? 3000)
+  const deliverer = createDeliverer(() => sender, transcript, ackTimeoutMs)
   const parts = { workspace, transcript, triggers, responseUrls, deliver: deliverer.deliver, now }
   const front = { ...parts, faults, socketMode, record, usergroups, scopes, strictScopes, appToken, publicUrl }
   const { tokenExpiresInSeconds, unsupportedBlocks = [] } = options

@@ -50,7 +50,7 @@ export function createModal(parts: PersonParts, views: Views, act: (method: stri
     if (problems.length > 0) return
     if (action === 'update') await act('views.update', { view_id: view.id, view: next })
     else if (action === 'push')
-      await act('views.push', { trigger_id: await triggers.issue(view.user, view.id), view: next })
+      await act('views.push', { trigger_id: await triggers.exchange(triggers.issue(view.user, view.id)), view: next })
     else transcript.violations.push(`response_action "${action}" is not known`)
   }
 
@@ -61,7 +61,7 @@ export function createModal(parts: PersonParts, views: Views, act: (method: stri
       const view = front(user)
       const raw = { ...view.raw, state: { values: formState(view.blocks, { ...view.typed, ...values }) } }
       Object.assign(view.typed, values)
-      const trigger = { trigger_id: await triggers.issue(view.user, view.id), response_urls: [] }
+      const trigger = { trigger_id: triggers.issue(view.user, view.id), response_urls: [] }
       const payload = { type: 'view_submission', ...envelopeOf(parts, user), ...trigger, view: raw }
       const delivery = await deliver('interactive', payload)
       if (delivery.ack) await follow(view, delivery.ack)

@@ -115,7 +115,7 @@ export function createPerson(parts: PersonParts): Person {
       type: 'block_actions',
       ...envelopeOf(parts, user),
       ...placePayload(parts, target, id),
-      trigger_id: await triggers.issue(id, target.kind === 'view' ? target.id : undefined),
+      trigger_id: triggers.issue(id, target.kind === 'view' ? target.id : undefined),
       state: { values: picked.get(target) ?? {} },
       actions: [{ ...common, ...choice }],
     }
@@ -154,7 +154,7 @@ export function createPerson(parts: PersonParts): Person {
         command,
         text,
         response_url: responseUrls.issue({ user: id, channel }),
-        trigger_id: await triggers.issue(id),
+        trigger_id: triggers.issue(id),
       })
       const ack = fields(delivery.ack)
       if (ack.text || ack.blocks) await responseUrls.show('ack', { user: id, channel }, ack)

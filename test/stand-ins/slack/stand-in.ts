@@ -24,7 +24,7 @@ export interface SlackStandInOptions {
   scopes?: string[]
   /** false: every method is allowed, whatever the scopes. */
   strictScopes?: boolean
-  /** Slack gives an app 3 s; tests of an app that does not answer may take less. */
+  /** For tests of an app that does not answer. @default see ../ack-timeout.ts */
   ackTimeoutMs?: number
   /** The app has token rotation: `auth.test` gives this as `expires_in`. */
   tokenExpiresInSeconds?: number

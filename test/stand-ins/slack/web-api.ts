@@ -79,7 +79,8 @@ export function createWebApi(parts: WebApiParts) {
 
   async function forward(method: string, args: Fields): Promise<Fields> {
     const headers = { 'content-type': 'application/json', authorization: `Bearer ${BOT_TOKEN}` }
-    const init = { method: 'POST', headers, body: JSON.stringify(args) }
+    const trigger_id = args.trigger_id && (await parts.triggers.exchange(String(args.trigger_id)))
+    const init = { method: 'POST', headers, body: JSON.stringify({ ...args, trigger_id }) }
     const response = await fetch(`${workspace.url}/api/${method}`, init)
     const answer = fields(JSON.parse((await response.text()).replaceAll(workspace.url, parts.publicUrl())))
     return typeof answer.ok === 'boolean' ? answer : { ok: false, error: 'unknown_method' }

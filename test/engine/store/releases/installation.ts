@@ -1,8 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { vi } from 'vitest'
-import { startBot } from '../../../../src/app/bot/bot.ts'
 import { localMembership } from '../../../../src/app/membership.ts'
-import { startWorker } from '../../../../src/app/worker/worker.ts'
 import { loadConfig, readEnvironment } from '../../../../src/config.ts'
 import { readBackupFile } from '../../../../src/engine/store/backup-file.ts'
 import { restoreDataFiles } from '../../../../src/engine/store/data-files.ts'
@@ -10,7 +8,7 @@ import { RecordCrypto } from '../../../../src/engine/store/record-crypto.ts'
 import { connectOnce } from '../../../../src/engine/store/redis.ts'
 import { writeSnapshot } from '../../../../src/engine/store/snapshot.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
-import { TestInstallation } from '../../../fixtures/test-installation.ts'
+import { shortTakeoverMs, TestInstallation } from '../../../fixtures/test-installation.ts'
 import { Chat, isAnswer } from '../../../fixtures/web-chat.ts'
 import { type ClusterHistory, currentSettings, prefix, replay, rootSettings, upsSettings } from './history.ts'
 
@@ -66,13 +64,14 @@ export async function upgradeFrom(
     files.filter(({ path }) => !path.startsWith('nodes/')),
   )
   await installation.expireLocks(prefix)
-  const parts = { environment, key, membership: localMembership(false) }
+  const options = { key, membership: localMembership(false), takeoverMs: shortTakeoverMs }
   const workerConfig = loadConfig({ role: hasRootWorker ? 'root-worker' : 'worker', env })
   const clusters = workerConfig.clusters.map((cluster) => ({ ...cluster, pollMs: 250 }))
-  const [bot, worker] = await Promise.all([
-    startBot({ ...parts, config: loadConfig({ role: 'bot', env }) }),
-    startWorker({ ...parts, config: { ...workerConfig, clusters }, root: hasRootWorker, tempo: 4 }),
-  ])
+  const bot = await installation.both(env, options, {
+    config: { ...workerConfig, clusters },
+    root: hasRootWorker,
+    tempo: 4,
+  })
   installation.sim.cluster.clock.setSpeed(50)
   const chat = new Chat(bot.web!)
   let questionCount = 0
@@ -98,7 +97,7 @@ export async function upgradeFrom(
       return end.message
     },
     async close(): Promise<void> {
-      await Promise.all([bot.close(), worker.close()])
+      await bot.close()
       await ups?.close()
       redis.disconnect()
       await installation.close()

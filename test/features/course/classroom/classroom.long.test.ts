@@ -19,7 +19,7 @@ const text = (value: unknown) => JSON.stringify(value)
 const powerOf = async (student: typeof ana) => (await student.sim()).cluster.nodes.map(({ power }) => power)
 
 beforeAll(async () => {
-  real = await startSim({ port: 0 })
+  real = await startSim({ port: 0, seed: 1 })
   real.cluster.nodes[0]!.config.guests.get(9000)!.keys.name = 'payroll'
   course = await startCourseBot({ clusters: asRealCluster(real), channels: [{ post: ['web:general'] }], classroom })
   ana = course.student('ana', 'es')

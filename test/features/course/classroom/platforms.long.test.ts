@@ -14,7 +14,7 @@ let course: CourseBot
 
 /** In Slack a student without any role; in Discord an admin of the real cluster who also studies. */
 beforeAll(async () => {
-  real = await startSim({ port: 0 })
+  real = await startSim({ port: 0, seed: 1 })
   slack = await workspace()
   discord = await startDiscord({ users: [{ name: 'eva', locale: 'en-US' }], channels: [{ name: 'ops' }] })
   course = await startCourseBot({

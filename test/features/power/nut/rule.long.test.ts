@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { Message } from '../../../../src/core/message.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
 import { RealNut } from '../../../fixtures/real-nut.ts'
-import { realTakeover, TestInstallation } from '../../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../../fixtures/test-installation.ts'
 import type { Chat } from '../../../fixtures/web-chat.ts'
 
 let installation: TestInstallation
@@ -29,7 +29,7 @@ async function startQuorum(port: number, countdown: string): Promise<Chat> {
     ups: { address: `127.0.0.1:${port}`, shutdown: { runtimeLeft: '20m', countdown, stableFor: '1s' } },
   }
   const env = await installation.environment('ups', { clusters: [cluster], channels: [{ post: ['web:general'] }] })
-  return installation.both({ ...env, ...realTakeover })
+  return installation.both(env)
 }
 
 const hasEnded = (line: string) => (message: Message) =>

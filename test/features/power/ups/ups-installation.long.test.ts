@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Message } from '../../../../src/core/message.ts'
 import { cutPower } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
-import { realTakeover, TestInstallation, until } from '../../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../../fixtures/test-installation.ts'
 import type { Chat } from '../../../fixtures/web-chat.ts'
 
 let installation: TestInstallation
@@ -35,7 +35,7 @@ async function startQuorum(port: number, countdown: string, more: object): Promi
     ups: { address: `127.0.0.1:${port}`, shutdown: { runtimeLeft: '10m', countdown, stableFor: '1s' } },
   }
   const env = await installation.environment('ups', { clusters: [cluster], ...more })
-  return installation.both({ ...env, ...realTakeover })
+  return installation.both(env)
 }
 
 const titled = (pattern: RegExp) => (message: Message) => pattern.test(message.title)
