@@ -60,6 +60,7 @@ export default defineCommand({
         pausedCount: '{count} guests paused',
         unfamiliar: 'In a state that Quorum does not know',
         busy: 'Starting or busy',
+        inBackup: 'Not running, being backed up',
         tasksUnknown: 'failed starts unknown',
         resume: 'Resume {name}',
         cause: 'Why',
@@ -93,6 +94,7 @@ export default defineCommand({
         pausedCount: '{count} guests en pausa',
         unfamiliar: 'En un estado que Quorum no conoce',
         busy: 'Iniciando u ocupados',
+        inBackup: 'Sin ejecutarse, con respaldo en curso',
         tasksUnknown: 'no se sabe si hay inicios fallidos',
         resume: 'Reanudar {name}',
         cause: 'Por qué',
@@ -129,8 +131,20 @@ export default defineCommand({
     ])
 
     const offline = nodes.filter(({ answers }) => !answers).map(({ name }) => name)
-    const { running, failed, frozen, broken, silent, agentSilent, paused, busy, unfamiliar, unknown, stopped } =
-      groupGuests(guests, incidents)
+    const {
+      running,
+      failed,
+      frozen,
+      broken,
+      silent,
+      agentSilent,
+      paused,
+      busy,
+      inBackup,
+      unfamiliar,
+      unknown,
+      stopped,
+    } = groupGuests(guests, incidents)
     const down = [...frozen, ...broken, ...silent, ...failed]
     const unknownCount = unknown.length + unfamiliar.length
     const downSids = new Set(down.map(({ guest }) => guest))
@@ -178,6 +192,7 @@ export default defineCommand({
         ...tonedField(translate('agentSilent'), listGuests(agentSilent), 'warning'),
         ...tonedField(translate('paused'), listGuests(paused), 'warning'),
         ...tonedField(translate('busy'), listGuests(busy), 'busy'),
+        ...tonedField(translate('inBackup'), listGuests(inBackup), 'busy'),
         ...optionalField(
           context.strings.common.warning,
           !tasks.isKnown && describeUnread(tasks.reason, context.strings),
@@ -220,6 +235,7 @@ const groupByCondition = {
   'storage-unavailable': 'broken',
   starting: 'busy',
   busy: 'busy',
+  'in-backup': 'inBackup',
   unfamiliar: 'unfamiliar',
   unknown: 'unknown',
 } as const satisfies Record<SignalledCondition, string>
@@ -238,6 +254,7 @@ function groupGuests(guests: readonly ObservedGuest[], incidents: readonly Incid
     agentSilent: [],
     paused: [],
     busy: [],
+    inBackup: [],
     unfamiliar: [],
     unknown: [],
     stopped: [],
@@ -247,11 +264,14 @@ function groupGuests(guests: readonly ObservedGuest[], incidents: readonly Incid
     const before = ranBefore.get(observed.guest)
     const isWantedByHa = observed.haState !== undefined && observed.haState !== 'ignored' && !isStoppedByHa(observed)
     const group = groupByCondition[observed.condition ?? 'unknown']
+    // A guest that has failed is backed up like any other.
+    const hasFailed = before !== undefined || withFault.has(observed.guest) || observed.haState === 'error'
 
     // After five minutes Proxmox no longer lists the names of an offline node's guests.
     if (group === 'unknown') groups.unknown.push({ ...observed, name: before?.name ?? observed.name })
+    else if (group === 'inBackup' && hasFailed) groups.failed.push(observed)
     else if (group !== 'stopped') groups[group].push(observed)
-    else if (before || isWantedByHa || withFault.has(observed.guest)) groups.failed.push(observed)
+    else if (hasFailed || isWantedByHa) groups.failed.push(observed)
     else groups.stopped.push(observed)
   }
   return groups

@@ -10,7 +10,7 @@
  */
 import { z } from 'zod'
 import { describeOutage, readStorageOutage } from '../../src/cluster/ceph/storage-outages.ts'
-import { guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
+import { describeCondition, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
 import {
   disarmedState,
   type HaSnapshot,
@@ -398,7 +398,7 @@ function describeGuestState(
     if (!guest || guest.status === 'unknown') return unreachable
 
     const { text, tone } = guestStateCell(guest, strings)
-    if (tone === 'busy') return { text, tone }
+    if (tone === 'busy') return { text: describeCondition(guest, strings), tone }
     if (!isWorking(guest)) return { text: translate('differs', { status: text }), tone: 'warning' }
   }
 

@@ -4,7 +4,7 @@ import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
 import { filterText, matchesFilters, refuseHiddenPool } from '../../src/cluster/guests/selection.ts'
 import { isBroken, isTroubled } from '../../src/cluster/guests/troubles.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
+import { type GuestCondition, isSwitchedOff, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode, readResources } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -16,7 +16,7 @@ import type { Guest } from '../../src/proxmox/port.ts'
 
 const maxRows = 500
 /** What `running:true` lists. */
-const switchedOn: readonly GuestCondition[] = ['works', 'paused', 'starting', 'busy']
+const switchedOn: readonly GuestCondition[] = ['works', 'paused', 'starting', 'busy', 'in-backup']
 const groupsInTitle = [
   'frozen',
   'broken',
@@ -26,6 +26,7 @@ const groupsInTitle = [
   'paused',
   'starting',
   'busy',
+  'inBackup',
   'unknown',
   'templates',
 ] as const
@@ -63,6 +64,7 @@ export default defineCommand({
         frozen: '{count} frozen (I/O error)',
         broken: '{count} not working',
         busy: '{count} busy',
+        inBackup: '{count} being backed up',
         starting: '{count} starting',
         unknown: '{count} unknown',
         templates: '{count} templates',
@@ -83,6 +85,7 @@ export default defineCommand({
       strings: {
         vms: '{count} VM en {cluster}',
         containers: '{count} contenedores en {cluster}',
+        inBackup: '{count} con respaldo en curso',
         running: '{count} en ejecución',
         stoppedVms: '{count} detenidas',
         stoppedContainers: '{count} detenidos',
@@ -131,8 +134,8 @@ export default defineCommand({
       .map((guest) => (online.has(guest.node) ? guest : { ...guest, status: 'unknown' as const }))
       .filter((guest) => guest.kind === kind)
       .filter((guest) => matchesFilters(guest, { ...args, node }))
-      .filter((guest) => args.running !== true || switchedOn.includes(judgeGuest(guest)))
-      .filter(({ status }) => args.running !== false || status === 'stopped')
+      .filter((guest) => args.running !== true || (switchedOn.includes(judgeGuest(guest)) && !isSwitchedOff(guest)))
+      .filter((guest) => args.running !== false || isSwitchedOff(guest))
 
     const title = translate(kind === 'qemu' ? 'vms' : 'containers', { cluster, count: listed.length })
     const isFiltered = filterText(args) !== '' || args.running !== undefined
@@ -161,10 +164,12 @@ export default defineCommand({
   },
 })
 
-function findGroup({ kind, status, template, openStart }: Guest): (typeof groupsInTitle)[number] {
+function findGroup(guest: Guest): (typeof groupsInTitle)[number] {
+  const { kind, template } = guest
   if (template) return 'templates'
 
-  const condition = judgeGuest({ status, openStart })
+  const condition = judgeGuest(guest)
+  if (condition === 'in-backup') return 'inBackup'
   if (condition === 'works') return 'running'
   if (condition === 'stopped') return kind === 'qemu' ? 'stoppedVms' : 'stoppedContainers'
   if (condition === 'frozen' || condition === 'starting' || condition === 'paused' || condition === 'busy')
@@ -181,7 +186,7 @@ function buildRow(guest: Guest, strings: Strings): (string | Cell)[] {
     // Proxmox has no sizes yet for a guest that was created seconds ago.
     guest.cpus === 0 ? '' : String(guest.cpus),
     guestMemoryCell(guest),
-    ['stopped', 'unknown'].includes(guest.status) ? '' : formatDuration(guest.uptime),
+    isSwitchedOff(guest) || guest.status === 'unknown' ? '' : formatDuration(guest.uptime),
     haCell(guest, strings),
   ]
 }

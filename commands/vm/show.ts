@@ -22,7 +22,7 @@ import { findUnreachableDisks } from '../../src/cluster/ha/why/why-facts.ts'
 import { asDetail, cellToField } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand, type PlanContext } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
+import { isSwitchedOff, isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'
 import { type Field, optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -232,11 +232,12 @@ export const guestPageUrl = (webUrl: string, { kind, vmid }: GuestRef): string =
 
 function buildTitle({ translate, services, caller }: Context, facts: GuestFacts): string {
   const { guest, state } = facts
-  const isStopped = state.status === 'stopped' && !guest.template
+  const isStopped = isSwitchedOff(state) && !guest.template
   const stoppedText = translate(guest.kind === 'qemu' ? 'stoppedVm' : 'stoppedContainer')
-  const stateText = isStopped
-    ? stoppedText
-    : guestStateCell(toCurrentGuest(facts), services.strings[caller.language]).text
+  const strings = services.strings[caller.language]
+  const current = toCurrentGuest(facts)
+  let stateText = isStopped ? stoppedText : guestStateCell(current, strings).text
+  if (judgeGuest(current) === 'in-backup') stateText = interpolate(strings.ha.outlook.inBackup, { state: stateText })
 
   const values = { guest: guestTitle(guest), node: guest.node, state: stateText }
   return translate(state.status === 'unknown' ? 'titleUnknown' : 'title', values)

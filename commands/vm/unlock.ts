@@ -10,7 +10,7 @@ import { z } from 'zod'
 import { guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
 import { guestCommandDefaults, planGuestJob } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
-import { findLockTask } from '../../src/cluster/guests/lock-task.ts'
+import { readLockTask } from '../../src/cluster/guests/lock-task.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
 import guestUnset from '../../workers/guests/guest-unset.ts'
@@ -88,7 +88,7 @@ export default defineCommand({
       proxmox.tasks(node, { source: 'active' }, { signal }),
       proxmox.clusterTasks({ signal }),
     ])
-    const task = findLockTask(guest, lock, taskLists.flat())
+    const task = await readLockTask(proxmox, guest, lock, taskLists.flat())
     if (task) throw userError('lock-in-use', { type: task.type, node: task.node, vmid })
     if (guest.kind === 'lxc') throw userError('container-lock', { vmid, node })
 

@@ -77,6 +77,11 @@ export class UserError<Code extends SharedErrorCode = SharedErrorCode> extends E
     this.others = options.others ?? []
   }
 
+  /** This error's text under another code, which programs already know for its situation. */
+  withCode(code: string): UserError {
+    return UserError.unchecked(code, { ...this.values, textCode: this.code }, { raw: this.raw, cause: this.cause })
+  }
+
   /** For a code that is only known at run time, such as that of a stored error or of another error. */
   static unchecked(code: string, values?: Values, options?: UserErrorOptions): UserError {
     return new UserError(code as 'internal', values as never, options)

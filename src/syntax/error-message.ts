@@ -60,7 +60,8 @@ export function toMessageError(
   error: UserError | Unavailable,
   context: Values = {},
 ): MessageError {
-  const { says, hint, button } = findErrorText(strings, ownErrors, error.code)
+  const textCode = error instanceof UserError ? error.values.textCode?.toString() : undefined
+  const { says, hint, button } = findErrorText(strings, ownErrors, textCode ?? error.code)
   const errorValues = error instanceof UserError ? spellKeys(strings, error) : { service: error.service }
   const values = addReadableValues(strings, { ...context, ...errorValues })
 

@@ -215,6 +215,14 @@ export const errorsEn = {
     says: 'The guest is locked ({lock}): another task is using it, or a task was interrupted.',
     hint: 'vm unlock {vmid}   # only if no task is using it',
   },
+  'guest-in-backup': {
+    says: 'The guest is locked (backup) while its backup runs. Wait until that has ended.',
+    hint: 'why {vmid}',
+  },
+  'container-locked': {
+    says: 'The guest is locked ({lock}): another task is using it, or a task was interrupted.',
+    hint: 'why {vmid}',
+  },
   'guest-busy': { says: 'Another task is changing the configuration of {vmid}.', hint: 'Try again in half a minute.' },
   'storage-busy': {
     says: 'Another task holds the lock of storage {storage}, which all nodes share.',

@@ -169,6 +169,14 @@ export const errorsEs = translateErrors(errorsEn, {
     says: 'El guest está bloqueado ({lock}): otra tarea lo está usando, o una tarea quedó interrumpida.',
     hint: 'vm unlock {vmid}   # solo si ninguna tarea lo está usando',
   },
+  'guest-in-backup': {
+    says: 'El guest está bloqueado (backup) mientras se respalda. Espera a que termine.',
+    hint: 'why {vmid}',
+  },
+  'container-locked': {
+    says: 'El guest está bloqueado ({lock}): otra tarea lo está usando, o una tarea quedó interrumpida.',
+    hint: 'why {vmid}',
+  },
   'guest-busy': {
     says: 'Otra tarea está cambiando la configuración de {vmid}.',
     hint: 'Inténtalo de nuevo en medio minuto.',

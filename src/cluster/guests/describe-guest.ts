@@ -5,8 +5,15 @@
  * the colour follows the guest's "condition", our own verdict on whether it works, and not that status.
  */
 import { percentOf, usageCell } from '../../core/cards/marks.ts'
-import { type GuestCondition, type GuestFacts, isWorking, judgeGuest } from '../../core/evidence/guest-condition.ts'
+import {
+  type GuestCondition,
+  type GuestFacts,
+  isSwitchedOff,
+  isWorking,
+  judgeGuest,
+} from '../../core/evidence/guest-condition.ts'
 import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'
+import { interpolate } from '../../core/language.ts'
 import type { Tone } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { Cell } from '../../core/table.ts'
@@ -21,6 +28,7 @@ const conditionTones: Record<GuestCondition, Tone> = {
   halted: 'bad',
   starting: 'busy',
   busy: 'busy',
+  'in-backup': 'busy',
   'start-failed': 'bad',
   'storage-unavailable': 'bad',
   unfamiliar: 'unknown',
@@ -35,14 +43,23 @@ export function describeStatus(status: string, { guestStates }: Pick<Strings, 'g
 /** Like its status, but a process whose start has not succeeded is not called running. */
 export function describeCondition(guest: GuestFacts, strings: Strings): string {
   const condition = judgeGuest(guest)
+  if (condition === 'in-backup')
+    return interpolate(strings.ha.outlook.inBackup, { state: describePower(guest, strings) })
   if (condition === 'start-failed') return strings.ha.outlook.startFailed
   if (condition === 'storage-unavailable') return strings.ha.outlook.storageUnavailable
-  return condition === 'starting' ? strings.guestStates.prelaunch : describeStatus(guest.status, strings)
+  return condition === 'starting' ? strings.guestStates.prelaunch : describePower(guest, strings)
 }
 
-export function guestStateCell(guest: Pick<Guest, 'status' | 'template' | 'openStart'>, strings: Strings): Cell {
+const describePower = (guest: GuestFacts, strings: Strings): string =>
+  describeStatus(isSwitchedOff(guest) ? 'stopped' : guest.status, strings)
+
+export function guestStateCell(guest: GuestFacts & Pick<Guest, 'template'>, strings: Strings): Cell {
   if (guest.template) return { text: strings.guestStates.template, tone: 'off' }
-  return { text: describeCondition(guest, strings), tone: conditionTones[judgeGuest(guest)] }
+
+  const condition = judgeGuest(guest)
+  const cell = { text: describeCondition(guest, strings), tone: conditionTones[condition] }
+  // Programs compare the text with the plain state.
+  return condition === 'in-backup' ? { ...cell, text: describePower(guest, strings), short: cell.text } : cell
 }
 
 /** The tone for the HA state of a guest, as Proxmox names it. */

@@ -120,8 +120,14 @@ export function getPlanEssentials(facts: GuestFacts, { payload }: JobRequest): u
 }
 
 /** @throws UserError `guest-locked` */
-export function refuseLocked({ guest, config }: GuestFacts): void {
-  if (config.lock !== undefined) throw new UserError('guest-locked', { lock: config.lock, vmid: guest.vmid })
+export function refuseLocked({ guest, config: { lock } }: GuestFacts): void {
+  if (lock === undefined) return
+
+  const values = { lock, vmid: guest.vmid }
+  if (lock === 'backup' && guest.backup) throw new UserError('guest-in-backup', values).withCode('guest-locked')
+  // Proxmox has no API to unlock a container.
+  if (guest.kind === 'lxc') throw new UserError('container-locked', values).withCode('guest-locked')
+  throw new UserError('guest-locked', values)
 }
 
 /** @throws UserError `must-be-stopped` */

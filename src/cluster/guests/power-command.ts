@@ -269,13 +269,19 @@ function refuseImpossible(action: PowerAction, facts: GuestFacts, condition: Gue
 
   if (guest.kind === 'lxc' && vmOnly.includes(action)) throw powerError('is-container', { name, vmid })
   if (guest.template) throw powerError('is-template', { name, called })
-  if (status === 'stopped' && action !== 'start') throw new UserError('not-running', { vmid })
+  if (status === 'stopped' && action !== 'start') {
+    throw guest.backup
+      ? new UserError('guest-in-backup', { vmid }).withCode('not-running')
+      : new UserError('not-running', { vmid })
+  }
   if (isPaused && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-paused', { name, vmid })
   if (isFrozen && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-frozen', { name, vmid })
   if (action === 'start' || action === 'resume') refuseSecondStart(action, facts, condition)
 
-  // A VM that was suspended to disk keeps that lock until it is started.
-  if (action !== 'start' || config.lock !== 'suspended') refuseLocked(facts)
+  // A VM that was suspended to disk keeps that lock until it is started, and Proxmox resumes one during its backup.
+  const startsFromDisk = action === 'start' && config.lock === 'suspended'
+  const resumesInBackup = action === 'resume' && config.lock === 'backup' && (isPaused || isFrozen)
+  if (!startsFromDisk && !resumesInBackup) refuseLocked(facts)
   if (action === 'start' && guest.haState === 'error') throw new UserError('ha-error-first', { name, guest: vmid })
 }
 

@@ -16,6 +16,7 @@ import type { Voters } from '../hosts/quorum.ts'
 import { readVotersOf } from '../hosts/voters.ts'
 import { readZfsCaches, type ZfsCaches } from './free-memory.ts'
 import { type HaSnapshot, readHa, sidOf } from './ha-state.ts'
+import { listStoppedByBackup } from './lock-task.ts'
 import { readStartFacts, type StartFacts } from './start-facts.ts'
 
 /** What a prediction needs to know of a cluster. */
@@ -28,6 +29,8 @@ export interface PlacementFacts extends StartFacts {
   options?: ClusterOptions
   /** By VMID. A guest whose configuration cannot be read is missing. */
   configs: ReadonlyMap<number, GuestConfig>
+  /** The VMIDs of the guests that a backup has stopped and will start again. */
+  stoppedByBackup?: readonly number[]
 }
 
 /** Reads the cluster in ten requests, and the configuration of each guest that `needsConfig` selects in one more. */
@@ -51,12 +54,13 @@ export async function readPlacementFacts(
     const config = await observe(proxmox.guestConfig(guest, { signal }))
     if (config.isKnown) configs.set(guest.vmid, config.value)
   })
-  const [startFacts, zfsCaches] = await Promise.all([
+  const [startFacts, zfsCaches, stoppedByBackup] = await Promise.all([
     readStartFacts(proxmox, [...configs.values()], signal),
     readZfsCaches(proxmox, ha),
+    listStoppedByBackup(proxmox, ha.guests, { signal }),
   ])
 
-  const snapshot: PlacementFacts = { ha, status, voters, ...startFacts, configs, zfsCaches }
+  const snapshot: PlacementFacts = { ha, status, voters, ...startFacts, configs, zfsCaches, stoppedByBackup }
   if (options.isKnown) snapshot.options = options.value
   return snapshot
 }

@@ -7,7 +7,12 @@
  * can mislead: a VM that hangs on its disk while starting is reported as running. Only its failed or unfinished start
  * task shows that, so the node's tasks are read too.
  */
-import { type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
+import {
+  type GuestCondition,
+  type GuestFacts,
+  judgeGuest,
+  markOpenStarts,
+} from '../../core/evidence/guest-condition.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import { describeReason, type Observed, observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -51,9 +56,9 @@ const texts = defineTexts({
 })
 
 /** The state alone is enough right after a task of the job has made QEMU answer, such as its own start. */
-export const judgeState = ({ status }: { status: string }): ConditionReading => ({
+export const judgeState = ({ status, lock }: Pick<GuestFacts, 'status' | 'lock'>): ConditionReading => ({
   status,
-  condition: judgeGuest({ status }),
+  condition: judgeGuest({ status, lock }),
 })
 
 /**

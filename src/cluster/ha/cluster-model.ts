@@ -9,6 +9,8 @@
  *
  * A guest whose configuration was not read gets a blocker of its own, so that it is predicted as unknown, not as safe.
  */
+
+import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { type HaVerdict, type LrmVerdict, type Protection, protectionOf } from '../../core/evidence/ha-protection.ts'
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import type { Reason } from '../../core/observed.ts'
@@ -151,7 +153,7 @@ export function modelGuest(guest: HaSnapshot['guests'][number], snapshot: Placem
     sid: sidOf(guest),
     name: guest.name,
     node: guest.node,
-    running: guest.status !== 'stopped',
+    running: !isSwitchedOff(guest) || snapshot.stoppedByBackup?.includes(guest.vmid) === true,
     memory: guest.maxMemory,
   }
 

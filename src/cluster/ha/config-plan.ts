@@ -6,6 +6,7 @@
  * both cases and then requires a confirmation.
  */
 import type { RunPlan } from '../../core/command.ts'
+import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -77,7 +78,7 @@ function stopsRunningGuest({ guests }: HaSnapshot, change: HaChange): boolean {
   if (change.what !== 'resource') return false
 
   const requestsStop = isStoppedState(change.to?.state) && !isStoppedState(change.was?.state)
-  const isRunning = guests.some((guest) => sidOf(guest) === change.id && guest.status !== 'stopped')
+  const isRunning = guests.some((guest) => sidOf(guest) === change.id && !isSwitchedOff(guest))
   return requestsStop && isRunning
 }
 

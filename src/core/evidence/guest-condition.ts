@@ -5,7 +5,10 @@
  * `internal-error`. Or QEMU hangs while it opens a disk: then every list says `running`, and only the start task or the storage
  * tells the truth. So a guest works only if its word is `running` and nothing else that was read speaks against it.
  *
- * That says only that its process has started. Whether the system inside answers is known from its guest agent or a probe
+ * A backup holds the lock `backup`, and may stop or pause its guest. To read the disks of a VM that is off, it starts a
+ * process that stays in `prelaunch`. The lock outlives a backup that is killed, so only a running task explains these states.
+ *
+ * `works` says only that a process has started. Whether the system inside answers is known from its guest agent or a probe
  * (src/features/watch/signals/). A caller that has such a `signal` gets a finer verdict in place of `works`.
  */
 import type { Liveness } from './node-liveness.ts'
@@ -23,6 +26,8 @@ export type GuestCondition =
   | 'starting'
   /** A migration or a snapshot holds it for a moment. */
   | 'busy'
+  /** It is off or paused while a backup holds it. A guest that runs during its backup `works`. */
+  | 'in-backup'
   /** Its start has failed and left a process behind. */
   | 'start-failed'
   | 'storage-unavailable'
@@ -62,6 +67,7 @@ interface TaskFacts {
   id: string
   node: string
   starttime: number
+  endtime?: number
   exit?: string
 }
 
@@ -74,6 +80,17 @@ export interface GuestFacts {
   openStart?: 'running' | 'failed' | undefined
   /** One of its disks is on a storage that is known to serve no data. */
   isStorageUnavailable?: boolean | undefined
+  lock?: string | undefined
+  /** See `markBackups`. */
+  backup?: RunningBackup | undefined
+  /** An earlier reading showed it stopped. A list without QEMU's own word calls the process of a backup `running`. */
+  wasStopped?: boolean | undefined
+}
+
+export interface RunningBackup {
+  upid: string
+  /** Somebody had paused the VM before this task began, so the backup does not explain the pause. */
+  followsPause?: boolean
 }
 
 export function judgeGuest(guest: GuestFacts & { signal: GuestSignal | undefined }): SignalledCondition
@@ -82,6 +99,9 @@ export function judgeGuest(guest: GuestFacts & { signal?: GuestSignal | undefine
   const { status, nodeLiveness, openStart, isStorageUnavailable, signal } = guest
   if (nodeLiveness === 'powered-off') return 'stopped'
   if (nodeLiveness === 'not-in-cluster' || nodeLiveness === 'unknown') return 'unknown'
+
+  if (isHeldByBackup(guest)) return 'in-backup'
+  if (isSwitchedOff(guest)) return 'stopped'
 
   const condition = conditionByStatus.get(status) ?? 'unfamiliar'
   if (condition !== 'works') return condition
@@ -92,6 +112,45 @@ export function judgeGuest(guest: GuestFacts & { signal?: GuestSignal | undefine
 }
 
 export const isWorking = (guest: GuestFacts): boolean => judgeGuest(guest) === 'works'
+
+function isHeldByBackup({ status, lock, backup, wasStopped }: GuestFacts): boolean {
+  if (lock !== 'backup') return false
+  if (status === 'running') return wasStopped === true
+  if (!backup) return false
+  return status === 'paused' ? !backup.followsPause : isSwitchedOff({ status, lock })
+}
+
+/** It has no process, or only the one that a backup has started. HA counts in the same way. */
+export const isSwitchedOff = ({ status, lock }: Pick<GuestFacts, 'status' | 'lock'>): boolean =>
+  status === 'stopped' || (status === 'prelaunch' && lock === 'backup')
+
+/** A job for several guests names none of them. A node runs one backup at a time, and later ones wait for the oldest. */
+export function findBackupTask<T extends TaskFacts>(
+  { vmid, node }: Pick<StartedGuest, 'vmid' | 'node'>,
+  tasks: readonly T[],
+): T | undefined {
+  return tasks
+    .filter((task) => task.type === 'vzdump' && task.node === node && task.endtime === undefined)
+    .filter(({ id }) => id === '' || id === String(vmid))
+    .sort((a, b) => a.starttime - b.starttime)[0]
+}
+
+/** Sets `backup` on copies of the guests whose lock a running backup explains. The others are not copied. */
+export function markBackups<G extends StartedGuest>(
+  guests: readonly G[],
+  tasks: readonly (TaskFacts & { upid: string })[],
+): G[] {
+  return guests.map((guest) => {
+    const task = guest.lock === 'backup' ? findBackupTask(guest, tasks) : undefined
+    if (!task) return guest
+
+    const pauses = tasks.filter(({ type, id }) => id === String(guest.vmid) && isPauseTask({ type }))
+    const followsPause = pauses.length > 0 && pauses.every(({ starttime }) => starttime < task.starttime)
+    return { ...guest, backup: { upid: task.upid, followsPause } }
+  })
+}
+
+export const isPauseTask = ({ type }: Pick<TaskFacts, 'type'>): boolean => type === 'qmpause' || type === 'qmsuspend'
 
 /** A start that fails like this has not touched the process that was there. */
 const harmlessStartError = /already running|is locked|can't lock file|no quorum/

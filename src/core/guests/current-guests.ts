@@ -5,7 +5,7 @@
  * `vm stop web1`, the list still says `running` although a stop task has ended. Where the two disagree, the guest's
  * node is asked. That usually costs one more request, for the tasks.
  */
-import { markOpenStarts } from '../evidence/guest-condition.ts'
+import { markBackups, markOpenStarts } from '../evidence/guest-condition.ts'
 import { listUpNodes } from '../evidence/node-liveness.ts'
 import { hasFailed } from '../evidence/task-exit.ts'
 import { observe } from '../observed.ts'
@@ -22,7 +22,7 @@ const stoppingTask = /^(?:qm|vz)(?:stop|shutdown|suspend|rollback)$/
 /** Only a request for the single VM shows a pause at once. The list catches up with any further ones. */
 const maxPauseReads = 5
 
-/** Wraps a client so that `resources` has current states. Guests whose start has not succeeded get `openStart`. */
+/** Wraps a client so that `resources` has current states. The tasks also give guests their `openStart` and `backup`. */
 export function withCurrentGuests<P extends ProxmoxPort>(proxmox: P): P {
   const resources: ProxmoxPort['resources'] = async (options) => {
     const [listed, tasks] = await Promise.all([proxmox.resources(options), observe(proxmox.clusterTasks(options))])
@@ -33,13 +33,15 @@ export function withCurrentGuests<P extends ProxmoxPort>(proxmox: P): P {
       readFromNodes(proxmox, findDoubtfulGuests(listed, tasks.value)),
       readQemuStatuses(proxmox, findDoubtfulPauses(listed, tasks.value)),
     ])
-    const guests = markOpenStarts(listed.guests, tasks.value).map((guest) => {
+    const guests = markOpenStarts(markBackups(listed.guests, tasks.value), tasks.value).map((guest) => {
       const qemuStatus = qemuStatusByVmid.get(guest.vmid)
       if (qemuStatus !== undefined) return { ...guest, status: qemuStatus }
 
       const current = currentByVmid.get(guest.vmid)
       // The list of a node calls a paused VM running, so it only tells whether a guest is stopped.
       if (!current || isStopped(current) === isStopped(guest)) return guest
+      // That list also calls the process running which a backup starts for a VM that is off.
+      if (guest.backup && guest.kind === 'qemu' && isStopped(guest)) return guest
       return { ...guest, status: current.status, uptime: current.uptime }
     })
 

@@ -17,6 +17,7 @@ import { storageImpact } from '../../cluster/ha/prediction/storage-cut.ts'
 import type { OwnPlaceSources } from '../../cluster/hosts/own-place.ts'
 import { type PowerControl, refuseAmbiguousDevice } from '../../cluster/nodes/power-device.ts'
 import { readStorageCut, type StorageCut } from '../../cluster/storage/storage-cut.ts'
+import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { judgeHa } from '../../core/evidence/ha-protection.ts'
 import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -140,7 +141,7 @@ export async function readDrillFacts(
   ])
 
   refuseAmbiguousDevice(services.drills.powerControl(node))
-  const affected = facts.look.ha.guests.filter((guest) => guest.node === node && guest.status !== 'stopped')
+  const affected = facts.look.ha.guests.filter((guest) => guest.node === node && !isSwitchedOff(guest))
   await services.drills.refuseAmbiguousProbes?.(affected.map(sidOf))
 
   return {

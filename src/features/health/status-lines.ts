@@ -91,11 +91,13 @@ const troubles = {
   unfamiliar: { state: 'warning', inTitle: 'unfamiliarGuests' },
   paused: { state: 'warning', inTitle: 'pausedGuests' },
   stopped: { state: 'warning', inTitle: 'stoppedGuests' },
+  // It is no problem, but it explains why fewer guests are running.
+  'in-backup': { state: 'info', inTitle: 'in-backup' },
 } as const
 
 function findTrouble(guest: Guest, signals: ClusterSignals | undefined): keyof typeof troubles | 'none' {
   const condition = judgeGuest({ ...guest, signal: findVerdict(signals, sidOf(guest), guest.uptime)?.signal })
-  if (isSilence(condition)) return condition
+  if (isSilence(condition) || condition === 'in-backup') return condition
   if (condition === 'stopped' && runningHaStates.includes(guest.haState ?? '')) return condition
   if (!isTroubled(guest)) return 'none'
   return condition === 'frozen' || condition === 'paused' || condition === 'unfamiliar' ? condition : 'broken'

@@ -220,6 +220,7 @@ function applyStart(
 }
 
 function toState(observed: ObservedGuest | undefined): AffectedGuest['state'] {
+  if (observed?.condition === 'in-backup') return 'off'
   if (observed?.running === undefined || observed.condition === 'start-failed') return 'down'
   if (observed.condition === 'silent') return 'down'
   return observed.running ? 'running' : 'off'

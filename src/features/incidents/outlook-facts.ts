@@ -11,7 +11,7 @@ import { type Intake, judgeIntake } from '../../cluster/guests/receiving-nodes.t
 import { isBroken } from '../../cluster/guests/troubles.ts'
 import { allowedNodes, toAffinities } from '../../cluster/ha/affinity.ts'
 import type { OutlookFacts, OutlookGuest, OutlookNode } from '../../cluster/ha/prediction/forecast.ts'
-import { type GuestCondition, judgeGuest } from '../../core/evidence/guest-condition.ts'
+import { type GuestCondition, isSwitchedOff, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { type HaVerdict, listDeadLrmNodes, protectionOf } from '../../core/evidence/ha-protection.ts'
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import type { Incident } from './incidents.ts'
@@ -124,7 +124,7 @@ export function outlookGuestsOfNode(
   const ha = judgeHaSnapshot(snapshot)
   return snapshot.guests
     .filter((guest) => guest.node === node.name && !guest.template)
-    .map((guest) => ({ ...outlookGuest(snapshot, guest, ha), isListed: isListReliable && guest.status !== 'stopped' }))
+    .map((guest) => ({ ...outlookGuest(snapshot, guest, ha), isListed: isListReliable && !isSwitchedOff(guest) }))
     .filter(({ guest, haState, isListed }) => haState !== undefined || downGuests.has(guest) || isListed)
     .map(({ isListed, ...guest }) => ({
       ...guest,

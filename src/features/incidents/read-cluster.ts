@@ -13,9 +13,11 @@ import { isTestCopy } from '../../cluster/backups/test-copy.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import {
   type GuestCondition,
+  type GuestFacts,
   isWorking,
   judgeGuest,
   judgeTraffic,
+  markBackups,
   markOpenStarts,
 } from '../../core/evidence/guest-condition.ts'
 import { withHiddenLists } from '../../core/evidence/hidden-lists.ts'
@@ -134,7 +136,7 @@ export async function readCluster(
   }
 }
 
-const undecidedConditions: ReadonlySet<GuestCondition> = new Set(['unknown', 'starting', 'busy'])
+const undecidedConditions: ReadonlySet<GuestCondition> = new Set(['unknown', 'starting', 'busy', 'in-backup'])
 
 /** The cluster's list and that of a node round an uptime at different moments. */
 const uptimeToleranceSeconds = 2
@@ -149,12 +151,15 @@ function judgeRows(
   tasks: Observed<readonly Task[]>,
 ): Map<NodeGuest, GuestCondition> {
   const listedByVmid = new Map(listed.map((guest) => [guest.vmid, guest]))
-  const facts = rows.map((row): NodeGuest & Pick<Guest, 'counters'> => {
+  const facts = rows.map((row): NodeGuest & GuestFacts & Pick<Guest, 'counters'> => {
     const guest = listedByVmid.get(row.vmid)
-    return guest && isWorking(row) && isSameProcess(guest, row) ? guest : row
+    return guest && isWorking(row) && isSameProcess(guest, row)
+      ? guest
+      : { ...row, wasStopped: guest?.status === 'stopped' }
   })
 
-  const conditions = markOpenStarts(facts, tasks.isKnown ? tasks.value : []).map((guest): GuestCondition => {
+  const knownTasks = tasks.isKnown ? tasks.value : []
+  const conditions = markOpenStarts(markBackups(facts, knownTasks), knownTasks).map((guest): GuestCondition => {
     const mayHangInStart = !tasks.isKnown && isWorking(guest) && judgeTraffic(guest) !== 'some'
     return mayHangInStart ? 'unknown' : judgeGuest(guest)
   })
@@ -187,7 +192,7 @@ async function findPartitions(proxmox: Proxmox, options: CallOptions): Promise<C
   return partitions.filter(hasQuorum)
 }
 
-type NodeGuest = Pick<Guest, 'vmid' | 'node' | 'name' | 'status' | 'uptime'>
+type NodeGuest = Pick<Guest, 'vmid' | 'node' | 'name' | 'status' | 'uptime'> & Pick<GuestFacts, 'lock'>
 
 /** pveproxy's status when it cannot connect to the node that a request is for. */
 const connectionFailedStatus = 595

@@ -5,7 +5,7 @@
  * action runs once, after the audit trail has recorded who asked.
  */
 
-import { describeStatus } from '../../cluster/guests/describe-guest.ts'
+import { describeCondition as describeGuestCondition } from '../../cluster/guests/describe-guest.ts'
 import { type GuestFacts, guestTitle, readGuest } from '../../cluster/guests/guest.ts'
 import type { CommonPlanContext } from '../../core/command.ts'
 import { isDirectMessage } from '../../core/direct-messages.ts'
@@ -65,7 +65,7 @@ export async function readVmWithScreen({ proxmox, args, cluster, signal }: Conte
 
   await requireDisplay(proxmox, guest, signal)
   if (guest.template) throw screenError('screen-template', { vmid: guest.vmid })
-  if (judgeGuest(state) === 'stopped') throw screenError('screen-stopped', { vmid: guest.vmid })
+  if (state.status === 'stopped') throw screenError('screen-stopped', { vmid: guest.vmid })
   return facts
 }
 
@@ -141,7 +141,7 @@ const toUserError = ({ code, values, raw }: ConsoleFailure): UserError => UserEr
 /** A VM that does not execute keeps its last picture and loses every key, so Wake would not help it. */
 function describeCondition(
   { services, caller }: Context,
-  { guest: { vmid }, state }: GuestFacts,
+  { guest: { vmid, backup }, state }: GuestFacts,
 ): { warning?: string; button: Action } {
   const translate = createTranslate(screenTexts[caller.language])
   if (isWorking(state)) return { button: commandButton(`vm key ${vmid} shift`, translate('wake')) }
@@ -150,7 +150,7 @@ function describeCondition(
     return { warning: translate('paused', { vmid }), button: commandButton(`vm resume ${vmid}`, translate('resume')) }
   }
 
-  const status = describeStatus(state.status, services.strings[caller.language])
+  const status = describeGuestCondition({ ...state, backup }, services.strings[caller.language])
   return { warning: translate('notWorking', { vmid, status }), button: commandButton(`why ${vmid}`, translate('why')) }
 }
 

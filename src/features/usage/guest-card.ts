@@ -10,6 +10,7 @@ import { guestTitle } from '../../cluster/guests/guest.ts'
 import type { UsageChart } from '../../cluster/guests/usage-chart.ts'
 import { cellToField, percentOf, usageCell } from '../../core/cards/marks.ts'
 import type { Answer } from '../../core/command.ts'
+import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../core/message.ts'
 import { formatDuration, timestampMarkup } from '../../core/time.ts'
@@ -104,7 +105,7 @@ const createExplainButton = (guest: Guest, context: RenderContext): Action =>
 export function describeIdleGuest(guest: Guest, context: RenderContext): Answer {
   const { texts, strings } = context
   const state = describeStatus(guest.status, strings)
-  const isOff = guest.template || guest.status === 'stopped'
+  const isOff = guest.template || isSwitchedOff(guest)
   return {
     title: interpolate(isOff ? texts.titles.notRunning : texts.titles.inState, { subject: guestTitle(guest), state }),
     state: isOff ? 'info' : 'warning',

@@ -10,7 +10,7 @@
  * the stop is dismissed. If no task does and the VM is still stopped 30 seconds and two rounds later, `guest.died` is
  * reported. Pending stops are part of the stored state, so they survive a change of the watching process.
  */
-import { isWorking, judgeTraffic } from '../../core/evidence/guest-condition.ts'
+import { isSwitchedOff, isWorking, judgeTraffic } from '../../core/evidence/guest-condition.ts'
 import { judgeLiveness } from '../../core/evidence/node-liveness.ts'
 import { quote } from '../../core/observed.ts'
 import type { Task } from '../../proxmox/port.ts'
@@ -169,13 +169,16 @@ function compareGuest(sid: string, row: ListedGuest, watched: WatchedGuest, cont
     return reportHalt(sid, row, watched, context)
   }
 
-  switch (judgeListedGuest(row, context.before, context.collector.now)) {
+  const facts = reported === 'died' ? { ...row, wasStopped: true } : row
+  switch (judgeListedGuest(facts, context.before, context.collector.now)) {
     case 'unknown':
       return watched
     case 'works':
       return compareRunning(sid, row, watched, context)
     case 'stopped':
       return compareStopped(sid, row, watched, context)
+    case 'in-backup':
+      return isSwitchedOff(row) ? compareStopped(sid, row, restartWait(watched, context), context) : { reported }
     case 'frozen':
       if (reported !== 'frozen') context.collector.report('guest.io-error', sid, describeGuest(sid, row))
       return { reported: 'frozen' }
@@ -190,6 +193,10 @@ function compareGuest(sid: string, row: ListedGuest, watched: WatchedGuest, cont
       return { reported }
   }
 }
+
+/** A guest has the whole time to start again once its backup has released it. */
+const restartWait = (watched: WatchedGuest, { watchedMs }: Context): WatchedGuest =>
+  watched.stop ? { ...watched, stop: { ...watched.stop, since: watchedMs } } : watched
 
 function reportHalt(sid: string, row: ListedGuest, { reported }: WatchedGuest, { collector }: Context): WatchedGuest {
   const details = describeGuest(sid, row)
@@ -209,10 +216,9 @@ function compareRunning(sid: string, row: ListedGuest, watched: WatchedGuest, co
   const { reported, runningSince = watchedMs } = watched
   if (!reported) return noFault
 
-  // A backup starts a process for a VM that is off. A row without statistics is from the node's own list, which has no `io-error`.
-  const isOnlyBackedUp = reported === 'died' && row.lock === 'backup'
+  // A row without statistics is from the node's own list, which has no `io-error`.
   const mayBeFrozen = reported !== 'died' && row.cpu === undefined
-  if (isOnlyBackedUp || mayBeFrozen) return { reported }
+  if (mayBeFrozen) return { reported }
 
   const runningMs = watchedMs - runningSince
   // A process without traffic may hang in a start that the list of tasks does not have yet.
@@ -236,12 +242,10 @@ function compareStopped(sid: string, row: ListedGuest, watched: WatchedGuest, co
   const nodeUptime = uptimes.get(row.node) || undefined
   const nodeUptimes = addUptime(stop.nodeUptimes, nodeUptime)
   const isListStale = nodeUptime !== undefined && nodeUptimes.length <= confirmingRounds
-  const isLockedByBackup = row.lock === 'backup' ? true : undefined
   const nodeDownAtMs = findNodeDownTime(stop, context)
   const isNodeLossJudged = nodeDownAtMs === undefined || stop.nodeDownAtMs !== undefined
   const isConfirmed = stop.isCovered && isNodeLossJudged && !isListStale && watchedMs - stop.since >= diedAfterMs
-  if (!isConfirmed)
-    return { reported: watched.reported, stop: { ...stop, nodeUptimes, isLockedByBackup, nodeDownAtMs } }
+  if (!isConfirmed) return { reported: watched.reported, stop: { ...stop, nodeUptimes, nodeDownAtMs } }
 
   const details = describeGuest(sid, row)
   // The log counts only from the start of this process, so that an earlier crash is not taken for the cause.
@@ -341,7 +345,6 @@ function judgeStops(reasons: StopReasons, context: Context): void {
       continue
     }
 
-    // The guest has the whole time to start again once its backup has released it.
     const since = verdict === 'pending' ? context.watchedMs : stop.since
     storeGuest(sid, { ...watched, stop: { ...stop, since, isCovered: true } }, context)
   }

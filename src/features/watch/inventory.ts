@@ -4,8 +4,11 @@
  * An incident must say which guests a failure has hit, and by then Proxmox cannot tell: it shows the guests of a node
  * that was reset as stopped, and after five minutes those of an offline node without their names.
  */
+
+import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { getCachedSid } from './cached-sid.ts'
 import { emptyTable, type Table, TableDraft } from './copy-on-write.ts'
+import { judgeListedGuest } from './open-starts.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import type { KnownGuest, WatchState } from './state.ts'
 
@@ -13,10 +16,8 @@ import type { KnownGuest, WatchState } from './state.ts'
 const stoppedAfterMs = 30_000
 
 /** Returns the same table if the snapshot has no list of guests or nothing has changed. */
-export function updateInventory(
-  { inventory = emptyTable, nodes, clockSkewMs }: WatchState,
-  { resources, watchedMs, at }: ClusterSnapshot,
-): Table<KnownGuest> {
+export function updateInventory(state: WatchState, { resources, watchedMs, at }: ClusterSnapshot): Table<KnownGuest> {
+  const { inventory = emptyTable, nodes, clockSkewMs } = state
   if (!resources) return inventory
 
   const guests = TableDraft.indexed<KnownGuest>(inventory)
@@ -34,8 +35,12 @@ export function updateInventory(
     const isOutdated = row.status === 'unknown' || nodes[row.node]?.isOnline === false
     if (previous && isOutdated) continue
 
+    // A guest that its backup has stopped is meant to run, so a failure of its node hits it too.
+    const isStopDelayed = previous?.stoppedSince !== undefined
+    if (isStopDelayed && judgeListedGuest(row, state, at + clockSkewMs) === 'in-backup') continue
+
     const { name = sid, node, haState } = row
-    const guest: KnownGuest = { name, node, haState, isRunning: row.status !== 'stopped' }
+    const guest: KnownGuest = { name, node, haState, isRunning: !isSwitchedOff(row) }
     const wasListedStopped = previous?.isRunning === false || previous?.stoppedSince !== undefined
     const hasStarted = guest.isRunning && wasListedStopped
     guest.startedAtMs = hasStarted ? at + clockSkewMs - row.uptime * 1000 : previous?.startedAtMs
@@ -53,7 +58,7 @@ export function updateInventory(
 /** True for nearly all guests, so it allocates nothing. It is much faster than the general comparison of the table. */
 function isUnchanged(previous: KnownGuest, row: ListedGuest, sid: string): boolean {
   const isSameGuest = previous.name === (row.name ?? sid) && previous.node === row.node
-  const isSameState = previous.haState === row.haState && previous.isRunning === (row.status !== 'stopped')
+  const isSameState = previous.haState === row.haState && previous.isRunning === !isSwitchedOff(row)
   return isSameGuest && isSameState && previous.stoppedSince === undefined
 }
 

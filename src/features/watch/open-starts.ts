@@ -5,7 +5,14 @@
  * tasks arrive in different polls, so the "open" starts, which still run or have failed, are remembered in between. A
  * failed one is also remembered after newer tasks have pushed it out of the list.
  */
-import { findOpenStarts, type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
+import {
+  findOpenStarts,
+  type GuestCondition,
+  type GuestFacts,
+  judgeGuest,
+  markBackups,
+  markOpenStarts,
+} from '../../core/evidence/guest-condition.ts'
 import { withoutQemuArguments } from '../../core/evidence/task-exit.ts'
 import { isConsoleTask } from '../../proxmox/calls/recent-tasks.ts'
 import type { Task } from '../../proxmox/port.ts'
@@ -35,8 +42,12 @@ function keepUnlistedFailures({ openStarts = [], inventory }: WatchState, tasks:
 const clockToleranceSeconds = 30
 
 /** @param nowMs on Proxmox's clock */
-export function judgeListedGuest(row: ListedGuest, { openStarts }: WatchState, nowMs: number): GuestCondition {
-  const condition = judgeGuest(row)
+export function judgeListedGuest(
+  row: ListedGuest & GuestFacts,
+  { openStarts, faults }: WatchState,
+  nowMs: number,
+): GuestCondition {
+  const condition = judgeGuest(row.lock ? markBackups([row], Object.values(faults?.longTasks ?? {}))[0]! : row)
   if (condition !== 'works' || !openStarts?.length) return condition
 
   const vmid = String(row.vmid)

@@ -228,7 +228,6 @@ export interface PendingStop {
   nodeUptimes: readonly number[]
   /** Its node was down after this time. That explains the stop, unless the guest has been started since. */
   nodeDownAtMs?: number | undefined
-  isLockedByBackup?: true | undefined
   /** A list of tasks that reaches back to `notBeforeMs` has been read. */
   isCovered?: true
 }

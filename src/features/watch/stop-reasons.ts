@@ -124,7 +124,8 @@ export class StopReasons {
     const isStartedByTask = guestTasks.some((task) => hasStartedGuest(task, guestTasks, stop))
     const mayBeBackupProcess = guestType === 'vm' && !isStartedByTask
     if (mayBeBackupProcess && backups.some((backup) => hasStartedProcess(backup, stop))) return 'explained'
-    if (backups.some((backup) => isBackingUp(backup, stop))) return 'pending'
+    // A backup releases its lock before it cleans up and starts the guest again.
+    if (backups.some(({ id, endtime }) => id === vmid && endtime === undefined)) return 'pending'
 
     const lists = [stop.node, stop.formerNode ?? stop.node].map((node) => this.#listedByNode.get(node) ?? [])
     const shortLists = lists.filter((listedTasks) => mayHaveDroppedTasks(listedTasks, stop))
@@ -185,10 +186,6 @@ function hasStartedProcess(backup: Task, { startedAtMs, notBeforeMs }: PendingSt
   const isStartDuringBackup = startedAtMs >= backup.starttime * 1000 - startToleranceMs
   return isStartDuringBackup && getEndMs(backup) >= notBeforeMs
 }
-
-/** A job for many guests runs for hours, so it counts only for the guest that it has locked. */
-const isBackingUp = ({ id, endtime }: Task, { isLockedByBackup }: PendingStop): boolean =>
-  endtime === undefined && (id !== '' || isLockedByBackup === true)
 
 function mayHaveDroppedTasks(nodeTasks: readonly Task[], { notBeforeMs }: PendingStop): boolean {
   // The start proves nothing, because a long task is in the list for its late end.

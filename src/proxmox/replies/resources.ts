@@ -7,6 +7,7 @@
  * from a node directly, for when the list lacks them. "CRM" is the manager of Proxmox's high availability (HA).
  */
 import { z } from 'zod'
+import type { RunningBackup } from '../../core/evidence/guest-condition.ts'
 import type { HiddenList } from '../../core/evidence/hidden-lists.ts'
 import { GuestStatus } from './guest.ts'
 import { Flag, ListText, listsOf, Num, omitUndefined, rowsOf, Text } from './parse.ts'
@@ -30,6 +31,8 @@ export interface Guest {
   status: GuestStatus
   /** Set by `markOpenStarts` if its newest start task has not succeeded. */
   openStart?: 'running' | 'failed'
+  /** Set by `markBackups` if a running backup explains its lock. */
+  backup?: RunningBackup | undefined
   template: boolean
   /** Bytes. */
   maxMemory: number

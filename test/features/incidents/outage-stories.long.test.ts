@@ -213,7 +213,7 @@ describe('no incident is opened', () => {
 
   test.each([
     ['a rollback', '/nodes/pve1/qemu/100/snapshot/before/rollback', { start: 1 }, true],
-    ['a backup in stop mode', '/nodes/pve1/vzdump', { vmid: 100, mode: 'stop', storage: 'local' }, false],
+    ['a backup in suspend mode', '/nodes/pve1/vzdump', { vmid: 100, mode: 'suspend', storage: 'local' }, false],
     ['a reboot', '/nodes/pve1/qemu/100/status/reboot', {}, false],
   ])('by %s of a VM under HA, at any moment of HA’s round', async (_, path, params, collidesWithHa) => {
     const lab = await startLab()

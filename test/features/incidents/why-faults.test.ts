@@ -93,7 +93,7 @@ test('the lock of a backup that is running is no fault', async () => {
 
   const card = await askWhy('sound')
   expect(card).toMatchObject({ state: 'info', action: 'Nothing to do.' })
-  expect(JSON.stringify(card.fields)).toContain('It is locked (backup): a task is working on it')
+  expect(JSON.stringify(card.fields)).toContain('It is being backed up, and stays locked')
 })
 
 test('why offers HA for a running VM without it, and calls that no fault', async () => {

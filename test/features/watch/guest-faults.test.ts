@@ -213,6 +213,13 @@ describe('a backup job', () => {
     expect([...cluster.pass(18), ...cluster.list(running).pass(60)]).toEqual([])
   })
 
+  test.each(['stopped', 'prelaunch'])('explains the state %s only while its task runs', (status) => {
+    const cluster = new Cluster().runningTask('vzdump', '')
+    cluster.pass(60)
+    expect(cluster.list({ status, lock: 'backup' }).pass(1200)).toEqual([])
+    expect(new Cluster().list({ status, lock: 'backup' }).pass(60)).toEqual(['guest.died'])
+  })
+
   test('may start and end a process for a VM that is off', () => {
     const cluster = new Cluster(stopped).runningTask('vzdump', '')
     cluster.list({ status: 'prelaunch', uptime: 1 }).pass(120)
@@ -301,7 +308,6 @@ describe('a VM with a process', () => {
     ['inmigrate', 'migrate'],
     ['postmigrate', 'migrate'],
     ['save-vm', 'snapshot'],
-    ['prelaunch', 'backup'],
     ['paused', 'backup'],
   ])('is not reported in the state %s under the lock %s', (status, lock) => {
     expect(new Cluster().list({ status, lock }).pass(1200)).toEqual([])

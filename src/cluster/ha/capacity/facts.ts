@@ -2,6 +2,8 @@
  * Reads the figures with which the command `capacity` says how full a cluster is and whether more VMs fit. It reads no
  * guest's configuration, so the number of requests does not grow with the number of guests.
  */
+
+import { isSwitchedOff } from '../../../core/evidence/guest-condition.ts'
 import { hasLeftCluster, hasStatistics } from '../../../core/evidence/node-liveness.ts'
 import { markOfflineStorages } from '../../../core/guests/find.ts'
 import type { Guest, Node, Proxmox, StorageConfig, StorageOnNode } from '../../../proxmox/port.ts'
@@ -30,7 +32,7 @@ export const hasKnownSize = ({ status, used, total }: StorageOnNode): boolean =>
   status === 'available' && used !== undefined && total !== undefined
 
 /** A paused or frozen guest keeps its memory. */
-export const holdsMemory = ({ status }: Guest): boolean => status !== 'stopped'
+export const holdsMemory = (guest: Guest): boolean => !isSwitchedOff(guest)
 
 export async function readCapacityFacts(
   proxmox: Proxmox,

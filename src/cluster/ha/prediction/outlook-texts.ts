@@ -20,6 +20,8 @@ export const outlookEn = {
   powerOnByHand: 'Use the power button or the BMC of {node}: it has no known Wake-on-LAN address or power device.',
   checkNode: 'Check {node}: if it is off, power it on; if it is on, check its network cable and switch.',
   startFailed: 'start failed',
+  inBackup: '{state}, being backed up',
+  waitForLock: 'It cannot be started or stopped while a task locks it. Ask again when that has ended: `task list`',
   storageUnavailable: 'storage unavailable',
   reason: 'Reason: {reason}',
   reasons: reasonTexts.en,
@@ -127,6 +129,9 @@ export const outlookEs = defineTranslation(outlookEn, {
     'Usa el botón de encendido o el BMC de {node}: no tiene dirección de Wake-on-LAN conocida ni dispositivo de encendido.',
   checkNode: 'Revisa {node}: si está apagado, enciéndelo; si está encendido, revisa su cable de red y el switch.',
   startFailed: 'inicio fallido',
+  inBackup: '{state}, respaldo en curso',
+  waitForLock:
+    'No se puede iniciar ni detener mientras una tarea tenga su bloqueo. Pregunta otra vez cuando termine: `task list`',
   storageUnavailable: 'almacenamiento no disponible',
   reason: 'Motivo: {reason}',
   reasons: reasonTexts.es,

@@ -81,6 +81,13 @@ export const reasonsEn = {
   'bridge-lacking': '{key} uses the bridge {storage}, which is missing on {nodes}: it cannot start there.',
   'mapping-lacking': '{key} uses the mapping {storage}, which has no entry for {nodes}: it cannot run there.',
   'start-unknown': 'Whether it can run on {nodes} is unknown: the details of {key} cannot be read.',
+  'backup-runs': 'It is being backed up, and stays locked until that ends.',
+  'backup-stopped': 'The backup stopped it, and will start it again.',
+  'backup-paused': 'The backup paused it, and will resume it.',
+  'backup-while-off': 'It was off before its backup began, and stays off afterwards.',
+  'backup-not-cause': 'Its backup did not stop or pause it, and will not make it run again.',
+  'backup-unclear':
+    "A backup starts a guest again only if it ran before. That could not be read from the backup's log.",
   locked: 'It is locked ({lock}): a task is working on it, or was interrupted.',
   'stale-lock': 'It is locked ({lock}), but no task is running for it. Backups and changes fail until it is unlocked.',
   'stale-container-lock':
@@ -173,6 +180,13 @@ export const reasonsEs = defineTranslation(reasonsEn, {
   'bridge-lacking': '{key} usa el bridge {storage}, que falta en {nodes}: ahí no se puede iniciar.',
   'mapping-lacking': '{key} usa el mapeo {storage}, que no incluye a {nodes}: ahí no se puede iniciar.',
   'start-unknown': 'No se sabe si se puede iniciar en {nodes}: no se pueden leer los detalles de {key}.',
+  'backup-runs': 'Se está respaldando, y el bloqueo sigue hasta que el respaldo termine.',
+  'backup-stopped': 'El respaldo detuvo el guest, y lo iniciará otra vez.',
+  'backup-paused': 'El respaldo pausó la VM, y la reanudará.',
+  'backup-while-off': 'El guest estaba apagado antes de su respaldo, y seguirá apagado después.',
+  'backup-not-cause': 'El respaldo no detuvo ni pausó el guest, y no lo pondrá otra vez en ejecución.',
+  'backup-unclear':
+    'Un respaldo solo inicia otra vez un guest que estaba en ejecución. Eso no se pudo leer en su registro.',
   locked: 'Está bloqueada ({lock}): una tarea trabaja en ella, o se interrumpió.',
   'stale-lock':
     'Está bloqueada ({lock}), pero ninguna tarea trabaja en ella. Los respaldos y los cambios fallan hasta que se desbloquee.',

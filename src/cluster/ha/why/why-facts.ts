@@ -6,6 +6,8 @@
  * `unread` keeps the reason. Which reads fail is itself a fact: a node that returns the configuration but not the
  * status has a hanging guest, and one that returns neither is not answering.
  */
+
+import { isPauseTask, markBackups } from '../../../core/evidence/guest-condition.ts'
 import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
 import { hasSucceeded, withoutQemuArguments } from '../../../core/evidence/task-exit.ts'
 import { observe, type Reason } from '../../../core/observed.ts'
@@ -17,7 +19,7 @@ import { type CephReading, isCephType, isOnOwnCeph, readCeph } from '../../ceph/
 import { parseNics } from '../../guests/config/nics.ts'
 import { parseConfig } from '../../guests/config/parse.ts'
 import type { HaSnapshot } from '../../guests/ha-state.ts'
-import { findLockTask } from '../../guests/lock-task.ts'
+import { type BackupProgress, findLockTask, readBackupProgress } from '../../guests/lock-task.ts'
 import { readNicsWithoutBridge } from '../../guests/missing-bridges.ts'
 import { findStartBlockers, type StartBlocker } from '../../guests/start-blockers.ts'
 import { readStartFacts } from '../../guests/start-facts.ts'
@@ -68,7 +70,9 @@ export interface GuestState {
   /** Its node answers, but not about its status: Proxmox waits 3 s for a QEMU that hangs. */
   isSilent?: boolean
   template: boolean
-  lock?: string
+  lock?: string | undefined
+  backup?: Guest['backup']
+  backupProgress?: BackupProgress
   /** No running task explains the lock. */
   isLockStale?: boolean
 }
@@ -157,21 +161,21 @@ async function readFromGuestNode(
   const options = { signal, wait: 'urgent' } as const
   const stateReading = observe(proxmox.guestState(guest, options))
   const configReading = observe(proxmox.guestConfig(guest, options))
-  const [state, config, facts, staleLock] = await Promise.all([
+  const [state, config, facts, lockFacts] = await Promise.all([
     stateReading,
     configReading,
     configReading.then((reading): Promise<Partial<WhyFacts>> | Partial<WhyFacts> =>
       reading.isKnown ? readDependencies(proxmox, snapshot, guest, reading.value, signal) : { unread: reading.reason },
     ),
     configReading.then((reading) =>
-      reading.isKnown ? observe(hasStaleLock(proxmox, guest, reading.value, options)) : reading,
+      reading.isKnown ? observe(readLock(proxmox, guest, reading.value, options)) : reading,
     ),
   ])
 
   facts.guest = { ...guest }
   if (config.isKnown && config.value.lock) facts.guest.lock = config.value.lock
-  if (staleLock.isKnown) facts.guest.isLockStale = staleLock.value
-  else facts.unread ??= staleLock.reason
+  if (lockFacts.isKnown) Object.assign(facts.guest, lockFacts.value)
+  else facts.unread ??= lockFacts.reason
 
   const nics = config.isKnown ? parseNics(config.value) : []
   if (nics.length > 0 && !nics.some(({ isConnected }) => isConnected)) facts.unpluggedNics = nics.map(({ key }) => key)
@@ -187,23 +191,36 @@ async function readFromGuestNode(
   return facts
 }
 
-async function hasStaleLock(
+type LockFacts = Pick<GuestState, 'lock' | 'isLockStale' | 'backup' | 'backupProgress'>
+
+/** The configuration is newer than the cluster's list, so the result replaces what that says of a lock. */
+async function readLock(
   proxmox: ProxmoxPort,
   guest: Guest,
   { lock }: GuestConfig,
   options: CallOptions,
-): Promise<boolean> {
+): Promise<LockFacts> {
   // A hibernated VM has the lock `suspended` until it starts.
-  if (!lock || lock === 'suspended') return false
+  if (!lock || lock === 'suspended') return { lock, backup: undefined }
 
-  const taskLists = await Promise.all([
-    proxmox.tasks(guest.node, { source: 'active', limit: maxActiveTasks }, options),
-    proxmox.clusterTasks(options),
-  ])
-  if (findLockTask(guest, lock, taskLists.flat())) return false
+  let backup = lock === 'backup' ? guest.backup : undefined
+  if (!backup) {
+    const taskLists = await Promise.all([
+      proxmox.tasks(guest.node, { source: 'active', limit: maxActiveTasks }, options),
+      proxmox.clusterTasks(options),
+    ])
+    backup = markBackups([{ ...guest, lock, backup }], taskLists.flat())[0]!.backup
+    if (!backup && findLockTask(guest, lock, taskLists.flat())) return { lock, backup }
+  }
+
+  if (backup) {
+    const backupProgress = await readBackupProgress(proxmox, guest, backup, options)
+    if (backupProgress !== 'elsewhere') return { lock, backup, backupProgress }
+  }
 
   // The task may have ended, and removed its lock, since the configuration was read.
-  return (await proxmox.guestConfig(guest, options)).lock === lock
+  const isLockStale = (await proxmox.guestConfig(guest, options)).lock === lock
+  return { lock, backup: undefined, isLockStale }
 }
 
 /** Reads the state of the storages and devices that the configuration names. */
@@ -257,8 +274,6 @@ async function readLostDisks(
   }
   return facts
 }
-
-export const isPauseTask = ({ type }: Pick<Task, 'type'>): boolean => type === 'qmpause' || type === 'qmsuspend'
 
 /** Only the newest finished task counts, because a failure before it no longer explains anything. */
 function findLastTask(tasks: readonly Task[], vmid: number, status: string | undefined): Task | undefined {

@@ -9,7 +9,7 @@
  *
  * An `explain…` function that returns undefined has nothing to say, and the next one is asked.
  */
-import { judgeGuest } from '../../../core/evidence/guest-condition.ts'
+import { isPauseTask, isSwitchedOff, judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import {
   type HaVerdict,
   hasGap,
@@ -23,7 +23,7 @@ import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import { findBlocker, type StartBlocker } from '../../guests/start-blockers.ts'
 import { allowedNodes, findNodeAffinity } from '../affinity.ts'
 import { type Reason, reason } from './reason.ts'
-import { findHaEntry, type GuestState, type HaStatusEntry, isPauseTask, type WhyFacts } from './why-facts.ts'
+import { findHaEntry, type GuestState, type HaStatusEntry, type WhyFacts } from './why-facts.ts'
 import { explainLeavingMaintenance, explainNode, explainNoTarget } from './why-node.ts'
 
 /**
@@ -35,8 +35,35 @@ export function findReasons(facts: WhyFacts): Reason[] {
   const conditionReasons = explainCondition(facts)
   const haReasons =
     explainCluster(facts) ?? explainHaState(facts) ?? (conditionReasons.length > 0 ? [] : explainNode(facts))
-  const mainReasons = [...conditionReasons, ...haReasons]
+  const mainReasons = withBackup(facts, [...conditionReasons, ...haReasons])
   return [...explainLostDisks(facts), ...mainReasons, ...listAdditionalReasons(facts, mainReasons)]
+}
+
+/** What the tasks and HA seem to say of a guest that its backup keeps from running. */
+const reasonsReplacedByBackup: readonly Reason['code'][] = [
+  'off-unmanaged',
+  'stopped-by',
+  'stopped-without-task',
+  'never-started',
+  'off-as-wanted',
+  'runs-unmanaged',
+  'runs-as-wanted',
+  'on-favourite',
+  'follows',
+  'starting',
+]
+
+/** The backup follows any reason that remains, such as HA's state `error`, because that outlasts it. */
+function withBackup({ guest }: WhyFacts, reasons: Reason[]): Reason[] {
+  if (!guest?.backup) return reasons
+  if (judgeGuest(guest) !== 'in-backup') return [...reasons, reason('backup-runs')]
+  return [...reasons.filter(({ code }) => !reasonsReplacedByBackup.includes(code)), explainBackup(guest)]
+}
+
+function explainBackup({ status, backupProgress }: GuestState): Reason {
+  if (backupProgress === 'interrupted') return reason(status === 'paused' ? 'backup-paused' : 'backup-stopped')
+  if (backupProgress === 'left-running') return reason('backup-not-cause')
+  return reason(backupProgress === 'was-off' ? 'backup-while-off' : 'backup-unclear')
 }
 
 /** Explains a guest that has a process and does not work. HA takes it for running. */
@@ -82,12 +109,11 @@ function explainProtection(protection: Protection, { node }: HaStatusEntry): Rea
   return hasGap(protection, 'dead-lrm') ? [reason('dead-lrm', { node })] : undefined
 }
 
-function explainUnmanaged(facts: WhyFacts, { template, status, node }: GuestState): Reason {
+function explainUnmanaged(facts: WhyFacts, { template, status, lock, node }: GuestState): Reason {
   if (template) return reason('is-template')
   if (isOffline(facts, node)) return reason('node-offline', { node })
-  if (status !== 'stopped' && facts.isOwn) return reason('runs-quorum', { node })
-  if (status !== 'stopped') return reason('runs-unmanaged', { node })
-  return explainStopped(facts, node)
+  if (isSwitchedOff({ status, lock })) return explainStopped(facts, node)
+  return reason(facts.isOwn ? 'runs-quorum' : 'runs-unmanaged', { node })
 }
 
 /** The last task tells who stopped a guest that HA does not manage. */
@@ -248,7 +274,7 @@ function commandFor({ sid }: WhyFacts, verb: string): string {
 }
 
 function explainLock(facts: WhyFacts): Reason[] {
-  if (facts.guest?.lock === undefined) return []
+  if (facts.guest?.lock === undefined || facts.guest.backup) return []
 
   const { lock, isLockStale, node } = facts.guest
   if (!isLockStale) return [reason('locked', { lock })]

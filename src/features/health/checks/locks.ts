@@ -6,7 +6,8 @@
  * it.
  */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
-import { findLockTask } from '../../../cluster/guests/lock-task.ts'
+import { findLockTask, readLockTask } from '../../../cluster/guests/lock-task.ts'
+import { requestEach } from '../../../core/parallel.ts'
 import { type Check, defineFindingKind, type Finding, finding } from '../check.ts'
 
 const maxConfirmedPerNode = 20
@@ -38,7 +39,11 @@ export const locks: Check = {
     const nodeTasks = await proxmox.tasks(node, { source: 'active', limit: 1000 })
     const clusterTasks = await proxmox.clusterTasks()
     const tasks = [...nodeTasks, ...clusterTasks]
-    const suspects = locked.filter((guest) => !findLockTask(guest, guest.lock!, tasks))
+    const holders = await requestEach(locked.slice(0, maxConfirmedPerNode), (guest) =>
+      readLockTask(proxmox, guest, guest.lock!, tasks),
+    )
+    holders.push(...locked.slice(maxConfirmedPerNode).map((guest) => findLockTask(guest, guest.lock!, tasks)))
+    const suspects = locked.filter((_, index) => holders[index] === undefined)
 
     const findings: Finding[] = []
     for (const [index, guest] of suspects.entries()) {

@@ -5,6 +5,7 @@
  * agent must be asked separately, so only some VMs are read in a round.
  */
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
+import { isSwitchedOff } from '../../../core/evidence/guest-condition.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import type { CheckContext } from '../check.ts'
 import { findFullFileSystems } from '../checks/file-systems.ts'
@@ -23,7 +24,7 @@ export async function checkFileSystems(
 ): Promise<FileSystemReadings> {
   const onlineNodes = new Set(context.onlineNodes)
   const guests = context.resources.guests.filter(
-    ({ template, status, node }) => !template && status !== 'stopped' && onlineNodes.has(node),
+    ({ template, status, lock, node }) => !template && !isSwitchedOff({ status, lock }) && onlineNodes.has(node),
   )
 
   const readings: FileSystemReadings = {}

@@ -31,6 +31,7 @@ interface GuestFacts {
   guest: Guest | undefined
   /** As its own node reports it. */
   status: string | undefined
+  isInBackup: boolean
   storages: readonly StorageOnNode[]
   /** Those that are not resolved. */
   incidents: readonly Incident[]
@@ -39,7 +40,7 @@ interface GuestFacts {
 /** Resolves to nothing if the guest is neither frozen nor stopped with an open incident about that. */
 export async function explainFault(
   proxmox: Pick<Proxmox, 'guestConfig'>,
-  { guest, status, storages, incidents }: GuestFacts,
+  { guest, status, isInBackup, storages, incidents }: GuestFacts,
   context: RenderContext,
   options: CallOptions,
 ): Promise<Answer | undefined> {
@@ -51,8 +52,10 @@ export async function explainFault(
   const isOfGuest = (problem: FaultProblem): boolean => problem.fault.guest === sid && isOfKind(problem)
   const incident = incidents.find((candidate) => activeFaultsOf(candidate).some(isOfGuest))
   const recorded = incident && activeFaultsOf(incident).find(isOfGuest)
-  if (!isFrozen)
-    return recorded && describeFault(recorded, describeFaults([recorded], incident, context), incident, context)
+  if (!isFrozen) {
+    const card = recorded && describeFault(recorded, describeFaults([recorded], incident, context), incident, context)
+    return card && isInBackup ? postponeStart(card, context) : card
+  }
 
   // Somebody may have made room since the incident began, so the storages count as they are now.
   const config = await observe(proxmox.guestConfig(guest, options))
@@ -63,6 +66,15 @@ export async function explainFault(
   const problem = { key: sid, kind: 'guest.io-error', at: recorded?.at ?? '', node: guest.node, fault }
   const text = `${faultTexts[context.language].frozenNow} ${describeCauses([problem], context)}`
   return describeFault(problem, text, incident, context)
+}
+
+/** A guest that has died is backed up like any other, and the lock refuses its start meanwhile. */
+function postponeStart(card: Answer, { strings: { ha } }: RenderContext): Answer {
+  const value = `${ha.reasons['backup-runs']} ${ha.outlook.waitForLock}`
+  const fields = (card.fields ?? []).map((field) =>
+    field.name === ha.outlook.labels.action ? { ...field, value } : field,
+  )
+  return { ...card, fields, actions: [] }
 }
 
 /** The answer for a running guest whose probe or agent is silent. It needs no incident, which somebody may have resolved. */

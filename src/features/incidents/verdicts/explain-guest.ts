@@ -35,7 +35,13 @@ import {
 } from '../../../cluster/nodes/booting-nodes.ts'
 import type { Who } from '../../../core/audit.ts'
 import type { Answer } from '../../../core/command.ts'
-import { type GuestCondition, isSilence, isWorking, judgeGuest } from '../../../core/evidence/guest-condition.ts'
+import {
+  type GuestCondition,
+  isSilence,
+  isSwitchedOff,
+  isWorking,
+  judgeGuest,
+} from '../../../core/evidence/guest-condition.ts'
 import { findGuest } from '../../../core/guests/find.ts'
 import { defineTexts, interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import { commandButton, type Field, type State } from '../../../core/message.ts'
@@ -51,7 +57,7 @@ import { explainFault, explainSilence } from '../faults/explain-fault.ts'
 import type { Incident } from '../incidents.ts'
 import { readMuteFields } from '../mutes.ts'
 import { findStartRestrictions, outlookCluster, outlookGuest, outlookNode } from '../outlook-facts.ts'
-import { leadWithFault, listAdviceFields, normalReasons } from './guest-advice.ts'
+import { leadWithFault, listAdviceFields, normalReasons, respectLock } from './guest-advice.ts'
 
 const maxIncidents = 50
 
@@ -150,10 +156,12 @@ async function explainSubject(context: Context, clusterFacts: ClusterFacts, subj
   const explainError = (error: string) => findErrorText(renderContext.strings.errors, services.explainLine(error)?.code)
   const facts = await readWhyFacts(proxmox, clusterFacts, subject, { signal, explainError })
 
-  const status = facts.guest?.status
+  const isInBackup = facts.guest !== undefined && judgeGuest(facts.guest) === 'in-backup'
+  const status = facts.guest && isSwitchedOff(facts.guest) ? 'stopped' : facts.guest?.status
   const guestFacts = {
     guest: subject.guest,
     status,
+    isInBackup,
     storages: clusterFacts.storages,
     incidents: clusterFacts.incidents,
   }
@@ -230,9 +238,10 @@ function describeGuest(
   const otherFields = otherReasons.map(toField)
   if (!listed || !facts.guest) return { title, state: 'failed', text, fields: otherFields }
 
-  const { status, isSilent } = facts.guest
+  const { status, isSilent, lock, backup } = facts.guest
   const isUnclear = status === 'no-answer' || (isSilent && isWorking(listed))
-  const guest: Guest = { ...listed, status: isUnclear ? 'unknown' : (status as Guest['status']) }
+  const guest: Guest = { ...listed, backup, status: isUnclear ? 'unknown' : (status as Guest['status']) }
+  if (lock !== undefined) guest.lock = lock
   const node = outlookNode(clusterFacts, guest.node)
   const values = { guest: title, node: node.name, state: describeCondition(guest, strings) }
   const unread = facts.unread ?? clusterFacts.unread
@@ -277,7 +286,7 @@ function describeGuest(
     }
   }
 
-  const outlook = predictOutlook(node)
+  const outlook = respectLock(predictOutlook(node), facts, context)
   const isDown = outlook.broken !== ''
   const titleKey = chooseTitle(guest, node, { isDown, hasLostDisk: mainReason?.code === 'disk-lost' })
 
@@ -341,6 +350,7 @@ const titleByCondition: Record<GuestCondition, TitleKey> = {
   'storage-unavailable': 'diskLost',
   starting: 'busy',
   busy: 'busy',
+  'in-backup': 'busy',
   unfamiliar: 'unclear',
   unknown: 'unclear',
 }

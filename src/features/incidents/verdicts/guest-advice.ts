@@ -24,6 +24,11 @@ export const normalReasons: readonly ReasonCode[] = [
   'stopped-by',
   'never-started',
   'is-template',
+  'backup-runs',
+  'backup-stopped',
+  'backup-paused',
+  'backup-while-off',
+  'backup-unclear',
 ]
 
 /** These are faults of a guest that runs, and Proxmox's state of the guest does not show them. */
@@ -49,24 +54,40 @@ const reasonsToAct: readonly ReasonCode[] = [
   'ignored',
   'start-unknown',
   'last-failure',
+  'backup-not-cause',
 ]
 
 const texts = defineTexts({
   en: {
+    unlockFirst: 'Unlock it first, and then ask again.',
     repair: 'To repair it:',
     unlessMeant: 'Correct what this card names, unless it is meant to be so.',
   },
   es: {
+    unlockFirst: 'Primero quita el bloqueo, y luego pregunta otra vez.',
     repair: 'Para repararlo:',
     unlessMeant: 'Corrige lo que señala esta tarjeta, salvo que sea intencional.',
   },
 })
 
-/** A fault of a running guest says more than the ordinary reason for its node. */
+/** A fault of a running guest, or a stale lock on any, says more than the ordinary reason for its state. */
 export function leadWithFault(reasons: readonly Reason[], { guest }: WhyFacts): readonly Reason[] {
   const fault = reasons.find(({ code }) => hiddenFaults.includes(code))
-  if (!fault || guest?.status !== 'running' || !normalReasons.includes(reasons[0]!.code)) return reasons
+  const mayLead = guest?.status === 'running' || guest?.isLockStale
+  if (!fault || !mayLead || !normalReasons.includes(reasons[0]!.code)) return reasons
   return [fault, ...reasons.filter((reason) => reason !== fault)]
+}
+
+const isRefusedByLock = (command: string): boolean => /^(vm|ct) (start|stop) /.test(command)
+
+/** Takes out the starts and stops that the guest's lock would refuse. */
+export function respectLock(outlook: Outlook, { sid, guest }: WhyFacts, { strings, language }: RenderContext): Outlook {
+  // A start removes the lock of a hibernated VM, and the card puts `vm unlock` before the start for a stale one.
+  const isLiftedFirst = guest?.lock === 'suspended' || (guest?.isLockStale && sid.startsWith('vm:'))
+  if (guest?.lock === undefined || isLiftedFirst || !outlook.commands.some(isRefusedByLock)) return outlook
+
+  const action = guest.isLockStale ? texts[language].unlockFirst : strings.ha.outlook.waitForLock
+  return { ...outlook, action, commands: outlook.commands.filter((command) => !isRefusedByLock(command)) }
 }
 
 /** The outlook knows only whether the guest runs, so the repairs of its other faults are added here. */

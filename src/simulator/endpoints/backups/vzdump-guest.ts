@@ -25,6 +25,7 @@ import { backUpInMode } from './vzdump-power.ts'
 export const backUpGuest = (ctx: Context, task: TaskHandle, { vmid, type }: GuestConfig, storage: string) =>
   withGuestLock(ctx, vmid, task, async () => {
     const guest = findGuest(ctx, vmid, type)
+    checkHaAllowsMode(ctx, guest)
     const isRunning = ctx.node.processes.has(vmid)
 
     task.log(`INFO: status = ${isRunning ? 'running' : 'stopped'}`)
@@ -38,6 +39,14 @@ export const backUpGuest = (ctx: Context, task: TaskHandle, { vmid, type }: Gues
   })
 
 const readMode = (ctx: Context): string => ctx.optStr('mode') ?? 'snapshot'
+
+function checkHaAllowsMode(ctx: Context, { type, vmid }: GuestConfig): void {
+  const resource = ctx.config.ha.resources.get(`${type === 'lxc' ? 'ct' : 'vm'}:${vmid}`)
+  if (readMode(ctx) !== 'stop' || !resource || (resource.state ?? 'started') !== 'started') return
+  throw fail(
+    'Cannot execute a backup with stop mode on a HA managed and enabled Service. Use snapshot mode or disable the Service.',
+  )
+}
 
 function selectDisks(ctx: Context, task: TaskHandle, guest: GuestConfig): Volume[] {
   const { keys } = guest

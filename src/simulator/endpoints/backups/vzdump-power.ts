@@ -59,7 +59,8 @@ async function backUpStoppedVm({ place, task, guest, write }: GuestBackup): Prom
   try {
     await write()
   } finally {
-    if (canCleanUp(task)) {
+    // A VM that somebody has started meanwhile keeps running.
+    if (canCleanUp(task) && place.node.processes.get(guest.vmid)?.qmpstatus === 'prelaunch') {
       task.log('INFO: stopping kvm after backup task')
       kill(place, guest.vmid)
     }

@@ -81,6 +81,7 @@ function start(ctx: Context): Json {
 
   const sid = haSid(ctx)
   if (sid !== undefined) return haStart(ctx, sid)
+  if (hasBackupProcess(ctx)) return ctx.task('qmstart', ctx.vmid, resumeWorker(ctx))
   return ctx.task('qmstart', ctx.vmid, startWorker(ctx, ctx.vmid, { skipLock: ctx.flag('skiplock') }))
 }
 
@@ -220,8 +221,17 @@ function resume(ctx: Context): Json {
   }
 
   requireRunning(ctx, ctx.vmid)
-  return withRunningVm(ctx, 'qmresume', async (task) => {
+  if (hasBackupProcess(ctx)) return ctx.task('qmresume', ctx.vmid, resumeWorker(ctx))
+  return withRunningVm(ctx, 'qmresume', resumeWorker(ctx))
+}
+
+/** The lock of a backup does not keep a VM's process from being resumed, and a start then does the same. */
+const hasBackupProcess = (ctx: Context): boolean =>
+  ctx.node.processes.has(ctx.vmid) && findGuestOnNode(ctx, ctx.vmid)?.lock === 'backup'
+
+const resumeWorker =
+  (ctx: Context) =>
+  async (task: TaskHandle): Promise<void> => {
     await task.sleep(0.1)
     resumeProcess(ctx, ctx.vmid)
-  })
-}
+  }
