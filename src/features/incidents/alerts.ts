@@ -8,11 +8,12 @@
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { bootLimitMs } from '../../core/evidence/node-boot.ts'
 import { clockSlackMs } from '../../core/time.ts'
+import { milderKinds } from '../watch/ceph/findings.ts'
 import { isWorse } from '../watch/severity.ts'
 import { isHarmless } from './effects.ts'
-import { beginsFault, isAmongFaults } from './faults/guest-fault.ts'
+import { activeFaultsOf, beginsFault, isAmongFaults, isDeath } from './faults/guest-fault.ts'
 import { dependsOnGuest } from './faults/urgency.ts'
-import type { Incident, Problem } from './incidents.ts'
+import { type Incident, isActive, type Problem } from './incidents.ts'
 import { isOutage } from './outage.ts'
 import { isPowerCut, isUrgentPowerEvent } from './power-cut.ts'
 import { appendToTimeline, msBetween } from './timeline.ts'
@@ -44,6 +45,13 @@ export function mustAlert(incident: Incident, event: ClusterEvent, problem: Prob
   const { state, problems, reopenedAt, node } = incident
   // A person who knows of a failed node expects that its copies of the data are missing.
   if (event.kind === 'ceph.degraded' && node !== undefined) return false
+
+  // What remains when Ceph serves data again, or has room again, is no news.
+  if (problems.some((known) => isActive(known) && milderKinds[known.kind] === event.kind)) return false
+
+  // The person who knows that a guest is silent or frozen does not know that it has stopped.
+  const hasDiedOfFault = isDeath(event) && activeFaultsOf(incident).some(({ fault }) => fault.guest === event.guest)
+  if (hasDiedOfFault && problem && !isAmongFaults(incident, event)) return true
 
   // Whether a guest that died or is silent is worth an alert is known only with its diagnosis.
   if (dependsOnGuest(event) && event.severity !== 'critical' && state !== 'resolved') return false

@@ -24,6 +24,7 @@ interface Effect {
   isHarmless?: true
 }
 
+// The keys of problems are stored, so each kind of fault keeps its own.
 const guestFaults = ['died {guest}', 'frozen {guest}', 'halted {guest}']
 const silences = ['silent {guest}', 'agent-silent {guest}']
 
@@ -54,22 +55,22 @@ const effects: Readonly<Record<EventKind, Effect>> = {
   'guest.restarted': { subject: 'guest {guest}' },
   'guest.unmanaged': { subject: 'guest {guest}', ends: ['guest {guest}'] },
   'guest.died': {
-    subject: 'died {guest}',
+    subject: 'fault {guest}',
     begins: 'died {guest}',
     ends: ['frozen {guest}', 'halted {guest}', ...silences],
   },
   'guest.io-error': {
-    subject: 'frozen {guest}',
+    subject: 'fault {guest}',
     begins: 'frozen {guest}',
     ends: ['died {guest}', 'halted {guest}', ...silences],
   },
   'guest.halted': {
-    subject: 'halted {guest}',
+    subject: 'fault {guest}',
     begins: 'halted {guest}',
     ends: ['died {guest}', 'frozen {guest}', ...silences],
   },
-  'guest.silent': { subject: 'silent {guest}', begins: 'silent {guest}', ends: ['agent-silent {guest}'] },
-  'guest.agent-silent': { subject: 'silent {guest}', begins: 'agent-silent {guest}' },
+  'guest.silent': { subject: 'fault {guest}', begins: 'silent {guest}', ends: ['agent-silent {guest}'] },
+  'guest.agent-silent': { subject: 'fault {guest}', begins: 'agent-silent {guest}' },
   'guest.answers': { subject: 'fault {guest}', ends: silences },
   'guest.back': { subject: 'fault {guest}', ends: guestFaults },
   'guest.off': { subject: 'fault {guest}', ends: [...guestFaults, ...silences] },

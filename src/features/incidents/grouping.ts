@@ -49,6 +49,18 @@ export interface GroupingRule {
  */
 export const groupingRules: readonly GroupingRule[] = [
   {
+    // It comes first, because the subject of an incident of several guests names only one of them.
+    name: 'the fault of a guest changes or ends',
+    example: [
+      { kind: 'guest.io-error', guest: 'vm:100', node: 'pve1' },
+      { kind: 'guest.io-error', guest: 'vm:101', node: 'pve1' },
+      { kind: 'guest.halted', guest: 'vm:101', node: 'pve1', after: 600 },
+    ],
+    among: 'open',
+    includesFaults: true,
+    matches: (incident, event) => isFaultEvent(event) && repeatsOrEndsProblem(incident, event),
+  },
+  {
     name: 'the same subject',
     example: [
       { kind: 'node.lost', node: 'pve1' },
@@ -67,16 +79,6 @@ export const groupingRules: readonly GroupingRule[] = [
     among: 'open',
     includesFaults: true,
     matches: (incident, event) => beginsFault(event) && isAmongFaults(incident, event),
-  },
-  {
-    name: 'a guest that died or froze, and runs again or is deleted',
-    example: [
-      { kind: 'guest.died', guest: 'vm:100', node: 'pve1' },
-      { kind: 'guest.back', guest: 'vm:100', node: 'pve1', after: 600 },
-    ],
-    among: 'open',
-    includesFaults: true,
-    matches: endsIncidentFault,
   },
   {
     name: 'the same problem, or its end',

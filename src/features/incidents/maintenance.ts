@@ -28,7 +28,7 @@ const expectedKinds = new Set([
 ])
 
 /** The keys of the problems that muting a guest silences. Its failed backups and replications still alert. */
-const guestProblemPattern = /^(?:died|frozen|halted|silent|agent-silent|guest|task) (\S+)/
+const guestProblemPattern = /^(?:fault|died|frozen|halted|silent|agent-silent|guest|task) (\S+)/
 
 export const listOpenWindows = (
   windows: readonly OncallMaintenanceWindow[],

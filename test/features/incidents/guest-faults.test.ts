@@ -272,3 +272,28 @@ describe('the cause of a freeze', () => {
     expect(findFreezeCause(config, 'pve1', storages).code).toBe(code)
   })
 })
+
+describe('a fault that changes', () => {
+  test.each([
+    ['guest.io-error', 'guest.halted', 'is not running normally'],
+    ['guest.halted', 'guest.died', 'stopped'],
+    ['guest.died', 'guest.io-error', 'is frozen'],
+    ['guest.silent', 'guest.died', 'stopped'],
+  ] as const)('from %s to %s keeps its incident, and alerts again', (first, second, title) => {
+    const cluster = new Cluster().report(first, 100).act('ack').wait(600).report(second, 100)
+    expect(cluster.all).toMatchObject([{ state: 'open', alerts: 2 }])
+    expect(CARD.title).toContain(title)
+
+    cluster.wait(600).report('guest.back', 100)
+    expect(cluster.all).toMatchObject([{ state: 'resolved' }])
+    expect(CARD.text).toContain('db100 20 min')
+  })
+
+  test('keeps an incident that an earlier release has stored', () => {
+    const cluster = new Cluster().report('guest.io-error', 100)
+    cluster.all = [{ ...cluster.all[0]!, subject: 'frozen vm:100' }]
+
+    expect(cluster.wait(600).report('guest.halted', 100).all).toMatchObject([{ state: 'open' }])
+    expect(cluster.report('guest.back', 100).all).toMatchObject([{ state: 'resolved' }])
+  })
+})

@@ -54,9 +54,8 @@ export function faultIncidentTitle(incident: Incident, context: RenderContext): 
 
   const { titles } = faultTexts[context.language]
   const faults = keepNewestPerGuest(faultsOf(incident))
-  let line = faultTitle(faults, context)
+  let line = faults.every(isDeath) ? faultTitle(faults, context) : formatFaultTitle(titles.wasHalted, faults)
   if (faults.every(isFreeze)) line = formatFaultTitle(titles.wasFrozen, faults)
-  if (faults.every(isHalt)) line = formatFaultTitle(titles.wasHalted, faults)
   if (faults.every(isSilent)) line = formatFaultTitle(titles.wasSilent, faults)
   if (faults.every(isAgentSilent)) line = formatFaultTitle(titles.agentWasSilent, faults)
   return interpolate(context.strings.incidents.resolvedTitle, { line })
@@ -75,8 +74,8 @@ export function faultTitle(faults: readonly FaultProblem[], { language }: Render
     return formatFaultTitle(faults.every(isAgentSilent) ? titles.agentSilent : titles.silent, faults)
   }
 
-  let title = formatFaultTitle(titles.died, faults)
-  if (faults.every(isHalt)) title = formatFaultTitle(titles.halted, faults)
+  let title = formatFaultTitle(titles.halted, faults)
+  if (faults.every(isDeath)) title = formatFaultTitle(titles.died, faults)
   if (faults.every(isFreeze)) title = formatFaultTitle(titles.frozen, faults)
 
   const causes = new Set(
@@ -292,6 +291,13 @@ export function listFaultEvidence(incident: Incident): string[] {
   return lines.slice(0, maxLogLines)
 }
 
+/** A fault that took the place of another continues its downtime. */
+function findDowntimeStart({ fault: { guest }, at }: FaultProblem, incident: Incident): string {
+  return faultsOf(incident)
+    .filter((problem) => problem.fault.guest === guest && !isAgentSilent(problem))
+    .reduceRight((start, earlier) => (earlier.over === start ? earlier.at : start), at)
+}
+
 /** For a resolved incident: which guests were left as they were, and how long the others were down. */
 export function describeFaultOutcome(incident: Incident, context: RenderContext): string {
   const { leftDown, moreGuests, outcome } = context.strings.incidents
@@ -306,6 +312,7 @@ export function describeFaultOutcome(incident: Incident, context: RenderContext)
   const wereDown = [...running, ...answering.filter((problem) => !isAgentSilent(problem))]
   const times = wereDown
     .slice(0, maxDowntimes)
+    .map((problem) => ({ ...problem, at: findDowntimeStart(problem, incident) }))
     .map(
       ({ fault, at, over }) =>
         `${getGuestName(fault)} ${formatSpan(msBetween(at, over!) / 1000, { at, over }, incident)}`,

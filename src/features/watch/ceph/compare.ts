@@ -8,7 +8,7 @@
 import { Draft } from '../copy-on-write.ts'
 import type { EventCollector } from '../event-collector.ts'
 import type { WatchState } from '../state.ts'
-import { endKinds, findProblems, type ProblemKind } from './findings.ts'
+import { endKinds, findProblems, milderKinds, type ProblemKind } from './findings.ts'
 import type { CephSnapshot } from './poller.ts'
 
 export interface CephProblemState {
@@ -28,6 +28,7 @@ export function compareCeph(
 ): Readonly<Record<string, CephProblemState>> {
   const problems = new Draft(ceph)
   const lastReturnAtMs = Math.max(0, ...Object.values(nodes).map(({ onlineAt = 0 }) => onlineAt))
+  const ended: CephProblemState[] = []
 
   for (const kind of Object.keys(endKinds) as ProblemKind[]) {
     const findings = findProblems(kind, snapshot, (node) => nodes[node]?.isOnline === false)
@@ -38,8 +39,7 @@ export function compareCeph(
       if (!hasEnded) continue
 
       problems.delete(key)
-      if (previous.isReported)
-        collector.report(endKinds[kind], previous.item, { node: previous.node, values: { item: previous.item } })
+      if (previous.isReported) ended.push(previous)
     }
 
     for (const { item, node, values, graceMs, isMinor } of findings) {
@@ -52,8 +52,11 @@ export function compareCeph(
       }
 
       const firstSeenAtMs = previous?.firstSeenAtMs ?? collector.now
+      // What remains of a reported problem gets no grace time of its own, in which its incident would be resolved.
+      const isRemainder = ended.some((worse) => milderKinds[worse.kind] === kind)
       // A node that has just returned heals most problems, so the grace time begins again.
-      const isDue = collector.now - Math.max(firstSeenAtMs, lastReturnAtMs) >= graceMs
+      const graceFromMs = isRemainder ? lastReturnAtMs : Math.max(firstSeenAtMs, lastReturnAtMs)
+      const isDue = collector.now - graceFromMs >= graceMs
       problems.set(key, { kind, item, node, firstSeenAtMs, isReported: isDue })
       if (isDue) {
         const since = new Date(firstSeenAtMs).toISOString()
@@ -61,6 +64,9 @@ export function compareCeph(
       }
     }
   }
+
+  // Ends come last, so that an incident whose problem has changed is never without one.
+  for (const { kind, item, node } of ended) collector.report(endKinds[kind], item, { node, values: { item } })
   return problems.value
 }
 

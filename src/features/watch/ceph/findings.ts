@@ -23,6 +23,12 @@ export const endKinds = {
 
 export type ProblemKind = keyof typeof endKinds
 
+/** What often remains of a problem when it ends. */
+export const milderKinds: Readonly<Record<string, ProblemKind>> = {
+  'ceph.unavailable': 'ceph.degraded',
+  'ceph.full': 'ceph.full-soon',
+}
+
 /** A problem that one snapshot shows. */
 export interface Finding {
   /** The OSD, monitor or health check; empty for Ceph as a whole. */
