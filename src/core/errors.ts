@@ -23,7 +23,7 @@ interface UserErrorOptions {
 }
 
 /** Whoever shows an error adds these values, so the code that throws it need not. */
-type AddedWhenShown = 'command' | 'line' | 'job' | 'identity'
+type AddedWhenShown = 'command' | 'line' | 'job' | 'identity' | 'shellLines'
 
 /** These placeholders may be made from another value: `{free}` is `freeBytes` written as a size. */
 interface MadeFrom {
@@ -79,7 +79,7 @@ export class UserError<Code extends SharedErrorCode = SharedErrorCode> extends E
 
   /** This error's text under another code, which programs already know for its situation. */
   withCode(code: string): UserError {
-    return UserError.unchecked(code, { ...this.values, textCode: this.code }, { raw: this.raw, cause: this.cause })
+    return UserError.unchecked(code, { textCode: this.code, ...this.values }, { raw: this.raw, cause: this.cause })
   }
 
   /** For a code that is only known at run time, such as that of a stored error or of another error. */

@@ -130,6 +130,8 @@ export interface OrderedJob extends Order, Approved {
   /** Title and fields of the card. */
   title: string
   shows: Field[]
+  /** For a job that logs in as root: what its plan does in a shell, in case that login is impossible. */
+  shellLines?: string[] | undefined
   /** The node that runs it, and that node's clock when it was ordered, in seconds. */
   node: string
   since: number

@@ -16,6 +16,7 @@ import { requireSameGuests } from '../core/guests/guest-identity.ts'
 import type { Locale } from '../core/language.ts'
 import type { Field, Message } from '../core/message.ts'
 import { jobIdOf, type Order, type OrderedJob, type PendingOrder } from '../core/order.ts'
+import { isForRoot } from '../core/permissions.ts'
 import { pinDay } from '../core/values/pin-day.ts'
 import { convertArguments, listMissingArguments } from '../syntax/parse.ts'
 import { hashEssentials, isAgreedPlan } from './agreed-plan.ts'
@@ -228,6 +229,7 @@ async function prepareJob(
     approvedBy: agreement?.approvedBy ?? [],
     title: plan.running ?? plan.title,
     shows: fields,
+    shellLines: listRootShellLines(plan),
     node: plan.node,
     since: nodeNowSeconds - waitedSeconds,
     seen: { ...guests, atSeconds: nodeNowSeconds },
@@ -239,4 +241,11 @@ async function prepareJob(
   // Nothing that happens before its time is the job's own work, and its title must not say that it runs.
   const since = nodeNowSeconds + (order.dueAtMs - services.now()) / 1000
   return { ...job, title: plan.title, askedAt: order.dueAtMs, since, essentials: hashEssentials(plan, services) }
+}
+
+/** Chats shorten the next step of an error, and a line that is cut off must not be pasted. */
+const maxShellCharacters = 400
+
+export function listRootShellLines({ job, explain: { shell } }: RunPlan): string[] | undefined {
+  return isForRoot(job) && shell.join('\n').length <= maxShellCharacters ? shell : undefined
 }

@@ -26,7 +26,7 @@ import {
   type RunHistory,
 } from './due.ts'
 import type { DispatchServices } from './events.ts'
-import { startJob } from './execute.ts'
+import { listRootShellLines, startJob } from './execute.ts'
 import { notifyOfChangedPlan } from './notify.ts'
 import { planFields } from './order-card.ts'
 import { guestsOfJob, pinGuest } from './order-guests.ts'
@@ -34,7 +34,8 @@ import { planOrder, readPlanClock } from './planning.ts'
 import { dueFields } from './schedule.ts'
 
 /** What a plan decides about a job. One with a time is also dated again. */
-export type PlannedJob = Pick<OrderedJob, 'payload' | 'title' | 'shows'> & Partial<Pick<OrderedJob, 'node' | 'since'>>
+export type PlannedJob = Pick<OrderedJob, 'payload' | 'title' | 'shows' | 'shellLines'> &
+  Partial<Pick<OrderedJob, 'node' | 'since'>>
 
 /**
  * `go`: the job may run, as it is planned now. `replaced`: another job runs instead, or people are asked again. `answered`: the
@@ -107,7 +108,12 @@ function applyPlan(job: OrderedJob, plan: RunPlan, services: DispatchServices): 
   const strings = services.strings[job.language]
   const decisions = job.shows.filter(({ name }) => name === strings.common.decision)
   const fields = [...dueFields(job), ...planFields(plan, strings), ...decisions]
-  return { payload: plan.job.payload, title: plan.running ?? plan.title, shows: fields }
+  return {
+    payload: plan.job.payload,
+    title: plan.running ?? plan.title,
+    shows: fields,
+    shellLines: listRootShellLines(plan),
+  }
 }
 
 /**
@@ -150,6 +156,7 @@ function toNextOrder({ id: _id, worker: _worker, payload: _payload, plan: _plan,
     role: _role,
     title: _title,
     shows: _shows,
+    shellLines: _shellLines,
     node: _node,
     since: _since,
     approvedBy: _by,

@@ -63,7 +63,7 @@ export function toMessageError(
   const textCode = error instanceof UserError ? error.values.textCode?.toString() : undefined
   const { says, hint, button } = findErrorText(strings, ownErrors, textCode ?? error.code)
   const errorValues = error instanceof UserError ? spellKeys(strings, error) : { service: error.service }
-  const values = addReadableValues(strings, { ...context, ...errorValues })
+  const values = addReadableValues(strings, { shellLines: strings.common.linesOfExplain, ...context, ...errorValues })
 
   const faults = error instanceof UserError ? [error, ...error.others] : []
   const describeFault = (fault: UserError) => {

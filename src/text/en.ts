@@ -185,6 +185,7 @@ export const en = {
     warning: 'Warning',
     wouldRun: 'Plan only: {title}',
     explainText: 'This is what the command would do. Nothing was done.',
+    linesOfExplain: 'the same command with `--explain` shows the lines.',
     byShell: 'By hand, in a shell',
     byClicks: 'By hand, in the web interface',
     asker: 'Requested by',

@@ -163,6 +163,10 @@ export const errorsEn = {
     says: '{service} sent an answer that is not from Proxmox; there may be a proxy in between.',
     hint: 'Check the address under `endpoints:` in quorum.yaml.',
   },
+  'no-websocket': {
+    says: 'The API of Proxmox answers, but the WebSocket to the console never opened.',
+    hint: 'A proxy in front of Proxmox must pass on the headers `Upgrade` and `Connection`, which nginx does not by default. Without a proxy, try again.',
+  },
   tfa: {
     says: '{user} needs a second factor, which Quorum cannot provide.',
     hint: 'Use an API token, or an account without a second factor.',

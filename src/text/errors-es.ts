@@ -132,6 +132,10 @@ export const errorsEs = translateErrors(errorsEn, {
     says: '{service} envió una respuesta que no es de Proxmox; quizás hay un proxy en el medio.',
     hint: 'Revisa la dirección en `endpoints:` de quorum.yaml.',
   },
+  'no-websocket': {
+    says: 'La API de Proxmox responde, pero el WebSocket hacia la consola nunca se abrió.',
+    hint: 'Un proxy delante de Proxmox debe reenviar los encabezados `Upgrade` y `Connection`, y nginx no lo hace por defecto. Si no hay proxy, intenta otra vez.',
+  },
   tfa: {
     says: '{user} necesita un segundo factor, que Quorum no puede dar.',
     hint: 'Usa un token de API o una cuenta sin segundo factor.',

@@ -182,6 +182,7 @@ export const es = defineTranslation(en, {
     warning: 'Advertencia',
     wouldRun: 'Solo el plan: {title}',
     explainText: 'Esto es lo que haría el comando. No se hizo nada.',
+    linesOfExplain: 'el mismo comando con `--explain` muestra las líneas.',
     byShell: 'A mano, en una consola',
     byClicks: 'A mano, en la interfaz web',
     asker: 'Solicitado por',

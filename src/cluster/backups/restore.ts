@@ -97,11 +97,12 @@ export async function withRestoreRights<Step extends string, Payload extends Res
   const loginTarget = { host: payload.node, cluster: job.cluster }
   const proxmox = await logInAsRoot(root, loginTarget, await readRootPassword(context, step, loginTarget)).catch(
     (error) => {
-      // The text of this error is about joining a cluster.
+      // Programs know this cause in a restore by a code and values of its own.
       const hasSecondFactor = error instanceof UserError && error.code === 'root-second-factor'
       // A renamed archive may not have its VMID in the usual place.
       const vmid = /(?:vzdump-\w+-|\/(?:vm|ct)\/)(\d+)/.exec(payload.volid)?.[1] ?? 'VMID'
-      throw hasSecondFactor ? new UserError('restore-second-factor', { vmid, id: backupId(payload) }) : error
+      const values = { place: payload.node, vmid, id: backupId(payload) }
+      throw hasSecondFactor ? new UserError('second-factor-in-job', values).withCode('restore-second-factor') : error
     },
   )
 

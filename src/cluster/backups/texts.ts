@@ -57,10 +57,6 @@ export const backupErrorsEn = {
     hint: 'backup run {vmid}',
     button: 'Back up instead',
   },
-  'restore-second-factor': {
-    says: 'root@pam has a second factor, so Quorum cannot log in. Nothing was changed.',
-    hint: 'backup restore {vmid} backup:{id} --explain   # shows the line to run as root',
-  },
 } as const
 
 export const backupErrorsEs = {
@@ -81,9 +77,5 @@ export const backupErrorsEs = {
     says: 'El disco {disk} en {storage} no admite snapshots, y ningún almacenamiento compartido los admite. En uno local, HA no podría recuperar el guest.',
     hint: 'backup run {vmid}',
     button: 'Respaldar en su lugar',
-  },
-  'restore-second-factor': {
-    says: 'root@pam tiene un segundo factor, así que Quorum no puede iniciar sesión. No se cambió nada.',
-    hint: 'backup restore {vmid} backup:{id} --explain   # muestra la línea para ejecutar como root',
   },
 } as const

@@ -34,7 +34,7 @@ export async function readRootPassword(
 
 /**
  * Logs in as root@pam, so that a wrong password or a wrong cluster is reported before anything is changed.
- * @param errorValues values for the texts of the errors: `host` is the host that joins or leaves, `member` a node of the cluster
+ * @param errorValues values for the texts of the errors: `host` is the host that joins or leaves, `member` the node that it joins
  * @throws UserError `root-password`, `root-second-factor`, `root-other-host`
  */
 export async function logInAsRoot(
@@ -49,7 +49,18 @@ export async function logInAsRoot(
     if (result === 'in') return client
 
     const values = { host: place.host, member: place.host, ...errorValues, place: place.host }
-    throw new UserError(result === 'wrong-password' ? 'root-password' : 'root-second-factor', values)
+    if (result === 'wrong-password') {
+      const wasEntered = root.password(place) === undefined
+      throw wasEntered
+        ? new UserError('entered-root-password', values).withCode('root-password')
+        : new UserError('root-password', values)
+    }
+
+    // The line of a join's plan would log in through the API too, so a join has advice of its own.
+    const isJoin = errorValues.member !== undefined
+    throw isJoin
+      ? new UserError('root-second-factor', values)
+      : new UserError('second-factor-in-job', values).withCode('root-second-factor')
   } catch (error) {
     await client.close()
     throw error

@@ -130,7 +130,9 @@ type ErrorContext = Pick<CardContext, 'record' | 'card' | 'catalogue' | 'strings
 
 export function explainError(error: UserError | Unavailable, context: ErrorContext): MessageError {
   const { record, catalogue, strings } = context
-  const origin = { job: record.id, command: record.path, line: record.path }
+  const origin: Record<string, string> = { job: record.id, command: record.path, line: record.path }
+  if (record.shellLines?.length)
+    origin.shellLines = record.shellLines.map((line) => `\`${line.replace(/ {2,}# /, ' # ')}\``).join('\n')
   return withCommands(toMessageError(strings, collectErrorTexts(context), error, origin), catalogue)
 }
 

@@ -6,7 +6,7 @@
  */
 import { consolePrivilege, describeConsoleGrant } from '../../cluster/access/console.ts'
 import { parseOptions } from '../../cluster/guests/config/grammar.ts'
-import type { UserError } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
 import { ScreenError } from '../../proxmox/errors/screen-error.ts'
 import type { GuestRef, Proxmox, ProxmoxWriter, Screen } from '../../proxmox/port.ts'
@@ -70,9 +70,10 @@ export function explainConsoleError(error: unknown, { identity }: Proxmox, { vmi
   return screenError('screen-privilege', { vmid, grant: `\`${lines.join(' && ')}\`` })
 }
 
-function explainScreenError({ reason, width = 0, height = 0 }: ScreenError, vmid: number): UserError {
+function explainScreenError({ reason, hasNoSocket, width = 0, height = 0 }: ScreenError, vmid: number): UserError {
   switch (reason) {
     case 'closed':
+      if (hasNoSocket) return new UserError('no-websocket', { vmid }).withCode('screen-closed')
       return screenError('screen-closed', { vmid })
     case 'timeout':
       return screenError('screen-stalled', { vmid })

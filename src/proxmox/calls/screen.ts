@@ -80,10 +80,15 @@ function receiveScreen(socket: WebSocket, password: string): Promise<Screen> {
       socket.close()
     }
 
+    let hasNoSocket = true
+    socket.addEventListener('open', () => {
+      hasNoSocket = false
+    })
+
     socket.binaryType = 'arraybuffer'
     socket.addEventListener('message', receive)
     // The events are not passed on, because they can contain the address with the ticket.
-    socket.addEventListener('close', () => reject(new ScreenError('closed')))
-    socket.addEventListener('error', () => reject(new ScreenError('closed')))
+    socket.addEventListener('close', () => reject(new ScreenError('closed', { hasNoSocket })))
+    socket.addEventListener('error', () => reject(new ScreenError('closed', { hasNoSocket })))
   })
 }

@@ -53,6 +53,7 @@ export class Terminal {
   readonly #connectTimer = setTimeout(() => this.close(), connectTimeoutMs)
   readonly #pingTimer = setInterval(() => this.#socket.send('2'), pingIntervalMs)
   #state: 'connecting' | 'open' | 'closed' = 'connecting'
+  #hasOpened = false
   #rawOutput = ''
   #hasUnreadOutput = false
   #wakeReader = (): void => {}
@@ -61,10 +62,18 @@ export class Terminal {
     this.#socket = socket
 
     socket.binaryType = 'arraybuffer'
-    socket.addEventListener('open', () => socket.send(loginLine))
+    socket.addEventListener('open', () => {
+      this.#hasOpened = true
+      socket.send(loginLine)
+    })
     socket.addEventListener('message', ({ data }) => this.#receive(Buffer.from(data)))
     socket.addEventListener('close', () => this.close())
     socket.addEventListener('error', () => this.close())
+  }
+
+  /** Its WebSocket never opened, so its program has not started. */
+  get hasNoSocket(): boolean {
+    return this.#state === 'closed' && !this.#hasOpened
   }
 
   /** The last 64 KiB as a screen shows them: without colours, and without progress text that was overwritten. */

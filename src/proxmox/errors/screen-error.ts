@@ -11,6 +11,7 @@ const descriptions: Record<ScreenFailure, string> = {
 interface ScreenErrorDetails {
   /** Our own words, never the server's, which could repeat the ticket. */
   problem?: string
+  hasNoSocket?: boolean
   width?: number
   height?: number
 }
@@ -23,13 +24,16 @@ interface ScreenErrorDetails {
 export class ScreenError extends Error {
   override readonly name = 'ScreenError'
   readonly reason: ScreenFailure
+  /** For `closed`: the WebSocket never opened, although the API answers. */
+  readonly hasNoSocket: boolean
   /** The announced size, for `too-large`. */
   readonly width: number | undefined
   readonly height: number | undefined
 
-  constructor(reason: ScreenFailure, { problem, width, height }: ScreenErrorDetails = {}) {
+  constructor(reason: ScreenFailure, { problem, hasNoSocket = false, width, height }: ScreenErrorDetails = {}) {
     super(problem === undefined ? descriptions[reason] : `${descriptions[reason]}: ${problem}`)
     this.reason = reason
+    this.hasNoSocket = hasNoSocket
     this.width = width
     this.height = height
   }

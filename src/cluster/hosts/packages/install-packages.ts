@@ -103,9 +103,11 @@ export async function installAsRoot(context: InstallContext, installation: Insta
 /** Once apt is confirmed, a cancelled job waits for its end too, because closing the terminal would interrupt dpkg. */
 async function runProgram(context: InstallContext, { node, program, retryLine }: Installation): Promise<void> {
   await withRootClient(context, node, async (root) => {
-    const { end, lastLines } = await withTerminal(root, node, program, (terminal) =>
-      followApt(terminal, context.signal),
-    )
+    const { end, lastLines } = await withTerminal(root, node, program, async (terminal) => {
+      const result = await followApt(terminal, context.signal)
+      requireSocket(terminal, { node, retryLine })
+      return result
+    })
     if (end === 'finished') return
 
     if (end === 'locked') await showRunningApt(context, node, lastLines)
@@ -152,6 +154,7 @@ export async function requireAptFinished(
 
   async function checkUnlocked(terminal: Terminal): Promise<true | undefined> {
     const lines = await auditPackages(terminal)
+    requireSocket(terminal, { node, retryLine })
     if (!lines) throw installError('apt-disconnected', { node, retryLine })
     report = lines
 
@@ -170,6 +173,10 @@ export async function requireAptFinished(
   const raw = report.join('\n')
   if (!isUnlocked) throw installError('apt-locked', { node, retryLine }, { raw })
   if (report.length > 0) throw installError('apt-unfinished', { node, retryLine }, { raw })
+}
+
+function requireSocket({ hasNoSocket }: Terminal, values: Pick<Installation, 'node' | 'retryLine'>): void {
+  if (hasNoSocket) throw new UserError('no-websocket', { ...values }).withCode('apt-disconnected')
 }
 
 async function withRootClient<T>(

@@ -50,7 +50,7 @@ export const installErrors = defineTexts({
       hint,
     },
     'apt-disconnected': {
-      says: 'The connection to the terminal of {node} failed, so the state of its packages is unknown. A proxy in front of Proxmox must allow WebSockets.',
+      says: 'The connection to the terminal of {node} failed, so the state of its packages is unknown.',
       hint,
     },
     'packages-not-installed': {
@@ -84,7 +84,7 @@ export const installErrors = defineTexts({
       hint,
     },
     'apt-disconnected': {
-      says: 'Falló la conexión con la terminal de {node}, así que se desconoce el estado de sus paquetes. Un proxy delante de Proxmox debe permitir WebSockets.',
+      says: 'Falló la conexión con la terminal de {node}, así que se desconoce el estado de sus paquetes.',
       hint,
     },
     'packages-not-installed': {

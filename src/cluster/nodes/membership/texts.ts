@@ -1,4 +1,5 @@
 import { translateErrors } from '../../../core/translate.ts'
+import { rootLoginErrorsEn, rootLoginErrorsEs } from '../../hosts/root-login-texts.ts'
 import { ownershipErrorsEn, ownershipErrorsEs } from '../ownership.ts'
 
 export const joinAddressErrorsEn = {
@@ -115,6 +116,7 @@ export const joinAddressErrorsEs = translateErrors(joinAddressErrorsEn, {
 export const clusterErrorsEn = {
   ...joinAddressErrorsEn,
   ...ownershipErrorsEn,
+  ...rootLoginErrorsEn,
   'unknown-host': {
     says: 'Unknown host: "{given}". Hosts in quorum.yaml: {hosts}. Any other host joins by its address, such as 10.0.0.4.',
     hint: 'cluster join ADDRESS',
@@ -123,17 +125,9 @@ export const clusterErrorsEn = {
     says: 'Wrong root password for {place}. Nothing was changed.',
     hint: 'Correct it under `hosts:` or `root:` in quorum.yaml, or remove it there: then you are asked for it.',
   },
-  'root-second-factor': {
-    says: 'root@pam of {place} has a second factor, which the Proxmox API does not support for a join. Nothing was changed.',
-    hint: 'pvecm add {member} --use_ssh   # on {host}, in a shell',
-  },
   'root-untrusted': {
     says: 'The root worker does not trust the certificate of {node}: neither quorum.yaml nor the cluster names it. Nothing was changed.',
     hint: 'pvenode cert info   # on {node}; compare it with `endpoint:` and `tls:` in quorum.yaml',
-  },
-  'root-login-second-factor': {
-    says: 'root@pam has a second factor, so the root worker cannot log in on {node}. Nothing was changed.',
-    hint: 'Remove `root:` of {cluster} from quorum.yaml and restart the worker: within 20 minutes, jobs give you lines to paste instead.',
   },
   'root-other-host': {
     says: 'The address of {node} under `hosts:` does not lead to node {node} of {cluster}. Nothing was changed.',
@@ -358,6 +352,7 @@ export const clusterErrorsEn = {
 export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
   ...joinAddressErrorsEs,
   ...ownershipErrorsEs,
+  ...rootLoginErrorsEs,
   'unknown-host': {
     says: 'Equipo desconocido: «{given}». Equipos en quorum.yaml: {hosts}. Cualquier otro se une por su dirección, como 10.0.0.4.',
     hint: 'cluster join DIRECCIÓN',
@@ -366,17 +361,9 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
     says: 'Contraseña de root incorrecta para {place}. No se cambió nada.',
     hint: 'Corrígela bajo `hosts:` o `root:` en quorum.yaml, o quítala de ahí: entonces se te pedirá.',
   },
-  'root-second-factor': {
-    says: 'root@pam de {place} tiene un segundo factor, que la API de Proxmox no admite al unir un equipo. No se cambió nada.',
-    hint: 'pvecm add {member} --use_ssh   # en {host}, en una consola',
-  },
   'root-untrusted': {
     says: 'El worker con root no confía en el certificado de {node}: no lo indica ni quorum.yaml ni el clúster. No se cambió nada.',
     hint: 'pvenode cert info   # en {node}; compáralo con `endpoint:` y `tls:` en quorum.yaml',
-  },
-  'root-login-second-factor': {
-    says: 'root@pam tiene un segundo factor, así que el worker con root no puede iniciar sesión en {node}. No se cambió nada.',
-    hint: 'Quita `root:` de {cluster} en quorum.yaml y reinicia el worker: en 20 minutos como máximo, los trabajos te darán líneas para pegar.',
   },
   'root-other-host': {
     says: 'La dirección de {node} bajo `hosts:` no lleva al nodo {node} de {cluster}. No se cambió nada.',
