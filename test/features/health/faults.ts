@@ -428,6 +428,13 @@ export const faults: Fault[] = [
     plant: (sim) => reportHa(sim, { service: { state: 'error' } }),
   },
   {
+    kind: 'ha-overfills',
+    says: /If pve1 fails, HA puts .* more on pve\d/,
+    plant(sim) {
+      addSoundVm(sim, 139, { state: 'ha' }).keys.memory = String(80 * 1024)
+    },
+  },
+  {
     kind: 'ha-pinned',
     says: /only on pve1/,
     plant(sim) {

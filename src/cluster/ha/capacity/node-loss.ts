@@ -8,7 +8,7 @@
  */
 import { hasStatistics } from '../../../core/evidence/node-liveness.ts'
 import { GiB } from '../../../core/values/args.ts'
-import type { Node } from '../../../proxmox/port.ts'
+import type { Node, Resources } from '../../../proxmox/port.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { sidOf } from '../../guests/ha-state.ts'
 import { type ClusterModel, openNodesOf, votersOf } from '../cluster-model.ts'
@@ -79,6 +79,36 @@ export function judgeNodeLoss(facts: CapacityFacts, additions?: Additions): Node
 
   const hasLocalDisk = lostPlaces.some(({ storage }) => !storage.shared)
   return hasLocalDisk && hasRoom(loss) ? { verdict: 'local-disk', node } : loss
+}
+
+/**
+ * The loss of a node after which HA overfills another the most, even with the cache of ZFS released. Every node is
+ * tried, because the largest may have no guest under HA.
+ */
+export function findWorstOverfill(facts: CapacityFacts): Extract<NodeLoss, { verdict: 'overfills' }> | undefined {
+  const nodes = releaseZfsCaches(facts).filter(hasStatistics)
+  const withoutCaches: CapacityFacts = { ...facts, nodes, zfsCaches: new Map() }
+
+  const losses = nodes
+    .filter(({ name }) => predictQuorum(name, votersOf(facts.model)) === 'kept')
+    .map(({ name }) => {
+      const recovered = listDisplaced(facts, name).filter(({ prediction }) => prediction?.outcome === 'moves')
+      return judgeRoom(withoutCaches, name, recovered)
+    })
+  return losses.filter((loss) => loss.verdict === 'overfills').sort((a, b) => b.missingBytes - a.missingBytes)[0]
+}
+
+/** False if the guests under HA of each node fit on every other one, so that nothing more has to be read. */
+export function mayOverfill({ nodes, guests }: Resources): boolean {
+  const managed = guests.filter(({ haState }) => haState !== undefined)
+  const measured = nodes.filter(hasStatistics)
+
+  return measured.some((lost) => {
+    const neededBytes = managed
+      .filter(({ node }) => node === lost.name)
+      .reduce((sum, { maxMemory }) => sum + maxMemory, 0)
+    return neededBytes > 0 && measured.some((other) => other !== lost && freeMemoryOf(other) < neededBytes)
+  })
 }
 
 const hasRoom = ({ verdict }: NodeLoss): boolean => verdict === 'fits' || verdict === 'needs-cache'

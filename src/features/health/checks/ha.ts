@@ -4,7 +4,7 @@
  * HA chooses the new node without asking whether the guest can start there. A VM with a disk on a local storage
  * therefore looks protected until its node fails. So each guest is checked against the nodes that its rules would
  * select. The check also reports what stops HA as a whole: no working manager, a dead agent (LRM) on a node, or HA
- * being disarmed.
+ * being disarmed. And it reports a failover that no longer fits in memory, which HA's default scheduler does not look at.
  */
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { diskContent, storagesFor } from '../../../cluster/guests/create/choose-storage.ts'
@@ -14,11 +14,23 @@ import { receivingNodes } from '../../../cluster/guests/receiving-nodes.ts'
 import { findStartBlockers, type StartBlocker } from '../../../cluster/guests/start-blockers.ts'
 import { readStartFacts } from '../../../cluster/guests/start-facts.ts'
 import { type Affinities, preferredNodes, toAffinities } from '../../../cluster/ha/affinity.ts'
+import { readCapacityFacts } from '../../../cluster/ha/capacity/facts.ts'
+import { findWorstOverfill, mayOverfill } from '../../../cluster/ha/capacity/node-loss.ts'
 import { findUnknownReason, listGuestsWithGap } from '../../../cluster/ha/describe-protection.ts'
 import { judgeHa } from '../../../core/evidence/ha-protection.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
+import { observe } from '../../../core/observed.ts'
+import { formatSize } from '../../../core/values/args.ts'
 import type { Proxmox, Resources, StorageOnNode } from '../../../proxmox/port.ts'
-import { type Check, defineFindingKind, finding, type InspectedGuest, type Result } from '../check.ts'
+import {
+  type Check,
+  type CheckContext,
+  defineFindingKind,
+  finding,
+  findingWithFix,
+  type InspectedGuest,
+  type Result,
+} from '../check.ts'
 import { unknown } from '../unknown.ts'
 
 const localDisk = defineFindingKind({
@@ -55,6 +67,19 @@ const pinned = defineFindingKind({
   en: { says: 'HA may run {guest} only on {node}.', advice: 'Add another node to its rule: `/pve ha rules`' },
   es: { says: 'HA solo puede ejecutar {guest} en {node}.', advice: 'Agrega otro nodo a su regla: `/pve ha rules`' },
 })
+const overfills = defineFindingKind({
+  id: 'ha-overfills',
+  severity: 'warning',
+  mayBeIntended: true,
+  en: {
+    says: 'If {node} fails, HA puts {missing} more on {target} than it has free in memory.',
+    button: 'If it fails',
+  },
+  es: {
+    says: 'Si falla {node}, HA pone en {target} {missing} más de lo que tiene libre en memoria.',
+    button: 'Si falla',
+  },
+})
 const noManager = defineFindingKind({
   id: 'ha-no-manager',
   severity: 'warning',
@@ -89,10 +114,11 @@ const maxNamedNodes = 4
 export const ha: Check = {
   id: 'ha',
   title: { en: 'HA', es: 'HA' },
-  kinds: [localDisk, blocked, pinned, noManager, deadLrm, disarmed, inError],
-  async checkCluster({ proxmox, cluster, resources, signal }) {
-    const verdict = judgeHa(await proxmox.haStatus({ signal }), listAbsentNodes(resources.nodes))
-    const results: Result[] = []
+  kinds: [localDisk, blocked, pinned, overfills, noManager, deadLrm, disarmed, inError],
+  async checkCluster(context) {
+    const { proxmox, cluster, resources, signal } = context
+    const [entries, results] = await Promise.all([proxmox.haStatus({ signal }), checkMemory(context)])
+    const verdict = judgeHa(entries, listAbsentNodes(resources.nodes))
 
     for (const [gap, kind] of [
       ['no-manager', noManager],
@@ -139,6 +165,23 @@ export const ha: Check = {
       )
     })
   },
+}
+
+async function checkMemory({ proxmox, cluster, resources, signal }: CheckContext): Promise<Result[]> {
+  if (!mayOverfill(resources)) return []
+
+  const facts = await observe(readCapacityFacts(proxmox, [], signal))
+  if (!facts.isKnown) return [unknown(facts.reason.kind, cluster, facts.reason.detail)]
+
+  const overfill = findWorstOverfill(facts.value)
+  if (!overfill) {
+    const { votesUnread } = facts.value.model
+    return votesUnread ? [unknown(votesUnread.kind, cluster, votesUnread.detail)] : []
+  }
+
+  // The subject is the cluster, so that the finding is not new, and stays hidden, when another node becomes the worst.
+  const { node, target, missingBytes } = overfill
+  return [findingWithFix(overfills, cluster, { node, target, missing: formatSize(missingBytes) }, `impact ${node}`)]
 }
 
 async function readAffinities(proxmox: Proxmox): Promise<Affinities> {
