@@ -7,6 +7,11 @@ const secondFactorEs =
 export const rootLoginErrorsEn = {
   'root-second-factor': { says: secondFactorEn, hint: 'pvecm add {member} --use_ssh   # on {host}, in a shell' },
   'second-factor-in-job': { says: secondFactorEn, hint: 'Do it by hand, as root on {place}: {shellLines}' },
+  // Only the stored errors of earlier releases show this, and they have no `place`.
+  'restore-second-factor': {
+    says: 'root@pam has a second factor.',
+    hint: 'backup restore {vmid} backup:{id} --explain',
+  },
   'root-login-second-factor': {
     says: secondFactorEn,
     hint: 'Remove `root:` of {cluster} from quorum.yaml and restart the worker: within 20 minutes, jobs give you lines to paste instead.',
@@ -20,6 +25,10 @@ export const rootLoginErrorsEn = {
 export const rootLoginErrorsEs = {
   'root-second-factor': { says: secondFactorEs, hint: 'pvecm add {member} --use_ssh   # en {host}, en una consola' },
   'second-factor-in-job': { says: secondFactorEs, hint: 'Hazlo a mano, como root en {place}: {shellLines}' },
+  'restore-second-factor': {
+    says: 'root@pam tiene un segundo factor.',
+    hint: 'backup restore {vmid} backup:{id} --explain',
+  },
   'root-login-second-factor': {
     says: secondFactorEs,
     hint: 'Quita `root:` de {cluster} en quorum.yaml y reinicia el worker: en 20 minutos como máximo, los trabajos te darán líneas para pegar.',

@@ -20,7 +20,7 @@ const ask = async (line: string): Promise<string> => JSON.stringify(await harnes
 async function begin(path: string, params: Record<string, string> = {}): Promise<void> {
   const sim = harness.sim.cluster
   const api = { sim, schema: loadSchema(sim.pve.version), routes: allRoutes() }
-  const call = { method: 'POST', path: `/nodes/pve1/${path}`, credentials: {} }
+  const call = { method: 'POST', path: `/nodes/pve1/${path}`, credentials: {} } as const
   await dispatch(api, host(), call, { userid: 'root@pam' }, { params, encoding: 'form' })
   await pass(16)
 }

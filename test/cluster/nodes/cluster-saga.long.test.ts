@@ -97,6 +97,16 @@ test('cluster create makes a cluster of the first host; before, no other host ca
   expect(other.message.error).toMatchObject({ code: 'other-first', hint: 'cluster create pvecluster first:pve1' })
   const foreign = await order('cluster create pvecluster link0:10.9.9.9', 'foreign')
   expect(foreign.message.error?.code).toBe('join-link')
+
+  const root = host('pve1').config.access.users.get('root@pam')!
+  root.tfa = true
+  const withFactor = await order('cluster create office first:pve1', 'factor')
+  expect((await endOf(withFactor.id, 'factor')).error).toMatchObject({
+    code: 'root-second-factor',
+    hint: 'Do it by hand, as root on pve1: `pvecm create office # pve1`',
+  })
+  delete root.tfa
+
   host('pve1').slowRestartSeconds = 600
   const { id } = await order('cluster create pvecluster first:pve1', 'story')
   expect(await endOf(id, 'story')).toMatchObject({
@@ -227,6 +237,7 @@ test('a password that is not in the configuration is asked for outside of the ch
   expect(error).toMatchObject({
     code: 'root-password',
     says: 'Wrong root password for pve3. Nothing was changed.',
+    hint: `\`job retry ${id}\` (asks for it again)`,
   })
   expect(joins('pve3')).toEqual([])
 })

@@ -430,6 +430,8 @@ export const faults: Fault[] = [
   {
     kind: 'ha-overfills',
     says: /If pve1 fails, HA puts .* more on pve\d/,
+    fix: 'impact pve1',
+    needsWorkInside: true,
     plant(sim) {
       addSoundVm(sim, 139, { state: 'ha' }).keys.memory = String(80 * 1024)
     },

@@ -105,9 +105,9 @@ describe('incidents of guests that die or freeze', () => {
     expect(listStates(cluster)).toEqual(['guest.died resolved', 'guest.died open'])
   })
 
-  test('the death of a frozen VM ends the incident of its freeze', () => {
+  test('the death of a frozen VM keeps the incident of its freeze open', () => {
     const cluster = new Cluster().report('guest.io-error', 100).wait(600).report('guest.died', 100)
-    expect(listStates(cluster)).toEqual(['guest.io-error resolved', 'guest.died open'])
+    expect(listStates(cluster)).toEqual(['guest.io-error open'])
   })
 
   test('the start of a guest whose incident is long gone posts nothing', () => {
@@ -282,11 +282,11 @@ describe('a fault that changes', () => {
   ] as const)('from %s to %s keeps its incident, and alerts again', (first, second, title) => {
     const cluster = new Cluster().report(first, 100).act('ack').wait(600).report(second, 100)
     expect(cluster.all).toMatchObject([{ state: 'open', alerts: 2 }])
-    expect(CARD.title).toContain(title)
+    expect(incidentCard(cluster.all[0]!, reader).title).toContain(title)
 
     cluster.wait(600).report('guest.back', 100)
     expect(cluster.all).toMatchObject([{ state: 'resolved' }])
-    expect(CARD.text).toContain('db100 20 min')
+    expect(incidentCard(cluster.all[0]!, reader).text).toContain('db100 20 min')
   })
 
   test('keeps an incident that an earlier release has stored', () => {

@@ -41,6 +41,14 @@ test.each([
   expect(await replay(frames)).toMatchObject({ end, sent: ['root@pam:PVEVNC:TICKET\n', '1:200:50:', '0:2:y\n'] })
 })
 
+test('a WebSocket that never opens is told from one that breaks', async () => {
+  const socket = Object.assign(new EventTarget(), { close() {} })
+  const terminal = new Terminal(socket as never, '')
+  socket.dispatchEvent(new Event('error'))
+  expect(terminal.hasNoSocket).toBe(true)
+  expect((await replay([])).terminal.hasNoSocket).toBe(false)
+})
+
 test('of endless output only the end is kept', async () => {
   const { terminal, lastLines } = await replay([
     ...Array(10).fill({ recv: 'line\r\n'.repeat(20_000) }),

@@ -104,3 +104,12 @@ test('a pool that fills up is announced with its day, and is critical when it is
   await lab.pass(30)
   expect(card()).toMatchObject({ state: 'failed', title: 'Ceph is full: guests that write to it hang' })
 })
+
+test('a full pool that stays nearly full keeps its incident', async () => {
+  fillPool(lab.sim, 'vms', 1)
+  await lab.pass(60)
+  fillPool(lab.sim, 'vms', 0.91)
+  await lab.pass(420)
+  expect(lab.incidents).toMatchObject([{ state: 'open', alerts: 1 }])
+  expect(card().title).toBe('Ceph is running out of space')
+})

@@ -2,7 +2,11 @@
 import { EventEmitter, once } from 'node:events'
 import { inspect } from 'node:util'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
+import { screenErrors } from '../../../src/features/screen/errors.ts'
+import { explainConsoleError } from '../../../src/features/screen/screenshot.ts'
 import { PveError } from '../../../src/proxmox/errors/errors.ts'
+import { toMessageError } from '../../../src/syntax/error-message.ts'
+import { en } from '../../../src/text/en.ts'
 import { failureOf, json } from '../server.ts'
 import { guest, password, startConsoleNode, ticket, ticketSignature, type Upgrade } from './console-node.ts'
 import * as rfb from './rfb-stream.ts'
@@ -138,4 +142,16 @@ test('a key whose answer is lost is not sent again', async () => {
   node.answer(({ socket }) => socket.destroy())
   await expect(pve.sendKey(guest, 'ret')).rejects.toMatchObject({ name: 'OutcomeUnknown' })
   expect(node.hits).toMatchObject([{ method: 'PUT', body: 'key=ret' }])
+})
+
+test.each([
+  ['a proxy drops the header Upgrade', answerWith('200 OK'), 'the WebSocket to the console never opened'],
+  ['the open console is closed', async ({ accept }: Upgrade) => (await accept()).close(), 'The VM may have stopped'],
+])('the advice fits when %s', async (_, serve, says) => {
+  const { pve } = await startConsole<unknown>(serve)
+  const error = explainConsoleError(await failureOf(pve.guestScreen(guest)), pve, guest)!
+  expect(toMessageError(en, screenErrors.en, error)).toMatchObject({
+    code: 'screen-closed',
+    says: expect.stringContaining(says),
+  })
 })

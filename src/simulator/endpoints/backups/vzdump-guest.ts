@@ -42,7 +42,7 @@ const readMode = (ctx: Context): string => ctx.optStr('mode') ?? 'snapshot'
 
 function checkHaAllowsMode(ctx: Context, { type, vmid }: GuestConfig): void {
   const resource = ctx.config.ha.resources.get(`${type === 'lxc' ? 'ct' : 'vm'}:${vmid}`)
-  if (readMode(ctx) !== 'stop' || !resource || (resource.state ?? 'started') !== 'started') return
+  if (readMode(ctx) !== 'stop' || !resource || (resource.keys.state ?? 'started') !== 'started') return
   throw fail(
     'Cannot execute a backup with stop mode on a HA managed and enabled Service. Use snapshot mode or disable the Service.',
   )

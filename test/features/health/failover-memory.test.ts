@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest'
+import { configOf } from './healthy-cluster.ts'
+import { open } from './open-health.ts'
+
+test('on a pair, a failover that does not fit is posted once, and can be hidden', async () => {
+  const { harness, sim, health, round } = await open({ scenario: 'pair' })
+  function resize(vmid: number, gibibytes: number): void {
+    configOf(sim).guests.get(vmid)!.keys.memory = String(gibibytes * 1024)
+  }
+  expect(JSON.stringify(await round())).not.toContain('HA puts')
+
+  // The guests of pve2 need more in all, but HA does not recover its container.
+  resize(100, 60)
+  resize(103, 61)
+  expect(JSON.stringify(await round())).toMatch(/If pve1 fails, HA puts .* more on pve2/)
+
+  resize(100, 2)
+  expect((await health('health ha')).state).toBe('ok')
+  resize(101, 63)
+  expect(await round()).toEqual([])
+
+  const card = await health('health ha')
+  expect(JSON.stringify(card)).toContain('If pve2 fails')
+  await harness.say(card.actions!.find(({ label }) => label === 'Hide for good')!.line!, 'admin')
+  expect(JSON.stringify(await health('health ha'))).not.toContain('HA puts')
+})
