@@ -62,7 +62,7 @@ export async function readBackupProgress(
   if (ownLines.includes('INFO: status = stopped')) return 'was-off'
   if (ownLines.some((line) => /^INFO: (stopping virtual guest|suspending guest|backup mode: stop)$/.test(line)))
     return 'interrupted'
-  return ownLines.includes('INFO: backup mode: snapshot') ? 'left-running' : 'unknown'
+  return ownLines.some((line) => /^INFO: backup mode: snapshot$/.test(line)) ? 'left-running' : 'unknown'
 }
 
 /** Like `findLockTask`, but tonight's job for many guests does not explain a lock that last night's has left behind. */
