@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest'
-import { configOf } from './healthy-cluster.ts'
 import { open } from './open-health.ts'
 
 test('on a pair, a failover that does not fit is posted once, and can be hidden', async () => {
   const { harness, sim, health, round } = await open({ scenario: 'pair' })
   function resize(vmid: number, gibibytes: number): void {
-    configOf(sim).guests.get(vmid)!.keys.memory = String(gibibytes * 1024)
+    const { processes } = sim.nodes.find((node) => node.processes.has(vmid))!
+    processes.get(vmid)!.keys.memory = String(gibibytes * 1024)
   }
+  await sim.clock.advance(60)
   expect(JSON.stringify(await round())).not.toContain('HA puts')
 
   // The guests of pve2 need more in all, but HA does not recover its container.

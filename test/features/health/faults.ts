@@ -433,7 +433,7 @@ export const faults: Fault[] = [
     fix: 'impact pve1',
     needsWorkInside: true,
     plant(sim) {
-      addSoundVm(sim, 139, { state: 'ha' }).keys.memory = String(80 * 1024)
+      addSoundVm(sim, 139, { state: 'ha', keys: { memory: String(80 * 1024) } })
     },
   },
   {
