@@ -7,7 +7,7 @@
  *     const tasks = await observe(proxmox.clusterTasks())
  *     if (!tasks.isKnown) return describeReason(tasks.reason, language) // 'the token lacks Sys.Audit (/). …'
  */
-import { Cancelled, LostJob, UserError } from './errors.ts'
+import { Cancelled, LostJob, Unavailable, UserError } from './errors.ts'
 import { defineTexts, interpolate, type Language } from './language.ts'
 import { redact } from './redact.ts'
 
@@ -15,6 +15,8 @@ export interface Reason {
   kind: 'privilege' | 'offline' | 'no-answer' | 'error' | 'unfamiliar'
   /** The missing privilege, Proxmox's error, or the unfamiliar word. */
   detail: string
+  /** With `no-answer`: the time ran out, which does not show that anything is down. */
+  isTimeout?: true
 }
 
 export interface Unobserved {
@@ -32,6 +34,11 @@ export const unobserved = (kind: Reason['kind'], detail = ''): Unobserved => ({
   reason: { kind, detail: quote(detail) },
 })
 
+export const lateAnswer: Unobserved = { isKnown: false, reason: { kind: 'no-answer', detail: '', isTimeout: true } }
+
+export const isTimeout = (error: unknown): boolean =>
+  error instanceof Unavailable ? error.code === 'proxmox-slow' : error instanceof Error && error.name === 'TimeoutError'
+
 /** These end a job or a plan, or are mistakes in the code. They say nothing about the cluster. */
 const rethrownErrors = [Cancelled, LostJob, UserError, TypeError, ReferenceError, RangeError]
 
@@ -47,6 +54,8 @@ export async function observe<T>(reading: Promise<T>): Promise<Observed<T>> {
 
 /** An error that is an answer of Proxmox explains itself. Any other means that no answer arrived. */
 export function unobservedAfter(error: unknown): Unobserved {
+  if (isTimeout(error)) return lateAnswer
+
   const explainsItself = error instanceof Error && 'reading' in error
   return explainsItself ? (error.reading as Unobserved) : unobserved('no-answer')
 }

@@ -33,6 +33,7 @@ import { Endpoints, endpointOrigin } from './http/endpoints.ts'
 import { Engine } from './http/engine.ts'
 import type { Sharing } from './http/heavy-reads.ts'
 import type { KnownNodes } from './http/known-nodes.ts'
+import { waitLimitsMs } from './http/time-limits.ts'
 import type { TlsTrust } from './http/tls.ts'
 import { MissingStatistics } from './missing-statistics.ts'
 import type { Proxmox, ProxmoxAccess, ProxmoxRoot, ProxmoxWriter } from './port.ts'
@@ -144,7 +145,7 @@ function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Clien
     auth: options.auth,
     tls: options.tls ?? {},
     now,
-    readTimeoutMs: options.readTimeoutMs ?? 10_000,
+    readTimeoutMs: options.readTimeoutMs ?? waitLimitsMs.usual,
     writeTimeoutMs: options.writeTimeoutMs ?? 30_000,
     connectTimeoutMs: options.connectTimeoutMs ?? 3_000,
   })

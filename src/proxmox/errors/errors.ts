@@ -8,7 +8,7 @@
  * connect to the second, whereas 596 can come after the request was passed on.
  */
 import { Unavailable } from '../../core/errors.ts'
-import { type Unobserved, unobserved } from '../../core/observed.ts'
+import { isTimeout, lateAnswer, type Unobserved, unobserved } from '../../core/observed.ts'
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE'
 
@@ -81,6 +81,7 @@ export class PveError extends CallFailed implements Refusal {
 
   /** What `observe` makes of this error. */
   get reading(): Unobserved {
+    if (this.hasProxyTimedOut) return lateAnswer
     if (this.nodeUnreachable) return unobserved('no-answer')
     if (this.status !== 403) return unobserved('error', this.text)
 
@@ -108,17 +109,20 @@ export interface Attempt {
   cause: unknown
   /** It received the request but did not answer in time. */
   timedOut?: boolean
+  /** The time ended on the way to it: in the TLS handshake, in the wait for a free connection, or at a gateway. */
+  isLate?: boolean
 }
 
 /**
  * No endpoint answered in time to a read, or none could be connected to for a write. So nothing was changed: safe to retry. The
- * code is `proxmox-slow` if all endpoints received the request, else `proxmox-unreachable`.
+ * code is `proxmox-slow` if the time ended at an endpoint that was reached, else `proxmox-unreachable`.
  */
 export class Unreachable extends Unavailable {
   readonly attempts: readonly Attempt[]
 
   constructor(call: Call, cluster: string, attempts: readonly Attempt[], cause: unknown = attempts.at(-1)?.cause) {
-    const isSlow = attempts.length > 0 && attempts.every(({ timedOut }) => timedOut)
+    const isSlow =
+      attempts.length === 0 ? isTimeout(cause) : attempts.some(({ timedOut, isLate }) => timedOut || isLate)
     super(isSlow ? 'proxmox-slow' : 'proxmox-unreachable', { service: `Proxmox ${cluster}`, cause })
 
     const tried = attempts.map((attempt) => `${attempt.endpoint} ${describeCause(attempt.cause)}`)

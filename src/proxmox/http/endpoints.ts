@@ -13,7 +13,7 @@ import type { Duplex } from 'node:stream'
 import type { CallOptions } from './call-options.ts'
 import type { HeavyReads } from './heavy-reads.ts'
 import { type KnownNode, KnownNodes } from './known-nodes.ts'
-import type { Pace } from './pace.ts'
+import { type Pace, wholeCluster } from './pace.ts'
 
 /** Which endpoint to ask first, and which last. */
 export interface Preference extends Pick<CallOptions, 'prefer' | 'avoid'> {
@@ -79,6 +79,13 @@ export class Endpoints {
 
   get pace(): Pace {
     return this.#nodes.pace
+  }
+
+  /** The node on which the time of a call depends, or `wholeCluster` if any node can answer it. */
+  subjectOf(path: string, { only, onlyNode, prefer }: Preference = {}): string {
+    const nodeInPath = /^\/nodes\/(?!localhost\/)([^/]+)\//.exec(path)?.[1]
+    const nodeAtOrigin = only && this.#nodes.nameAt(only)
+    return nodeInPath ?? onlyNode ?? nodeAtOrigin ?? prefer ?? wholeCluster
   }
 
   /** All origins, the configured ones first. */

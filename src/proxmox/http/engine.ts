@@ -79,9 +79,8 @@ export class Engine {
     method: string,
     { path, template }: { path: string; template: string },
     params: Readonly<Record<string, unknown>> | undefined,
-    given: RequestOptions,
+    options: RequestOptions,
   ): Promise<Reply> {
-    const options = given.wait ? { timeoutMs: waitLimitsMs[given.wait], ...given } : given
     const call = { method: method.toUpperCase() as Method, path: path.slice(apiPath.length) || '/' }
     const slowCall = findSlowCall(call.method, template.slice(apiPath.length))
     const defaultTimeoutMs = call.method === 'GET' ? this.#options.readTimeoutMs : this.#options.writeTimeoutMs
@@ -97,7 +96,8 @@ export class Engine {
     if (slowCall?.sharing) {
       return this.#queueHeavyRead(encodedCall, slowCall.limitMs, this.#options.sharing ?? slowCall.sharing, options)
     }
-    return this.#sendWithin(options.timeoutMs ?? slowCall?.limitMs ?? defaultTimeoutMs, encodedCall, options)
+    const limitMs = options.wait ? waitLimitsMs[options.wait] : (slowCall?.limitMs ?? defaultTimeoutMs)
+    return this.#sendWithin(limitMs, encodedCall, options)
   }
 
   /** The caller's signal and time limit end only its wait. `limitMs` counts from the moment at which the read is sent. */
@@ -105,7 +105,7 @@ export class Engine {
     encodedCall: EncodedCall,
     limitMs: number,
     sharing: Sharing,
-    { signal, timeoutMs, ...preference }: RequestOptions,
+    { signal, timeoutMs, wait: kind, ...preference }: RequestOptions,
   ): Promise<Reply> {
     const { cluster, endpoints } = this.#options
     const { heavyReads } = endpoints
@@ -113,9 +113,10 @@ export class Engine {
     const [, , node = ''] = call.path.split('/')
     const send = (): Promise<Reply> => this.#sendWithin(Math.max(limitMs, timeoutMs ?? 0), encodedCall, preference)
     const read = { client: this, url: `${url}?${form}`, send }
-    if (timeoutMs === undefined) return heavyReads.request(node, read, sharing, signal)
+    const wait =
+      timeoutMs === undefined ? kind && endpoints.pace.startSeries(kind, signal) : startDeadline(timeoutMs, signal)
+    if (!wait) return heavyReads.request(node, read, sharing, signal)
 
-    const wait = startDeadline(timeoutMs, signal)
     try {
       return await heavyReads.request(node, read, sharing, wait.signal)
     } catch (cause) {
@@ -127,14 +128,21 @@ export class Engine {
     }
   }
 
-  async #sendWithin(timeoutMs: number, encodedCall: EncodedCall, options: RequestOptions): Promise<Reply> {
-    const deadline = startDeadline(timeoutMs, options.signal)
+  async #sendWithin(limitMs: number, encodedCall: EncodedCall, options: RequestOptions): Promise<Reply> {
+    const deadline = this.#startDeadline(limitMs, encodedCall.call, options)
     try {
       const session = await this.#awaitSession(encodedCall.call, deadline)
       return await this.#send(session, encodedCall, deadline, options, 'first')
     } finally {
       deadline.end()
     }
+  }
+
+  #startDeadline(limitMs: number, { path }: Call, options: RequestOptions = {}): Deadline {
+    if (options.timeoutMs !== undefined) return startDeadline(options.timeoutMs, options.signal)
+
+    const { endpoints } = this.#options
+    return startDeadline(limitMs, options.signal, endpoints.pace.stretch('call', endpoints.subjectOf(path, options)))
   }
 
   async openSocket(endpoint: string, pathWithQuery: string, signal?: AbortSignal): Promise<WebSocket> {
@@ -205,7 +213,7 @@ export class Engine {
       repeatable: true,
     }
 
-    const deadline = startDeadline(this.#options.readTimeoutMs)
+    const deadline = this.#startDeadline(this.#options.readTimeoutMs, call)
     try {
       const answer = await this.#transport.send(buildRequest(encodedCall, {}), deadline)
       return readAnswer(call, answer, (text) => removeSecrets(text, [params.password]))

@@ -32,18 +32,24 @@ export class NotConnected extends Error {
   }
 }
 
+/** Gets each new socket, and destroys it if it takes too long to connect. */
+export type SocketWatcher = (socket: Socket, host: string) => void
+
+/** Milliseconds, or a function that keeps the time itself. */
+type ConnectLimit = number | SocketWatcher
+
 /**
  * A connector for undici that verifies the server before undici gets the socket. `onTrusted` is called with each certificate that
  * is trusted.
  */
 export function trustingConnector(
   trust: TlsTrust,
-  connectTimeoutMs: number,
+  limit: ConnectLimit,
   onTrusted?: (certificate: X509Certificate) => void,
 ): buildConnector.connector {
   const pins = (trust.fingerprints ?? []).map(normalizeFingerprint)
   const isPinned = pins.length > 0
-  const settings = { timeout: connectTimeoutMs, secureContext: loadSecureContext(trust) }
+  const settings = { timeout: typeof limit === 'number' ? limit : 0, secureContext: loadSecureContext(trust) }
   const connect = buildConnector(isPinned ? { ...settings, ...pinningSettings(trust) } : settings)
 
   return (options, callback) => {
@@ -64,15 +70,17 @@ export function trustingConnector(
       callback(null, socket)
     })
 
+    if (!(connecting instanceof Socket)) return
     // While a call waits, its deadline keeps the process alive. A connection alone must not.
-    if (connecting instanceof Socket) connecting.unref()
+    connecting.unref()
+    if (typeof limit === 'function') limit(connecting, options.host ?? options.hostname)
   }
 }
 
 /** Like `trustingConnector`, but after a refused certificate it connects again with `readMemberFingerprints`. */
-export function memberConnector(trust: TlsTrust, connectTimeoutMs: number): buildConnector.connector {
+export function memberConnector(trust: TlsTrust, limit: ConnectLimit): buildConnector.connector {
   const { readMemberFingerprints } = trust
-  let connector = trustingConnector(trust, connectTimeoutMs)
+  let connector = trustingConnector(trust, limit)
   if (!readMemberFingerprints) return connector
 
   return (options, callback) => {
@@ -83,7 +91,7 @@ export function memberConnector(trust: TlsTrust, connectTimeoutMs: number): buil
       const pins = (fingerprints ?? []).filter(isFingerprint)
       if (pins.length === 0) return callback(...firstResult)
 
-      const memberPinnedConnector = trustingConnector({ fingerprints: pins }, connectTimeoutMs)
+      const memberPinnedConnector = trustingConnector({ fingerprints: pins }, limit)
       memberPinnedConnector(options, (...secondResult) => {
         if (secondResult[0] === null) connector = memberPinnedConnector
         callback(...secondResult)

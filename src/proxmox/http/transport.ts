@@ -2,15 +2,16 @@
  * Sends a request to one of the nodes of a cluster, and fails over to the others.
  *
  * A read changes nothing, so it goes from endpoint to endpoint until one answers or its deadline ends. For example,
- * with 10 s and a first node that hangs, that node gets 5 s and the others get the rest. A read that is known to be
- * slow stays with the endpoint that has accepted it, because all others would pass it on to the same node.
+ * with 10 s and a first node that hangs, the next is asked after 5 s, and the first may still answer meanwhile. A read
+ * that is known to be slow stays with the endpoint that has accepted it, because all others would pass it on to the same node.
  *
  * A write goes to the next endpoint only if it was certainly not sent. Once it may have arrived, a failure is
  * `OutcomeUnknown`, and the caller must look for its effect instead of repeating it.
  */
-import type { Socket } from 'node:net'
 import { Agent, type buildConnector, WebSocket } from 'undici'
 import { LostJob } from '../../core/errors.ts'
+import { isTimeout } from '../../core/observed.ts'
+import { steadyNow } from '../../core/time.ts'
 import {
   type Attempt,
   type Call,
@@ -20,11 +21,14 @@ import {
   OutcomeUnknown,
   Unreachable,
 } from '../errors/errors.ts'
-import { type Deadline, startDeadline } from './deadline.ts'
-import type { Endpoints, Preference } from './endpoints.ts'
+import { type ConnectionOptions, createConnections } from './connections.ts'
+import { sendControl } from './control.ts'
+import { type Deadline, type Stretch, startDeadline } from './deadline.ts'
+import type { Preference } from './endpoints.ts'
 import { ExchangeFailed, exchange, type HttpResponse } from './exchange.ts'
+import { type OpenRequest, showsPace, wholeCluster } from './pace.ts'
 import { currentSendCheck } from './send-check.ts'
-import { memberConnector, NotConnected, type TlsTrust, trustingConnector } from './tls.ts'
+import { NotConnected } from './tls.ts'
 
 export interface OutgoingRequest extends Call {
   /** With its query. */
@@ -59,17 +63,28 @@ const gatewayTimeoutStatuses = [504, 524]
 /** pveproxy sends WebSocket messages of at most 128 KiB. A much larger one ends the connection before it is stored. */
 const webSocket = { maxPayloadSize: 1024 * 1024, maxFragments: 1024 }
 
-interface TransportOptions {
+interface TransportOptions extends ConnectionOptions {
   cluster: string
-  endpoints: Endpoints
-  tls: TlsTrust
-  connectTimeoutMs: number
+}
+
+interface OpenCall {
+  outgoing: OutgoingRequest
+  deadline: Deadline
+  /** Whose pace it follows. */
+  subject: string
+  /** The requests of a read that may still be answered. */
+  requests: Map<Promise<HttpResponse>, AbortController>
 }
 
 export function createTransport(settings: TransportOptions): Transport {
-  const { endpoints } = settings
+  const { endpoints, connectTimeoutMs } = settings
+  const { pace } = endpoints
+  const closing = new AbortController()
+  const connections = createConnections(settings, () =>
+    startDeadline(connectTimeoutMs, undefined, pace.stretch('attempt', wholeCluster)),
+  )
   const agentOptions = {
-    connect: createConnector(settings),
+    connect: connections.connect,
     connections: maxConnections,
     // `Deadline` limits the whole request instead.
     headersTimeout: 0,
@@ -83,7 +98,14 @@ export function createTransport(settings: TransportOptions): Transport {
   // Heavy reads are limited for each node, and take no connection from the quick ones.
   const heavyAgent = new Agent({ ...agentOptions, pipelining: 0, connections: null })
 
-  function attempt(outgoing: OutgoingRequest, endpoint: string, deadline: Deadline): Promise<HttpResponse> {
+  let openCalls = 0
+
+  function dispatch(
+    outgoing: OutgoingRequest,
+    endpoint: string,
+    signal: AbortSignal,
+    onSent: () => void,
+  ): Promise<HttpResponse> {
     const options = {
       origin: endpoint,
       path: outgoing.url,
@@ -91,36 +113,109 @@ export function createTransport(settings: TransportOptions): Transport {
       headers: outgoing.headers,
       body: outgoing.body ?? null,
     }
-    if (outgoing.isHeavy) return exchange(heavyAgent, options, deadline.signal)
-    if (outgoing.repeatable) return exchange(readAgent, options, deadline.signal)
-    return exchange(writeAgent, options, deadline.signal, currentSendCheck())
+    if (outgoing.repeatable) return exchange(outgoing.isHeavy ? heavyAgent : readAgent, options, signal, onSent)
+    return exchange(writeAgent, options, signal, currentSendCheck())
+  }
+
+  /** Tells the pace of the cluster how long the answer takes. Refusals say nothing, since Proxmox delays some of them. */
+  async function measure(
+    { outgoing, deadline, subject }: OpenCall,
+    endpoint: string,
+    response: Promise<HttpResponse>,
+  ): Promise<HttpResponse> {
+    const { 'content-type': _, ...headers } = outgoing.headers
+    const isAuthenticated = 'authorization' in headers || 'cookie' in headers
+    if (outgoing.isSlow || !deadline.isPaced || !isAuthenticated) return response
+
+    const earlierMs = deadline.waitedMs()
+    const request: OpenRequest = {
+      subject,
+      sentAtMs: steadyNow(),
+      waitedMs: () => deadline.waitedMs() - earlierMs,
+      sendControl: (about) => sendControl(settings, { subject: about, endpoint, headers, signal: closing.signal }),
+    }
+    const answer = await pace.follow(request, response)
+    if (outgoing.method === 'GET' && answer.status === 200 && showsPace(outgoing.path, request.waitedMs())) {
+      pace.recordAnswer(subject, request.sentAtMs, request.waitedMs())
+    }
+    return answer
+  }
+
+  /** Gives the answer of this endpoint, or that of an earlier one which has only been late. */
+  async function attempt(call: OpenCall, endpoint: string, share: Deadline): Promise<HttpResponse> {
+    const { outgoing, deadline, requests } = call
+    const controller = new AbortController()
+    let isSent = false
+    const signal = outgoing.repeatable ? controller.signal : deadline.signal
+    if (share.signal.aborted) throw new ExchangeFailed(isSent, share.signal.reason)
+
+    const response = measure(
+      call,
+      endpoint,
+      dispatch(outgoing, endpoint, signal, () => {
+        isSent = true
+      }),
+    )
+    if (!outgoing.repeatable) return response
+
+    const answer = new Promise<HttpResponse>((resolve, reject) => {
+      for (const earlier of requests.keys())
+        earlier.then(
+          (late) => isGatewayStatus(late.status) || resolve(late),
+          () => {},
+        )
+      response.finally(() => requests.delete(response)).then(resolve, reject)
+    })
+    requests.set(response, controller)
+    try {
+      return await share.race(answer)
+    } catch (error) {
+      if (!share.signal.aborted) throw error
+      // Reads for a node that hangs must not use up the connections to all endpoints.
+      if (!isSent || openCalls > maxConnections / 2) controller.abort(share.signal.reason)
+      throw new ExchangeFailed(isSent, share.signal.reason)
+    }
   }
 
   async function send(outgoing: OutgoingRequest, deadline: Deadline, preference?: Preference): Promise<HttpResponse> {
+    const subject = endpoints.subjectOf(outgoing.path, preference)
+    const call: OpenCall = { outgoing, deadline, subject, requests: new Map() }
+    openCalls += 1
+    try {
+      return await tryEndpoints(call, preference)
+    } finally {
+      openCalls -= 1
+      for (const controller of call.requests.values()) controller.abort()
+    }
+  }
+
+  async function tryEndpoints(call: OpenCall, preference?: Preference): Promise<HttpResponse> {
+    const { outgoing, deadline, subject } = call
     const attempts: Attempt[] = []
     const untried = endpoints.order(preference)
     let hasRetried = false
 
     for (let endpoint = untried.shift(); endpoint !== undefined; endpoint = untried.shift()) {
       const mayShorten = outgoing.repeatable && !outgoing.isSlow && untried.length > 0
-      const attemptDeadline = mayShorten ? shortenDeadline(deadline) : deadline
+      const attemptDeadline = mayShorten ? shortenDeadline(deadline, pace.stretch('attempt', subject)) : deadline
       try {
-        const answer = await attempt(outgoing, endpoint, attemptDeadline)
+        const answer = await attempt(call, endpoint, attemptDeadline)
         if (isGatewayStatus(answer.status)) {
           endpoints.recordFailure(endpoint)
           // The gateway may have passed a write on, so no other endpoint gets it.
           if (!outgoing.repeatable) return answer
 
-          const timedOut = outgoing.isHeavy && gatewayTimeoutStatuses.includes(answer.status)
-          attempts.push({ endpoint, cause: new Error(`HTTP ${answer.status} from a gateway`), timedOut })
+          const isLate = gatewayTimeoutStatuses.includes(answer.status)
+          const timedOut = outgoing.isHeavy && isLate
+          attempts.push({ endpoint, cause: new Error(`HTTP ${answer.status} from a gateway`), timedOut, isLate })
           if (timedOut) break
           continue
         }
 
         // An endpoint that the caller insisted on does not become the first choice for others.
         const isForcedEndpoint = preference?.only !== undefined || preference?.onlyNode !== undefined
-        if (isForcedEndpoint) endpoints.recordReachable(endpoint)
-        else endpoints.recordAnswer(endpoint)
+        if (isForcedEndpoint) endpoints.recordReachable(answer.endpoint)
+        else endpoints.recordAnswer(answer.endpoint)
         return answer
       } catch (error) {
         const { sent, cause } = unwrapFailure(error)
@@ -130,7 +225,12 @@ export function createTransport(settings: TransportOptions): Transport {
 
         const timedOut = sent && attemptDeadline.signal.aborted
         if (!timedOut || !outgoing.isSlow) endpoints.recordFailure(endpoint)
-        attempts.push({ endpoint, cause, timedOut })
+        attempts.push({
+          endpoint,
+          cause,
+          timedOut,
+          isLate: !sent && isTimeout(cause) && !connections.isIgnoredBy(endpoint),
+        })
         if (deadline.signal.aborted) break
 
         // A reused connection may have been dead already, so one endpoint gets a second attempt.
@@ -166,30 +266,9 @@ export function createTransport(settings: TransportOptions): Transport {
       return new WebSocket(url, { protocols: ['binary'], headers, dispatcher })
     },
     async close() {
+      closing.abort()
       await Promise.all([readAgent.destroy(), writeAgent.destroy(), heavyAgent.destroy()])
     },
-  }
-}
-
-/** Checks configured endpoints as the configuration says. For others, a trusted node has named the certificate. */
-function createConnector({ endpoints, tls, connectTimeoutMs }: TransportOptions): buildConnector.connector {
-  const configuredConnector = memberConnector(tls, connectTimeoutMs)
-  const connectorsByFingerprint = new Map<string, buildConnector.connector>()
-  return (options, callback) => {
-    const endpoint = `https://${options.host}`
-    const pipe = endpoints.connectInProcess(endpoint)
-    // undici needs only a stream, but expects it after this call has returned.
-    if (pipe) return queueMicrotask(() => callback(null, pipe as Socket))
-
-    if (endpoints.isConfigured(endpoint)) return configuredConnector(options, callback)
-
-    const fingerprint = endpoints.fingerprintAt(endpoint)
-    if (fingerprint === undefined) return callback(new NotConnected(new Error('not a member any more')), null)
-
-    const connector =
-      connectorsByFingerprint.get(fingerprint) ?? trustingConnector({ fingerprints: [fingerprint] }, connectTimeoutMs)
-    connectorsByFingerprint.set(fingerprint, connector)
-    connector(options, callback)
   }
 }
 
@@ -197,10 +276,10 @@ function createConnector({ endpoints, tls, connectTimeoutMs }: TransportOptions)
 const tokenRefusalMs = 4_000
 
 /** While there are other endpoints to try, one gets half of the remaining time, but if possible enough to refuse a token. */
-function shortenDeadline(deadline: Deadline): Deadline {
+function shortenDeadline(deadline: Deadline, stretch: Stretch): Deadline {
   const remainingMs = deadline.remainingMs()
   const shareMs = remainingMs > tokenRefusalMs ? Math.max(tokenRefusalMs, remainingMs / 2) : remainingMs / 2
-  return startDeadline(shareMs, deadline.signal)
+  return startDeadline(shareMs, deadline.signal, deadline.isPaced ? stretch : undefined)
 }
 
 function unwrapFailure(error: unknown): { sent: boolean; cause: unknown } {

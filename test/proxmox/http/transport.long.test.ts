@@ -13,6 +13,7 @@ import {
   PveError,
   Unreachable,
 } from '../../../src/proxmox/errors/errors.ts'
+import { stepMs } from '../../../src/proxmox/http/deadline.ts'
 import { withSendCheck } from '../../../src/proxmox/http/send-check.ts'
 import { type Authority, createAuthority, deadAddress, failureOf, json, startNode, type TestNode } from '../server.ts'
 
@@ -238,7 +239,8 @@ describe('a read', () => {
     // The silent endpoint uses up half of the time, and the last one still gets 4 s.
     const reader = client([await deadAddress(authority), broken.url, hung.url, pve.url], { readTimeoutMs: 9_000 })
     await expect(reader.version()).resolves.toMatchObject({ version: '9.2.11' })
-    expect(hung.hits).toHaveLength(1)
+    // A control has a connection of its own.
+    expect(hung.hits.filter(({ headers }) => headers.connection === 'keep-alive')).toHaveLength(1)
   })
 
   test('tells each endpoint that was tried when none answers', async () => {
@@ -425,7 +427,7 @@ describe('which endpoint', () => {
 })
 
 /**
- * Keeps the timers of this length from firing before `condition`. On a busy machine a short time limit would otherwise end a call
+ * Keeps the last step of a limit of this length from firing before `condition`. On a busy machine a short time limit would otherwise end a call
  * before its request has arrived. Resolves when one has fired.
  */
 function holdTimeout(timeoutMs: number, condition: Promise<void>): Promise<void> {
@@ -435,7 +437,7 @@ function holdTimeout(timeoutMs: number, condition: Promise<void>): Promise<void>
 
   return new Promise((resolve) => {
     spy.mockImplementation((callback, delayMs, ...args) => {
-      if (delayMs !== timeoutMs) return startTimer(callback, delayMs, ...args)
+      if (delayMs !== (timeoutMs % stepMs || stepMs)) return startTimer(callback, delayMs, ...args)
       return startTimer(() => void condition.then(() => resolve(callback(...args))), delayMs)
     })
   })
