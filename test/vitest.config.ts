@@ -97,7 +97,7 @@ export default defineConfig({
           name: 'long',
           include: [long],
           pool: sharedProcesses,
-          // More than three files run at once only while the processor has time left, see runner/admission.ts.
+          // More than two files run at once only while the processor has time left, see runner/admission.ts.
           maxWorkers: 5,
           // Projects with different numbers of workers must run one after the other.
           sequence: { groupOrder: 1 },

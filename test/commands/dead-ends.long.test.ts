@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { addOddStates } from '../../src/simulator/odd/odd-states.ts'
+import { sample } from '../sample.ts'
 import { exampleLines, examplesAbout, SuggestionWalk } from './dead-ends.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
 import { CommandHarness } from './fixtures/harness.ts'
@@ -23,9 +24,10 @@ beforeAll(async () => {
 })
 afterAll(() => harness.close())
 
-async function expectNoDeadEnd(lines: string[]) {
+async function expectNoDeadEnd(allLines: string[]) {
   readEachOnce(harness)
   for (const language of ['en', 'es']) {
+    const lines = sample(allLines, { oneIn: 4, salt: `${language} ${expect.getState().currentTestName}` })
     const walk = new SuggestionWalk(harness, language)
     for (const line of lines) await walk.follow(line)
     expect([...walk.faults], language).toEqual([])

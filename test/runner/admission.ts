@@ -2,12 +2,13 @@
  * Decides when the next long test file starts.
  *
  * Some files compute all the time, and others mostly wait for timers. With a fixed number of them at once, the processor is either
- * idle for minutes, or so busy that a worker loses its locks. So three files always run, and a further one starts only when the
- * processor has just had time left. On a machine that is busy with other work, it stays at three.
+ * idle for minutes, or so busy that a worker loses its locks. A story that waits for the processor also polls for longer,
+ * which costs more of it. So two files always run, and a further one starts only when the processor has just had time left.
+ * On a machine that is busy with other work, it stays at two.
  */
 import { cpus } from 'node:os'
 
-const guaranteedFiles = 3
+const guaranteedFiles = 2
 /** Long enough for a file that has just started to show in the load. */
 const sampleMs = 2000
 const minIdleCores = 0.3

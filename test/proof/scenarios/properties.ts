@@ -1,6 +1,6 @@
 /**
  * Runs the test files that have properties with a new seed, whereas the tests always use the same one. Each case names its seed,
- * and `PROOF_SEED=N npm test -- FILE` repeats it.
+ * and `PROOF_SEED=N npm test -- FILE` repeats it. Files that try only a sample of their inputs (sample.ts) try all of them here.
  */
 import { execFile } from 'node:child_process'
 import { randomInt } from 'node:crypto'
@@ -13,19 +13,19 @@ const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vites
 
 function listFilesWithProperties(): string[] {
   const files = readdirSync('test', { recursive: true, encoding: 'utf8' }).map((file) => `test/${file}`)
-  return files.filter((file) => file.endsWith('.test.ts') && usesFastCheck(file))
+  return files.filter((file) => file.endsWith('.test.ts') && choosesInputs(file))
 }
 
 /** Itself, or through a helper in its folder. */
-function usesFastCheck(file: string): boolean {
+function choosesInputs(file: string): boolean {
   const source = readFileSync(file, 'utf8')
   const helpers = [...source.matchAll(/ from '(\.\/[\w-]+\.ts)'$/gm)].map(([, path]) => join(dirname(file), path!))
-  return [file, ...helpers].some((path) => readFileSync(path, 'utf8').includes("from 'fast-check'"))
+  return [file, ...helpers].some((path) => / from '(?:fast-check|[./]+\/sample\.ts)'/.test(readFileSync(path, 'utf8')))
 }
 
 export const properties: Scenario = {
   name: 'properties',
-  what: 'Test files with random inputs get a new seed',
+  what: 'Test files with random inputs get a new seed, and those with a sample get all inputs',
   async cases({ short }) {
     if (short) return []
 

@@ -2,6 +2,7 @@ import { forPeople, type ListedMessage } from '../../../../src/core/message.ts'
 import type { Student } from '../../../../src/features/course/classroom/student.ts'
 import { startExam } from '../../../../src/features/course/exam/plans.ts'
 import type { FaultKind } from '../../../../src/features/course/exam/scenario.ts'
+import { isWholeRun } from '../../../sample.ts'
 import type { CourseBot } from '../classroom/course-bot.ts'
 import type { ExamChat } from './card-reader.ts'
 
@@ -14,10 +15,10 @@ export function textOf({ message }: ListedMessage): string {
   return lines.join('\n')
 }
 
-/** `EXAM_SEEDS=100` takes more exams. */
-export const examSeeds = Array.from({ length: Number(process.env.EXAM_SEEDS ?? 20) }, (_, index) => index + 1)
+const seedsWithEveryFault = [1, 2, 3, 5, 9, 10]
+export const examSeeds = isWholeRun ? Array.from({ length: 20 }, (_, index) => index + 1) : seedsWithEveryFault
 
-const studentsAtOnce = 5
+const studentsAtOnce = 3
 
 /** Takes the exam of each seed, a few at a time. */
 export async function takeExams<Outcome>(takeExam: (seed: number) => Promise<Outcome>): Promise<Outcome[]> {
