@@ -11,12 +11,18 @@
 import { listAbsentNodes } from '../core/evidence/node-liveness.ts'
 import { observe } from '../core/observed.ts'
 import type { Client } from './calls/api.ts'
+import { askAgainIfSlow } from './errors/ask-again.ts'
 import type { CallOptions } from './http/call-options.ts'
 import type { Endpoints } from './http/endpoints.ts'
 import type { RequestOptions } from './http/engine.ts'
 import type { KnownNodes } from './http/known-nodes.ts'
 import { type ClusterStatus, ClusterStatusReply, type JoinInfo } from './replies/cluster.ts'
 import { HaStatusReply } from './replies/ha.ts'
+
+interface ReachOptions extends CallOptions {
+  /** For a caller that takes a silent node for dead: one that has accepted the request gets a second, longer try. */
+  awaitsSlowNodes?: boolean
+}
 
 /** The calls by which a client finds out which nodes there are, and at which endpoint each answers. */
 export function nodeReads(
@@ -51,8 +57,11 @@ export function nodeReads(
     return entries.isKnown ? entries.value.find(({ type }) => type === 'quorum')?.quorate : undefined
   }
 
-  const requestStatuses = (origins: readonly string[], options?: CallOptions) =>
-    origins.map((only) => clusterStatus({ wait: 'routine', ...options, only }))
+  const requestStatuses = (origins: readonly string[], { awaitsSlowNodes, ...options }: ReachOptions = {}) =>
+    origins.map((only) => {
+      const request: RequestOptions = { wait: 'routine', ...options, only }
+      return awaitsSlowNodes ? askAgainIfSlow(clusterStatus, request) : clusterStatus(request)
+    })
 
   async function learnNodes(options?: CallOptions): Promise<void> {
     await Promise.allSettled(requestStatuses(endpoints.unidentified, options))
@@ -65,7 +74,7 @@ export function nodeReads(
     knownNodes?.save()
   }
 
-  async function reachableNodes(options?: CallOptions): Promise<string[]> {
+  async function reachableNodes(options?: ReachOptions): Promise<string[]> {
     // Both at once, so that the time limit for a dead node passes only once. The known nodes may be enough.
     const knownOrigins = endpoints.origins
     const statusRequests = requestStatuses(knownOrigins, options)

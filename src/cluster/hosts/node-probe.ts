@@ -8,6 +8,7 @@
 import { judgeLiveness, type Liveness, type LivenessFacts } from '../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { RunContext, WorkerStrings } from '../../core/worker.ts'
+import { askAgainIfSlow } from '../../proxmox/errors/ask-again.ts'
 import {
   BadReply,
   CertificateMismatch,
@@ -41,6 +42,12 @@ function isRefusal(cause: unknown): boolean {
   return cause instanceof Error && 'code' in cause && cause.code === 'ECONNREFUSED'
 }
 
+/** With `onlyNode`, silence is taken as a sign that the node is off, so a slow one is waited for. */
+export const sendProbe = <T>(
+  read: (options: RequestOptions) => Promise<T>,
+  options: RequestOptions = {},
+): Promise<T> => (options.onlyNode === undefined ? read(options) : askAgainIfSlow(read, options))
+
 /** The uptime, in seconds, is there if the read has succeeded. */
 export async function askNode(
   proxmox: ProxmoxPort,
@@ -48,7 +55,8 @@ export async function askNode(
   options?: RequestOptions,
 ): Promise<Pick<LivenessFacts, 'api'> & { uptime?: number }> {
   try {
-    return { api: 'answers', uptime: (await proxmox.hostStatus(node, options)).uptime }
+    const { uptime } = await sendProbe((request) => proxmox.hostStatus(node, request), options)
+    return { api: 'answers', uptime }
   } catch (error) {
     return { api: interpretFailure(error) }
   }

@@ -17,7 +17,7 @@ export const pastePolling = { intervalMs: 2000, timeoutMs: 15 * 60_000 }
 
 /** The nodes that answer Quorum directly. A node without power takes the whole time limit. */
 export const readAnsweringNodes = (proxmox: Proxmox, signal: AbortSignal): Promise<string[]> =>
-  proxmox.reachableNodes({ signal, wait: 'urgent' })
+  proxmox.reachableNodes({ signal, wait: 'urgent', awaitsSlowNodes: true })
 
 /** The first of these nodes that answers Quorum directly. */
 export async function findAnswering(

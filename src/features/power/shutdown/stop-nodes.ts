@@ -11,7 +11,7 @@
  * A reverse proxy hides refused connections, so a node behind one seems off some seconds too early.
  */
 import { mayHaveArrived } from '../../../cluster/hosts/node-presence.ts'
-import { askNode, interpretFailure, waitForPowerOff } from '../../../cluster/hosts/node-probe.ts'
+import { askNode, interpretFailure, sendProbe, waitForPowerOff } from '../../../cluster/hosts/node-probe.ts'
 import { sumVotes } from '../../../cluster/hosts/quorum.ts'
 import { Unavailable } from '../../../core/errors.ts'
 import { isAlive, judgeLiveness, listUpNodes } from '../../../core/evidence/node-liveness.ts'
@@ -65,8 +65,8 @@ async function probeNode({ proxmox }: ShutdownContext, node: SeenNode, route: Pr
   const options = { ...route, wait: 'probe' } as const
   try {
     // In this order, the time between the two reads cannot look like a boot.
-    const nowSeconds = await proxmox.nodeTime(node.name, options)
-    const { uptime } = await proxmox.hostStatus(node.name, options)
+    const nowSeconds = await sendProbe((request) => proxmox.nodeTime(node.name, request), options)
+    const { uptime } = await sendProbe((request) => proxmox.hostStatus(node.name, request), options)
     return uptime + 1 < nowSeconds - node.atSeconds ? 'booted' : 'running'
   } catch (error) {
     return isAlive(judgeLiveness({ api: interpretFailure(error) })) ? 'stopping' : 'silent'
