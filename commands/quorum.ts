@@ -8,11 +8,13 @@
 import { z } from 'zod'
 import { describeUnread } from '../src/cluster/guests/prediction.ts'
 import { describeQuorum } from '../src/cluster/ha/prediction/outlook.ts'
-import { computeQuorum, type Quorum } from '../src/cluster/hosts/quorum.ts'
+import { describeQdevice } from '../src/cluster/hosts/describe-qdevice.ts'
+import { computeQuorum, isQdeviceFaulty, type Quorum } from '../src/cluster/hosts/quorum.ts'
 import { readVotersOf } from '../src/cluster/hosts/voters.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { isUp } from '../src/core/evidence/node-liveness.ts'
+import { hasSecondNode } from '../src/core/evidence/second-node.ts'
 import type { Field, State } from '../src/core/message.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { type Cell, tableOf } from '../src/core/table.ts'
@@ -94,9 +96,13 @@ export default defineCommand({
     else if (!qdevice && quorum.expected % 2 === 0) advice.push(translate('even'))
     if (!areVotesKnown) advice.push(translate('votesUnread'))
 
+    const qdeviceNote = describeQdevice(qdevice, caller.language)
+    if (qdeviceNote?.state === 'warning') advice.push(qdeviceNote.text)
+
     const fields: Field[] = [asDetail({ name: translate('cluster'), value: cluster.name })]
     if (quorum.offline.length > 0) fields.push({ name: translate('offline'), value: quorum.offline.join(', ') })
     for (const value of advice) fields.push({ name: strings.common.warning, value })
+    if (qdeviceNote?.state === 'info') fields.push({ name: 'QDevice', value: qdeviceNote.text, tone: 'unknown' })
 
     const countVotes = (node: string): number =>
       areVotesKnown ? (votes.find(({ name }) => name === node)?.votes ?? 0) : 1
@@ -109,25 +115,27 @@ export default defineCommand({
         ip ?? '',
       ])
     if (qdevice) {
-      const state: Cell = qdevice.isConnected
-        ? { text: translate('connected'), tone: 'good' }
-        : { text: translate('notConnected'), tone: 'bad' }
+      const state: Cell = isQdeviceFaulty(qdevice)
+        ? { text: translate('notConnected'), tone: 'bad' }
+        : { text: translate('connected'), tone: 'good' }
       rows.push(['QDevice', state, String(qdevice.votes), ''])
     }
 
+    const isAlone = quorum.quorate && !hasSecondNode(members)
     return answer({
       title: describeQuorum(quorum, strings),
-      state: judgeQuorum(quorum, advice),
-      text: translate('explained'),
+      state: isAlone ? 'info' : judgeQuorum(quorum, advice),
+      text: translate(isAlone ? 'loneText' : 'explained'),
       fields,
       table: tableOf([labels.node, labels.status, translate('votes'), 'IP'], rows),
     })
   },
 })
 
-function judgeQuorum({ quorate, margin = 0 }: Quorum, advice: readonly string[]): State {
+function judgeQuorum({ quorate, margin = 0, assumedNodes }: Quorum, advice: readonly string[]): State {
   if (!quorate) return 'failed'
 
   const survivesNodeFailure = margin > 0
-  return survivesNodeFailure && advice.length === 0 ? 'ok' : 'warning'
+  if (!survivesNodeFailure || advice.length > 0) return 'warning'
+  return assumedNodes ? 'info' : 'ok'
 }

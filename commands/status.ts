@@ -141,7 +141,7 @@ export default defineCommand({
     if (isShuttingDown(shutdown, liveJobs)) {
       title = translate('shuttingDown', { cluster })
     } else if (problems.length === 0) {
-      state = 'ok'
+      state = quorum.state === 'info' ? 'info' : 'ok'
       title = translate('healthy', { cluster, nodes: nodes.length, running: counts.running })
     }
 

@@ -1,6 +1,8 @@
 import { z } from 'zod'
 import { readStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
+import { readLikelyQdevice } from '../src/cluster/hosts/voters.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
+import { bestEffort } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'
 import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
@@ -72,11 +74,20 @@ export default defineCommand({
     const node = snapshot.nodes.find(({ name }) => name.toLowerCase() === args.guest.trim().toLowerCase())
     if (!node) return answer(await explainGuest(context, snapshot, args.guest))
 
-    const [history, outage] = await Promise.all([
+    const [history, outage, qdevice] = await Promise.all([
       readNodeHistory(proxmox, node, { services, signal }),
       readStorageOutage(proxmox, { ...snapshot, nodes: [node] }, caller.language, { signal }),
+      bestEffort(readLikelyQdevice(proxmox, snapshot.nodes.length, { signal }), 'the card claims nothing about votes'),
     ])
-    const facts = { name: node.name, snapshot, incidents: snapshot.incidents, history, outage, role: caller.role }
+    const facts = {
+      name: node.name,
+      snapshot,
+      incidents: snapshot.incidents,
+      history,
+      outage,
+      qdevice,
+      role: caller.role,
+    }
     return answer(explainNode(facts, createRenderContext(services.strings, services.access, caller)))
   },
 })

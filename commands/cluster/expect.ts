@@ -8,7 +8,7 @@
  * Proxmox has no API for this. workers/cluster/cluster-expect.ts shows the line to a person and waits for quorum.
  */
 import { z } from 'zod'
-import { computeQuorum } from '../../src/cluster/hosts/quorum.ts'
+import { computeQuorum, isQdeviceFaulty } from '../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { readAnsweringNodes } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
@@ -92,7 +92,7 @@ export default defineCommand({
 
     const warnings = [translate('risk', { offline: offline.join(', ') })]
     const { qdevice } = voters
-    const wouldQdeviceHelp = qdevice && !qdevice.isConnected && present + qdevice.votes >= needed
+    const wouldQdeviceHelp = qdevice && isQdeviceFaulty(qdevice) && present + qdevice.votes >= needed
     if (voters.unread)
       warnings.push(translate('votesUnread', { reason: describeReason(voters.unread, caller.language) }))
     if (wouldQdeviceHelp) warnings.push(translate('qdevice'))

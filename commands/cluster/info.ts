@@ -5,7 +5,8 @@
  * an external service that adds a vote without being a node.
  */
 import { z } from 'zod'
-import { parseQdevice } from '../../src/cluster/hosts/quorum.ts'
+import { describeQdevice } from '../../src/cluster/hosts/describe-qdevice.ts'
+import { readQdevice } from '../../src/cluster/hosts/voters.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { describeReason, observe } from '../../src/core/observed.ts'
@@ -61,10 +62,11 @@ export default defineCommand({
   examples: [{ input: 'cluster info', answers: true }],
   async plan({ proxmox, translate, services, caller, signal }) {
     const { labels, nodeStates, common: shared } = services.strings[caller.language]
+    const statusReading = proxmox.clusterStatus({ signal })
     const [{ cluster, members }, join, device] = await Promise.all([
-      proxmox.clusterStatus({ signal }),
+      statusReading,
       proxmox.joinInfo(undefined, { signal }),
-      observe(proxmox.qdevice({ signal })),
+      observe(statusReading.then((status) => readQdevice(status, proxmox, { signal }))),
     ])
 
     const unjoinedHosts = services.hosts.filter(({ name }) => !join?.members.some((member) => member.name === name))
@@ -89,10 +91,10 @@ export default defineCommand({
     if (!device.isKnown)
       rows.push(['QDevice', '', nodeStates.unknown, '', describeReason(device.reason, caller.language)])
 
-    const qdevice = device.isKnown ? parseQdevice(device.value, members.length) : undefined
+    const qdevice = device.isKnown ? device.value : undefined
     if (qdevice) {
       const state = qdevice.isConnected ? nodeStates.online : nodeStates.offline
-      rows.push(['QDevice', '', state, String(qdevice.votes), ''])
+      rows.push(['QDevice', '', state, String(qdevice.votes), describeQdevice(qdevice, caller.language)?.summary ?? ''])
     }
 
     const member = join.members.find(({ name }) => name === join.preferred)

@@ -12,6 +12,7 @@ import { describeUnread } from '../../src/cluster/guests/prediction.ts'
 import { isTroubled, withLiveStatus } from '../../src/cluster/guests/troubles.ts'
 import { listHaFaults } from '../../src/cluster/ha/describe-protection.ts'
 import { describeQuorum } from '../../src/cluster/ha/prediction/outlook.ts'
+import { describeQdevice } from '../../src/cluster/hosts/describe-qdevice.ts'
 import { computeQuorum } from '../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { describeBoot } from '../../src/cluster/nodes/boot.ts'
@@ -154,6 +155,8 @@ export default defineCommand({
       haEntries.isKnown &&
       haEntries.value.some(({ id, status }) => id === `lrm:${node}` && status.includes('maintenance mode'))
     if (isInMaintenance) warnings.push(translate('maintenance'))
+    const qdeviceNote = describeQdevice(voters.qdevice, caller.language)
+    if (qdeviceNote?.state === 'warning') warnings.push(qdeviceNote.text)
 
     const startedHa = mapObserved(haEntries, (entries) => withoutAwaitedLrms(entries, boots))
     const ha = judgeHaOn(node, startedHa, resources.nodes)

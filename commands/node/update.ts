@@ -13,6 +13,7 @@ import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import type { ClusterModel } from '../../src/cluster/ha/cluster-model.ts'
 import { type Drain, planDrain } from '../../src/cluster/ha/drain.ts'
 import { locateQuorumIn } from '../../src/cluster/ha/prediction/own-loss.ts'
+import { describeQdevice } from '../../src/cluster/hosts/describe-qdevice.ts'
 import type { OwnLocation } from '../../src/cluster/hosts/own-place.ts'
 import { repositoryErrors, requireRepositories } from '../../src/cluster/hosts/packages/repositories.ts'
 import { kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
@@ -136,7 +137,7 @@ export default defineCommand({
       ...names.filter((name) => !drained.includes(name)),
     ]
 
-    await requireHealthy(proxmox, nodes, caller.language)
+    const voters = await requireHealthy(proxmox, nodes, caller.language)
     const warnings = await requireRepositories(proxmox, nodes, caller.language, { signal })
     const usesRoot = args.root && (await services.hasRootWorker(cluster))
     if (usesRoot) await requireRootAccess(services, cluster, nodes, signal)
@@ -153,6 +154,8 @@ export default defineCommand({
     const own = await locateQuorumIn(facts.snapshot, services.power, cluster)
     const ownNodes = own.kind === 'node' ? [own.node, ...own.redisNodes] : own.redisNodes
 
+    const qdeviceNote = describeQdevice(voters.qdevice, caller.language)
+    if (qdeviceNote) warnings.push(qdeviceNote.text)
     if (restarting.length > 0) warnings.push(translate('restarts', { guests: listGuests(restarting) }))
     if (copied.length > 0) warnings.push(translate('copies', { guests: listGuests(copied) }))
     if (stays.length > 0 && args.reboot) warnings.push(translate('shutDown', { guests: listGuests(stays) }))

@@ -18,6 +18,7 @@ import { guestReads, guestWrites } from './calls/guest.ts'
 import { haReads, haWrites } from './calls/ha.ts'
 import { healthReads, healthWrites } from './calls/health.ts'
 import { hostReads, hostWrites } from './calls/host.ts'
+import { qdeviceReads } from './calls/qdevice.ts'
 import { rootWrites } from './calls/root.ts'
 import { screenWrites } from './calls/screen.ts'
 import { storageReads, storageWrites } from './calls/storage.ts'
@@ -187,6 +188,7 @@ function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Clien
     ...healthReads(client),
     ...hostReads(client),
     ...nodeReads(client, endpoints, clusterCalls.joinInfo, options.nodes),
+    ...qdeviceReads(client, endpoints),
     ...storageReads(client),
     ...taskReads(client),
     ...usageReads(client),

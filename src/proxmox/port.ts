@@ -16,6 +16,7 @@ import type { guestReads, guestWrites } from './calls/guest.ts'
 import type { haReads, haWrites } from './calls/ha.ts'
 import type { healthReads, healthWrites } from './calls/health.ts'
 import type { hostReads, hostWrites } from './calls/host.ts'
+import type { qdeviceReads } from './calls/qdevice.ts'
 import type { rootWrites } from './calls/root.ts'
 import type { screenWrites } from './calls/screen.ts'
 import type { storageReads, storageWrites } from './calls/storage.ts'
@@ -59,6 +60,7 @@ export interface Proxmox
     ReturnType<typeof healthReads>,
     ReturnType<typeof hostReads>,
     ReturnType<typeof nodeReads>,
+    ReturnType<typeof qdeviceReads>,
     ReturnType<typeof storageReads>,
     ReturnType<typeof taskReads>,
     ReturnType<typeof usageReads> {

@@ -92,6 +92,11 @@ const outsideOfChat: Record<string, string[]> = {
   ],
   'no API for the maintenance mode': ['maintenanceIs'],
   'no API sets up or removes a QDevice': ['commands/quorum.ts two', 'commands/quorum.ts even', 'leave-qdevice'],
+  'no API starts corosync-qdevice, or asks it through another node': [
+    'src/cluster/hosts/describe-qdevice.ts',
+    'src/features/health/checks/votes.ts',
+    'qdevice-ended',
+  ],
   'no API adds a corosync link or shows the votes that corosync expects now': ['second-link', 'unclear', 'lostUnclear'],
   'no API installs Proxmox or its updates': ['src/app/install.ts parts', 'join-version', 'join-version-line'],
   'no API joins with a second factor': ['root-second-factor'],

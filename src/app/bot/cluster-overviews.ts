@@ -7,7 +7,8 @@
  */
 import { withTimeLimit } from '../../chat/time-limit.ts'
 import type { ClusterOverview, PanelGuest, PanelGuests, PanelNode, PanelQuorum } from '../../chat/web/page/wire.ts'
-import { computeQuorum, parseQdevice } from '../../cluster/hosts/quorum.ts'
+import { computeQuorum } from '../../cluster/hosts/quorum.ts'
+import { readVotersOf } from '../../cluster/hosts/voters.ts'
 import { hasStatistics, isUp, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Access, Identity } from '../../core/roles.ts'
@@ -93,20 +94,13 @@ async function readSnapshot(proxmox: Proxmox): Promise<Snapshot> {
 }
 
 async function readQuorum(proxmox: Proxmox): Promise<PanelQuorum> {
-  const { cluster, members } = await proxmox.clusterStatus()
+  const status = await proxmox.clusterStatus()
+  const { cluster } = status
   if (!cluster) return { state: 'standalone' }
 
   const state = cluster.quorate ? 'quorate' : 'lost'
-  const voters = await bestEffort(
-    Promise.all([proxmox.votes(), proxmox.qdevice()]),
-    'the panel then shows no count of votes',
-  )
-  if (!voters) return { state }
-
-  const [votes, device] = voters
-  const qdevice = parseQdevice(device, members.length)
-  const { present, expected } = computeQuorum({ quorate: cluster.quorate, members, votes, qdevice })
-  return { state, votes: { present, expected } }
+  const { present, expected, unread } = computeQuorum(await readVotersOf(status, proxmox, {}))
+  return unread ? { state } : { state, votes: { present, expected } }
 }
 
 function describeCluster(name: string, { resources, quorum, tasks }: Snapshot): ClusterOverview {

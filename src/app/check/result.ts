@@ -58,7 +58,10 @@ export function judgeCluster(reading: ClusterReading, version: string, locale: L
   ].sort((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity))
 
   const unreadLosses = listUnreadLosses(reading, locale)
-  const unknowns = health.unknowns.filter((unknown) => !isHiddenFromAuditor(unknown))
+  // With one address, the other nodes' view of a QDevice can never be read. It is listed, and fails no daily run.
+  const unknowns = health.unknowns.filter(
+    (unknown) => !isHiddenFromAuditor(unknown) && unknown.reason !== 'out-of-reach',
+  )
   const hasReadAll = unreadLosses.length === 0 && isComplete({ ...health, unknowns })
   const withoutFindings = hasReadAll ? 'sound' : 'incomplete'
   return {
@@ -120,6 +123,6 @@ function listUnreadLosses({ health, losses }: ClusterReading, locale: Locale): s
 }
 
 const isUncertain = ({ stop: { impact, cephLoss, objections } }: NodeLoss): boolean =>
-  objections.includes('quorum-unknown') ||
+  (objections.includes('quorum-unknown') && !impact.after.assumedNodes) ||
   cephLoss.verdict === 'unknown' ||
   impact.predictions.some(({ outcome }) => outcome === 'unknown')

@@ -78,6 +78,7 @@ interface Prediction {
   blocksShutdown?: true
   isOwnWithoutHa?: true
   tight?: true
+  needsQdevice?: true
   replica?: keyof Strings['ha']['impact']['replicas']
 }
 
@@ -94,6 +95,7 @@ export function describePrediction(prediction: Prediction, strings: Strings): [t
   const values = { ...prediction.values, node: prediction.from, to, home: prediction.home ?? '' }
 
   const consequences = [interpolate(prediction.blocksShutdown ? blocksShutdown : outcomes[prediction.outcome], values)]
+  if (prediction.needsQdevice) consequences.push(strings.ha.impact.needsQdevice)
   if (prediction.home !== undefined) consequences.push(interpolate(homeAgain, values))
   if (prediction.tight) consequences.push(interpolate(tight, values))
 

@@ -12,7 +12,7 @@
 import type { Placeholders } from '../../core/placeholders.ts'
 import { networkOf } from '../hosts/ipv4.ts'
 import { type AptSources, findStandardUri, judgeRepositories } from '../hosts/packages/repositories.ts'
-import type { Qdevice } from '../hosts/quorum.ts'
+import { isQdeviceFaulty, listUnaskedNodes, type Qdevice } from '../hosts/quorum.ts'
 import { classifySmartHealth } from '../hosts/smart.ts'
 import type { hostsEn } from './texts.ts'
 
@@ -201,9 +201,10 @@ function createResult<FoundKey extends Found, TodoKey extends Todo = never>(
 
 export function checkVotes({ corosync, qdevice }: Pick<ClusterFacts, 'corosync' | 'qdevice'>): Result {
   if (!corosync || corosync.length === 0 || qdevice === 'unknown') return notReadable
-  const deviceVotes = qdevice?.isConnected ? qdevice.votes : 0
+  const deviceVotes = qdevice && !isQdeviceFaulty(qdevice) ? qdevice.votes : 0
   const values = { nodes: corosync.length, votes: corosync.reduce((sum, { votes }) => sum + votes, deviceVotes) }
-  if (qdevice && !qdevice.isConnected) return createResult('warn', 'votes', values, 'qdevice')
+  if (qdevice && isQdeviceFaulty(qdevice)) return createResult('warn', 'votes', values, 'qdevice')
+  if (listUnaskedNodes(qdevice).length > 0) return notReadable
   if (corosync.length + deviceVotes >= minVoteCount) return createResult('pass', 'votes', values)
   return createResult(corosync.length === 1 ? 'fail' : 'warn', 'votes', values, 'third-node')
 }

@@ -7,10 +7,10 @@
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { markOfflineStorages } from '../../core/guests/find.ts'
-import { bestEffort } from '../../core/observed.ts'
+import { bestEffort, observe } from '../../core/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { omitUndefined } from '../../proxmox/replies/parse.ts'
-import { parseQdevice } from '../hosts/quorum.ts'
+import { readQdevice } from '../hosts/voters.ts'
 import type { ClusterFacts } from './node-check.ts'
 
 /** Storage types that need memory on the node. */
@@ -25,11 +25,12 @@ export async function readNodes(
   withDiskHealth: string | undefined,
   signal: AbortSignal,
 ): Promise<ClusterFacts> {
+  const statusReading = proxmox.clusterStatus({ signal })
   const [{ nodes, guests, storages }, { members }, corosync, device] = await Promise.all([
     proxmox.resources({ signal }),
-    proxmox.clusterStatus({ signal }),
+    statusReading,
     orUndefined(proxmox.corosyncNodes({ signal })),
-    orUndefined(proxmox.qdevice({ signal })),
+    observe(statusReading.then((status) => readQdevice(status, proxmox, { signal }))),
   ])
 
   const onlineNames = listUpNodes(nodes)
@@ -56,7 +57,7 @@ export async function readNodes(
   })
 
   if (!corosync || corosync.length === 0) return { hosts }
-  return { hosts, corosync, qdevice: device ? parseQdevice(device, corosync.length) : 'unknown' }
+  return { hosts, corosync, qdevice: device.isKnown ? device.value : 'unknown' }
 }
 
 async function readNode(

@@ -30,6 +30,7 @@ import { outcomeTones } from '../ha/prediction/impact-card.ts'
 import { describeQuorum } from '../ha/prediction/outlook.ts'
 import { listStoppedParts, locateQuorumIn } from '../ha/prediction/own-loss.ts'
 import { hasLoweredVotes } from '../ha/prediction/quorum-outcome.ts'
+import { describeQdevice } from '../hosts/describe-qdevice.ts'
 import { hasPowerDevice } from './power-device.ts'
 
 type Action = 'shutdown' | 'reboot'
@@ -117,6 +118,7 @@ export function nodePowerCommand(
 
       const losesQuorum = objections.includes('quorum-lost') || objections.includes('only-node')
       const usesLastSpareVote = after.quorate && after.margin === 0
+      const qdeviceNote = describeQdevice(snapshot.voters.qdevice, caller.language)
       const staysOff = action === 'shutdown' && !canPowerOn
 
       const warnings: string[] = []
@@ -124,7 +126,9 @@ export function nodePowerCommand(
       if (isInCluster && !snapshot.options)
         warnings.push(interpolate(strings.ha.impact.card.unread, { what: 'datacenter.cfg' }))
       if (isInCluster && losesQuorum) warnings.push(power.quorumLost)
-      if (objections.includes('quorum-unknown')) warnings.push(power.quorumUnknown)
+      if (objections.includes('quorum-unknown'))
+        warnings.push(after.assumedNodes ? power.quorumAssumed : power.quorumUnknown)
+      if (qdeviceNote) warnings.push(qdeviceNote.text)
       if (objections.includes('ha-no-target')) warnings.push(warnOfStrandedGuests(node, predictions, strings))
       if (isInCluster && usesLastSpareVote) warnings.push(power.lastMargin)
       if (stoppedWithoutHa.length > 0)
@@ -159,6 +163,7 @@ function describeVotes({ before, after }: Impact, strings: Strings): Field {
   field.value = interpolate(power.votesAre, votes)
   field.short = describeQuorum(after, strings)
   if (!after.quorate) field.tone = 'bad'
+  else if (after.assumedNodes) field.tone = 'unknown'
   else if (after.margin) field.tone = 'good'
   return field
 }

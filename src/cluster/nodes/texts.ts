@@ -94,7 +94,7 @@ export const hostsEn = {
     'one-range': 'Put all nodes in one network, for corosync and migration: node network',
     'second-link':
       'Add a second link, so that quorum survives the failure of a switch: pvecm(1), "Adding Redundant Links".',
-    qdevice: 'The QDevice is not connected, so its vote is missing. On a node: corosync-qdevice-tool -s',
+    qdevice: 'The QDevice is not connected, so its vote is missing. On each node: corosync-qdevice-tool -s',
     'third-node': 'Add a third node or a QDevice: with two nodes, the failure of one loses quorum.',
     chrony: 'Correct its clock: node sync-time {node}',
     'same-version': 'Update all nodes to the same version: node update-check',
@@ -115,6 +115,7 @@ export const hostsEn = {
     quorumLost: 'Quorum will be LOST: the cluster becomes read-only and HA recovers nothing.',
     lastMargin: 'One more failure then loses quorum.',
     votesLowered: '{before} → {after}; the expected votes were lowered by hand',
+    quorumAssumed: 'Quorum may be LOST: it depends on the vote of the QDevice.',
     quorumUnknown: 'Quorum may be LOST: the API does not show how many votes are expected. On a node: pvecm status',
     noTarget: 'No node may receive these HA guests, so they stay down until {node} is back: {guests}',
     hangs: 'No node may receive these HA guests, so {node} does not finish shutting down: {guests}',
@@ -290,7 +291,7 @@ export const hostsEs = defineTranslation(hostsEn, {
     'one-range': 'Pon todos los nodos en una red, para corosync y la migración: node network',
     'second-link':
       'Agrega un segundo enlace para conservar el quórum si falla un switch: pvecm(1), «Adding Redundant Links».',
-    qdevice: 'El QDevice no está conectado, así que falta su voto. En un nodo: corosync-qdevice-tool -s',
+    qdevice: 'El QDevice no está conectado, así que falta su voto. En cada nodo: corosync-qdevice-tool -s',
     'third-node': 'Agrega un tercer nodo o un QDevice: con dos nodos, la falla de uno pierde el quórum.',
     chrony: 'Corrige su reloj: node sync-time {node}',
     'same-version': 'Actualiza todos los nodos a la misma versión: node update-check',
@@ -310,6 +311,7 @@ export const hostsEs = defineTranslation(hostsEn, {
     quorumLost: 'Se PERDERÁ el quórum: el clúster queda en solo lectura y HA no recupera nada.',
     lastMargin: 'Después, con otra falla se pierde el quórum.',
     votesLowered: '{before} → {after}; los votos esperados se bajaron a mano',
+    quorumAssumed: 'Se puede PERDER el quórum: depende del voto del QDevice.',
     quorumUnknown: 'Se puede PERDER el quórum: la API no muestra cuántos votos se esperan. En un nodo: pvecm status',
     noTarget: 'Ningún nodo puede recibir estos guests de HA, así que quedan caídos hasta que {node} vuelva: {guests}',
     hangs: 'Ningún nodo puede recibir estos guests de HA, así que {node} no termina de apagarse: {guests}',

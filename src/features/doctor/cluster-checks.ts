@@ -10,8 +10,11 @@
 import { describeConsoleGrantTo, hasConsolePrivilege } from '../../cluster/access/console.ts'
 import { getPrivilegeCoverage, type TokenInspection, type TokenRights } from '../../cluster/access/rights.ts'
 import { extendTokenLine, warnBeforeExpirySeconds } from '../../cluster/access/token-faults.ts'
+import { describeQdevice } from '../../cluster/hosts/describe-qdevice.ts'
+import { readLikelyQdevice } from '../../cluster/hosts/voters.ts'
 import { hostOf } from '../../config/address.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
+import type { Language } from '../../core/language.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { quoteForShell } from '../../core/shell.ts'
 import type { CertificateInspection } from '../../proxmox/http/certificate.ts'
@@ -115,6 +118,17 @@ export function quorumCheck(status: ClusterStatus | Error, translate: Translate)
   if (!cluster.quorate) return result('fail', what, translate('notQuorate', { online, count }), 'pvecm status')
   const message = translate('quorate', { online, count })
   return online === count ? result('pass', what, message) : result('warn', what, message, 'pvecm status')
+}
+
+/** There is a row only if a node lacks the vote of a QDevice, or cannot be asked for it. */
+export async function qdeviceChecks(
+  proxmox: Proxmox,
+  nodeCount: number,
+  { signal, language }: { signal: AbortSignal; language: Language },
+): Promise<CheckResult[]> {
+  const qdevice = await bestEffort(readLikelyQdevice(proxmox, nodeCount, { signal }), 'no row claims that it votes')
+  const note = describeQdevice(qdevice, language)
+  return note ? [result(note.state === 'warning' ? 'warn' : 'unknown', 'QDevice', note.summary, note.text)] : []
 }
 
 /** Proxmox reports whole seconds; HA and Ceph have problems above this difference. */

@@ -24,6 +24,7 @@ import { type ChatInspectors, chatChecks } from './chat-checks.ts'
 import {
   clockCheck,
   endpointCheck,
+  qdeviceChecks,
   quorumCheck,
   readTokenCheck,
   rootCheck,
@@ -148,6 +149,8 @@ async function examineCluster(
   const online = listUpNodes(members)
 
   const clusterChecks = [...endpoints, quorumCheck(status, translate)]
+  if (read && members.length > 1)
+    clusterChecks.push(...(await qdeviceChecks(read, members.length, { signal, language })))
   if (read && online.length > 1) clusterChecks.push(await clockCheck(read, online, { now, signal }, translate))
   clusterChecks.push(readTokenCheck(readReport, translate), tokenCheck('act', actReport, translate))
   clusterChecks.push(...screenChecks(readReport, actReport, translate))

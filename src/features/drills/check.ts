@@ -11,12 +11,14 @@ import { type CephLoss, isLayoutUnknown } from '../../cluster/ceph/loss.ts'
 import { guestTitle } from '../../cluster/guests/guest.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { findBlocker } from '../../cluster/guests/start-blockers.ts'
-import { type ClusterModel, openNodesOf } from '../../cluster/ha/cluster-model.ts'
+import { type ClusterModel, openNodesOf, votersOf } from '../../cluster/ha/cluster-model.ts'
 import { isUnsettled, judgeStop, type NodeStop } from '../../cluster/ha/node-stop.ts'
 import type { Impact, LossKind, Prediction } from '../../cluster/ha/prediction/impact.ts'
 import { listStoppedParts } from '../../cluster/ha/prediction/own-loss.ts'
 import { isBlockedByHardware } from '../../cluster/ha/prediction/predict-guest.ts'
+import { predictQuorum } from '../../cluster/ha/prediction/quorum-outcome.ts'
 import type { OwnLocation } from '../../cluster/hosts/own-place.ts'
+import { listNodesWithView, quorumWithout, type Voters } from '../../cluster/hosts/quorum.ts'
 import { hasPowerDevice, type PowerControl } from '../../cluster/nodes/power-device.ts'
 import type { StorageCut } from '../../cluster/storage/storage-cut.ts'
 import type { HaVerdict } from '../../core/evidence/ha-protection.ts'
@@ -80,8 +82,6 @@ export interface StorageFaultFacts extends CommonFacts {
   powerControl: Pick<PowerControl, 'storage'>
 }
 
-const quorumObjections: NodeStop['objections'] = ['only-node', 'quorum-lost', 'quorum-unknown']
-
 /** The checks before a node is shut down, rebooted, or loses its power or network, in the order in which people read them. */
 export function checkNodeFault(facts: NodeFaultFacts): Check[] {
   const { kind, impact } = facts
@@ -133,7 +133,7 @@ export function checkStorageFault(facts: StorageFaultFacts): Check[] {
 function checkCluster(facts: CommonFacts, kind: LossKind): Check[] {
   const stop = judgeStop(facts.model, facts.cephLoss, { node: facts.impact.node, kind })
   return [
-    ...checkQuorum(stop),
+    ...checkQuorum(facts.impact.node, votersOf(facts.model)),
     ...checkCeph(stop),
     ...checkHa(facts),
     failIfAny('busy', facts.tasks),
@@ -142,13 +142,20 @@ function checkCluster(facts: CommonFacts, kind: LossKind): Check[] {
   ]
 }
 
-function checkQuorum({ objections, impact }: NodeStop): Check[] {
-  if (objections.includes('quorum-unknown') && impact.before.unread) return [failed('votes-read')]
+export function checkQuorum(node: string, voters: Voters): Check[] {
+  if (voters.members.length <= 1) return [failed('quorum')]
 
-  const risksQuorum = objections.some((objection) => quorumObjections.includes(objection))
-  if (risksQuorum) return [failed('quorum')]
-  return [passed('quorum'), warnIf('margin', !impact.after.margin)]
+  const outcome = predictQuorum(node, voters)
+  const { margin, assumedNodes = [] } = quorumWithout(node, voters)
+  if (outcome === 'kept') return [passed('quorum'), warnIf('margin', !margin)]
+
+  const isUnread = outcome === 'assumed' || (outcome === 'unknown' && voters.unread !== undefined)
+  if (isUnread) return [failed('votes-read', nameQdeviceServices(assumedNodes))]
+  return [failed('quorum', nameQdeviceServices(listNodesWithView(voters.qdevice, 'ended', 'disconnected')))]
 }
+
+const nameQdeviceServices = (nodes: readonly string[]): string =>
+  nodes.length === 0 ? '' : `corosync-qdevice: ${nodes.join(', ')}`
 
 function checkCeph({ cephLoss, objections }: NodeStop): Check[] {
   if (cephLoss.verdict === 'no-ceph') return []

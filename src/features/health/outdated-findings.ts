@@ -20,6 +20,8 @@ const matchersByKind: Record<string, (problem: Problem, owner: string) => boolea
   'backup-job-failed': ({ kind, byHand, node }, owner) => kind === 'backup.failed' && byHand === true && node === owner,
   'replication-failed': ({ key }, vmid) => key.startsWith(`replication ${vmid}-`),
   'qdevice-disconnected': ({ key }) => key === 'qdevice',
+  'qdevice-node-disconnected': ({ key }) => key === 'qdevice',
+  'qdevice-ended': ({ key }) => key === 'qdevice',
 }
 
 export async function withoutOutdatedFindings(

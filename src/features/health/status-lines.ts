@@ -12,11 +12,13 @@ import { describeUnread } from '../../cluster/guests/prediction.ts'
 import { isTroubled } from '../../cluster/guests/troubles.ts'
 import { listGuestsWithGap, listHaFaults } from '../../cluster/ha/describe-protection.ts'
 import { describeQuorum } from '../../cluster/ha/prediction/outlook.ts'
+import { describeQdevice } from '../../cluster/hosts/describe-qdevice.ts'
 import { computeQuorum, type Voters } from '../../cluster/hosts/quorum.ts'
 import { nearlyFullPercent } from '../../core/cards/marks.ts'
 import { isSilence, isWorking, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { judgeHa } from '../../core/evidence/ha-protection.ts'
 import { hasLeftCluster, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
+import { hasSecondNode } from '../../core/evidence/second-node.ts'
 import { shortJobId } from '../../core/job-id.ts'
 import { interpolate, type Language, type Locale, type Translate } from '../../core/language.ts'
 import type { Field, State, Tone } from '../../core/message.ts'
@@ -191,6 +193,9 @@ export function quorumLine(voters: Observed<Voters | 'lone'>, texts: Texts): Lin
   if (voters.value === 'lone') return { name, value: translate('lone'), state: 'ok', weight: 'detail' }
 
   const quorum = computeQuorum(voters.value)
+  const isAlone = quorum.quorate && !hasSecondNode(voters.value.members)
+  if (isAlone) return { name, value: describeQuorum(quorum, strings), state: 'ok', weight: 'detail' }
+
   let state: State = 'ok'
   if (!quorum.quorate) state = 'failed'
   else if (!quorum.margin) state = 'warning'
@@ -198,7 +203,13 @@ export function quorumLine(voters: Observed<Voters | 'lone'>, texts: Texts): Lin
   const problem = translate(quorum.margin === undefined ? 'quorumUnknown' : 'noMargin')
   const sentences = [describeQuorum(quorum, strings)]
   if (quorum.unread) sentences.push(describeUnread(quorum.unread, strings))
-  return { name, value: sentences.join('. '), state, problem }
+
+  const note = describeQdevice(voters.value.qdevice, texts.language)
+  if (!note) return { name, value: sentences.join('. '), state, problem }
+
+  const value = [...sentences, note.text].join('. ')
+  if (state === 'ok' && note.state === 'info') return { name, value, state: 'info', tone: 'unknown' }
+  return { name, value, state: state === 'ok' ? 'warning' : state, problem: note.summary }
 }
 
 export function haLine(entries: Observed<HaEntry[]>, nodes: readonly Node[], quorum: Line, texts: Texts): Line {

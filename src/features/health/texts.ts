@@ -45,6 +45,7 @@ const en = {
     'unread-history': 'no forecast, because the statistics cannot be read.',
     'unread-placement': 'the replication job or the resource mapping (Mapping.Audit) cannot be read.',
     'reused-vmid': 'the notes of the backup do not name the guest, so it may be of an earlier guest with that VMID.',
+    'out-of-reach': "a node shows the QDevice's vote only at its own address, which Quorum does not reach.",
     booting: '{detail} is not running yet, but the node has only just booted.',
   },
 } as const
@@ -96,6 +97,7 @@ export const texts = defineTexts({
       'unread-history': 'sin pronóstico, porque no se pueden leer las estadísticas.',
       'unread-placement': 'no se puede leer el trabajo de replicación o el mapeo de recursos (Mapping.Audit).',
       'reused-vmid': 'las notas del respaldo no nombran al guest, así que puede ser de un guest anterior con ese VMID.',
+      'out-of-reach': 'un nodo solo muestra el voto del QDevice en su propia dirección, que Quorum no alcanza.',
       booting: '{detail} aún no está en ejecución, pero el nodo acaba de arrancar.',
     },
   },

@@ -12,6 +12,7 @@ export interface Unknown {
     | 'unread-history'
     | 'unread-placement'
     | 'reused-vmid'
+    | 'out-of-reach'
     | 'booting'
   subject: string
   detail: string

@@ -217,7 +217,10 @@ export const isBroken = ({ problems, affected }: Incident): boolean =>
 /** The event that the card is about: the failure of a node, else the first one. */
 export function mainEvent({ timeline }: Incident): IncidentEvent | undefined {
   const events = timeline.flatMap(({ event }) => event ?? [])
-  return events.find(({ kind }) => kind === 'node.lost') ?? events[0]
+  // Which nodes lack the QDevice's vote, and why, can change while the incident is open.
+  const opening =
+    events[0]?.kind === 'qdevice.lost' ? events.findLast(({ kind }) => kind === 'qdevice.lost') : events[0]
+  return events.find(({ kind }) => kind === 'node.lost') ?? opening
 }
 
 /** What a person can do. `take` acknowledges even if a colleague has. `forMs`: how long an acknowledgement is valid. */

@@ -76,6 +76,9 @@ export const incidentsEn = {
     noManager: 'HA has guests in {cluster}, but no manager',
     managerUnneeded: 'HA has no guests left in {cluster}, so it needs no manager',
     plannedLost: 'Node {node} was shut down',
+    qdeviceEnded: 'The QDevice of {cluster} does not vote on {nodes}: corosync-qdevice is not running',
+    qdeviceDisconnected: 'The QDevice of {cluster} does not vote on {nodes}: corosync-qdevice is not connected',
+    qdeviceRemoved: 'The QDevice of {cluster} was removed',
     marginBack: 'Cluster {cluster} keeps its quorum again if one more node fails',
     failedBack: '{guest} failed back to {to}',
     down: '{line}; downtime {down}',
@@ -151,6 +154,14 @@ export const incidentsEn = {
     'storage.lost': {
       next: 'Guests with disks on it wait until it is back.',
       action: 'Check the storage server and the network to it.',
+    },
+    'qdevice-ended': {
+      next: 'Without that vote, the failure of another node can cost quorum on {nodes}.',
+      action: 'On {nodes}: `systemctl enable --now corosync-qdevice`',
+    },
+    'qdevice-disconnected': {
+      next: 'Without that vote, the failure of another node can cost quorum on {nodes}.',
+      action: 'Check the network from {nodes} to the QDevice host, and the service corosync-qnetd there.',
     },
     'qdevice.lost': {
       next: 'The cluster has one vote less until it is back.',
@@ -443,6 +454,9 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     noManager: 'HA tiene guests en {cluster}, pero no tiene gestor',
     managerUnneeded: 'HA ya no tiene guests en {cluster}, así que no necesita un gestor',
     plannedLost: 'El nodo {node} se apagó a propósito',
+    qdeviceEnded: 'El QDevice de {cluster} no vota en {nodes}: corosync-qdevice no está en ejecución',
+    qdeviceDisconnected: 'El QDevice de {cluster} no vota en {nodes}: corosync-qdevice no está conectado',
+    qdeviceRemoved: 'Se quitó el QDevice de {cluster}',
     marginBack: 'El clúster {cluster} conserva otra vez el quórum si falla un nodo más',
     failedBack: '{guest} volvió a {to} (failback)',
     down: '{line}; caída de {down}',
@@ -520,6 +534,14 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     'storage.lost': {
       next: 'Los guests con discos ahí esperan hasta que vuelva.',
       action: 'Revisa el servidor de almacenamiento y la red hacia él.',
+    },
+    'qdevice-ended': {
+      next: 'Sin ese voto, la falla de otro nodo puede costar el quórum en {nodes}.',
+      action: 'En {nodes}: `systemctl enable --now corosync-qdevice`',
+    },
+    'qdevice-disconnected': {
+      next: 'Sin ese voto, la falla de otro nodo puede costar el quórum en {nodes}.',
+      action: 'Revisa la red de {nodes} al host del QDevice, y ahí el servicio corosync-qnetd.',
     },
     'qdevice.lost': {
       next: 'El clúster tiene un voto menos hasta que vuelva.',

@@ -8,7 +8,8 @@
 import { readCephLoss, requireSafeLoss } from '../../cluster/ceph/loss.ts'
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { findObjections, findQuorumObjections, isUnsettled } from '../../cluster/ha/node-stop.ts'
-import type { Voters } from '../../cluster/hosts/quorum.ts'
+import { predictQuorum } from '../../cluster/ha/prediction/quorum-outcome.ts'
+import { isQdeviceFaulty, listNodesWithView, type Voters } from '../../cluster/hosts/quorum.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
 import { isFamiliarHaState, silentAfterSeconds } from '../../core/evidence/ha-protection.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
@@ -20,7 +21,7 @@ import { updateError } from './texts.ts'
 import type { UpdateContext } from './update-job.ts'
 
 /** @throws UserError unless quorum, HA and Ceph can do without each one of `nodes` */
-export async function requireHealthy(proxmox: Proxmox, nodes: readonly string[], language: Language): Promise<void> {
+export async function requireHealthy(proxmox: Proxmox, nodes: readonly string[], language: Language): Promise<Voters> {
   const voters = await readVoters(proxmox, {})
   requireSpareVotes(voters, nodes)
 
@@ -43,6 +44,7 @@ export async function requireHealthy(proxmox: Proxmox, nodes: readonly string[],
 
   const unknownToHa = voters.members.find(({ name }) => !isKnownToHa(name, manager))
   if (unknownToHa && services.length > 0) throw updateError('update-ha-service', { node: unknownToHa.name })
+  return voters
 }
 
 /** @throws UserError unless all nodes are online, and the cluster keeps quorum without each one of `nodes` */
@@ -52,8 +54,14 @@ export function requireSpareVotes(voters: Voters, nodes: readonly string[]): voi
   if (offline) throw updateError('update-node-offline', { node: offline.name })
   if (voters.unread) throw updateError('update-votes-unread', {}, { raw: voters.unread.detail })
 
-  const essential = nodes.find((node) => findQuorumObjections(node, voters).length > 0)
-  if (essential) throw updateError('update-loses-quorum', { node: essential })
+  const { qdevice } = voters
+  for (const node of nodes.filter((name) => findQuorumObjections(name, voters).length > 0)) {
+    const mayAssume = predictQuorum(node, voters) === 'assumed' && qdevice && !isQdeviceFaulty(qdevice)
+    if (!mayAssume) throw updateError('update-loses-quorum', { node })
+
+    // A node that is out of reach stays so. The plan warns of it, since a refusal would end all updates of that cluster.
+    if (listNodesWithView(qdevice, 'unread').length > 0) throw updateError('update-votes-unread')
+  }
 }
 
 /** After a reboot, the HA service of a node and then the manager need a round each until the node can get its guests back. */

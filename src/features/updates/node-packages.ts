@@ -14,6 +14,7 @@ import {
   installByPaste,
   requireAptFinished,
 } from '../../cluster/hosts/packages/install-packages.ts'
+import { listNodesWithView } from '../../cluster/hosts/quorum.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { shellLine } from '../../core/shell.ts'
@@ -100,7 +101,8 @@ export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Pr
     if (isUntouched) {
       const voters = await readVoters(proxmox, {})
       // The next poll reads them again.
-      if (voters.unread && voters.members.every(isUp)) return false
+      const isUnread = voters.unread !== undefined || listNodesWithView(voters.qdevice, 'unread').length > 0
+      if (isUnread && voters.members.every(isUp)) return false
       requireSpareVotes(voters, [node])
     }
 

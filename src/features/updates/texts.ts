@@ -68,7 +68,7 @@ export const updateTexts = defineTexts({
         hint: 'quorum',
       },
       'update-loses-quorum': {
-        says: 'The cluster would lose quorum without {node}. It needs another node or a QDevice first.',
+        says: 'The cluster would lose quorum without {node}. It needs another node or a QDevice that votes on every node first.',
         hint: 'quorum',
       },
       'update-ha-guest': { says: 'Guest {guest} is in the HA state {state}.', hint: 'why {guest}' },
@@ -175,7 +175,7 @@ export const updateTexts = defineTexts({
         hint: 'quorum',
       },
       'update-loses-quorum': {
-        says: 'El clúster perdería el quórum sin {node}. Primero necesita otro nodo o un QDevice.',
+        says: 'El clúster perdería el quórum sin {node}. Primero necesita otro nodo o un QDevice que vote en cada nodo.',
         hint: 'quorum',
       },
       'update-ha-guest': { says: 'El guest {guest} está en el estado de HA {state}.', hint: 'why {guest}' },

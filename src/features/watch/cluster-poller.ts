@@ -8,6 +8,8 @@
  * offline and that quorum (the majority of votes) is lost. So such news is checked with another node, and the answer of
  * a node with quorum wins. The nodes that were asked are the snapshot's `witnesses`.
  */
+
+import { type QdeviceRequests, sampleQdevice } from '../../cluster/hosts/voters.ts'
 import { isUp, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { BadReply, CertificateMismatch, CertificateUntrusted, PveError } from '../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
@@ -15,6 +17,7 @@ import type { Proxmox } from '../../proxmox/port.ts'
 import { readBackupResults } from './backup-results.ts'
 import { CephPoller, type CephRequests } from './ceph/poller.ts'
 import { isAnswerFromNonMember, needsSecondWitness } from './freshness.ts'
+import { orderQdeviceNodes } from './qdevice.ts'
 import { answeredBy, type ClusterSnapshot, isQuorate, type PollTime } from './snapshot.ts'
 import type { WatchState } from './state.ts'
 import { StoragePoller, type StorageRequests } from './storage-poller.ts'
@@ -22,15 +25,7 @@ import { findReadUntil } from './tasks.ts'
 
 type Requests = Pick<
   Proxmox,
-  | 'haStatus'
-  | 'managerStatus'
-  | 'clusterStatus'
-  | 'resources'
-  | 'clusterTasks'
-  | 'taskLog'
-  | 'votes'
-  | 'qdevice'
-  | 'replication'
+  'haStatus' | 'managerStatus' | 'clusterStatus' | 'resources' | 'clusterTasks' | 'taskLog' | 'votes' | 'replication'
 >
 type FastPart = 'manager' | 'ha' | 'status'
 
@@ -51,7 +46,7 @@ interface SlowRequest {
 }
 
 interface Options {
-  proxmox: Requests & CephRequests & StorageRequests
+  proxmox: Requests & CephRequests & QdeviceRequests & StorageRequests
   /** Called for each request that failed. The snapshot goes without that part. */
   onError(error: unknown): void
 }
@@ -66,6 +61,7 @@ export class ClusterPoller {
   /** Answers to slow requests since the last snapshot. */
   #slowAnswers: Partial<ClusterSnapshot> = {}
   #replicationTurn = 0
+  #lastQdeviceNode: string | undefined
 
   constructor(options: Options) {
     this.#options = options
@@ -83,7 +79,10 @@ export class ClusterPoller {
         intervalMs: 6_000,
         send: (requestOptions, snapshot, state) => this.#requestTasks(requestOptions, snapshot, state),
       },
-      { intervalMs: 15_000, send: async (requestOptions) => ({ qdevice: await proxmox.qdevice(requestOptions) }) },
+      {
+        intervalMs: 15_000,
+        send: (requestOptions, snapshot, state) => this.#requestQdevice(requestOptions, snapshot, state),
+      },
       { intervalMs: 15_000, send: (requestOptions, snapshot) => this.#requestReplication(requestOptions, snapshot) },
       { intervalMs: 60_000, send: async (requestOptions) => ({ votes: await proxmox.votes(requestOptions) }) },
     ]
@@ -251,6 +250,21 @@ export class ClusterPoller {
     }
     const tasks = await proxmox.clusterTasks({ ...requestOptions, follow })
     return { tasks, backups: await readBackupResults(proxmox, tasks, state, requestOptions) }
+  }
+
+  async #requestQdevice(
+    requestOptions: CallOptions,
+    snapshot: ClusterSnapshot,
+    state: WatchState | undefined,
+  ): Promise<Partial<ClusterSnapshot>> {
+    if (!snapshot.status?.cluster) return {}
+
+    const nodes = orderQdeviceNodes(state, snapshot, this.#lastQdeviceNode)
+    // A node that fails to answer has had its turn too.
+    this.#lastQdeviceNode = nodes[0]
+    const qdevice = await sampleQdevice(snapshot.status, nodes, this.#options.proxmox, requestOptions)
+    this.#lastQdeviceNode = qdevice.node
+    return { qdevice }
   }
 
   /** A node knows the jobs of its own guests only, so the online nodes are asked in turn. */

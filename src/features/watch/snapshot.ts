@@ -2,13 +2,14 @@
  * The watcher's input: the answers of Proxmox to one poll. Each node answers with its own view, so a snapshot also
  * shows which node answered and whether that node had quorum (a majority of the cluster's votes).
  */
+
+import type { QdeviceSample } from '../../cluster/hosts/voters.ts'
 import { hasQuorum } from '../../core/evidence/node-liveness.ts'
 import type {
   Guest,
   HaEntry,
   ManagerStatus,
   Node,
-  Qdevice,
   ReplicationJob,
   StorageOnNode,
   Task,
@@ -36,7 +37,7 @@ export interface ClusterSnapshot {
   manager?: ManagerStatus
   /** `GET /cluster/status`: the nodes as corosync sees them. No `cluster`: the node that answered is in none. */
   status?: {
-    cluster?: { name: string; quorate: boolean }
+    cluster?: { name: string; quorate: boolean; version?: number }
     members: readonly { name: string; online: boolean; local: boolean }[]
   }
   /** `GET /cluster/resources`. */
@@ -52,8 +53,7 @@ export interface ClusterSnapshot {
   /** By UPID: what the logs of new backups among `tasks` say. */
   backups?: Readonly<Record<string, readonly BackupResult[]>>
   votes?: readonly Votes[]
-  /** Empty: the cluster has no QDevice. */
-  qdevice?: Qdevice
+  qdevice?: QdeviceSample
   /** The replication jobs of one node. */
   replication?: { node: string; jobs: readonly ReplicationJob[] }
   ceph?: CephSnapshot

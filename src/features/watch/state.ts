@@ -279,9 +279,20 @@ export interface VotesState {
   margin?: number
   zeroMarginSince?: number
   isZeroMarginReported?: true
+  /** The first state in which the QDevice was seen. Absent: the cluster has none. */
   qdevice?: string
-  qdeviceLostSince?: number
+  /** By node. */
+  qdeviceFaults?: Readonly<Record<string, QdeviceFault>>
   isQdeviceReported?: true
+}
+
+/** A node lacks the vote of the QDevice. */
+export interface QdeviceFault {
+  view: 'ended' | 'disconnected'
+  since: number
+  isReported?: true
+  /** Other nodes were disconnected at the same time. */
+  isOfServer?: boolean
 }
 
 export const newState = (earlierEvents: number, watchedMs: number, at: number): WatchState => ({

@@ -4,23 +4,24 @@
  *
  * Three nodes with one vote each need two votes, so their margin is one node. When one has been offline for a minute,
  * `quorum.margin` reports that the margin is zero. A QDevice is an external voter that breaks ties; for a cluster with
- * one, only its connection is watched.
+ * one, qdevice.ts watches who has its vote.
  */
 import { computeQuorum } from '../../cluster/hosts/quorum.ts'
 import type { EventCollector } from './event-collector.ts'
+import { compareQdevice } from './qdevice.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { VotesState, WatchState } from './state.ts'
 
-/** A node that reboots, or a QDevice that reconnects, is usually back within these times. */
+/** A node that reboots is usually back within this time. */
 const marginLostAfterMs = 60_000
-const qdeviceLostAfterMs = 30_000
 
 /** Reports that no more node may fail without loss of quorum, that the QDevice is disconnected, and the end of either. */
 export function compareVotes(before: WatchState, snapshot: ClusterSnapshot, collector: EventCollector): VotesState {
   const next = { ...before.votes }
   if (snapshot.votes) next.votes = snapshot.votes
   if (snapshot.status) compareMargin(next, snapshot, collector)
-  if (snapshot.qdevice) compareQdevice(next, snapshot.qdevice.state, snapshot, collector)
+  if (snapshot.qdevice)
+    compareQdevice(next, { sample: snapshot.qdevice, state: before, watchedMs: snapshot.watchedMs }, collector)
 
   return JSON.stringify(next) === JSON.stringify(before.votes) ? before.votes : next
 }
@@ -53,30 +54,4 @@ function compareMargin(next: VotesState, snapshot: ClusterSnapshot, collector: E
 
   next.isZeroMarginReported = true
   collector.report('quorum.margin', '', { values })
-}
-
-function compareQdevice(
-  next: VotesState,
-  state: string | undefined,
-  { watchedMs }: ClusterSnapshot,
-  collector: EventCollector,
-): void {
-  const isConnected = state !== undefined && /^connected/i.test(state)
-  if (isConnected) {
-    if (next.isQdeviceReported) collector.report('qdevice.back', '', {})
-    next.qdevice = state
-    delete next.qdeviceLostSince
-    delete next.isQdeviceReported
-    return
-  }
-
-  const hadQdevice = next.qdevice !== undefined
-  if (!hadQdevice) return
-
-  next.qdeviceLostSince ??= watchedMs
-  const isDue = watchedMs - next.qdeviceLostSince >= qdeviceLostAfterMs
-  if (next.isQdeviceReported || !isDue) return
-
-  next.isQdeviceReported = true
-  collector.report('qdevice.lost', '', { raw: state })
 }

@@ -13,7 +13,6 @@ import {
   CorosyncNodesReply,
   type JoinInfo,
   JoinInfoReply,
-  QdeviceReply,
   ReplicationPlansReply,
   ReplicationReply,
   ResourceMappingsReply,
@@ -34,7 +33,6 @@ export const clusterReads = ({ api, read }: Client) => ({
   clusterOptions: (options?: CallOptions) => read(ClusterOptionsReply, api(options).cluster.options.$get()),
   votes: (options?: CallOptions) => read(VotesReply, api(options).cluster.config.nodes.$get()),
   corosyncNodes: (options?: CallOptions) => read(CorosyncNodesReply, api(options).cluster.config.nodes.$get()),
-  qdevice: (options?: CallOptions) => read(QdeviceReply, api(options).cluster.config.qdevice.$get()),
   /** The state of the replication jobs whose guests are on this node. */
   replication: (node: string, options?: CallOptions) =>
     read(ReplicationReply, api(options).nodes.$(node).replication.$get()),

@@ -14,6 +14,7 @@ import type { CallOptions } from './call-options.ts'
 import type { HeavyReads } from './heavy-reads.ts'
 import { type KnownNode, KnownNodes } from './known-nodes.ts'
 import { type Pace, wholeCluster } from './pace.ts'
+import type { QdeviceMemory } from './qdevice-memory.ts'
 
 /** Which endpoint to ask first, and which last. */
 export interface Preference extends Pick<CallOptions, 'prefer' | 'avoid'> {
@@ -127,6 +128,23 @@ export class Endpoints {
     const isSilent = this.#nodes.silentOrigins.has(origin)
     const hasAnsweredLast = origin === this.#lastAnsweredOrigin
     return [isAvoided, hasFailedRecently, !isPreferred, this.#isOutsideQuorum(origin), isSilent, !hasAnsweredLast]
+  }
+
+  get qdeviceMemory(): QdeviceMemory {
+    return this.#nodes.qdeviceMemory
+  }
+
+  /** An origin at which this node answers and no other, if one is known. */
+  findOwnOrigin(node: string): string | undefined {
+    const isOwn = (origin: string): boolean => this.#belongsTo(origin, node) && !this.#nodes.sharedOrigins.has(origin)
+    const configured = this.#configured.filter(isOwn)
+    const learned = this.#nodes.members.map(({ origin }) => origin)
+    return configured.find((origin) => !this.isSilent(origin)) ?? configured[0] ?? learned.find(isOwn)
+  }
+
+  /** Whether the last request to it has failed. */
+  isSilent(origin: string): boolean {
+    return this.#nodes.silentOrigins.has(origin)
   }
 
   /** The origins of all nodes but these. */

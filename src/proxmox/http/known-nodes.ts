@@ -11,6 +11,7 @@ import type { Duplex } from 'node:stream'
 import { z } from 'zod'
 import { HeavyReads } from './heavy-reads.ts'
 import { Pace } from './pace.ts'
+import { QdeviceMemory } from './qdevice-memory.ts'
 
 /** A node as another, trusted member of the cluster has described it. */
 const KnownNode = z.object({
@@ -60,14 +61,35 @@ export class KnownNodesFile {
     }
   }
 
-  /** Replaces the whole file at once, since several processes use it. */
   write(stored: StoredNodes): void {
-    mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 })
-    const temporaryPath = `${this.#path}.${process.pid}`
-    writeFileSync(temporaryPath, JSON.stringify({ trust: this.#trust, ...stored }), { mode: 0o600 })
-    chmodSync(temporaryPath, 0o600)
-    renameSync(temporaryPath, this.#path)
+    replaceFile(this.#path, JSON.stringify({ trust: this.#trust, ...stored }))
   }
+
+  /** It has a file of its own, so that a process that has not seen the QDevice does not erase it. */
+  readQdeviceConfig(): string | undefined {
+    try {
+      return readFileSync(`${this.#path}.qdevice`, 'utf8')
+    } catch {
+      return undefined
+    }
+  }
+
+  writeQdeviceConfig(config: string): void {
+    try {
+      replaceFile(`${this.#path}.qdevice`, config)
+    } catch {
+      // A full disk must not make the votes unreadable.
+    }
+  }
+}
+
+/** Replaces the whole file at once, since several processes use it. */
+function replaceFile(path: string, text: string): void {
+  mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
+  const temporaryPath = `${path}.${process.pid}`
+  writeFileSync(temporaryPath, text, { mode: 0o600 })
+  chmodSync(temporaryPath, 0o600)
+  renameSync(temporaryPath, path)
 }
 
 /** The names, addresses and certificates of the nodes of one cluster, shared by all its clients in a process. */
@@ -78,6 +100,9 @@ export class KnownNodes {
   readonly silentOrigins = new Set<string>()
   readonly heavyReads = new HeavyReads()
   readonly pace = new Pace()
+  readonly qdeviceMemory: QdeviceMemory
+  /** Origins at which several nodes have answered, as at a load balancer. */
+  readonly sharedOrigins = new Set<string>()
   readonly #file: KnownNodesFile | undefined
   /** Origin → name of the node that answers there. */
   readonly #namesByOrigin = new Map<string, string>()
@@ -88,6 +113,7 @@ export class KnownNodes {
   /** @param file stores the nodes for the next start */
   constructor(file?: KnownNodesFile) {
     this.#file = file
+    this.qdeviceMemory = new QdeviceMemory(file)
     this.#stored = file?.read() ?? noNodes
     this.#members = this.#stored.nodes
     this.#listedNames = this.#stored.names
@@ -123,6 +149,8 @@ export class KnownNodes {
 
   /** Remembers which node answers at an endpoint. */
   identify(origin: string, node: string): void {
+    const earlierNode = this.#namesByOrigin.get(origin)
+    if (earlierNode !== undefined && earlierNode !== node) this.sharedOrigins.add(origin)
     this.#namesByOrigin.set(origin, node)
   }
 

@@ -75,7 +75,7 @@ function parseLinks(row: Record<string, unknown>): Pick<CorosyncNode, 'links' | 
   return { linkNumbers, links: linkNumbers.map((number) => String(row[`ring${number}_addr`])) }
 }
 
-/** The state of the QDevice according to one node; empty if the cluster has none. */
+/** The state of the QDevice according to one node; empty if its service corosync-qdevice does not run. */
 export interface Qdevice {
   /** `Connected`, or what else corosync says. */
   state?: string

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import type { ClusterModel } from '../../../src/cluster/ha/cluster-model.ts'
 import { predictNodeLoss } from '../../../src/cluster/ha/prediction/impact.ts'
 import { describeQuorum } from '../../../src/cluster/ha/prediction/outlook.ts'
-import { computeQuorum, parseQdevice } from '../../../src/cluster/hosts/quorum.ts'
+import { computeQuorum, countQdeviceVotes } from '../../../src/cluster/hosts/quorum.ts'
 import { judgeHa } from '../../../src/core/evidence/ha-protection.ts'
 import { checkNodeFault } from '../../../src/features/drills/check.ts'
 import { en } from '../../../src/text/en.ts'
@@ -71,7 +71,9 @@ const clusters: fc.Arbitrary<Cluster> = fc.record({
 function hasMajority({ nodes, qdeviceState }: Cluster, online: readonly number[]): boolean {
   const qdeviceVotes = qdeviceState === undefined ? 0 : nodes.length % 2 === 0 ? 1 : nodes.length - 1
   const all = nodes.reduce((sum, { votes }) => sum + votes, 0) + qdeviceVotes
-  const here = online.reduce((sum, i) => sum + nodes[i]!.votes, 0) + (qdeviceState === 'Connected' ? qdeviceVotes : 0)
+  // ffsplit votes for no side with less than half of the nodes.
+  const getsVote = qdeviceState === 'Connected' && 2 * online.length >= (nodes.length % 2 === 0 ? nodes.length : 1)
+  const here = online.reduce((sum, i) => sum + nodes[i]!.votes, 0) + (getsVote ? qdeviceVotes : 0)
   return here * 2 > all
 }
 
@@ -95,7 +97,7 @@ test('what impact and drill plan say of quorum and the HA manager is what trying
       const online = cluster.nodes.flatMap((node, i) => (node.online ? [i] : []))
       const manager = names[cluster.manager % names.length]!
       const { qdeviceState: state } = cluster
-      const qdevice = parseQdevice(state === undefined ? {} : { state }, names.length)
+      const qdevice = state && { votes: countQdeviceVotes(names.length), isConnected: state === 'Connected' }
       const model: ClusterModel = {
         nodes: cluster.nodes.map((node, i) => ({ name: names[i]!, online: node.online, memory: 0, maxMemory: 0 })),
         quorate: hasMajority(cluster, online),

@@ -492,6 +492,22 @@ export const faults: Fault[] = [
     plant: (sim) => Object.assign(configOf(sim).corosync!, { qdevice: { isConnected: false } }),
   },
   {
+    kind: 'qdevice-node-disconnected',
+    says: /pve2 has lost the QDevice.*not connected/,
+    plant(sim) {
+      configOf(sim).corosync!.qdevice = { isConnected: true }
+      sim.nodes[1]!.qdeviceFault = 'disconnected'
+    },
+  },
+  {
+    kind: 'qdevice-ended',
+    says: /pve2 has lost the QDevice.*not running/,
+    plant(sim) {
+      configOf(sim).corosync!.qdevice = { isConnected: true }
+      sim.nodes[1]!.qdeviceFault = 'ended'
+    },
+  },
+  {
     kind: 'clock-apart',
     says: /clocks of pve3 and pve[12] are at least \d+ s apart/,
     fix: 'node sync-time pve3',

@@ -6,6 +6,7 @@ import { clusterReads } from '../../../src/proxmox/calls/cluster.ts'
 import { guestReads } from '../../../src/proxmox/calls/guest.ts'
 import { haReads } from '../../../src/proxmox/calls/ha.ts'
 import { hostReads } from '../../../src/proxmox/calls/host.ts'
+import { qdeviceReads } from '../../../src/proxmox/calls/qdevice.ts'
 import { storageReads } from '../../../src/proxmox/calls/storage.ts'
 import { taskReads } from '../../../src/proxmox/calls/task.ts'
 import { PveError } from '../../../src/proxmox/errors/errors.ts'
@@ -45,7 +46,8 @@ export function directClient(sim: SimCluster, answers: (node: SimNode) => boolea
         endpoints.recordFailure(endpoint)
         continue
       }
-      endpoints.recordAnswer(endpoint)
+      if (preference?.only === undefined) endpoints.recordAnswer(endpoint)
+      else endpoints.recordReachable(endpoint)
       const { data, extra } = await callNode(sim, nodeAt.get(endpoint)!, 'GET', path, params).catch((error) => {
         if (!(error instanceof PveFault)) throw error
         const { status, message } = error
@@ -64,5 +66,10 @@ export function directClient(sim: SimCluster, answers: (node: SimNode) => boolea
   const reads = [accessReads, cephReads, storageReads, guestReads, haReads, hostReads, taskReads].map((make) =>
     make(client),
   )
-  return Object.assign(cluster, nodeReads(client, endpoints, cluster.joinInfo), ...reads)
+  return Object.assign(
+    cluster,
+    nodeReads(client, endpoints, cluster.joinInfo),
+    qdeviceReads(client, endpoints),
+    ...reads,
+  )
 }

@@ -65,7 +65,8 @@ export function judgeNodeLoss(facts: CapacityFacts, additions?: Additions): Node
   if (nodes.length === 1) return { verdict: 'only-node', node }
 
   const quorum = predictQuorum(node, votersOf(facts.model))
-  if (quorum !== 'kept') return { verdict: `quorum-${quorum}`, node }
+  // A vote of the QDevice that cannot be read must not hide a lack of memory.
+  if (quorum !== 'kept' && quorum !== 'assumed') return { verdict: `quorum-${quorum}`, node }
 
   const displaced = listDisplaced(facts, node)
   const today = judgeRoom(facts, node, displaced)

@@ -9,6 +9,7 @@ import type { Answer } from '../../../core/command.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import { defineTexts, interpolate } from '../../../core/language.ts'
 import { commandButton, type Field } from '../../../core/message.ts'
+import { describeQdevice } from '../../hosts/describe-qdevice.ts'
 import type { NodeStop } from '../node-stop.ts'
 import { listVerdicts, type NodeFacts, rateSurvival } from './impact-card.ts'
 import { listNames, type RenderContext } from './outlook.ts'
@@ -75,6 +76,8 @@ export function anyNodeImpactCard(losses: readonly NodeLoss[], context: RenderCo
 
   const absentNodes = listAbsentNodes(facts.placement.ha.nodes)
   if (absentNodes.length > 0) card.text = interpolate(strings.offline, { nodes: absentNodes.join(', ') })
+  const qdeviceNote = describeQdevice(facts.placement.voters.qdevice, context.language)
+  if (qdeviceNote) card.text = `${card.text ?? ''}\n${qdeviceNote.text}`.trim()
   if (worst.state !== 'ok') return card
   return absentNodes.length > 0 ? { ...card, state: 'warning' } : { ...card, title: strings.survives }
 }

@@ -20,6 +20,7 @@ import { formatSize } from '../../../core/values/args.ts'
 import { isSafeLoss, lossFields } from '../../ceph/loss.ts'
 import { impactCaveats } from '../../ceph/texts.ts'
 import { describePrediction, describeUnread, type PlacementFacts } from '../../guests/prediction.ts'
+import { describeQdevice } from '../../hosts/describe-qdevice.ts'
 import type { OwnLocation } from '../../hosts/own-place.ts'
 import { listGroupsPerhapsOn } from '../../storage/lun.ts'
 import { listStoragesLostWith } from '../../storage/storage-cut.ts'
@@ -133,6 +134,8 @@ function listNodeFields(stop: NodeStop, { placement, own }: NodeFacts, { strings
   const { card: labels } = strings.ha.impact
   const { impact, cephLoss } = stop
   const fields: Field[] = [{ name: labels.quorum, value: describeQuorumAfter(stop, strings) }]
+  const qdeviceNote = describeQdevice(placement.voters.qdevice, language)
+  if (qdeviceNote) fields.push({ name: 'QDevice', value: qdeviceNote.text })
   fields.push(...lossFields(cephLoss, language))
 
   if (impact.isMaster && impact.after.quorate) {

@@ -59,6 +59,8 @@ export interface Prediction {
   blocksShutdown?: true
   /** The node may not have the memory for it. */
   tight?: true
+  /** It is recovered only with a vote of the QDevice that could not be read. */
+  needsQdevice?: true
   /** It starts from a replica, so it loses what was written since the last sync. */
   replica?: 'synced' | 'stale'
 }

@@ -34,6 +34,7 @@ export const outlookEn = {
     unclear:
       'Quorate with {present} of {expected} votes. How many more nodes it can lose is unknown, since corosync was told to expect other votes: pvecm status',
     lost: 'No quorum: {present} of {expected} votes, {needed} needed',
+    assumed: '{sentence} (if the QDevice votes on {nodes})',
     unread: 'Quorate, but the margin is unknown: the votes or the QDevice cannot be read',
     lostUnread: 'No quorum; the votes or the QDevice cannot be read',
     lostUnclear: 'No quorum, although {present} of {expected} votes are online. See on a node: pvecm status',
@@ -144,6 +145,7 @@ export const outlookEs = defineTranslation(outlookEn, {
     unclear:
       'Con quórum, con {present} de {expected} votos. Cuántos nodos más puede perder es desconocido, porque a corosync se le indicó esperar otros votos: pvecm status',
     lost: 'Sin quórum: {present} de {expected} votos, se necesitan {needed}',
+    assumed: '{sentence} (si el QDevice vota en {nodes})',
     unread: 'Con quórum, pero con margen desconocido: no se pueden leer los votos o el QDevice',
     lostUnread: 'Sin quórum; no se pueden leer los votos o el QDevice',
     lostUnclear: 'Sin quórum, aunque hay {present} de {expected} votos en línea. Mira en un nodo: pvecm status',

@@ -214,7 +214,7 @@ export function describeWait({ from, to }: RecoveryTime, { ha }: Strings): strin
 
 /** Words the votes like this: `Quorate: 3 of 3 votes, can lose 1 more node`. */
 export function describeQuorum(
-  { expected, present, needed, quorate, margin, unread }: Omit<Quorum, 'offline'>,
+  { expected, present, needed, quorate, margin, unread, assumedNodes }: Omit<Quorum, 'offline'>,
   { ha }: Strings,
 ): string {
   const { quorum } = ha.outlook
@@ -223,8 +223,10 @@ export function describeQuorum(
   if (unread) return quorate ? quorum.unread : quorum.lostUnread
   if (!quorate) return interpolate(present < needed ? quorum.lost : quorum.lostUnclear, values)
   if (margin === undefined) return interpolate(quorum.unclear, values)
-  if (margin === 0) return interpolate(quorum.canLoseNone, values)
-  return interpolate(margin === 1 ? quorum.canLoseOne : quorum.canLoseMany, { ...values, margin })
+
+  let sentence = interpolate(quorum.canLoseNone, values)
+  if (margin > 0) sentence = interpolate(margin === 1 ? quorum.canLoseOne : quorum.canLoseMany, { ...values, margin })
+  return assumedNodes ? interpolate(quorum.assumed, { sentence, nodes: assumedNodes.join(', ') }) : sentence
 }
 
 const maxNameCount = 6

@@ -44,6 +44,7 @@ export function predictGuest(model: ClusterModel, guest: ModelGuest, failure: Fa
   const result = predict(model, guest, failure)
 
   const values: Prediction['values'] = { node, guest: vmidOfSid(sid), ...result.values }
+  if (result.outcome === 'moves' && failure.quorum === 'assumed') result.needsQdevice = true
   if (result.to !== undefined) values.to = result.to
   return { sid, name, from: node, ...result, values }
 }
@@ -100,7 +101,7 @@ function decideShutdownAction(model: ClusterModel, { node, kind }: Pick<Failure,
 /** HA moves a stopped guest as well, so that it can be started; a disabled or frozen one stays. */
 function predictStopped(model: ClusterModel, { sid, wanted, node, state }: ManagedGuest, failure: Failure): Result {
   const isMovable = wanted === 'stopped' && node !== undefined && state !== 'freeze'
-  const isHaWorking = failure.quorum === 'kept' && !model.disarmed
+  const isHaWorking = (failure.quorum === 'kept' || failure.quorum === 'assumed') && !model.disarmed
   const isMoved = isMovable && isHaWorking && decideShutdownAction(model, failure) === 'recover'
   if (!isMoved) return { outcome: 'off', code: 'is-off' }
 

@@ -3,7 +3,8 @@
  */
 import { computeQuorum, type Quorum, quorumWithout, type Voters } from '../../hosts/quorum.ts'
 
-export type QuorumOutcome = 'kept' | 'lost' | 'unknown'
+/** `assumed`: it is kept if the nodes that could not be asked have the vote of the QDevice. */
+export type QuorumOutcome = 'kept' | 'assumed' | 'lost' | 'unknown'
 
 /** The cluster has quorum with fewer votes than corosync.conf asks for, as after `pvecm expected`. */
 export const hasLoweredVotes = ({ quorate, present, needed, unread }: Quorum): boolean =>
@@ -18,6 +19,8 @@ export function predictQuorum(node: string, voters: Voters): QuorumOutcome {
 
   const before = computeQuorum(voters)
   const after = quorumWithout(node, voters)
+  const restsOnAssumption = after.assumedNodes && after.present - (voters.qdevice?.votes ?? 0) < after.needed
+  if (after.quorate && restsOnAssumption) return 'assumed'
   if (!hasLoweredVotes(before)) return after.quorate ? 'kept' : 'lost'
   return after.present * 2 > before.present ? 'unknown' : 'lost'
 }

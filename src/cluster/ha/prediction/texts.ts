@@ -84,6 +84,7 @@ export const impactEn = {
     synced: 'It would start from a replica and lose what was written since the last sync.',
     stale: 'It would start from a replica whose job is failing or disabled, and lose everything since the last sync.',
   },
+  needsQdevice: 'only if the QDevice votes there',
   tight: '{to} may not have enough memory for it',
   ownGuest: 'Quorum itself runs in it. Keep it out of HA, and let it start with its node.',
   homeAgain: 'fails back to {home} when that is online',
@@ -222,6 +223,7 @@ export const impactEs = defineTranslation(impactEn, {
     stale:
       'Se iniciaría desde una réplica cuyo trabajo falla o está desactivado, y perdería todo desde la última sincronización.',
   },
+  needsQdevice: 'solo si el QDevice vota ahí',
   tight: '{to} quizás no tenga memoria suficiente',
   ownGuest: 'El propio Quorum funciona ahí. Déjalo fuera de HA, y haz que inicie con su nodo.',
   homeAgain: 'vuelve a {home} cuando esté en línea (failback)',

@@ -13,6 +13,7 @@ import type { ProxmoxPort } from '../../../core/ports.ts'
 import { readCeph } from '../../ceph/read.ts'
 import { judgeRedundancy } from '../../ceph/redundancy.ts'
 import { sumVotes } from '../../hosts/quorum.ts'
+import { readQdevice } from '../../hosts/voters.ts'
 
 /** Facts about a node that can be removed. */
 export interface Removal {
@@ -38,7 +39,7 @@ export async function checkRemoval(
   node: string,
   { replication, ...options }: Options & { replication?: 'delete' | undefined } = {},
 ): Promise<Removal> {
-  const { cluster, witnesses, onlineNodes } = await confirmOffline(proxmox, node, options)
+  const { cluster, status, witnesses, onlineNodes } = await confirmOffline(proxmox, node, options)
 
   const voters = await proxmox.votes({ ...options, avoid: [node] })
   const remainingVoters = voters.filter(({ name }) => name !== node)
@@ -46,8 +47,8 @@ export async function checkRemoval(
   const onlineVotes = sumVotes(remainingVoters.filter(({ name }) => onlineNodes.includes(name)))
 
   // The QDevice is checked first, because with its vote these counts would be wrong.
-  const qdevice = await proxmox.qdevice(options)
-  if (qdevice.state !== undefined) throw new UserError('leave-qdevice', { node })
+  const qdevice = await readQdevice(status, proxmox, options)
+  if (qdevice) throw new UserError('leave-qdevice', { node })
 
   const keepsMajority = onlineVotes * 2 > remainingVotes
   if (!keepsMajority)
@@ -74,16 +75,17 @@ async function confirmOffline(proxmox: ProxmoxPort, node: string, options: Optio
   const first = await askMember(proxmox, node, { ...options, avoid: [node] })
   const second = await askMember(proxmox, node, { ...options, avoid: [node, first.witness] })
 
-  const { cluster, witness, onlineNodes } = first
+  const { cluster, status, witness, onlineNodes } = first
   if (second.witness === witness) throw new UserError('leave-one-witness', { node, by: witness, cluster })
 
   const witnesses: [string, string] = [witness, second.witness]
-  return { cluster, witnesses, onlineNodes }
+  return { cluster, status, witnesses, onlineNodes }
 }
 
 /** @throws UserError unless the member that answers has quorum and sees the node offline */
 async function askMember(proxmox: ProxmoxPort, node: string, options: Options & { avoid: string[] }) {
-  const { cluster, members } = await proxmox.clusterStatus(options)
+  const status = await proxmox.clusterStatus(options)
+  const { cluster, members } = status
   const witness = members.find(({ local }) => local)?.name ?? ''
   if (!cluster) throw new UserError('no-own-cluster', { node: witness })
 
@@ -96,7 +98,7 @@ async function askMember(proxmox: ProxmoxPort, node: string, options: Options & 
   if (onlineNodes.includes(node)) throw new UserError('leave-online', { node, by: witness, cluster: cluster.name })
   if (!cluster.quorate) throw new UserError('no-quorum', { cluster: cluster.name })
 
-  return { cluster: cluster.name, witness, onlineNodes }
+  return { cluster: cluster.name, status, witness, onlineNodes }
 }
 
 /** @throws UserError if the node still has guests, is named by an HA rule or group, or belongs to Ceph */

@@ -10,10 +10,13 @@
  * such as a boot since the drill was requested.
  */
 import { isSafeLoss, readCephLoss, requireSafeLoss } from '../../../cluster/ceph/loss.ts'
+import { readVoters } from '../../../cluster/hosts/voters.ts'
 import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
 import { UserError } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/observed.ts'
+import { checkQuorum } from '../check.ts'
 import { nameFaultTarget } from '../order.ts'
+import { describeFailure } from '../plan-card.ts'
 import { type StopReason, stopReasonFor } from './measure.ts'
 import { readSnapshot } from './observe.ts'
 import type { Drill, DrillContext } from './prepare.ts'
@@ -50,9 +53,9 @@ export async function findEarlyStop({ context }: Drill): Promise<StopReason | un
 /**
  * Shuts the node down, or cuts its power, network or storage: at most once. After a crash the command is never repeated,
  * even if the node is online, because it may have been down and come back.
- * @throws UserError `device-failed`, or what Proxmox refuses
+ * @throws UserError `checks-failed`, `device-failed`, or what Proxmox refuses
  */
-export async function injectFault({ context, clockNode, nooutOwner }: Drill): Promise<InjectedFault> {
+export async function injectFault({ context, clockNode, nooutOwner, mustRecountVotes }: Drill): Promise<InjectedFault> {
   const { payload, proxmox, drills, runStep } = context
   const { node } = payload
   const readTime = () => proxmox.nodeTime(clockNode, { avoid: [node] })
@@ -65,6 +68,7 @@ export async function injectFault({ context, clockNode, nooutOwner }: Drill): Pr
 
     isResumed = false
     if (nooutOwner !== 'nobody') await requireSafeCeph(context, readTime)
+    if (mustRecountVotes) await requireQuorumWithoutNode(context, readTime)
     return readTime()
   })
 
@@ -89,6 +93,16 @@ async function requireSafeCeph(context: DrillContext, readTime: () => Promise<nu
   const loss = await readCephLoss(proxmox, { node })
   if (!isSafeLoss(loss)) await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: await readTime() })
   requireSafeLoss(loss, job.language)
+}
+
+async function requireQuorumWithoutNode(context: DrillContext, readTime: () => Promise<number>): Promise<void> {
+  const { payload, job, proxmox, drills, strings } = context
+  const { node } = payload
+  const failure = describeFailure(checkQuorum(node, await readVoters(proxmox, {})), payload, strings)
+  if (!failure) return
+
+  await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: await readTime() })
+  throw context.userError('checks-failed', failure)
 }
 
 async function sendFault(context: DrillContext, { from, isResumed }: Pick<InjectedFault, 'from' | 'isResumed'>) {

@@ -79,6 +79,8 @@ export interface Drill extends Prepared {
   probes: DowntimeProbes
   failedStarts: FailedStarts
   nooutOwner: NooutOwner
+  /** The checks were made before a crash, or a QDevice votes, whose service can end without any other sign. */
+  mustRecountVotes: boolean
 }
 
 /** Predicted events open no incidents. If the job dies without cleaning up, they do so again after this time. */
@@ -91,7 +93,11 @@ const expectedForMs = 3600_000
  */
 export async function prepareDrill(context: DrillContext): Promise<Drill> {
   const { payload, job, runStep, drills } = context
-  const { changes, stopsOsds, ...prepared } = await runStep(checkStep, () => readBaseline(context))
+  let isCheckOld = true
+  const { changes, stopsOsds, hasQdevice, ...prepared } = await runStep(checkStep, () => {
+    isCheckOld = false
+    return readBaseline(context)
+  })
   const { baseline, guests } = prepared
 
   const nooutOwner = stopsOsds ? await setNoout(context) : 'nobody'
@@ -103,7 +109,15 @@ export async function prepareDrill(context: DrillContext): Promise<Drill> {
   const observer = new ClusterObserver(context, guests)
   const failedStarts = new FailedStarts(context, baseline)
   const probes = await startProbes(context, guests, observer)
-  return { ...prepared, context, observer, nooutOwner, failedStarts, probes }
+  return {
+    ...prepared,
+    context,
+    observer,
+    nooutOwner,
+    failedStarts,
+    probes,
+    mustRecountVotes: isCheckOld || hasQdevice,
+  }
 }
 
 async function readBaseline(context: DrillContext) {
@@ -142,7 +156,8 @@ async function readBaseline(context: DrillContext) {
   const startedAtBoot = payload.kind === 'storage' ? [] : listStartedAtBoot(modelCluster(facts.look), node)
   const onbootVmids = startedAtBoot.map(({ sid }) => vmidOfSid(sid))
   const onbootGuests = startedAtBoot.map(({ sid, name }) => ({ sid, name }))
-  return { baseline, guests, withinSeconds, clockNode, onbootVmids, onbootGuests, changes, stopsOsds }
+  const hasQdevice = facts.look.voters.qdevice !== undefined
+  return { baseline, guests, withinSeconds, clockNode, onbootVmids, onbootGuests, changes, stopsOsds, hasQdevice }
 }
 
 async function testPowerDevice({ payload: { node }, drills, strings, userError }: DrillContext): Promise<void> {

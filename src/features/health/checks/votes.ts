@@ -2,11 +2,13 @@
  * Health check: finds a cluster with too few votes to keep quorum when a node fails, by the rule of `node check`. It
  * judges how the cluster is set up, not which nodes are online now. A single node needs no votes.
  *
- * The API does not show corosync's option `two_node`, so a cluster that uses it is reported too.
+ * The API does not show corosync's option `two_node`, so a cluster that uses it is reported too. So is one whose QDevice
+ * has not run on any node since Quorum has known the cluster.
  */
-import { parseQdevice } from '../../../cluster/hosts/quorum.ts'
+import { listNodesWithView, type Qdevice } from '../../../cluster/hosts/quorum.ts'
+import { searchQdevice } from '../../../cluster/hosts/voters.ts'
 import { checkVotes } from '../../../cluster/nodes/node-check.ts'
-import { type Check, defineFindingKind, finding } from '../check.ts'
+import { type Check, defineFindingKind, finding, type Result } from '../check.ts'
 import { unknown } from '../unknown.ts'
 
 const tooFew = defineFindingKind({
@@ -15,11 +17,11 @@ const tooFew = defineFindingKind({
   mayBeIntended: true,
   en: {
     says: 'The cluster has only two nodes and no QDevice, so the failure of one can cost quorum.',
-    advice: 'Add a third node or a QDevice. Details: `/pve quorum`',
+    advice: 'Add a third node or a QDevice, or start corosync-qdevice if it has one. Details: `/pve quorum`',
   },
   es: {
     says: 'El clúster solo tiene dos nodos y ningún QDevice, así que la falla de uno puede costar el quórum.',
-    advice: 'Agrega un tercer nodo o un QDevice. Detalles: `/pve quorum`',
+    advice: 'Agrega un tercer nodo o un QDevice, o inicia corosync-qdevice si ya tiene uno. Detalles: `/pve quorum`',
   },
 })
 const disconnected = defineFindingKind({
@@ -29,20 +31,62 @@ const disconnected = defineFindingKind({
   en: { says: 'The QDevice is not connected, so its vote is missing.', advice: 'Details: `/pve quorum`' },
   es: { says: 'El QDevice no está conectado, así que falta su voto.', advice: 'Detalles: `/pve quorum`' },
 })
+const disconnectedNode = defineFindingKind({
+  id: 'qdevice-node-disconnected',
+  severity: 'warning',
+  isPostedElsewhere: true,
+  en: {
+    says: '{name} has lost the QDevice: its service corosync-qdevice is not connected.',
+    advice: 'Check the network from there to the QDevice host.',
+  },
+  es: {
+    says: '{name} perdió el QDevice: su servicio corosync-qdevice no está conectado.',
+    advice: 'Revisa la red de ahí al host del QDevice.',
+  },
+})
+const ended = defineFindingKind({
+  id: 'qdevice-ended',
+  severity: 'warning',
+  isPostedElsewhere: true,
+  en: {
+    says: '{name} has lost the QDevice: its service corosync-qdevice is not running.',
+    advice: 'On that node: `systemctl enable --now corosync-qdevice`',
+  },
+  es: {
+    says: '{name} perdió el QDevice: su servicio corosync-qdevice no está en ejecución.',
+    advice: 'En ese nodo: `systemctl enable --now corosync-qdevice`',
+  },
+})
 
 export const votes: Check = {
   id: 'votes',
   title: { en: 'Votes', es: 'Votos' },
-  kinds: [tooFew, disconnected],
+  kinds: [tooFew, disconnected, disconnectedNode, ended],
   async checkCluster({ proxmox, resources, cluster }) {
     if (resources.nodes.length < 2) return []
 
-    const [corosync, device] = await Promise.all([proxmox.corosyncNodes(), proxmox.qdevice()])
+    const [corosync, qdevice] = await Promise.all([
+      proxmox.corosyncNodes(),
+      searchQdevice(proxmox, resources.nodes.length, {}),
+    ])
     if (corosync.length === 1) return []
+    if (qdevice) return judgeQdevice(qdevice, cluster)
 
-    const { verdict, todo } = checkVotes({ corosync, qdevice: parseQdevice(device, corosync.length) })
+    const { verdict } = checkVotes({ corosync })
     if (verdict === 'pass') return []
     if (verdict === 'unknown') return [unknown('no-answer', cluster)]
-    return [finding(todo === 'qdevice' ? disconnected : tooFew, cluster, {})]
+    return [finding(tooFew, cluster, {})]
   },
+}
+
+function judgeQdevice(qdevice: Qdevice, cluster: string): Result[] {
+  const results: Result[] = listNodesWithView(qdevice, 'ended').map((name) => finding(ended, name, { name }))
+
+  const disconnectedNodes = listNodesWithView(qdevice, 'disconnected')
+  if (qdevice.isConnected) results.push(...disconnectedNodes.map((name) => finding(disconnectedNode, name, { name })))
+  else if (disconnectedNodes.length > 0 || results.length === 0) results.push(finding(disconnected, cluster, {}))
+
+  for (const node of listNodesWithView(qdevice, 'unread')) results.push(unknown('no-answer', node))
+  for (const node of listNodesWithView(qdevice, 'out-of-reach')) results.push(unknown('out-of-reach', node))
+  return results
 }

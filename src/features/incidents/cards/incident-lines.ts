@@ -183,6 +183,9 @@ function chooseTemplate(event: IncidentEvent, { node }: Pick<Incident, 'node'>, 
   if (cause === 'ordered-on-mains' && kind !== 'ups.countdown') {
     return incidents.lines[kind === 'ups.back' ? 'ups.order-ended' : 'ups.ordered']
   }
+  if (cause === 'qdevice-ended') return more.qdeviceEnded
+  if (cause === 'qdevice-disconnected') return more.qdeviceDisconnected
+  if (cause === 'qdevice-removed') return more.qdeviceRemoved
   if (kind === 'master.dead' && event.node === undefined) return more.noManager
   if (kind === 'master.back' && cause === 'no-guests') return more.managerUnneeded
   if (kind === 'node.lost' && planned) return more.plannedLost

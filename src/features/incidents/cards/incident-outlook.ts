@@ -284,7 +284,8 @@ function createButton(line: string, { affected }: Incident, { strings }: RenderC
 /** An incident that is not about a failed node gets the standard advice for the kind of its first event. */
 function describeStandardAdvice(incident: Incident, context: RenderContext): IncidentOutlook {
   const event = mainEvent(incident)
-  const advice = (context.strings.incidents.advice as Record<string, { next: string; action: string }>)[incident.kind]
+  const topic = (event?.kind === 'qdevice.lost' && event.cause) || incident.kind
+  const advice = (context.strings.incidents.advice as Record<string, { next: string; action: string }>)[topic]
   if (!event || !advice) return { broken: '', next: '', action: '', commands: [] }
 
   const values = getEventTemplateValues(event, incident, context)

@@ -8,6 +8,8 @@
 import type { StorageOutage } from '../../../cluster/ceph/storage-outages.ts'
 import type { HaSnapshot } from '../../../cluster/guests/ha-state.ts'
 import { describeOutlook, type Outlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
+import { describeQdevice } from '../../../cluster/hosts/describe-qdevice.ts'
+import { listNodesWithView, type Qdevice } from '../../../cluster/hosts/quorum.ts'
 import { describeBoot } from '../../../cluster/nodes/boot.ts'
 import { type BootingNodes, listBootOutlook } from '../../../cluster/nodes/booting-nodes.ts'
 import {
@@ -89,6 +91,7 @@ interface NodeFacts {
   snapshot: HaSnapshot & { manualPowerNodes: readonly string[]; boots: BootingNodes; unread?: Reason }
   /** Of a storage that its guests may use. */
   outage?: StorageOutage | undefined
+  qdevice?: Qdevice | undefined
   /** The unresolved ones. */
   incidents: readonly Incident[]
   history: NodeHistory
@@ -105,7 +108,7 @@ interface CurrentState {
 }
 
 export function explainNode(
-  { name, snapshot, incidents, history, outage, role }: NodeFacts,
+  { name, snapshot, incidents, history, outage, qdevice, role }: NodeFacts,
   context: RenderContext,
 ): Answer {
   const strings = texts[context.language]
@@ -116,13 +119,16 @@ export function explainNode(
   const outlook = describeOutlook({ node, guests, ...outlookCluster(snapshot), manualPowerNodes, unread }, context)
   if (outage) {
     outlook.broken = `${outage.cause} ${outlook.broken}`.trim()
-    outlook.action =
-      outlook.action === context.strings.ha.outlook.nothingToDo ? outage.action : `${outage.action}\n${outlook.action}`
+    outlook.action = putFirst(outage.action, outlook, context)
   }
 
   let fallback = strings.notAllClear
   if (node.state === 'online' && isClear(outlook, context)) fallback = strings.allRunning
   else if (node.state !== 'online' && !unread) fallback = strings.nobodyAffected
+
+  const lacksVote = listNodesWithView(qdevice, 'ended', 'disconnected').includes(name)
+  const qdeviceNote = lacksVote && describeQdevice(qdevice, context.language)
+  if (qdeviceNote) outlook.action = putFirst(qdeviceNote.text, outlook, context)
 
   const sentences = [outlook.broken || fallback]
   if (snapshot.manager?.nodes[name] === 'maintenance') sentences.push(strings.inMaintenance)
@@ -161,6 +167,9 @@ export function explainNode(
       : interpolate(strings.offlineFor, { node: name, time: formatDuration(node.offlineSeconds) })
   return { title, ...describeOffline(current, history, context) }
 }
+
+const putFirst = (step: string, { action }: Outlook, { strings }: RenderContext): string =>
+  action === strings.ha.outlook.nothingToDo ? step : `${step}\n${action}`
 
 const isClear = ({ broken, action }: Outlook, { strings }: RenderContext): boolean =>
   broken === '' && action === strings.ha.outlook.nothingToDo

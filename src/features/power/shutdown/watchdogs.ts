@@ -11,7 +11,7 @@
  * it should leave while the others still provide quorum.
  */
 import { findArming } from '../../../cluster/ha/arming.ts'
-import { computeQuorum, type Voters } from '../../../cluster/hosts/quorum.ts'
+import { hasEachNodeMajority, type Voters } from '../../../cluster/hosts/quorum.ts'
 import type { HaEntry } from '../../../proxmox/port.ts'
 
 export interface Watchdogs {
@@ -59,8 +59,7 @@ export function judgeWatchdogs(nodes: readonly string[], facts: HaFacts): Watchd
 export function keepsQuorumWithout(leaving: readonly string[], voters: Voters): boolean {
   const members = voters.members.filter(({ name }) => !leaving.includes(name))
   const votes = voters.votes.length > 0 ? voters.votes : voters.members.map(({ name }) => ({ name, votes: 1 }))
-  const { present, needed } = computeQuorum({ ...voters, members, votes })
-  return present >= needed
+  return hasEachNodeMajority({ ...voters, members, votes })
 }
 
 /**

@@ -1,0 +1,82 @@
+/**
+ * Words which nodes lack the vote of the QDevice, the outside voter of a small cluster, and which could not be asked.
+ * Every card uses these sentences, so that all name the same node, service and next step.
+ */
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
+import { listNodesWithView, type Qdevice } from './quorum.ts'
+
+const texts = defineTexts({
+  en: {
+    ended: {
+      summary: 'corosync-qdevice is not running on {nodes}',
+      text: "The service corosync-qdevice is not running on {nodes}, so the QDevice's vote is missing there.",
+      advice: 'On {nodes}: `systemctl enable --now corosync-qdevice`',
+    },
+    disconnected: {
+      summary: 'the QDevice is not connected to {nodes}',
+      text: 'The QDevice is not connected to corosync-qdevice on {nodes}, so its vote is missing there.',
+      advice: 'Check the service corosync-qnetd on the QDevice host, and the network to it.',
+    },
+    unread: {
+      summary: "the QDevice's vote on {nodes} is unknown",
+      text: "The QDevice's vote on {nodes} is unknown: no usable answer came from there.",
+      advice: 'On {nodes}: `pvecm status`',
+    },
+    'out-of-reach': {
+      summary: "the QDevice's vote on {nodes} is unknown",
+      text: "The QDevice's vote on {nodes} is unknown: a node shows it only at its own address.",
+      advice: 'Add that to `endpoints`, or run `pvecm status` there.',
+    },
+  },
+  es: {
+    ended: {
+      summary: 'corosync-qdevice no está en ejecución en {nodes}',
+      text: 'El servicio corosync-qdevice no está en ejecución en {nodes}, así que ahí falta el voto del QDevice.',
+      advice: 'En {nodes}: `systemctl enable --now corosync-qdevice`',
+    },
+    disconnected: {
+      summary: 'el QDevice no está conectado con {nodes}',
+      text: 'El QDevice no está conectado con corosync-qdevice en {nodes}, así que ahí falta su voto.',
+      advice: 'Revisa el servicio corosync-qnetd en el host del QDevice y la red hasta él.',
+    },
+    unread: {
+      summary: 'se desconoce el voto del QDevice en {nodes}',
+      text: 'Se desconoce el voto del QDevice en {nodes}: no llegó una respuesta válida de ahí.',
+      advice: 'En {nodes}: `pvecm status`',
+    },
+    'out-of-reach': {
+      summary: 'se desconoce el voto del QDevice en {nodes}',
+      text: 'Se desconoce el voto del QDevice en {nodes}: un nodo solo lo muestra en su propia dirección.',
+      advice: 'Agrégala a `endpoints` o ejecuta ahí `pvecm status`.',
+    },
+  },
+})
+
+const viewsWorstFirst = ['ended', 'disconnected', 'unread', 'out-of-reach'] as const
+
+export interface QdeviceNote {
+  /** A node that is out of reach stays so, and is no reason for a warning every day. */
+  state: 'warning' | 'info'
+  /** The worst finding, as a part of a title. */
+  summary: string
+  /** A line for each finding, with its next step. */
+  text: string
+}
+
+/** There is no note if every node has the vote, or there is no QDevice. */
+export function describeQdevice(qdevice: Qdevice | undefined, language: Language): QdeviceNote | undefined {
+  const findings = viewsWorstFirst
+    .map((view) => ({ view, nodes: listNodesWithView(qdevice, view).join(', '), ...texts[language][view] }))
+    .filter(({ nodes }) => nodes !== '')
+  const [worst] = findings
+  if (!worst) return undefined
+
+  const lines = findings.map(
+    ({ text, advice, nodes }) => `${interpolate(text, { nodes })} ${interpolate(advice, { nodes })}`,
+  )
+  return {
+    state: worst.view === 'out-of-reach' && qdevice?.isConnected ? 'info' : 'warning',
+    summary: interpolate(worst.summary, { nodes: worst.nodes }),
+    text: lines.join('\n'),
+  }
+}

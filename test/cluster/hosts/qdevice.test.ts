@@ -1,0 +1,164 @@
+/** Two nodes and a QDevice: what the commands say of the votes is what the simulator then does. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+import { readVoters } from '../../../src/cluster/hosts/voters.ts'
+import { createProxmox, type ProxmoxOptions } from '../../../src/proxmox/client.ts'
+import { KnownNodes, KnownNodesFile } from '../../../src/proxmox/http/known-nodes.ts'
+import { QdeviceMemory } from '../../../src/proxmox/http/qdevice-memory.ts'
+import type { Proxmox } from '../../../src/proxmox/port.ts'
+import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { isQuorate, nodeByName, type SimNode } from '../../../src/simulator/model/model.ts'
+import { changeQdevice } from '../../../src/simulator/model/qdevice.ts'
+import { rewindCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
+
+let harness: CommandHarness
+let healthy: Buffer
+
+beforeAll(async () => {
+  harness = await CommandHarness.open({ scenario: 'pair', speed: 0 })
+  await harness.sim.cluster.clock.advance(60)
+  healthy = saveCluster(harness.sim)
+})
+beforeEach(() => rewindCluster(harness.sim, healthy))
+afterAll(() => harness.close())
+
+const node = (name: string): SimNode => nodeByName(harness.sim.cluster, name)!
+const say = (line: string) => harness.say(line, 'admin')
+const textOf = async (line: string): Promise<string> => JSON.stringify(await say(line))
+
+/** Gives the commands the client of a process that has just started. */
+function startProcess(options: Partial<ProxmoxOptions> = {}): Proxmox {
+  const { endpoints, readToken: token, ca } = harness.sim
+  const client = createProxmox({ cluster: 'main', endpoints, auth: { token }, tls: { ca }, ...options })
+  harness.services.clusters.get = () => client
+  onTestFinished(() => client.close())
+  return client
+}
+
+const services = ['connected', 'disconnected', 'ended'] as const
+const losses = [
+  { lost: 'pve1', survivor: 'pve2', vmid: 100 },
+  { lost: 'pve2', survivor: 'pve1', vmid: 101 },
+]
+const cases = ['up', 'down']
+  .flatMap((server) => services.flatMap((pve1) => services.map((pve2) => ({ server, pve1, pve2 }))))
+  // Without the server, a service that runs is disconnected anyway.
+  .filter(({ server, pve1, pve2 }) => server === 'up' || ![pve1, pve2].includes('disconnected'))
+  .flatMap((state) => losses.map((loss) => ({ ...state, ...loss })))
+
+test.each(cases)(
+  'impact and drill are right about $lost with server $server, pve1 $pve1, pve2 $pve2',
+  async ({ server, pve1, pve2, lost, survivor, vmid }) => {
+    if (server === 'down') changeQdevice(node('pve1'), 'qnetd-ended')
+    if (pve1 !== 'connected') changeQdevice(node('pve1'), `qdevice-${pve1}`)
+    if (pve2 !== 'connected') changeQdevice(node('pve2'), `qdevice-${pve2}`)
+
+    const answers = []
+    for (const endpoints of [harness.sim.endpoints, harness.sim.endpoints.toReversed()]) {
+      startProcess({ endpoints })
+      answers.push({ impact: await say(`impact ${lost}`), drill: await say(`drill run ${lost} accept:chatops`) })
+    }
+
+    const { cluster } = harness.sim
+    const { bootedAt } = node(survivor)
+    cutPower(cluster, node(lost))
+    await cluster.clock.advance(240)
+    const isRecovered = node(survivor).processes.has(vmid)
+    expect(isRecovered).toBe(server === 'up' && (survivor === 'pve1' ? pve1 : pve2) === 'connected')
+    expect(isQuorate(cluster, node(survivor)) && node(survivor).bootedAt === bootedAt).toBe(isRecovered)
+
+    for (const { impact, drill } of answers) {
+      const [, outcome] = impact.table!.rows.find(([guest]) => guest!.includes(`:${vmid}`))!
+      expect(outcome!.includes(`restarts on ${survivor}`)).toBe(isRecovered)
+      expect(/quorum/i.test(impact.title)).toBe(!isRecovered)
+      expect(JSON.stringify(drill).includes(`Without ${lost} the cluster has no quorum`)).toBe(!isRecovered)
+      expect(drill.error === undefined).toBe(isRecovered)
+    }
+  },
+)
+
+describe.each(losses)('with the service ended on $survivor', ({ lost, survivor }) => {
+  test('every card about votes names the node and the service', async () => {
+    changeQdevice(node(survivor), 'qdevice-ended')
+    startProcess()
+    const health = await textOf('health votes')
+    expect(health).toContain(`${survivor} has lost the QDevice`)
+    expect(health).not.toMatch(/third node|Hide for good/)
+
+    const finding = `corosync-qdevice is not running on ${survivor}`
+    expect(await say('status')).toMatchObject({ state: 'warning', title: expect.stringContaining(finding) })
+    const lines = ['quorum', 'impact', 'cluster info', 'doctor', `why ${survivor}`, `node status ${survivor}`]
+    for (const line of [...lines, `node shutdown ${lost}`]) expect(await textOf(line), line).toContain(finding)
+    expect((await say(`node update ${lost}`)).error?.code).toBe('update-loses-quorum')
+  })
+})
+
+test('with one address, the other node is unknown: no alarm, no drill that needs it, and updates go on', async () => {
+  startProcess({ endpoints: harness.sim.endpoints.slice(0, 1) })
+  const unknown = "The QDevice's vote on pve2 is unknown"
+  // This also replaces the stored findings, which `status` shows.
+  expect((await say('health votes')).state).toBe('info')
+  expect((await say('status')).state).toBe('info')
+  expect(await textOf('status')).toContain(unknown)
+  expect((await say('impact pve1')).title).toContain('quorum is unknown')
+  expect(await textOf('drill run pve1')).toContain('quorum without pve1 is unknown')
+  expect((await say('drill run pve2 accept:chatops')).error).toBeUndefined()
+  expect(await textOf('node update pve1 local:yes')).toContain(unknown)
+})
+
+test("the answer at a load balancer counts as no node's", async () => {
+  const nodes = new KnownNodes()
+  const endpoints = harness.sim.endpoints.slice(0, 1)
+  nodes.identify(endpoints[0]!, 'pve2')
+  const { qdevice } = await readVoters(startProcess({ endpoints, nodes }), {})
+  expect(qdevice).toEqual({ votes: 1, isConnected: true, views: { pve1: 'out-of-reach', pve2: 'out-of-reach' } })
+})
+
+test('a QDevice that runs on no node is remembered over a restart, until corosync.conf changes', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'quorum-qdevice-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const restart = () => startProcess({ nodes: new KnownNodes(new KnownNodesFile(join(folder, 'main.json'), '')) })
+  restart()
+  expect((await say('quorum')).state).toBe('ok')
+
+  for (const name of ['pve1', 'pve2']) changeQdevice(node(name), 'qdevice-ended')
+  const client = restart()
+  expect(await textOf('quorum')).toContain('not running on pve1, pve2')
+
+  delete node('pve1').config.corosync!.qdevice
+  expect((await readVoters(client, {})).qdevice).toBeUndefined()
+})
+
+test('a service that outlives the removal of its QDevice by seconds is not remembered', () => {
+  const memory = new QdeviceMemory()
+  memory.noteSeen('3', 0)
+  memory.noteSeen('4', 1000)
+  expect(memory.readConfig()).toBe('3')
+  memory.noteSeen('4', 70_000)
+  expect(memory.readConfig()).toBe('4')
+})
+
+test('a node that is offline is not asked, and two nodes without a QDevice are searched only once', async () => {
+  const client = startProcess()
+  const listAsked = async (): Promise<string[]> => {
+    const asked: string[] = []
+    const qdevice: Proxmox['qdevice'] = (options) => {
+      asked.push(options?.node ?? 'any')
+      return client.qdevice(options)
+    }
+    await readVoters({ ...client, qdevice }, {})
+    return asked
+  }
+
+  const corosync = node('pve1').config.corosync!
+  delete corosync.qdevice
+  expect([await listAsked(), await listAsked()]).toEqual([['pve1', 'pve2'], ['any']])
+
+  corosync.qdevice = { isConnected: true }
+  cutPower(harness.sim.cluster, node('pve2'))
+  await harness.sim.cluster.clock.advance(20)
+  expect(await listAsked()).toEqual(['pve1'])
+})
