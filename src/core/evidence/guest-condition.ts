@@ -89,8 +89,8 @@ export interface GuestFacts {
 
 export interface RunningBackup {
   upid: string
-  /** Somebody had paused the VM before this task began, so the backup does not explain the pause. */
-  followsPause?: boolean
+  /** If the VM is paused, this backup has not done that, as when the pause is older than its task. */
+  hasOtherPause?: boolean
 }
 
 export function judgeGuest(guest: GuestFacts & { signal: GuestSignal | undefined }): SignalledCondition
@@ -117,7 +117,7 @@ function isHeldByBackup({ status, lock, backup, wasStopped }: GuestFacts): boole
   if (lock !== 'backup') return false
   if (status === 'running') return wasStopped === true
   if (!backup) return false
-  return status === 'paused' ? !backup.followsPause : isSwitchedOff({ status, lock })
+  return status === 'paused' ? !backup.hasOtherPause : isSwitchedOff({ status, lock })
 }
 
 /** It has no process, or only the one that a backup has started. HA counts in the same way. */
@@ -145,8 +145,8 @@ export function markBackups<G extends StartedGuest>(
     if (!task) return guest
 
     const pauses = tasks.filter(({ type, id }) => id === String(guest.vmid) && isPauseTask({ type }))
-    const followsPause = pauses.length > 0 && pauses.every(({ starttime }) => starttime < task.starttime)
-    return { ...guest, backup: { upid: task.upid, followsPause } }
+    const hasOtherPause = pauses.length > 0 && pauses.every(({ starttime }) => starttime < task.starttime)
+    return { ...guest, backup: { upid: task.upid, hasOtherPause } }
   })
 }
 

@@ -237,7 +237,7 @@ test('a password that is not in the configuration is asked for outside of the ch
   expect(error).toMatchObject({
     code: 'root-password',
     says: 'Wrong root password for pve3. Nothing was changed.',
-    hint: `\`job retry ${id}\` (asks for it again)`,
+    hint: `\`job retry ${id.replace('c-', 'j-')}\` (asks for it again)`,
   })
   expect(joins('pve3')).toEqual([])
 })

@@ -4,8 +4,8 @@ import { open } from './open-health.ts'
 test('on a pair, a failover that does not fit is posted once, and can be hidden', async () => {
   const { harness, sim, health, round } = await open({ scenario: 'pair' })
   function resize(vmid: number, gibibytes: number): void {
-    const { processes } = sim.nodes.find((node) => node.processes.has(vmid))!
-    processes.get(vmid)!.keys.memory = String(gibibytes * 1024)
+    const { processes, config } = sim.nodes.find((node) => node.processes.has(vmid))!
+    for (const { keys } of [config.guests.get(vmid)!, processes.get(vmid)!]) keys.memory = String(gibibytes * 1024)
   }
   await sim.clock.advance(60)
   expect(JSON.stringify(await round())).not.toContain('HA puts')
@@ -16,6 +16,7 @@ test('on a pair, a failover that does not fit is posted once, and can be hidden'
   expect(JSON.stringify(await round())).toMatch(/If pve1 fails, HA puts .* more on pve2/)
 
   resize(100, 2)
+  resize(103, 1)
   expect((await health('health ha')).state).toBe('ok')
   resize(101, 63)
   expect(await round()).toEqual([])

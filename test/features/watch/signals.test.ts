@@ -96,9 +96,9 @@ describe('a guest that hangs', () => {
   })
 
   test.each([
-    ['is stopped', (lab: OutageLab) => lab.call('POST', `${path}/status/stop`), 'guest.off'],
-    ['crashes', (lab: OutageLab) => crashGuest(lab.sim, 100), 'guest.died'],
-  ])('is no longer silent when it %s', async (_, end, kind) => {
+    ['is stopped', (lab: OutageLab) => lab.call('POST', `${path}/status/stop`), 'guest.off', 'resolved'],
+    ['crashes', (lab: OutageLab) => crashGuest(lab.sim, 100), 'guest.died', 'open'],
+  ])('is no longer silent when it %s', async (_, end, kind, state) => {
     const lab = await startLab([100])
     hangGuest(lab.sim, 100)
     await lab.pass(reportSeconds)
@@ -106,7 +106,7 @@ describe('a guest that hangs', () => {
     await lab.pass(80)
 
     expect(listKinds(lab)).toEqual(['guest.silent', kind])
-    expect(lab.incidents[0]!.state).toBe('resolved')
+    expect(lab.incidents).toMatchObject([{ state }])
   })
 
   test('is reported although somebody has its console open', async () => {

@@ -215,6 +215,7 @@ async function readLock(
 
   if (backup) {
     const backupProgress = await readBackupProgress(proxmox, guest, backup, options)
+    if (backupProgress === 'left-running') backup = { ...backup, hasOtherPause: true }
     if (backupProgress !== 'elsewhere') return { lock, backup, backupProgress }
   }
 

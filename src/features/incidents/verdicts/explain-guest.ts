@@ -74,6 +74,7 @@ const en = {
   diskLost: '{guest} cannot reach its disk on {node}',
   paused: '{guest} is paused on {node}',
   busy: '{guest} on {node}: {state}',
+  inBackup: '{guest} is not running, and is being backed up',
   unread: 'Some details could not be read.',
   isTemplate: '{guest} is a template',
   unclear: '{guest}: state unknown',
@@ -95,6 +96,7 @@ const texts = defineTexts({
     diskLost: '{guest} no llega a su disco en {node}',
     paused: '{guest} está en pausa en {node}',
     busy: '{guest} en {node}: {state}',
+    inBackup: '{guest} no está en ejecución, y se está respaldando',
     unread: 'No se pudieron leer algunos detalles.',
     isTemplate: '{guest} es una plantilla',
     unclear: '{guest}: estado desconocido',
@@ -325,7 +327,16 @@ function describeGuest(
   return card
 }
 
-type TitleKey = 'running' | 'notRunning' | 'notWorking' | 'diskLost' | 'paused' | 'busy' | 'isTemplate' | 'unclear'
+type TitleKey =
+  | 'running'
+  | 'notRunning'
+  | 'notWorking'
+  | 'diskLost'
+  | 'paused'
+  | 'busy'
+  | 'inBackup'
+  | 'isTemplate'
+  | 'unclear'
 
 function chooseTitle(
   guest: Guest,
@@ -350,7 +361,7 @@ const titleByCondition: Record<GuestCondition, TitleKey> = {
   'storage-unavailable': 'diskLost',
   starting: 'busy',
   busy: 'busy',
-  'in-backup': 'busy',
+  'in-backup': 'inBackup',
   unfamiliar: 'unclear',
   unknown: 'unclear',
 }
