@@ -12,6 +12,7 @@ import { fitCard } from '../src/cluster/ha/capacity/fit-card.ts'
 import type { WantedGuests } from '../src/cluster/ha/capacity/new-guests.ts'
 import { overviewCard } from '../src/cluster/ha/capacity/overview-card.ts'
 import { capacityTexts } from '../src/cluster/ha/capacity/texts.ts'
+import { readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
 import { findStorage } from '../src/cluster/storage/find-storage.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { UserError, type UserErrorFactory } from '../src/core/errors.ts'
@@ -122,7 +123,11 @@ export default defineCommand({
     refuseAbsurdMemory(args.memory, userError)
 
     const drainedNodes = (await services.drains.list(cluster)).map(({ node }) => node)
-    const facts = await readCapacityFacts(proxmox, drainedNodes, signal)
+    const [all, spares] = await Promise.all([
+      readCapacityFacts(proxmox, drainedNodes, signal),
+      readSpareNodes({ proxmox, services, cluster, signal }),
+    ])
+    const facts = { ...all, spares }
     if (asksAboutNewGuests) return answer(fitCard(facts, completeSize(args, facts, cluster), caller))
 
     const context = { strings: services.strings[caller.language], texts: capacityTexts[caller.language] }

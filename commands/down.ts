@@ -9,6 +9,7 @@ import { z } from 'zod'
 import { describeOutage, readStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
 import { vmidOfSid } from '../src/cluster/guests/ha-state.ts'
 import { describeUnread } from '../src/cluster/guests/prediction.ts'
+import { listSpareFields, readSpareNodes, withoutSpares } from '../src/cluster/hosts/spare-nodes.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import type { SignalledCondition } from '../src/core/evidence/guest-condition.ts'
@@ -23,6 +24,7 @@ import { describeNamedCauses } from '../src/features/incidents/faults/fault-card
 import { activeFaultsOf } from '../src/features/incidents/faults/guest-fault.ts'
 import { describeUnseenBeginning } from '../src/features/incidents/faults/time-ranges.ts'
 import type { Incident } from '../src/features/incidents/incidents.ts'
+import { isOnlyAboutNodes } from '../src/features/incidents/maintenance.ts'
 import { readCluster } from '../src/features/incidents/read-cluster.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 
@@ -121,16 +123,19 @@ export default defineCommand({
   async plan({ proxmox, cluster, caller, translate, services, signal }) {
     const context = createRenderContext(services.strings, services.access, caller)
     const signals = await services.signals?.read(cluster)
-    const [{ nodes, guests, isQuorate }, incidents, outage, tasks] = await Promise.all([
+    const [{ nodes, guests, isQuorate }, openIncidents, outage, tasks, spares] = await Promise.all([
       readCluster(proxmox, { isWanted: () => true, signals, wait: 'probe', signal }),
       services.incidents.list({ cluster, live: true, limit: 50 }),
       proxmox
         .resources({ signal })
         .then((resources) => readStorageOutage(proxmox, resources, caller.language, { signal })),
       observe(proxmox.clusterTasks({ signal })),
+      readSpareNodes({ proxmox, services, cluster, signal }),
     ])
 
-    const offline = nodes.filter(({ answers }) => !answers).map(({ name }) => name)
+    const incidents = openIncidents.filter((incident) => !isOnlyAboutNodes(incident, spares))
+    const neededNodes = withoutSpares(nodes, spares)
+    const offline = neededNodes.filter(({ answers }) => !answers).map(({ name }) => name)
     const {
       running,
       failed,
@@ -163,7 +168,7 @@ export default defineCommand({
       `${incidentTitle(incident, context)} (\`incident show ${incident.id}\`) ${describeUnseenBeginning(incident, context)}`.trim(),
     )
 
-    const counts = { nodeCount: nodes.length, runningCount: running.length, guestCount: guests.length }
+    const counts = { nodeCount: neededNodes.length, runningCount: running.length, guestCount: guests.length }
     const problems: string[] = []
     if (!isQuorate) problems.push(translate('quorumLost'))
     if (offline.length > 0) problems.push(translate('offlineCount', { ...counts, count: offline.length }))
@@ -197,6 +202,7 @@ export default defineCommand({
           context.strings.common.warning,
           !tasks.isKnown && describeUnread(tasks.reason, context.strings),
         ),
+        ...listSpareFields(spares, context.strings),
         ...optionalField(translate('stopped'), listGuests(stopped)).map(asDetail),
         ...optionalField(translate('incidents'), incidentLines.slice(0, maxIncidents).join('\n')),
       ],

@@ -13,6 +13,7 @@ import { anyNodeImpactCard } from '../src/cluster/ha/prediction/any-node-card.ts
 import { drillKinds } from '../src/cluster/ha/prediction/impact.ts'
 import { type NodeFacts, nodeImpactCard, storageImpactCard } from '../src/cluster/ha/prediction/impact-card.ts'
 import { locateQuorumIn } from '../src/cluster/ha/prediction/own-loss.ts'
+import { readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
 import { findStorage } from '../src/cluster/storage/find-storage.ts'
 import { closestMatches } from '../src/core/closest-matches.ts'
 import { answer, defineCommand, type PlanContext } from '../src/core/command.ts'
@@ -124,12 +125,13 @@ export default defineCommand({
     const remainingNodes = listRemainingNodes(nodes)
     const named = args.what ?? args.storage
     if (named === undefined && kind !== 'storage' && remainingNodes.length > 0) {
+      const sparesReading = readSpareNodes({ proxmox, services, cluster, signal })
       const vmids = chooseGuestsToRead(guests)
       const needsConfig = ({ vmid }: Guest): boolean => vmids.has(vmid)
       const { stops, snapshot } = await readEachNodeStop(proxmox, { nodes: remainingNodes, kind }, needsConfig, signal)
       const facts = await readFacts(snapshot)
       const losses = stops.map((stop) => ({ stop, facts }))
-      return answer(anyNodeImpactCard(losses, context))
+      return answer(anyNodeImpactCard(losses, context, await sparesReading))
     }
 
     const what = named ?? pickClockNode({ nodes })

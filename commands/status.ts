@@ -10,6 +10,7 @@ import { z } from 'zod'
 import { summarizeCeph } from '../src/cluster/ceph/problems.ts'
 import { isCephType, readCeph } from '../src/cluster/ceph/read.ts'
 import { findStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
+import { listSpareFields, readSpareNodes, withoutSpares } from '../src/cluster/hosts/spare-nodes.ts'
 import { readVotersOf } from '../src/cluster/hosts/voters.ts'
 import { describeBoot } from '../src/cluster/nodes/boot.ts'
 import { readBootingNodes, withoutAwaitedLrms } from '../src/cluster/nodes/booting-nodes.ts'
@@ -41,6 +42,7 @@ import {
 } from '../src/features/health/status-lines.ts'
 import { statusTexts } from '../src/features/health/status-texts.ts'
 import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
+import { isOnlyAboutNodes } from '../src/features/incidents/maintenance.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 import { isShuttingDown } from '../src/features/power/planned-outage.ts'
 
@@ -83,15 +85,17 @@ export default defineCommand({
       const status = await proxmox.clusterStatus({ signal })
       return status.cluster ? readVotersOf(status, proxmox, { signal }) : ('lone' as const)
     }
-    const [{ nodes, guests, storages, hidden = [] }, voters, ha, tasks, jobs, incidents, drains] = await Promise.all([
-      readResources(proxmox, signal),
-      observe(readVotes()),
-      observe(proxmox.haStatus({ signal })),
-      observe(proxmox.clusterTasks({ signal })),
-      observe(services.jobs.list({ cluster, live: true, limit: maxTasks })),
-      observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
-      services.drains.list(cluster),
-    ])
+    const [{ nodes, guests, storages, hidden = [] }, voters, ha, tasks, jobs, incidents, drains, spares] =
+      await Promise.all([
+        readResources(proxmox, signal),
+        observe(readVotes()),
+        observe(proxmox.haStatus({ signal })),
+        observe(proxmox.clusterTasks({ signal })),
+        observe(services.jobs.list({ cluster, live: true, limit: maxTasks })),
+        observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
+        services.drains.list(cluster),
+        readSpareNodes({ proxmox, services, cluster, signal }),
+      ])
     const shutdown = await services.power.readShutdown(cluster)
     const cephReading = storages.some(isCephType) ? await readCeph(proxmox, { signal }) : undefined
     const ceph = cephReading ? summarizeCeph(cephReading, caller.language) : []
@@ -120,6 +124,9 @@ export default defineCommand({
     if (storage.state === 'ok' && isHidden('storages'))
       storage = { ...storage, value: strings.common.unknown, state: 'info' }
 
+    const otherIncidents = mapObserved(incidents, (open) =>
+      open.filter((incident) => !isOnlyAboutNodes(incident, spares)),
+    )
     const liveJobs = jobs.isKnown ? jobs.value : []
     const otherLines: Line[] = [
       ...owedStartLines(shutdown, liveJobs, caller, texts),
@@ -130,19 +137,23 @@ export default defineCommand({
       ...ceph.map((line) => ({ ...line, problem: `Ceph: ${line.value.split(' · ')[0]}` })),
       tasksLine(tasks, guests, texts),
       jobsLine(jobs, texts),
-      incidentsLine(incidents, createRenderContext(services.strings, services.access, caller), texts),
+      incidentsLine(otherIncidents, createRenderContext(services.strings, services.access, caller), texts),
       await readHealthLine(services, cluster, caller),
     ]
     const lines = [quorum, ...otherLines]
 
-    const problems = listProblems({ nodes, quorum, otherLines, unknownGuestCount: counts.unknownCount }, texts)
+    const neededNodes = withoutSpares(nodes, spares)
+    const problems = listProblems(
+      { nodes: neededNodes, quorum, otherLines, unknownGuestCount: counts.unknownCount },
+      texts,
+    )
     let state: State = lines.some((line) => line.state === 'failed') ? 'failed' : 'warning'
     let title = translate('title', { cluster, problems: problems.slice(0, maxProblemsInTitle).join(', ') })
     if (isShuttingDown(shutdown, liveJobs)) {
       title = translate('shuttingDown', { cluster })
     } else if (problems.length === 0) {
       state = quorum.state === 'info' ? 'info' : 'ok'
-      title = translate('healthy', { cluster, nodes: nodes.length, running: counts.running })
+      title = translate('healthy', { cluster, nodes: neededNodes.length, running: counts.running })
     }
 
     const guestCounts = translate(counts.unknownCount > 0 ? 'guestsUnknown' : 'guests', counts)
@@ -159,6 +170,7 @@ export default defineCommand({
       fields: [
         ...lines.map(toField),
         guestsField,
+        ...listSpareFields(spares, strings),
         ...drained.map(({ node }) => ({
           name: translate('drained'),
           value: interpolate(strings.hosts.drained, { node }),
@@ -166,7 +178,7 @@ export default defineCommand({
       ],
       table: tableOf(
         [labels.node, labels.status, labels.cpu, labels.memory, labels.uptime],
-        nodes.map((node) => nodeRow(node, drains, strings)),
+        nodes.map((node) => nodeRow(node, drains, spares, strings)),
       ),
     })
   },

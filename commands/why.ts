@@ -1,6 +1,8 @@
 import { z } from 'zod'
 import { readStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
+import { readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
 import { readLikelyQdevice } from '../src/cluster/hosts/voters.ts'
+import { spareNodeCard } from '../src/cluster/nodes/describe-node.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { bestEffort } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
@@ -69,10 +71,11 @@ export default defineCommand({
   ],
   async plan(context) {
     const { args, proxmox, services, caller, signal } = context
-    const snapshot = await readGuestContext(context)
+    const [snapshot, spares] = await Promise.all([readGuestContext(context), readSpareNodes(context)])
 
     const node = snapshot.nodes.find(({ name }) => name.toLowerCase() === args.guest.trim().toLowerCase())
     if (!node) return answer(await explainGuest(context, snapshot, args.guest))
+    if (spares.includes(node.name)) return answer(spareNodeCard(node.name, services.strings[caller.language]))
 
     const [history, outage, qdevice] = await Promise.all([
       readNodeHistory(proxmox, node, { services, signal }),

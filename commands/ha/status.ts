@@ -23,6 +23,7 @@ import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
 import { withLiveStatus } from '../../src/cluster/guests/troubles.ts'
 import { findNodeAffinity, toAffinities } from '../../src/cluster/ha/affinity.ts'
 import { type HaFault, listGuestsWithGap, listHaFaults } from '../../src/cluster/ha/describe-protection.ts'
+import { readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
@@ -58,6 +59,8 @@ interface HaStatus {
   /** The entries of the HA status that stand for guests. */
   haGuests: HaEntry[]
   offlineNodes: string[]
+  /** These are off on purpose, and not among `offlineNodes`. */
+  spares: string[]
   /** By VMID: each guest that HA lists as started, with the power state that its own node reports. */
   liveGuests: Map<number, Guest>
   quorum: HaEntry | undefined
@@ -165,10 +168,13 @@ export default defineCommand({
   },
   examples: [{ input: 'ha status', answers: true }],
   async plan({ proxmox, cluster, translate, services, caller, signal }) {
-    const snapshot = await readHa(proxmox, signal)
+    const [snapshot, spares] = await Promise.all([
+      readHa(proxmox, signal),
+      readSpareNodes({ proxmox, services, cluster, signal }),
+    ])
     const options = await observe(proxmox.clusterOptions({ signal }))
     const guests = await withKnownNames(snapshot.guests, services, cluster)
-    const status = await readStatus(proxmox, { ...snapshot, guests: [...guests] }, caller.language, signal)
+    const status = await readStatus(proxmox, { ...snapshot, guests: [...guests] }, spares, caller.language, signal)
 
     const strings = services.strings[caller.language]
     const texts: Texts = { strings, translate }
@@ -198,11 +204,12 @@ export default defineCommand({
 async function readStatus(
   proxmox: ProxmoxPort,
   snapshot: HaSnapshot,
+  spares: string[],
   language: Language,
   signal: AbortSignal,
 ): Promise<HaStatus> {
   const haGuests = snapshot.entries.filter(({ type }) => type === 'service')
-  const offlineNodes = listAbsentNodes(snapshot.nodes)
+  const offlineNodes = listAbsentNodes(snapshot.nodes).filter((name) => !spares.includes(name))
 
   // HA lists a guest as started for minutes after its node has failed, so the nodes themselves are asked.
   const startedVmids = new Set(
@@ -225,6 +232,7 @@ async function readStatus(
     snapshot,
     haGuests,
     offlineNodes,
+    spares,
     liveGuests,
     quorum,
     master,
@@ -245,8 +253,10 @@ function rateStatus(status: HaStatus, texts: Texts): State {
   const hasGuestInError = listGuestsWithGap(ha, 'error').length > 0
   if (!quorum?.quorate || rateManager(status) === 'silent' || hasGuestInError) return 'failed'
 
-  const managerNodeStates = Object.values(snapshot.manager?.nodes ?? {})
-  const hasNodeTrouble = offlineNodes.length > 0 || managerNodeStates.some((state) => state !== 'online')
+  const managerNodeStates = Object.entries(snapshot.manager?.nodes ?? {}).filter(
+    ([name]) => !status.spares.includes(name),
+  )
+  const hasNodeTrouble = offlineNodes.length > 0 || managerNodeStates.some(([, state]) => state !== 'online')
   const hasGuestTrouble = haGuests.some((entry) => !calmTones.includes(describeGuestState(status, entry, texts).tone))
   if (hasNodeTrouble || hasGuestTrouble || faults.length > 0 || disarmedState(snapshot) !== undefined) return 'warning'
 
@@ -338,11 +348,13 @@ function describeNodes(status: HaStatus, texts: Texts): Field {
 }
 
 function describeNode(
-  { snapshot: { manager }, ha }: HaStatus,
+  { snapshot: { manager }, ha, spares }: HaStatus,
   { name, status }: HaSnapshot['nodes'][number],
   lrmStateName: string | undefined,
   { strings, translate }: Texts,
 ): string {
+  if (spares.includes(name)) return `${name}: ${strings.nodeStates.offline} (${strings.hosts.spare.state})`
+
   const haState = manager?.nodes[name]
   if (hasLeftCluster({ status }) && haState !== 'fence') return `${name}: ${strings.nodeStates.offline}`
 

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { nodeRow } from '../../src/cluster/nodes/describe-node.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
@@ -41,9 +42,10 @@ export default defineCommand({
   async plan({ proxmox, cluster, translate, services, caller, signal }) {
     const strings = services.strings[caller.language]
     const { labels } = strings
-    const [{ nodes, guests }, drains] = await Promise.all([
+    const [{ nodes, guests }, drains, spares] = await Promise.all([
       readResources(proxmox, signal),
       services.drains.list(cluster),
+      readSpareNodes({ proxmox, services, cluster, signal }),
     ])
 
     const onlineCount = nodes.filter(isUp).length
@@ -51,12 +53,12 @@ export default defineCommand({
       const nodeGuests = guests.filter((guest) => guest.node === node.name && !guest.template)
       const runningCount = nodeGuests.filter(isWorking).length
       const guestCount = hasStatistics(node) ? `${runningCount} / ${nodeGuests.length}` : String(nodeGuests.length)
-      return [...nodeRow(node, drains, strings), guestCount]
+      return [...nodeRow(node, drains, spares, strings), guestCount]
     })
 
     return answer({
       title: translate('title', { cluster, online: onlineCount, count: nodes.length }),
-      state: onlineCount === nodes.length ? 'info' : 'warning',
+      state: onlineCount + spares.length === nodes.length ? 'info' : 'warning',
       table: tableOf([labels.node, labels.status, labels.cpu, labels.memory, labels.uptime, labels.guests], rows),
     })
   },

@@ -14,10 +14,11 @@ import { listHaFaults } from '../../src/cluster/ha/describe-protection.ts'
 import { describeQuorum } from '../../src/cluster/ha/prediction/outlook.ts'
 import { describeQdevice } from '../../src/cluster/hosts/describe-qdevice.ts'
 import { computeQuorum } from '../../src/cluster/hosts/quorum.ts'
+import { readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { describeBoot } from '../../src/cluster/nodes/boot.ts'
 import { readBootingNodes, withoutAwaitedLrms } from '../../src/cluster/nodes/booting-nodes.ts'
-import { describeNodeState } from '../../src/cluster/nodes/describe-node.ts'
+import { describeNodeState, spareNodeCard } from '../../src/cluster/nodes/describe-node.ts'
 import { asDetail, cellToField, percentOf, usageCell } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
@@ -100,11 +101,12 @@ export default defineCommand({
     }
 
     const strings = services.strings[caller.language]
-    const [resources, voters, haEntries, drains] = await Promise.all([
+    const [resources, voters, haEntries, drains, spares] = await Promise.all([
       readResources(proxmox, signal),
       readVoters(proxmox, { signal }),
       observe(proxmox.haStatus({ signal })),
       services.drains.list(cluster),
+      readSpareNodes(context),
     ])
 
     const listedNode = findAnyNode(resources.nodes, args.node, cluster)
@@ -145,6 +147,12 @@ export default defineCommand({
         fields: quorumFields,
         actions: isOffline ? buttons : [],
       }
+      if (spares.includes(node))
+        return answer({
+          ...spareNodeCard(node, strings),
+          fields: quorumFields,
+          actions: needsPerson ? [] : buttons.slice(0, 1),
+        })
       return answer(addGuestTable(card, guests, strings))
     }
 

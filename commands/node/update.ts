@@ -16,10 +16,12 @@ import { locateQuorumIn } from '../../src/cluster/ha/prediction/own-loss.ts'
 import { describeQdevice } from '../../src/cluster/hosts/describe-qdevice.ts'
 import type { OwnLocation } from '../../src/cluster/hosts/own-place.ts'
 import { repositoryErrors, requireRepositories } from '../../src/cluster/hosts/packages/repositories.ts'
+import { readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { requireRootAccess } from '../../src/cluster/nodes/root-access.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
+import { listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -69,6 +71,7 @@ export default defineCommand({
         byRoot: 'By the root worker',
         byPaste: 'By you: one line to paste on each node',
         restarts: 'Containers restart when they leave and when they return: {guests}',
+        absent: 'Offline, and not updated: {nodes}',
         copies: 'Local disks are copied twice: {guests}',
         shutDown: 'Down while their node reboots: {guests}',
         ownNode: 'Quorum itself runs on one of these nodes. The update continues only if Quorum starts at boot.',
@@ -98,6 +101,7 @@ export default defineCommand({
         byRoot: 'La hace el worker con root',
         byPaste: 'La haces tú: una línea para pegar en cada nodo',
         restarts: 'Los contenedores se reinician al salir y al volver: {guests}',
+        absent: 'Fuera de línea, y sin actualizar: {nodes}',
         copies: 'Los discos locales se copian dos veces: {guests}',
         shutDown: 'Apagados mientras su nodo se reinicia: {guests}',
         ownNode:
@@ -122,8 +126,10 @@ export default defineCommand({
     { input: 'node update pve9', refuses: 'unknown-node' },
   ],
   async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
-    const { members } = await proxmox.clusterStatus({ signal })
-    const chosenMembers = args.node === undefined ? members : [findAnyNode(members, args.node, cluster)]
+    const [{ members }, spares] = await Promise.all([
+      proxmox.clusterStatus({ signal }),
+      readSpareNodes({ proxmox, services, cluster, signal }),
+    ])
 
     const liveJobs = await services.jobs.list({ cluster, live: true, limit: 1000 })
     const runningUpdate = liveJobs.find(({ worker }) => worker === 'node-update')
@@ -131,13 +137,20 @@ export default defineCommand({
 
     // A node at which an earlier update has stopped is finished before another one is touched.
     const drained = (await services.drains.list(cluster)).map(({ node }) => node)
+    const absentNodes = listAbsentNodes(members)
+      .filter((name) => !drained.includes(name) || spares.includes(name))
+      .sort()
+    const chosenMembers =
+      args.node === undefined
+        ? members.filter(({ name }) => !absentNodes.includes(name))
+        : [findAnyNode(members, args.node, cluster)]
     const names = chosenMembers.map(({ name }) => name).sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
     const nodes = [
       ...names.filter((name) => drained.includes(name)),
       ...names.filter((name) => !drained.includes(name)),
     ]
 
-    const voters = await requireHealthy(proxmox, nodes, caller.language)
+    const voters = await requireHealthy(proxmox, nodes, caller.language, absentNodes)
     const warnings = await requireRepositories(proxmox, nodes, caller.language, { signal })
     const usesRoot = args.root && (await services.hasRootWorker(cluster))
     if (usesRoot) await requireRootAccess(services, cluster, nodes, signal)
@@ -156,6 +169,8 @@ export default defineCommand({
 
     const qdeviceNote = describeQdevice(voters.qdevice, caller.language)
     if (qdeviceNote) warnings.push(qdeviceNote.text)
+    const missed = absentNodes.filter((name) => args.node === undefined || !spares.includes(name))
+    if (missed.length > 0) warnings.push(translate('absent', { nodes: missed.join(', ') }))
     if (restarting.length > 0) warnings.push(translate('restarts', { guests: listGuests(restarting) }))
     if (copied.length > 0) warnings.push(translate('copies', { guests: listGuests(copied) }))
     if (stays.length > 0 && args.reboot) warnings.push(translate('shutDown', { guests: listGuests(stays) }))
@@ -176,6 +191,7 @@ export default defineCommand({
       mayCopyDisks: args.local,
       mayReboot: args.reboot,
       stayingSids: stays.map(({ sid }) => sid).sort(),
+      absentNodes: absentNodes.length > 0 ? absentNodes : undefined,
       retryLine: formatUpdateCommand(args),
     })
     return planJob(job, {

@@ -8,6 +8,7 @@ import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { answer, defineCommand, type Plan, type PlanContext, planAction } from '../../src/core/command.ts'
+import { listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findGuest, readResources, spellNodeName } from '../../src/core/guests/find.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { commandButton, type Field, optionalField } from '../../src/core/message.ts'
@@ -15,17 +16,28 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findDueMoment } from '../../src/core/values/due-moment.ts'
-import { nameWindowSubject } from '../../src/features/incidents/maintenance.ts'
-import type { OncallMaintenanceWindow } from '../../src/features/incidents/oncall/oncall.ts'
+import { describeWindowEnd, nameWindowSubject } from '../../src/features/incidents/maintenance.ts'
+import { type OncallMaintenanceWindow, openEndMs } from '../../src/features/incidents/oncall/oncall.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 
-const hoursByChoice = { '30m': 0.5, '1h': 1, '2h': 2, '4h': 4, '8h': 8, '24h': 24, '3d': 72, '7d': 168 }
+/** With `until-back`, a node that is still online has this long to go off. */
+const hoursByChoice = {
+  '30m': 0.5,
+  '1h': 1,
+  '2h': 2,
+  '4h': 4,
+  '8h': 8,
+  '24h': 24,
+  '3d': 72,
+  '7d': 168,
+  'until-back': 24,
+}
 /** Nobody would remember a longer window when its guest or node fails. */
 const maxDays = 31
 
 const args = z.object({
   node: arg.node().optional(),
-  for: arg.choice(['30m', '1h', '2h', '4h', '8h', '24h', '3d', '7d']).prefault('2h'),
+  for: arg.choice(['30m', '1h', '2h', '4h', '8h', '24h', '3d', '7d', 'until-back']).prefault('2h'),
   why: arg.text().optional(),
   end: arg.text().optional(),
   guest: arg.guest().optional(),
@@ -37,7 +49,7 @@ const text = defineTexts({
     summary: 'Start, list or end a maintenance window of a node, or mute a guest',
     args: {
       node: 'Node under maintenance. Default: list the windows',
-      for: 'Duration',
+      for: 'Duration. until-back: for a node that is off on purpose',
       why: 'Reason, shown in the incidents of this window',
       end: 'Id, node or guest of the window to end now',
       guest: 'VM or container to mute',
@@ -49,6 +61,7 @@ const text = defineTexts({
       opened: 'Maintenance window {id} for node {node} started',
       pages:
         'No alerts are sent when the node goes offline, is fenced or comes back. Lost quorum, guests in error and other nodes still alert.',
+      onceOff: 'the node is back, if it goes off by {time}',
       muting: 'Mute {guest}',
       muted: '{guest} is muted (maintenance window {id})',
       mutedPages:
@@ -68,6 +81,10 @@ const text = defineTexts({
     errors: {
       'unknown-window': { says: 'No maintenance window is open for {given}.', hint: 'oncall maintenance' },
       'no-such-node': { says: '{cluster} has no node {given}. Nodes: {nodes}.', hint: 'oncall maintenance {first}' },
+      'until-back-for-guest': {
+        says: 'Only the window of a node can last until it is back.',
+        hint: 'oncall maintenance guest:{guest} for:7d',
+      },
       'node-and-guest': {
         says: 'A window is for a node or for a guest, not for both.',
         hint: 'oncall maintenance guest:{guest}',
@@ -82,7 +99,7 @@ const text = defineTexts({
     summary: 'Iniciar, listar o terminar una ventana de mantenimiento de un nodo, o silenciar un guest',
     args: {
       node: 'Nodo en mantenimiento. Por defecto: listar las ventanas',
-      for: 'Duración',
+      for: 'Duración. hasta-volver: para un nodo apagado a propósito',
       why: 'Motivo, visible en los incidentes de esta ventana',
       end: 'Id, nodo o guest de la ventana que debe terminar ahora',
       guest: 'VM o contenedor que se silencia',
@@ -94,6 +111,7 @@ const text = defineTexts({
       opened: 'Ventana de mantenimiento {id} para el nodo {node} iniciada',
       pages:
         'No se envían alertas cuando el nodo queda fuera de línea, se aísla (fencing) o vuelve. La pérdida de quórum, los guests en error y los otros nodos sí alertan.',
+      onceOff: 'que el nodo vuelva, si se apaga antes de {time}',
       muting: 'Silenciar {guest}',
       muted: 'Alertas de {guest} silenciadas (ventana de mantenimiento {id})',
       mutedPages:
@@ -118,6 +136,10 @@ const text = defineTexts({
       'no-such-node': {
         says: '{cluster} no tiene el nodo {given}. Nodos: {nodes}.',
         hint: 'oncall maintenance {first}',
+      },
+      'until-back-for-guest': {
+        says: 'Solo la ventana de un nodo puede durar hasta que vuelva.',
+        hint: 'oncall maintenance guest:{guest} for:7d',
       },
       'node-and-guest': {
         says: 'Una ventana es para un nodo o para un guest, no para ambos.',
@@ -173,6 +195,7 @@ export default defineCommand({
     { input: 'oncall maintenance pve9', refuses: 'no-such-node' },
     { input: 'oncall maintenance pve1 guest:web1', refuses: 'node-and-guest' },
     { input: 'oncall maintenance guest:web1 until:tomorrow', refuses: 'bad-window-end' },
+    { input: 'oncall maintenance guest:web1 for:until-back', refuses: 'until-back-for-guest' },
     { input: 'oncall maintenance end:w-0', refuses: 'unknown-window' },
   ],
   async plan(context) {
@@ -191,7 +214,7 @@ export default defineCommand({
     const resources = await proxmox.resources({ signal })
     const node = spellNodeName(resources.nodes, args.node)
     const nodes = resources.nodes.map(({ name }) => name)
-    if (nodes.includes(node)) return planNodeWindow(context, node)
+    if (nodes.includes(node)) return planNodeWindow(context, node, listAbsentNodes(resources.nodes))
 
     if (resources.guests.some((guest) => isNamed(guest, node)))
       return planMute(context, open, findGuest(resources.guests, node, cluster))
@@ -205,7 +228,10 @@ const isNamed = (guest: Guest, given: string): boolean =>
   [guest.name.toLowerCase(), String(guest.vmid), sidOf(guest)].includes(given.toLowerCase())
 
 /** Programs read the column of the node, so guests have one of their own, which only appears with a muted guest. */
-function listWindows({ translate, caller, cluster }: Context, open: readonly OncallMaintenanceWindow[]): Plan {
+function listWindows(
+  { translate, caller, cluster, services }: Context,
+  open: readonly OncallMaintenanceWindow[],
+): Plan {
   const title = translate('list', { count: open.length })
   if (open.length === 0) return answer({ title, text: translate('none') })
 
@@ -214,7 +240,8 @@ function listWindows({ translate, caller, cluster }: Context, open: readonly Onc
   if (hasGuests) columns.push(translate('guest'))
 
   const rows = open.map(({ id, node, guest, until, why = '' }) => {
-    const row = [id, guest ? '' : (node ?? cluster), timestampMarkup(until, caller), why]
+    const end = describeWindowEnd({ until }, caller, services.strings[caller.language])
+    const row = [id, guest ? '' : (node ?? cluster), end, why]
     return hasGuests ? [...row, guest?.title ?? ''] : row
   })
   return answer({ title, table: hasGuests ? { columns, rows, leadingColumns: [0, 4] } : { columns, rows } })
@@ -235,12 +262,23 @@ function draftWindow({ args, services, caller, cluster, translate, userError }: 
     { name: translate('until'), value: timestampMarkup(until, caller) },
     ...optionalField(translate('why'), args.why),
   ]
-  return { window: { cluster, why: args.why, from, until, by: caller.identity }, fields }
+  const window: Omit<OncallMaintenanceWindow, 'id'> = { cluster, why: args.why, from, until, by: caller.identity }
+  return { window, fields }
 }
 
-function planNodeWindow(context: Context, node: string): Plan {
-  const { translate, services } = context
+function planNodeWindow(context: Context, node: string, absentNodes: readonly string[]): Plan {
+  const { args, translate, services, caller } = context
   const { window, fields } = draftWindow(context)
+
+  if (args.for === 'until-back' && args.until === undefined) {
+    const isOff = absentNodes.includes(node)
+    window.endsOnReturn = true
+    if (isOff) window.until = openEndMs
+
+    const end = describeWindowEnd(window, caller, services.strings[caller.language])
+    fields[0] = { name: translate('until'), value: isOff ? end : translate('onceOff', { time: end }) }
+  }
+
   return planAction({
     title: translate('title', { node }),
     fields,
@@ -254,6 +292,8 @@ function planNodeWindow(context: Context, node: string): Plan {
 
 async function planMute(context: Context, open: readonly OncallMaintenanceWindow[], listed: Guest): Promise<Plan> {
   const { translate, services, proxmox, caller, signal } = context
+  if (context.args.for === 'until-back') throw context.userError('until-back-for-guest', { guest: listed.vmid })
+
   const { window, fields } = draftWindow(context)
   const seenAtSeconds = await proxmox.nodeTime('localhost', { signal })
   const guest = { sid: sidOf(listed), title: guestTitle(listed), seenAtSeconds }

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
-import { nameWindowSubject } from '../../src/features/incidents/maintenance.ts'
+import { describeWindowEnd, nameWindowSubject } from '../../src/features/incidents/maintenance.ts'
 import { listEscalationOrder, quietUntil, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 
 /** Shows who is alerted in which order, swapped turns, maintenance windows and quiet hours. */
@@ -55,7 +55,7 @@ export default defineCommand({
     es: ['a quién (despierto|le aviso)', 'quién está de guardia'],
   },
   examples: [{ input: 'oncall who', answers: true }],
-  async plan({ caller, translate, services: { oncall } }) {
+  async plan({ caller, translate, services: { oncall, strings } }) {
     const { plan } = oncall
     const now = oncall.now()
     const formatTime = (at: number) => timestampMarkup(at, caller)
@@ -70,7 +70,11 @@ export default defineCommand({
       translate('swap', { person, from: formatTime(from), until: formatTime(until) }),
     )
     const maintenance = windows.map((window) =>
-      translate('window', { id: window.id, what: nameWindowSubject(window), until: formatTime(window.until) }),
+      translate('window', {
+        id: window.id,
+        what: nameWindowSubject(window),
+        until: describeWindowEnd(window, caller, strings[caller.language]),
+      }),
     )
 
     const fields = [

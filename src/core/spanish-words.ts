@@ -284,6 +284,7 @@ export const spanishValues = wordsOf({
   'thesis-windows-11': 'tesis-windows-11',
   true: 'sí',
   unplugged: 'sin-red',
+  'until-back': 'hasta-volver',
   'unused-disks': 'discos-sin-usar',
   up: 'arriba',
   versions: 'versiones',

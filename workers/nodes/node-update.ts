@@ -86,7 +86,10 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
         return { nodes: [], guests: [] }
       })
 
-    const offline = nodes.filter((member) => hasLeftCluster(member) && member.name !== rebootingNode)
+    const offline = nodes.filter(
+      (member) =>
+        hasLeftCluster(member) && member.name !== rebootingNode && !payload.absentNodes?.includes(member.name),
+    )
     const nodeLines = offline.map(({ name }) => translate('leftOffline', { node: name }))
     if (rebootingNode !== undefined)
       nodeLines.unshift(await describePresence(proxmox, rebootingNode, results, job.language))

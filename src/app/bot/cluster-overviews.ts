@@ -8,6 +8,7 @@
 import { withTimeLimit } from '../../chat/time-limit.ts'
 import type { ClusterOverview, PanelGuest, PanelGuests, PanelNode, PanelQuorum } from '../../chat/web/page/wire.ts'
 import { computeQuorum } from '../../cluster/hosts/quorum.ts'
+import { readSpareNodes, type WindowSource } from '../../cluster/hosts/spare-nodes.ts'
 import { readVotersOf } from '../../cluster/hosts/voters.ts'
 import { hasStatistics, isUp, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -25,6 +26,7 @@ const maxTasks = 10
 interface Snapshot {
   resources: Resources
   quorum: PanelQuorum
+  spares: string[]
   /** The panel is shown without tasks if they could not be read. */
   tasks: Task[] | undefined
 }
@@ -34,6 +36,7 @@ interface OverviewOptions {
   access: Pick<Access, 'roleOf' | 'poolsOf'>
   /** The cluster that the configuration gives a channel, if any. */
   clusterOf(target: string): string | undefined
+  oncall?: WindowSource | undefined
   now(): number
 }
 
@@ -72,7 +75,7 @@ export class ClusterOverviews {
     if (cached && now() < cached.expiresAtMs) return cached.snapshot
 
     const snapshot = bestEffort(
-      withTimeLimit(readTimeoutMs, readSnapshot(clusters.get(name))),
+      withTimeLimit(readTimeoutMs, readSnapshot(clusters.get(name), this.#options.oncall)),
       'the panel says that the cluster does not answer',
     )
     const read = { snapshot, expiresAtMs: Number.POSITIVE_INFINITY }
@@ -84,13 +87,14 @@ export class ClusterOverviews {
   }
 }
 
-async function readSnapshot(proxmox: Proxmox): Promise<Snapshot> {
-  const [resources, quorum, tasks] = await Promise.all([
+async function readSnapshot(proxmox: Proxmox, oncall: WindowSource | undefined): Promise<Snapshot> {
+  const [resources, quorum, tasks, spares] = await Promise.all([
     proxmox.resources(),
     bestEffort(readQuorum(proxmox), 'the panel shows it as unknown', { state: 'unknown' }),
     bestEffort(proxmox.clusterTasks(), 'the panel shows them as unknown'),
+    oncall ? readSpareNodes({ proxmox, services: { oncall }, cluster: proxmox.cluster }) : [],
   ])
-  return { resources, quorum, tasks }
+  return { resources, quorum, tasks, spares }
 }
 
 async function readQuorum(proxmox: Proxmox): Promise<PanelQuorum> {
@@ -103,8 +107,8 @@ async function readQuorum(proxmox: Proxmox): Promise<PanelQuorum> {
   return unread ? { state } : { state, votes: { present, expected } }
 }
 
-function describeCluster(name: string, { resources, quorum, tasks }: Snapshot): ClusterOverview {
-  const nodes = resources.nodes.map((node) => describeNode(node, resources))
+function describeCluster(name: string, { resources, quorum, tasks, spares }: Snapshot): ClusterOverview {
+  const nodes = resources.nodes.map((node) => describeNode(node, resources, spares))
   const runningTasks = tasks
     ?.filter(({ endtime }) => endtime === undefined)
     .slice(0, maxTasks)
@@ -118,7 +122,7 @@ function describePools(name: string, { guests, nodes }: Resources, pools: string
   return { kind: 'pools', name, pools, guests: listGuests(ownGuests, nodes) }
 }
 
-function describeNode(node: Node, { guests, storages }: Resources): PanelNode {
+function describeNode(node: Node, { guests, storages }: Resources, spares: readonly string[]): PanelNode {
   const ownGuests = guests.filter((guest) => guest.node === node.name)
   const ownStorages = storages.filter((storage) => storage.node === node.name)
   const described: PanelNode = {
@@ -132,6 +136,7 @@ function describeNode(node: Node, { guests, storages }: Resources): PanelNode {
       isUnknown: !isUp(node) || status !== 'available',
     })),
   }
+  if (spares.includes(node.name)) described.isOffOnPurpose = true
   if (hasStatistics(node)) {
     described.load = { cpuPercent: node.cpu * 100, memoryPercent: (node.memory / node.maxMemory) * 100 }
   }

@@ -10,6 +10,7 @@ import { type HttpServer, serveHttp } from '../../chat/http/serve.ts'
 import { webSender } from '../../chat/web/sender.ts'
 import { type WebPorts, webChat } from '../../chat/web/server.ts'
 import { WebSignIn } from '../../cluster/access/web-sign-in.ts'
+import type { WindowSource } from '../../cluster/hosts/spare-nodes.ts'
 import type { Config, Environment } from '../../config.ts'
 import { type Language, pickLanguage } from '../../core/language.ts'
 import { repeat } from '../../core/repeat.ts'
@@ -43,8 +44,8 @@ export async function openWeb(parts: {
   environment: Environment
   runtime: Runtime
   readers: Readers
-  /** The hosts, jobs and incidents that completion offers. */
-  services?: OwnLists
+  /** The hosts, jobs and incidents that completion offers, and the maintenance windows for the panel. */
+  services?: OwnLists & { oncall?: WindowSource }
   inbox: Inbox
   onLabReset: (language: Language) => Promise<void>
   ends: AuditedJobEnds
@@ -124,7 +125,13 @@ function createPorts({
   const channels = new ChannelLog(requestRedis, subscriber, prefix, recordCrypto, runtime.now, held)
   const cards = new CardStore(requestRedis, prefix, recordCrypto)
   const { clusterOf } = describeChannels(config)
-  const overviews = new ClusterOverviews({ clusters: readers, access, clusterOf, now: steadyNow })
+  const overviews = new ClusterOverviews({
+    clusters: readers,
+    access,
+    clusterOf,
+    oncall: services?.oncall,
+    now: steadyNow,
+  })
   return {
     inbox,
     channels,

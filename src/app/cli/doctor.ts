@@ -8,6 +8,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import type { Command } from 'commander'
 import { Team } from '../../cluster/access/team.ts'
+import type { WindowSource } from '../../cluster/hosts/spare-nodes.ts'
 import { type Config, ConfigFaults, type Env, loadConfig, loadKey, locateKey, readEnvironment } from '../../config.ts'
 import type { Language } from '../../core/language.ts'
 import { checkKeyFit } from '../../engine/store/key-fit.ts'
@@ -19,6 +20,7 @@ import { createDoctor } from '../../features/doctor/doctor.ts'
 import { type Check, type Doctor, findWorstVerdict, problemsFirst } from '../../features/doctor/port.ts'
 import { countLines, marks, nameOf, problemLines, summaryLines } from '../../features/doctor/report.ts'
 import { RightsReportStore } from '../../features/doctor/rights-board.ts'
+import { OncallStore } from '../../features/incidents/oncall/oncall-store.ts'
 import { ShutdownStore } from '../../features/power/shutdown-store.ts'
 import { discordPermissions } from '../bot/discord.ts'
 import {
@@ -93,6 +95,7 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
     redis: { at: redisAddress, look: () => (redisError ? Promise.reject(redisError) : inspectRedis(redis!)) },
     clusters,
     shutdowns: stored?.shutdowns,
+    oncall: stored?.oncall,
     entries: settings?.config,
     chat: createChatInspectors(settings?.config.chat ?? {}),
     validateCards: settings && slackCardValidator(settings.config),
@@ -121,7 +124,7 @@ async function openStoredData(
   redis: Redis,
   key: Buffer,
   config: Config,
-): Promise<{ board: RightsReportStore; shutdowns: ShutdownStore; team: Team }> {
+): Promise<{ board: RightsReportStore; shutdowns: ShutdownStore; oncall: WindowSource; team: Team }> {
   const { prefix } = config.redis
   const recordCrypto = new RecordCrypto(key)
   const team = new Team(config, openTeamStore({ redis, prefix, recordCrypto }))
@@ -130,6 +133,8 @@ async function openStoredData(
   return {
     board: new RightsReportStore(redis, prefix, recordCrypto),
     shutdowns: new ShutdownStore(redis, prefix, recordCrypto),
+    // It is only read, so there is nothing to audit.
+    oncall: new OncallStore({ redis, prefix, recordCrypto, plan: team.oncall, audit: async () => {}, now: Date.now }),
     team,
   }
 }

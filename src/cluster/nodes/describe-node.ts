@@ -1,4 +1,5 @@
 import { percentOf, usageCell } from '../../core/cards/marks.ts'
+import type { Answer } from '../../core/command.ts'
 import { hasStatistics, isUp } from '../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Tone } from '../../core/message.ts'
@@ -22,12 +23,28 @@ function nodeCpuCell({ cpu, cpus }: Node, { labels }: Strings): Cell {
 }
 
 /** Name, state, CPU, memory and uptime. The last values of an offline node are outdated, so they are shown as unknown. */
-export function nodeRow(node: Node, drains: readonly DrainedNode[], strings: Strings): (string | Cell)[] {
-  const state = { text: describeNodeState(node, drains, strings), tone: nodeTones[node.status] }
+export function nodeRow(
+  node: Node,
+  drains: readonly DrainedNode[],
+  spares: readonly string[],
+  strings: Strings,
+): (string | Cell)[] {
+  const state: Cell = { text: describeNodeState(node, drains, strings), tone: nodeTones[node.status] }
   const isDrained = drains.some((drain) => drain.node === node.name)
   if (isDrained && isUp(node)) state.tone = 'warning'
+  if (spares.includes(node.name)) {
+    state.short = strings.hosts.spare.state
+    state.tone = 'off'
+  }
 
   if (!hasStatistics(node)) return [node.name, state, strings.common.unknown, strings.common.unknown, '']
   const memory = usageCell(node.memory, node.maxMemory)
   return [node.name, state, nodeCpuCell(node, strings), memory, formatDuration(node.uptime)]
 }
+
+/** The answer to any question about a node that is off on purpose. */
+export const spareNodeCard = (node: string, { hosts }: Strings): Answer => ({
+  title: interpolate(hosts.spare.title, { node }),
+  state: 'info',
+  text: hosts.spare.text,
+})

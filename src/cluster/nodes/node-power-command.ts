@@ -112,6 +112,8 @@ export function nodePowerCommand(
         describeVotes(impact, strings),
         asDetail({ name: power.policy, value: `${policy}: ${strings.ha.policies[policy][action]}` }),
       ]
+      if (action === 'shutdown' && after.margin)
+        quorumFields.push({ name: strings.hosts.spare.label, value: interpolate(strings.hosts.spare.offer, { node }) })
       const guestFields = predictions
         .filter(({ sid }) => managedSids.has(sid))
         .map((prediction) => describeOutcome(prediction, strings))

@@ -140,6 +140,14 @@ export const hostsEn = {
     erases:
       'Quorum itself runs in guest {vmid}. It stops and loses what it has stored there, so this card may never finish.',
   },
+  spare: {
+    label: 'Off on purpose',
+    state: 'off on purpose',
+    title: 'Node {node} is off on purpose',
+    text: 'It has a maintenance window, no guest needs it, and quorum has a margin. To see the window: `oncall maintenance`',
+    untilBack: 'the node is back',
+    offer: 'If it is to stay off: `oncall maintenance {node} for:until-back`',
+  },
   ownUnknown:
     'Where Quorum itself runs is unknown: runsQuorumOn in quorum.yaml names {stated}, which is not seen running in this cluster.',
   drainedState: '{state}, drained',
@@ -336,6 +344,14 @@ export const hostsEs = defineTranslation(hostsEn, {
       'El propio Quorum funciona en el guest {vmid}. Cuando ese guest venza, Quorum se detiene y nadie recibe alertas.',
     erases:
       'El propio Quorum funciona en el guest {vmid}. Se detiene y pierde lo que guardó ahí, así que esta tarjeta puede quedar sin terminar.',
+  },
+  spare: {
+    label: 'Apagado a propósito',
+    state: 'apagado a propósito',
+    title: 'El nodo {node} está apagado a propósito',
+    text: 'Tiene una ventana de mantenimiento, ningún guest lo necesita y el quórum tiene margen. Para ver la ventana: `oncall maintenance`',
+    untilBack: 'que el nodo vuelva',
+    offer: 'Si va a seguir apagado: `oncall maintenance {node} for:until-back`',
   },
   ownUnknown:
     'No se sabe dónde funciona el propio Quorum: runsQuorumOn en quorum.yaml indica {stated}, que no se ve en ejecución en este clúster.',

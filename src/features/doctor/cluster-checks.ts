@@ -40,14 +40,17 @@ const dayMs = 24 * 60 * 60_000
 const warningDays = { trusted: 14, pinned: 45 }
 const builtInIssuer = 'PVE Cluster Manager CA'
 
-export async function endpointCheck(ports: EndpointPorts, translate: Translate): Promise<CheckResult> {
+export async function endpointCheck(ports: EndpointPorts, translate: Translate): Promise<EndpointResult> {
   const { endpoint, isPinned } = ports
   const certificate = await ports.certificate()
 
   if (certificate.kind === 'silent') {
     const url = new URL(endpoint)
     const testConnection = `nc -vz ${hostOf(url)} ${url.port || '443'}`
-    return result('fail', endpoint, translate('endpointSilent', { why: certificate.why }), testConnection)
+    return {
+      ...result('fail', endpoint, translate('endpointSilent', { why: certificate.why }), testConnection),
+      isSilent: true,
+    }
   }
   if (certificate.kind === 'other-certificate') {
     const message = translate('certificateOther', { got: certificate.got ?? '-' })
@@ -105,7 +108,11 @@ function isTested({ major, minor }: Version): boolean {
   return major === 9
 }
 
-export function quorumCheck(status: ClusterStatus | Error, translate: Translate): CheckResult {
+export function quorumCheck(
+  status: ClusterStatus | Error,
+  translate: Translate,
+  spares: readonly string[] = [],
+): CheckResult {
   const what = translate('quorum')
   if (status instanceof Error) return result('unknown', what, translate('unknown', { why: summarizeError(status) }))
 
@@ -117,6 +124,8 @@ export function quorumCheck(status: ClusterStatus | Error, translate: Translate)
   const online = members.filter(isUp).length
   if (!cluster.quorate) return result('fail', what, translate('notQuorate', { online, count }), 'pvecm status')
   const message = translate('quorate', { online, count })
+  if (spares.length > 0 && online + spares.length === count)
+    return result('pass', what, `${message}; ${translate('spares', { nodes: spares.join(', ') })}`)
   return online === count ? result('pass', what, message) : result('warn', what, message, 'pvecm status')
 }
 
@@ -244,4 +253,29 @@ const isRead = (report: TokenReport): report is TokenRights => typeof report !==
 export function rootCheck({ hasRoot }: { hasRoot: boolean }, translate: Translate): CheckResult {
   if (hasRoot) return result('pass', 'root@pam', translate('rootPass'))
   return result('unknown', 'root@pam', translate('rootUnknown'), 'quorum worker --root')
+}
+
+type EndpointResult = CheckResult & { isSilent?: true }
+
+/**
+ * Passes the silent endpoints of nodes that are off on purpose. An endpoint is such a node's by its address or name, or
+ * because there is one for each node and only as many are silent as there are spares.
+ */
+export function excuseSpares(
+  endpoints: readonly EndpointResult[],
+  members: ClusterStatus['members'],
+  spares: readonly string[],
+  translate: Translate,
+): CheckResult[] {
+  const silentCount = endpoints.filter(({ isSilent }) => isSilent).length
+  const areOnlySparesSilent = endpoints.length === members.length && silentCount === spares.length
+
+  return endpoints.map(({ isSilent, ...check }) => {
+    if (!isSilent) return check
+
+    const host = hostOf(new URL(check.what))
+    const node = members.find(({ name, ip }) => ip === host || name.toLowerCase() === host.split('.')[0])?.name
+    const isSpare = node === undefined ? areOnlySparesSilent : spares.includes(node)
+    return isSpare ? result('pass', check.what, translate('spares', { nodes: node ?? spares.join(', ') })) : check
+  })
 }

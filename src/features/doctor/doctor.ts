@@ -8,6 +8,7 @@
  */
 import { setMaxListeners } from 'node:events'
 import { locateBot, type OwnPlace } from '../../cluster/hosts/own-place.ts'
+import { readSpareNodes, type WindowSource } from '../../cluster/hosts/spare-nodes.ts'
 import type { Fault } from '../../config/faults.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { Language } from '../../core/language.ts'
@@ -24,6 +25,7 @@ import { type ChatInspectors, chatChecks } from './chat-checks.ts'
 import {
   clockCheck,
   endpointCheck,
+  excuseSpares,
   qdeviceChecks,
   quorumCheck,
   readTokenCheck,
@@ -63,6 +65,8 @@ export interface DoctorPorts extends Locations {
   clusters: readonly WatchedCluster[]
   /** Absent without Redis or the key. */
   shutdowns?: ShutdownStore | undefined
+  /** Absent without Redis or the key. */
+  oncall?: WindowSource | undefined
   entries?: ConfiguredEntries | undefined
   chat: ChatInspectors
   /** Absent without Slack. */
@@ -110,18 +114,18 @@ export function createDoctor(ports: DoctorPorts): Doctor {
   }
 }
 
-interface ExamineContext extends Pick<DoctorPorts, 'catalogue' | 'now' | 'network' | 'shutdowns'> {
+interface ExamineContext extends Pick<DoctorPorts, 'catalogue' | 'now' | 'network' | 'shutdowns' | 'oncall'> {
   signal: AbortSignal
   language: Language
 }
 
 async function examineCluster(
   cluster: WatchedCluster,
-  { catalogue, now, network, shutdowns, signal, language }: ExamineContext,
+  { catalogue, now, network, shutdowns, oncall, signal, language }: ExamineContext,
   translate: Translate,
 ): Promise<{ checks: Check[]; site: ClusterAddresses }> {
   const { read, name, isPinned } = cluster
-  const [status, version, readReport, actReport, accessReport, rootReport, ups, resources, endpoints] =
+  const [status, version, readReport, actReport, accessReport, rootReport, ups, resources, endpoints, spares] =
     await Promise.all([
       read ? read.clusterStatus({ signal }).catch(asError) : new Error(translate('noReading')),
       read ? observe(read.version({ signal })) : unobserved('no-answer'),
@@ -142,13 +146,14 @@ async function examineCluster(
           )
         }),
       ),
+      read && oncall ? readSpareNodes({ proxmox: read, services: { oncall }, cluster: name, signal }) : [],
     ])
 
   const members = status instanceof Error ? [] : status.members
   const hasRoot = rootReport.isKnown && rootReport.value
   const online = listUpNodes(members)
 
-  const clusterChecks = [...endpoints, quorumCheck(status, translate)]
+  const clusterChecks = [...excuseSpares(endpoints, members, spares, translate), quorumCheck(status, translate, spares)]
   if (read && members.length > 1)
     clusterChecks.push(...(await qdeviceChecks(read, members.length, { signal, language })))
   if (read && online.length > 1) clusterChecks.push(await clockCheck(read, online, { now, signal }, translate))

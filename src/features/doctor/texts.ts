@@ -111,6 +111,7 @@ const en = {
   discordFix: '# Invite the bot again with these permissions: quorum register discord',
 
   endpointPass: '{node}Proxmox VE {version}; {certificate}',
+  spares: 'off on purpose: {nodes}',
   endpointSilent: 'does not answer: {why}',
   versionOld: '{node}Proxmox VE {version}: too old, 7.2 or newer needed',
   versionUntried: '{node}Proxmox VE {version}: not tested (tested: 7.2, 8.4 and 9.x)',
@@ -300,6 +301,7 @@ export const strings = defineTexts({
     discordFix: '# Invita al bot otra vez con estos permisos: quorum register discord',
 
     endpointPass: '{node}Proxmox VE {version}; {certificate}',
+    spares: 'apagado a propósito: {nodes}',
     endpointSilent: 'no responde: {why}',
     versionOld: '{node}Proxmox VE {version}: muy antiguo, se necesita 7.2 o más nuevo',
     versionUntried: '{node}Proxmox VE {version}: sin probar (probados: 7.2, 8.4 y 9.x)',

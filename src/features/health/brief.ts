@@ -4,12 +4,15 @@
  * It is posted even when the cluster does not answer, since silence could be taken for good news. Its key is made from
  * the id of the scheduled run, so a retry after a crash runs the checks again but updates the same message.
  */
+
+import { readSpareNodes } from '../../cluster/hosts/spare-nodes.ts'
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import { isRoleAtLeast } from '../../core/roles.ts'
 import type { DispatchServices } from '../../orders/events.ts'
+import { isOnlyAboutNodes } from '../incidents/maintenance.ts'
 import { leadWithUps } from '../power/answers/power-lead.ts'
 import { buildOutageMessage } from '../power/planned-outage.ts'
 import { describeCount, healthCard, type Summary, summarize } from './cards.ts'
@@ -62,10 +65,17 @@ async function readBrief(services: DispatchServices, brief: Brief): Promise<Cont
   return { message: buildBriefCard(summary, counts, brief), seenAtSeconds: report.seenAtSeconds }
 }
 
-type ClusterCounts = Record<'onlineCount' | 'nodeCount' | 'runningCount' | 'guestCount' | 'incidentCount', number>
+type ClusterCounts = Record<
+  'onlineCount' | 'nodeCount' | 'spareCount' | 'runningCount' | 'guestCount' | 'incidentCount',
+  number
+>
 
 async function countCluster(services: DispatchServices, cluster: string): Promise<ClusterCounts> {
-  const { nodes, guests } = await services.clusters.get(cluster).resources()
+  const proxmox = services.clusters.get(cluster)
+  const [{ nodes, guests }, spares] = await Promise.all([
+    proxmox.resources(),
+    readSpareNodes({ proxmox, services, cluster }),
+  ])
   const incidents = await services.incidents.list({ cluster, live: true, limit: 1000 })
 
   // Proxmox goes on listing the guests of a failed node as running for a while.
@@ -75,16 +85,17 @@ async function countCluster(services: DispatchServices, cluster: string): Promis
   return {
     onlineCount: onlineNodes.length,
     nodeCount: nodes.length,
+    spareCount: spares.length,
     runningCount: running.length,
     guestCount: guests.filter(({ template }) => !template).length,
-    incidentCount: incidents.length,
+    incidentCount: incidents.filter((incident) => !isOnlyAboutNodes(incident, spares)).length,
   }
 }
 
 /** The card of `health`, with offline nodes and open incidents in front of its findings. */
 function buildBriefCard(summary: Summary, counts: ClusterCounts, brief: Brief): Message {
   const strings = texts[brief.language]
-  const offlineCount = counts.nodeCount - counts.onlineCount
+  const offlineCount = counts.nodeCount - counts.onlineCount - counts.spareCount
 
   const problems: string[] = []
   if (offlineCount > 0) problems.push(interpolate(strings.nodesNotOnline, { count: offlineCount }))

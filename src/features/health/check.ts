@@ -79,6 +79,8 @@ export interface CheckContext {
   signal: AbortSignal
   resources: Resources
   onlineNodes: string[]
+  /** The nodes that are off on purpose. Nobody misses their checks. */
+  spares?: readonly string[]
   /** On the cluster's clock. */
   nowSeconds: number
   /** Asks each node once in a round, however many checks need its version. */

@@ -6,6 +6,7 @@
  * the one that ends later merges the two reports.
  */
 import { isTestCopy } from '../../cluster/backups/test-copy.ts'
+import { readSpareNodes, withoutSpares } from '../../cluster/hosts/spare-nodes.ts'
 import { hasLeftCluster, listRemainingNodes } from '../../core/evidence/node-liveness.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { mapParallel } from '../../core/parallel.ts'
@@ -50,8 +51,12 @@ export async function checkNow(target: Target): Promise<Report> {
 export async function runChecks({ proxmox, services, cluster }: Target, budget: Budget): Promise<Report> {
   const { health } = services
   const checkedAtMs = health.now()
-  const [previous, resources] = await Promise.all([health.report(cluster), readResources(proxmox)])
-  const subject = { proxmox, services, installation: services, cluster, resources }
+  const [previous, resources, spares] = await Promise.all([
+    health.report(cluster),
+    readResources(proxmox),
+    readSpareNodes({ proxmox, services, cluster }),
+  ])
+  const subject = { proxmox, services, installation: services, cluster, resources, spares }
   let report = await readReport(subject, budget, checkedAtMs, previous)
 
   // Another run may have stored its report while this one was reading.
@@ -63,7 +68,7 @@ export async function runChecks({ proxmox, services, cluster }: Target, budget: 
 
 /** Runs every check, and stores nothing. */
 export async function readReport(
-  subject: Pick<CheckContext, 'proxmox' | 'services' | 'installation' | 'cluster' | 'resources'>,
+  subject: Pick<CheckContext, 'proxmox' | 'services' | 'installation' | 'cluster' | 'resources' | 'spares'>,
   { maxGuests, agents, gate, signal }: Budget,
   checkedAtMs: number,
   previous?: Report,
@@ -122,7 +127,7 @@ function listCheckRuns(context: CheckContext): CheckRun[] {
       run: () => check.checkCluster!(context),
     }))
 
-  const nodeRuns = context.resources.nodes.flatMap(({ name, status }) =>
+  const nodeRuns = withoutSpares(context.resources.nodes, context.spares ?? []).flatMap(({ name, status }) =>
     checks
       .filter(({ checkNode }) => checkNode)
       .map((check) => ({

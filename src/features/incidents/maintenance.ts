@@ -6,9 +6,13 @@
  * the incident to notify people as usual.
  */
 import type { Expectation } from '../../core/expected.ts'
+import type { Locale } from '../../core/language.ts'
+import type { Strings } from '../../core/ports.ts'
+import { timestampMarkup } from '../../core/time.ts'
 import { guestsStillDown } from './affected.ts'
+import { nodeLossChecks } from './grouping.ts'
 import { type Incident, isActive } from './incidents.ts'
-import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
+import { isOpenEnded, type OncallMaintenanceWindow } from './oncall/oncall.ts'
 import { isPowerCut } from './power-cut.ts'
 
 /** What maintenance of a node is expected to cause. Other events notify people even during the window. */
@@ -24,8 +28,10 @@ const expectedKinds = new Set([
   'guest.agent-silent',
   'lrm.dead',
   'storage.lost',
-  'quorum.margin',
 ])
+
+/** The keys of the problems of Ceph that the absence of a node causes. Unavailable data is not among them. */
+const cephKeysOfNodeLoss = ['ceph.degraded', ...nodeLossChecks.map((check) => `ceph.unhealthy ${check}`)]
 
 /** The keys of the problems that muting a guest silences. Its failed backups and replications still alert. */
 const guestProblemPattern = /^(?:fault|died|frozen|halted|silent|agent-silent|guest|task) (\S+)/
@@ -37,12 +43,13 @@ export const listOpenWindows = (
 ): OncallMaintenanceWindow[] =>
   windows.filter((window) => window.cluster === cluster && window.from <= at && at < window.until)
 
-/** The open windows that announce work on the cluster itself. A muted guest holds back no health report and no drill. */
+/** The open windows that announce work on the cluster itself. A muted guest or a node that stays off holds back no health report and no drill. */
 export const listNodeWindows = (
   windows: readonly OncallMaintenanceWindow[],
   cluster: string,
   at: number,
-): OncallMaintenanceWindow[] => listOpenWindows(windows, cluster, at).filter(({ guest }) => guest === undefined)
+): OncallMaintenanceWindow[] =>
+  listOpenWindows(windows, cluster, at).filter((window) => !window.guest && !isOpenEnded(window))
 
 /** Whether a window, or a job that is running, covers a guest or its node, so that the guest need not answer now. */
 export function isGuestAnnounced(
@@ -65,6 +72,15 @@ export function isGuestAnnounced(
 /** What a window is for, as cards name it. */
 export const nameWindowSubject = ({ guest, node, cluster }: OncallMaintenanceWindow): string =>
   guest?.title ?? node ?? cluster
+
+/** What follows "until" on a card. */
+export const describeWindowEnd = (window: { until: number }, locale: Locale, { hosts }: Strings): string =>
+  isOpenEnded(window) ? hosts.spare.untilBack : timestampMarkup(window.until, locale)
+
+/** Whether an incident says no more than that these nodes are off. */
+export const isOnlyAboutNodes = (incident: Incident, nodes: readonly string[]): boolean =>
+  guestsStillDown(incident).length === 0 &&
+  listConcerns(incident).every(({ kind, node = '' }) => expectedKinds.has(kind) && nodes.includes(node))
 
 /** The windows that together explain all open problems of an incident, or none if a problem remains. */
 export function listMaintenance(
@@ -95,12 +111,18 @@ interface Concern {
   node?: string | undefined
   /** Set if it is about this guest alone. */
   guest?: string | undefined
+  /** Set for a problem of Ceph that began with the loss of this node. */
+  cephNode?: string | undefined
 }
 
 function listConcerns(incident: Incident): Concern[] {
   const { kind, node, subject, problems } = incident
   const findGuest = (key: string): string | undefined => guestProblemPattern.exec(key)?.[1]
-  const active = problems.filter(isActive).map((problem) => ({ ...problem, guest: findGuest(problem.key) }))
+  const active = problems.filter(isActive).map((problem) => ({
+    ...problem,
+    guest: findGuest(problem.key),
+    cephNode: cephKeysOfNodeLoss.includes(problem.key) ? node : undefined,
+  }))
   if (active.length > 0) return active
 
   // After its problems have ended, an incident stays open for the guests that do not run yet.
@@ -108,10 +130,13 @@ function listConcerns(incident: Incident): Concern[] {
   return down.length > 0 ? down : [{ kind, node, guest: findGuest(subject) }]
 }
 
-function explains(window: OncallMaintenanceWindow, { kind, node, guest }: Concern): boolean {
+function explains(window: OncallMaintenanceWindow, { kind, node, guest, cephNode }: Concern): boolean {
   if (window.guest) return guest === window.guest.sid
   if (window.node === undefined) return true
-  return expectedKinds.has(kind) && (kind === 'quorum.margin' || node === window.node)
+
+  // A cluster may be without reserves for the time of some work, but not for good.
+  if (kind === 'quorum.margin' || cephNode === window.node) return !isOpenEnded(window)
+  return expectedKinds.has(kind) && node === window.node
 }
 
 /** Notes the current maintenance window in an open incident, or removes it. Returns the same object if nothing changed. */

@@ -14,10 +14,7 @@ import { bestEffort } from '../../core/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import { listOpenWindows } from './maintenance.ts'
-import type { MutedGuest, Oncall } from './oncall/oncall.ts'
-
-/** Who ends a window in the audit trail, when no person does. */
-const watcherIdentity = 'quorum:watcher'
+import { type MutedGuest, type Oncall, watcherIdentity } from './oncall/oncall.ts'
 
 const texts = defineTexts({
   en: { name: 'Alerts', muted: 'muted until {until} (maintenance window {id})' },

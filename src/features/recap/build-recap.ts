@@ -60,6 +60,7 @@ export function buildRecap(sources: Sources, typedSubject?: string): Recap {
     ),
     failedBackups: failures.filter((failure) => isAbout(failure, subject)),
     routineBackupCount: subject.kind === 'cluster' ? routineBackups.length : 0,
+    spares: sources.spares,
     gaps: listGaps(sources, subject, failures),
     nameGuest: (vmid, atMs) => history.nameOf(vmid, atMs) ?? `guest ${vmid}`,
   }

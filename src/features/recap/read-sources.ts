@@ -6,6 +6,8 @@
  * Each source has limits: Proxmox drops old tasks, an offline node gives none, and lists are capped. Whatever may be
  * missing is returned as a `Gap`, so that the recap does not take missing data for a quiet night.
  */
+
+import { readSpareNodes } from '../../cluster/hosts/spare-nodes.ts'
 import type { AuditRecord } from '../../core/audit.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -31,6 +33,8 @@ export interface Sources {
   incidents: Incident[]
   backupLogs: BackupLogs
   ownTokens: string[]
+  /** The nodes that are off on purpose. */
+  spares?: readonly string[]
   /** The ids of the drills that have failed. The job of one that could restore its node ends with a warning only. */
   failedDrills?: readonly string[]
   signals?: ClusterSignals | undefined
@@ -83,14 +87,18 @@ export async function readSources(context: RecapContext, present: ClusterNow, si
   const { proxmox, services, cluster } = context
   const { nowMs, clockOffsetMs, resources = { guests: [], nodes: [] } } = present
 
-  const [history, trail, incidents, tokens] = await Promise.all([
+  const [history, trail, incidents, tokens, spares] = await Promise.all([
     readTaskHistory(proxmox, resources.nodes, sinceMs),
     services.trail.since(sinceMs - clockOffsetMs - lookBehindMs, maxAuditEntries),
     services.incidents.list({ limit: maxIncidents }),
     services.ownTokens(cluster),
+    readSpareNodes({ proxmox, services, cluster }),
   ])
 
-  const gaps = [...history.gaps]
+  const gaps = history.gaps.map(
+    (gap): Gap =>
+      gap.kind === 'nodes' && gap.nodes.every((node) => spares.includes(node)) ? { ...gap, areSpares: true } : gap,
+  )
   const unwatched = (await services.health.unwatched(cluster)).filter(({ untilMs }) => untilMs > sinceMs)
   const newestOmitted = unwatched.at(-maxUnwatched - 1)
   if (newestOmitted) gaps.push({ kind: 'oldUnwatched', beforeMs: newestOmitted.untilMs })
@@ -121,6 +129,7 @@ export async function readSources(context: RecapContext, present: ClusterNow, si
     backupLogs: history.backupLogs,
     ownTokens: tokens.all,
     failedDrills: drills.filter(({ verdict }) => verdict === 'failed').map(({ id }) => id),
+    spares,
     signals: await services.signals?.read(cluster),
     gaps,
   }

@@ -11,6 +11,7 @@ import { type Action, commandButton, type Field, type Message, optionalField, ty
 import { timestampMarkup, timestampsAsText } from '../../core/time.ts'
 import { joinSentences, listNames } from '../incidents/cards/guest-sentences.ts'
 import { plural, type RenderContext } from '../incidents/cards/incident-lines.ts'
+import { isOnlyAboutNodes } from '../incidents/maintenance.ts'
 import type { Change, Recap } from './recap.ts'
 import {
   describeBackups,
@@ -104,10 +105,12 @@ export function sumUp(recap: Recap, { language }: RenderContext): string {
   return recap.gaps.length === 0 ? counts.quiet : counts.nothingFound
 }
 
-function chooseState({ openIncidents, failedBackups, gaps, silentGuests = [] }: Recap): State {
+function chooseState(recap: Recap): State {
+  const { failedBackups, gaps, silentGuests = [], spares = [] } = recap
+  const openIncidents = recap.openIncidents.filter((incident) => !isOnlyAboutNodes(incident, spares))
   const lacksBackup = failedBackups.some(({ laterSuccess }) => typeof laterSuccess !== 'number')
   if (openIncidents.length > 0 || silentGuests.length > 0 || lacksBackup) return 'warning'
-  return gaps.length > 0 ? 'stale' : 'info'
+  return gaps.some((gap) => gap.kind !== 'nodes' || !gap.areSpares) ? 'stale' : 'info'
 }
 
 /** These have a section of their own, since the starts of many guests would push them off the card. */

@@ -96,7 +96,7 @@ export interface FailedBackup {
 export type Gap =
   | { kind: 'cluster' | 'modifiedTrail' | 'backupLogs' }
   | { kind: 'unwatched'; period: UnwatchedPeriod }
-  | { kind: 'nodes'; nodes: string[] }
+  | { kind: 'nodes'; nodes: string[]; areSpares?: true }
   | { kind: 'oldTasks'; nodes: string[]; beforeMs: number }
   | { kind: 'oldTrail' | 'oldIncidents' | 'oldUnwatched'; beforeMs: number }
 
@@ -120,6 +120,8 @@ export interface Recap {
   failedBackups: FailedBackup[]
   /** Backups that succeeded and were not ordered through Quorum. */
   routineBackupCount: number
+  /** The nodes that are off on purpose. */
+  spares?: readonly string[] | undefined
   gaps: Gap[]
   /** The name of the guest that had a VMID at a time. */
   nameGuest(vmid: number, atMs: number): string

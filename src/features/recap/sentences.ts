@@ -236,7 +236,8 @@ export function describeGap(gap: Gap, context: RenderContext): string {
   if (gap.kind === 'unwatched') return describeUnwatched(gap.period, context).join(' ')
 
   const { gaps } = texts[context.language]
-  if (gap.kind === 'nodes') return interpolate(gaps.nodes, { nodes: listNames(gap.nodes, context) })
+  if (gap.kind === 'nodes')
+    return interpolate(gap.areSpares ? gaps.spares : gaps.nodes, { nodes: listNames(gap.nodes, context) })
   if (!('beforeMs' in gap)) return gaps[gap.kind]
 
   const before = timestampMarkup(gap.beforeMs, context)

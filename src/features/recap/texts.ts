@@ -110,6 +110,7 @@ const en = {
   gaps: {
     cluster: 'The cluster does not answer, so changes outside Quorum and backups are unknown.',
     nodes: 'Backups and changes outside Quorum on {nodes} are unknown: offline or not answering.',
+    spares: 'The tasks of {nodes} were not read: off on purpose.',
     oldTasks:
       'Backups and changes outside Quorum on {nodes} before {before} are unknown: too many tasks came after them.',
     oldTrail: 'Who changed what through Quorum before {before} is not included. An admin finds it with `audit export`.',
@@ -244,6 +245,7 @@ export const texts = defineTexts({
       cluster: 'El clúster no responde: se desconocen los cambios hechos fuera de Quorum y los respaldos.',
       nodes:
         'Se desconocen los respaldos y los cambios hechos fuera de Quorum en {nodes}: fuera de línea o sin respuesta.',
+      spares: 'No se leyeron las tareas de {nodes}: apagado a propósito.',
       oldTasks:
         'Se desconocen los respaldos y los cambios hechos fuera de Quorum en {nodes} antes del {before}: hubo demasiadas tareas después.',
       oldTrail:

@@ -1,7 +1,7 @@
 /**
  * Checks that a cluster can do without a node, before `node update` drains or reboots it.
  *
- * All nodes must be online, and the others must keep quorum (the majority of the votes). HA must have no unsettled
+ * No node may have failed since the plan, and the others must keep quorum (the majority of the votes). HA must have no unsettled
  * guest, and Ceph must keep enough copies. The same checks run after the node's update, repeated by `waitToPass`, so
  * that the next node is not touched until the cluster has recovered.
  */
@@ -12,7 +12,7 @@ import { predictQuorum } from '../../cluster/ha/prediction/quorum-outcome.ts'
 import { isQdeviceFaulty, listNodesWithView, type Voters } from '../../cluster/hosts/quorum.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
 import { isFamiliarHaState, silentAfterSeconds } from '../../core/evidence/ha-protection.ts'
-import { isUp } from '../../core/evidence/node-liveness.ts'
+import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import type { Language } from '../../core/language.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -21,14 +21,26 @@ import { updateError } from './texts.ts'
 import type { UpdateContext } from './update-job.ts'
 
 /** @throws UserError unless quorum, HA and Ceph can do without each one of `nodes` */
-export async function requireHealthy(proxmox: Proxmox, nodes: readonly string[], language: Language): Promise<Voters> {
+export async function requireHealthy(
+  proxmox: Proxmox,
+  nodes: readonly string[],
+  language: Language,
+  absentNodes: readonly string[] = [],
+): Promise<Voters> {
   const voters = await readVoters(proxmox, {})
-  requireSpareVotes(voters, nodes)
+  requireSpareVotes(voters, nodes, absentNodes)
 
   const manager = await proxmox.managerStatus()
   const services = Object.entries(manager.services).map(([sid, { state }]) => ({ sid, state }))
   const unfamiliar = services.find(({ state = '' }) => !isFamiliarHaState(state))
   if (unfamiliar) throw updateError('update-ha-guest', { guest: vmidOfSid(unfamiliar.sid), state: unfamiliar.state })
+
+  // HA calls the guests of a failed node started for a minute, and then recovers them onto the others.
+  const offlineNodes = listAbsentNodes(voters.members)
+  const failedNode = offlineNodes.find((name) =>
+    Object.values(manager.services).some(({ node, state }) => node === name && state === 'started'),
+  )
+  if (failedNode) throw updateError('update-node-offline', { node: failedNode })
 
   await requestEach(nodes, async (node) => {
     const cephLoss = await readCephLoss(proxmox, { node })
@@ -42,15 +54,20 @@ export async function requireHealthy(proxmox: Proxmox, nodes: readonly string[],
     if (objections.includes('ceph-degraded')) throw updateError('update-ceph-degraded')
   })
 
-  const unknownToHa = voters.members.find(({ name }) => !isKnownToHa(name, manager))
+  const unknownToHa = voters.members.filter(isUp).find(({ name }) => !isKnownToHa(name, manager))
   if (unknownToHa && services.length > 0) throw updateError('update-ha-service', { node: unknownToHa.name })
   return voters
 }
 
-/** @throws UserError unless all nodes are online, and the cluster keeps quorum without each one of `nodes` */
-export function requireSpareVotes(voters: Voters, nodes: readonly string[]): void {
+/** @throws UserError unless all but `absentNodes` are online, and the cluster keeps quorum without each one of `nodes` */
+export function requireSpareVotes(voters: Voters, nodes: readonly string[], absentNodes: readonly string[] = []): void {
   if (!voters.quorate) throw updateError('update-no-quorum')
-  const offline = voters.members.find((member) => !isUp(member))
+
+  const lacksVotes = nodes.some(
+    (node) => findQuorumObjections(node, voters).length > 0 && predictQuorum(node, voters) !== 'assumed',
+  )
+  const isNeeded = (name: string): boolean => lacksVotes || nodes.includes(name) || !absentNodes.includes(name)
+  const offline = voters.members.find((member) => !isUp(member) && isNeeded(member.name))
   if (offline) throw updateError('update-node-offline', { node: offline.name })
   if (voters.unread) throw updateError('update-votes-unread', {}, { raw: voters.unread.detail })
 

@@ -100,10 +100,11 @@ export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Pr
     const isUntouched = pending.length > 0 && pending.length === packages.length
     if (isUntouched) {
       const voters = await readVoters(proxmox, {})
+      const { absentNodes = [] } = context.payload
       // The next poll reads them again.
       const isUnread = voters.unread !== undefined || listNodesWithView(voters.qdevice, 'unread').length > 0
-      if (isUnread && voters.members.every(isUp)) return false
-      requireSpareVotes(voters, [node])
+      if (isUnread && voters.members.every((member) => isUp(member) || absentNodes.includes(member.name))) return false
+      requireSpareVotes(voters, [node], absentNodes)
     }
 
     if (pending.length > 0) {

@@ -60,7 +60,7 @@ export const updateTexts = defineTexts({
       'update-running': { says: 'Another update of this cluster has not ended: job {job}.', hint: 'job show {job}' },
       'update-no-quorum': { says: 'The cluster has no quorum, so no node can be updated.', hint: 'quorum' },
       'update-node-offline': {
-        says: 'Node {node} is offline. An update needs all nodes online.',
+        says: 'Node {node} is offline, and the update cannot go on without it.',
         hint: 'node status {node}',
       },
       'update-votes-unread': {
@@ -167,7 +167,7 @@ export const updateTexts = defineTexts({
         hint: 'quorum',
       },
       'update-node-offline': {
-        says: 'El nodo {node} está fuera de línea. Para actualizar, todos los nodos deben estar en línea.',
+        says: 'El nodo {node} está fuera de línea, y la actualización no puede seguir sin él.',
         hint: 'node status {node}',
       },
       'update-votes-unread': {

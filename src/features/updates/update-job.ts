@@ -11,6 +11,8 @@ export const updateOrder = z.object({
   mayReboot: z.boolean(),
   /** The guests that cannot migrate, and that people have agreed to shut down with their node. */
   stayingSids: z.array(z.string()),
+  /** The nodes that were offline when people agreed. The loss of any other stops the update. */
+  absentNodes: z.array(z.string()).optional(),
   /** The chat command that continues after a failure. */
   retryLine: z.string(),
 })

@@ -154,8 +154,8 @@ export class NodeUpdate {
   }
 
   async #requireHealthy(): Promise<void> {
-    const { proxmox, job } = this.#context
-    await requireHealthy(proxmox, [this.#node], job.language)
+    const { proxmox, job, payload } = this.#context
+    await requireHealthy(proxmox, [this.#node], job.language, payload.absentNodes)
   }
 
   async #install(context: UpdateContext, moved: readonly NamedGuest[], drain: Outcome): Promise<Installed> {
@@ -206,7 +206,7 @@ export class NodeUpdate {
     // A stored check can be hours old after a crash, so the last one is part of sending the command.
     const hostPower: typeof proxmox.hostPower = async (...call) => {
       await requireDrained(this.#context, node)
-      requireSpareVotes(await readVoters(proxmox, {}), [node])
+      requireSpareVotes(await readVoters(proxmox, {}), [node], payload.absentNodes)
       await proxmox.hostPower(...call)
     }
 

@@ -2,6 +2,7 @@ import { afterEach, expect, test } from 'vitest'
 import { PveFault } from '../../../src/simulator/base/fault.ts'
 import { pullDisk } from '../../../src/simulator/ceph/controls.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { sixNodes } from '../../cluster/hosts/six-nodes.ts'
 import { addVm } from '../../commands/fixtures/example-cluster.ts'
 import { fieldOf, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import type { ProofInstallation } from '../../proof/proof-installation.ts'
@@ -95,6 +96,15 @@ test.each([
   plant()
   expect((await update()).message.error?.code).toBe(code)
   expect(cluster().nodes.map(({ updates }) => updates?.length)).toEqual([3, 3, 3])
+})
+
+test('a node is updated and rebooted while two of six are off', async () => {
+  proof = await openOutdatedCluster(0, { scenario: sixNodes() })
+  for (const number of [5, 6]) cutPower(cluster(), node(number))
+  await cluster().clock.advance(120)
+
+  expect((await update('node update pve3')).message).toMatchObject({ state: 'ok' })
+  expect(rebootsOf(proof)).toEqual(['pve3'])
 })
 
 test('a node that stays away stops the update, which continues when it is back', async () => {

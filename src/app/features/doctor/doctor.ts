@@ -10,6 +10,7 @@
 import { accessSync, constants, existsSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { readTokenRights, type TokenInspection } from '../../../cluster/access/rights.ts'
+import type { WindowSource } from '../../../cluster/hosts/spare-nodes.ts'
 import { listOwnHosts } from '../../../cluster/nodes/ownership.ts'
 import { type Config, type Env, type Environment, locateKey } from '../../../config.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
@@ -59,6 +60,7 @@ export function openDoctor(parts: {
   board: RightsReportStore
   chat: ChatInspectors
   shutdowns: ShutdownStore
+  oncall: WindowSource
 }): Doctor & { close(): Promise<void> } {
   const { config, environment, catalogue, chat, nodes, board } = parts
   const clusters = config.clusters.map((cluster) =>
@@ -71,6 +73,7 @@ export function openDoctor(parts: {
     clusters,
     entries: config,
     shutdowns: parts.shutdowns,
+    oncall: parts.oncall,
     chat,
     validateCards: slackCardValidator(config),
     ...networkOf(environment),

@@ -8,6 +8,7 @@ import type { Services } from '../../../core/services.ts'
 import type { Doctor } from '../../../features/doctor/port.ts'
 import { RightsReportStore } from '../../../features/doctor/rights-board.ts'
 import { ShutdownStore } from '../../../features/power/shutdown-store.ts'
+import { openOncall } from '../oncall/oncall.ts'
 import type { Feature } from '../types.ts'
 import { openDoctor, reportRights } from './doctor.ts'
 import { createOwnTokenLister } from './own-tokens.ts'
@@ -32,8 +33,9 @@ export const doctorFeature = {
     const { nodes, catalogue, prefix, recordCrypto } = runtime
     const board = new RightsReportStore(redis, prefix, recordCrypto)
     const shutdowns = new ShutdownStore(redis, prefix, recordCrypto)
+    const oncall = openOncall({ ...runtime, queueRedis: redis })
 
-    const doctor = openDoctor({ config, nodes, environment, catalogue, redis, board, shutdowns, chat })
+    const doctor = openDoctor({ config, nodes, environment, catalogue, redis, board, shutdowns, oncall, chat })
     context.onClose(doctor.close)
 
     return {

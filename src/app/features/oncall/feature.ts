@@ -5,6 +5,9 @@
  * The secrets are split. Workers have those that send to phones and to the pager, so they do the notifying. The bot has the one
  * that verifies the pager's webhook, by which Quorum learns what people have done with an alert there.
  */
+
+import { repeat } from '../../../core/repeat.ts'
+import { followWindows, followWindowsIntervalMs } from '../../../features/incidents/follow-windows.ts'
 import { probeSender } from '../../../features/incidents/oncall/heartbeat.ts'
 import type { Oncall } from '../../../features/incidents/oncall/oncall.ts'
 import { applyPagerAction } from '../../../features/incidents/oncall/pager-sync.ts'
@@ -33,6 +36,19 @@ export const oncallFeature = {
 
     const onAction = applyPagerAction({ ...runtime, redis: runtime.queueRedis }, services.incidents)
     return { addWebhooks: (app) => pagerHook(app, hookSecret, onAction, runtime.log) }
+  },
+
+  startInWorker({ runtime, services }) {
+    const stopping = new AbortController()
+    for (const cluster of services.clusterNames) {
+      void repeat(() => followWindows(services.clusters.get(cluster), services, cluster), {
+        intervalMs: followWindowsIntervalMs,
+        signal: stopping.signal,
+        onError: (error) =>
+          runtime.log.warn({ cluster, error: error.message }, 'a maintenance window could not be checked'),
+      })
+    }
+    return { abort: () => stopping.abort() }
   },
 
   startInWorkerProcess: ({ runtime, lab }) => startOncall(runtime, openIncidents(runtime, lab)),

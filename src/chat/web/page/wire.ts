@@ -98,6 +98,7 @@ export interface PanelNode {
   name: string
   /** Only a simulation knows why a node is offline. */
   condition: 'online' | 'offline' | 'unknown' | 'poweredOff' | 'networkCut'
+  isOffOnPurpose?: true
   votes?: { count: number; isQuorate: boolean }
   load?: { cpuPercent: number; memoryPercent: number }
   guests: PanelGuests

@@ -14,6 +14,8 @@ import { type ClusterModel, modelCluster } from '../cluster-model.ts'
 
 export interface CapacityFacts {
   nodes: readonly Node[]
+  /** The nodes that are off on purpose. */
+  spares?: readonly string[]
   /** Without templates, which never run. */
   guests: readonly Guest[]
   storages: readonly StorageOnNode[]

@@ -148,10 +148,12 @@ function listStorageFields(storages: readonly StorageUsage[], { strings, texts }
 
 function tabulateNodes(
   usages: readonly NodeUsage[],
-  { closed }: CapacityFacts,
+  { closed, spares = [] }: CapacityFacts,
   { strings, texts }: RenderContext,
 ): Table {
   const rows = usages.map(({ node, assignedBytes, assignedCores }): (string | Cell)[] => {
+    if (spares.includes(node.name))
+      return [node.name, { text: texts.nodeStates.offline, short: strings.hosts.spare.state, tone: 'off' }, '', '']
     if (hasLeftCluster(node)) return [node.name, { text: texts.nodeStates.offline, tone: 'bad' }, '', '']
     if (!hasStatistics(node)) return [node.name, { text: texts.nodeStates.unmeasured, tone: 'unknown' }, '', '']
 

@@ -10,6 +10,7 @@ import { interpolate } from '../../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../../core/message.ts'
 import { formatSize, GiB } from '../../../core/values/args.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
+import { withoutSpares } from '../../hosts/spare-nodes.ts'
 import { type CapacityFacts, listUnmeasuredNodes } from './facts.ts'
 import type { NodeLoss } from './node-loss.ts'
 import type { CapacityTexts } from './texts.ts'
@@ -54,9 +55,9 @@ export function offerImpact(loss: NodeLoss, texts: CapacityTexts): Action[] {
 }
 
 /** A sentence for each reason for which nodes do not count. */
-export function describeLeftOutNodes({ nodes, closed }: CapacityFacts, texts: CapacityTexts): string[] {
+export function describeLeftOutNodes({ nodes, closed, spares = [] }: CapacityFacts, texts: CapacityTexts): string[] {
   const namesByReason = {
-    offline: listAbsentNodes(nodes),
+    offline: listAbsentNodes(withoutSpares(nodes, spares)),
     unmeasured: listUnmeasuredNodes(nodes),
     closed: [...closed].filter(([, reason]) => reason !== 'drained').map(([name]) => name),
   }

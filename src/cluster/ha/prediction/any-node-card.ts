@@ -10,6 +10,7 @@ import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import { defineTexts, interpolate } from '../../../core/language.ts'
 import { commandButton, type Field } from '../../../core/message.ts'
 import { describeQdevice } from '../../hosts/describe-qdevice.ts'
+import { listSpareFields, withoutSpares } from '../../hosts/spare-nodes.ts'
 import type { NodeStop } from '../node-stop.ts'
 import { listVerdicts, type NodeFacts, rateSurvival } from './impact-card.ts'
 import { listNames, type RenderContext } from './outlook.ts'
@@ -54,7 +55,11 @@ export interface NodeLoss {
 }
 
 /** @param losses one for each node that has not left the cluster */
-export function anyNodeImpactCard(losses: readonly NodeLoss[], context: RenderContext): Answer {
+export function anyNodeImpactCard(
+  losses: readonly NodeLoss[],
+  context: RenderContext,
+  spares: readonly string[] = [],
+): Answer {
   const strings = texts[context.language]
   const rated = losses
     .map((loss) => rateLoss(loss, context))
@@ -68,13 +73,13 @@ export function anyNodeImpactCard(losses: readonly NodeLoss[], context: RenderCo
   const card: Answer = {
     title: interpolate(strings.worst, { loss, verdicts: worst.verdicts }),
     state: worst.state,
-    fields: rated.map(({ field }) => field),
+    fields: [...rated.map(({ field }) => field), ...listSpareFields(spares, context.strings)],
     actions: rated
       .slice(0, maxButtons)
       .map(({ node }) => commandButton(`impact ${node}${kindArgument}`, interpolate(strings.details, { node }))),
   }
 
-  const absentNodes = listAbsentNodes(facts.placement.ha.nodes)
+  const absentNodes = listAbsentNodes(withoutSpares(facts.placement.ha.nodes, spares))
   if (absentNodes.length > 0) card.text = interpolate(strings.offline, { nodes: absentNodes.join(', ') })
   const qdeviceNote = describeQdevice(facts.placement.voters.qdevice, context.language)
   if (qdeviceNote) card.text = `${card.text ?? ''}\n${qdeviceNote.text}`.trim()

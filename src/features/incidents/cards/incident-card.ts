@@ -18,6 +18,8 @@ import { offerFailback } from '../failback/displaced-guests.ts'
 import { describeFaultOutcome, faultIncidentTitle, isFaultIncident, listFaultEvidence } from '../faults/fault-card.ts'
 import { describeUnseenBeginning, formatDowntime, formatSpan } from '../faults/time-ranges.ts'
 import { type AffectedGuest, type Incident, type IncidentEvent, isActive, mainEvent } from '../incidents.ts'
+import { isOnlyAboutNodes } from '../maintenance.ts'
+import { isOpenEnded } from '../oncall/oncall.ts'
 import { cephOutageOf, followsGuests, hasProblem, isOutage, newestEvent } from '../outage.ts'
 import { addPowerCut, buildOncallField, isPowerCut } from '../power-cut.ts'
 import { describeFailedBackups, failedBackupsOf } from './failed-backups.ts'
@@ -178,9 +180,11 @@ function countGuests(guests: readonly AffectedGuest[], { strings }: RenderContex
   return interpolate(plural(types.has('ct') ? ct : vm, count), { count })
 }
 
-export function incidentCardState({ state, severity, isNotice, staleSince, problems, hiddenGuests }: Incident): State {
+export function incidentCardState(incident: Incident): State {
+  const { state, severity, isNotice, staleSince, problems, hiddenGuests } = incident
   if (isNotice) return 'info'
   if (state === 'resolved') return hiddenGuests ? 'warning' : 'ok'
+  if (isOffOnPurpose(incident)) return 'info'
   if (staleSince !== undefined) return 'stale'
 
   // An acknowledgement repairs nothing, so it does not count here. With degraded data everything still runs.
@@ -322,11 +326,19 @@ function listFields(incident: Incident, outlook: IncidentOutlook | undefined, co
   return fields.filter(({ value }) => value)
 }
 
+/** A window without an end no longer explains an incident once the margin of quorum is gone. */
+function isOffOnPurpose(incident: Incident): boolean {
+  const { announced, node, staleSince } = incident
+  if (!announced || node === undefined || staleSince !== undefined) return false
+  return isOpenEnded(announced) && isOnlyAboutNodes(incident, [node])
+}
+
 function describeMaintenance({ announced: window }: Incident, context: RenderContext): string {
   if (!window) return ''
   const texts = context.strings.incidents
   const { id, why } = window
-  const values = { id, until: formatIsoTime(window.until, context) }
+  const until = isOpenEnded(window) ? context.strings.hosts.spare.untilBack : formatIsoTime(window.until, context)
+  const values = { id, until }
   return why === undefined ? interpolate(texts.announced, values) : interpolate(texts.announcedWhy, { ...values, why })
 }
 

@@ -12,7 +12,7 @@ import type { Identity } from '../../../core/roles.ts'
 import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
-import type { Oncall, OncallMaintenanceWindow, Swap } from './oncall.ts'
+import { type Oncall, type OncallMaintenanceWindow, openEndMs, type Swap } from './oncall.ts'
 
 /** Ended swaps and windows are kept this long, because incidents that they delayed may still be open. */
 const keepEndedMs = 7 * 24 * 3600_000
@@ -89,6 +89,18 @@ export class OncallStore implements Oncall {
     const subject = window.guest ? `guest:${window.guest.sid}` : (window.node ?? window.cluster)
     await this.#store(this.#windows, opened, `oncall maintenance ${subject}`, window.by)
     return opened
+  }
+
+  async keepWindowOpen(id: string, by: Identity): Promise<void> {
+    const window = (await this.windows()).find((record) => record.id === id && record.until > this.now())
+    if (!window) return
+
+    await this.#store(
+      this.#windows,
+      { ...window, until: openEndMs },
+      `oncall maintenance ${window.node} for:until-back`,
+      by,
+    )
   }
 
   async endWindow(id: string, by: Identity): Promise<'ended' | 'not-open'> {

@@ -32,8 +32,18 @@ export interface OncallMaintenanceWindow {
   from: number
   /** Its end; earlier than planned if somebody ended it. */
   until: number
+  /** It lasts until its node is back. `until` is first the time by which the node must go off, and then `openEndMs`. */
+  endsOnReturn?: true
   by: Identity
 }
+
+/** Stands for "no end" in a stored window, which needs a date. */
+export const openEndMs = Date.UTC(9999, 0)
+
+export const isOpenEnded = ({ until }: { until: number | string }): boolean => new Date(until).getTime() === openEndMs
+
+/** Who changes a window in the audit trail, when no person does. */
+export const watcherIdentity = 'quorum:watcher'
 
 /** What commands and on-call can do with swaps and maintenance windows. */
 export interface Oncall {
@@ -46,5 +56,7 @@ export interface Oncall {
   windows(): Promise<OncallMaintenanceWindow[]>
   /** @param once id of the command: if a crashed process repeats it, the window is not opened twice */
   openWindow(window: Omit<OncallMaintenanceWindow, 'id'>, once: string): Promise<OncallMaintenanceWindow>
+  /** Takes the end from a window that is still open. */
+  keepWindowOpen(id: string, by: Identity): Promise<void>
   endWindow(id: string, by: Identity): Promise<'ended' | 'not-open'>
 }

@@ -13,10 +13,11 @@ import type { PanelGuest, PanelGuests, PanelNode, PanelStorage } from '../wire.t
 import { ClusterIcon, type ClusterIconName } from './icons.ts'
 import { useClusterStrings } from './texts.ts'
 
-const conditionIcons: Record<PanelNode['condition'], ClusterIconName> = {
+const conditionIcons: Record<PanelNode['condition'] | 'spare', ClusterIconName> = {
   online: 'ok',
   unknown: 'warning',
   offline: 'failed',
+  spare: 'power',
   poweredOff: 'failed',
   networkCut: 'failed',
 }
@@ -35,7 +36,8 @@ export function NodeCard({
   children?: ComponentChildren
 }): VNode {
   const strings = useClusterStrings()
-  const { name, condition, votes, load, guests, storages } = node
+  const { name, votes, load, guests, storages } = node
+  const condition = node.isOffOnPurpose ? 'spare' : node.condition
   const icon = conditionIcons[condition]
   return html`<article class="node state-${icon}" data-node=${name} aria-label=${name}>
     <header><h2>${name}</h2><span class="condition"><${ClusterIcon} name=${icon} />${strings.conditions[condition]}</span></header>

@@ -47,6 +47,7 @@ const en = {
   },
   conditions: {
     online: 'online',
+    spare: 'off on purpose',
     offline: 'offline',
     poweredOff: 'powered off',
     networkCut: 'network cut',
@@ -113,6 +114,7 @@ const es: typeof en = {
   },
   conditions: {
     online: 'en línea',
+    spare: 'apagado a propósito',
     offline: 'fuera de línea',
     poweredOff: 'apagado',
     networkCut: 'red cortada',
