@@ -6,15 +6,24 @@ import { followWindows } from '../../../src/features/incidents/follow-windows.ts
 import { findMaintenance, labelMaintenance, listNodeWindows } from '../../../src/features/incidents/maintenance.ts'
 import { requireHealthy } from '../../../src/features/updates/cluster-checks.ts'
 import { powerOn, shutDown } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { publishUpdates } from '../../../src/simulator/model/packages.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { sixNodes } from './six-nodes.ts'
-import { publishUpdates } from '../../../src/simulator/model/packages.ts
-test/engine/store/releases/record.ts'
 
 let harness: CommandHarness
 const say = (line: string) => harness.say(line, 'admin')
 const config = () => harness.sim.cluster.nodes[0]!.config
-const overviewLines = ['status', 'down', 'why pve5', 'node list', 'node status pve5', 'ha status', 'capacity', 'impact', 'recap']
+const overviewLines = [
+  'status',
+  'down',
+  'why pve5',
+  'node list',
+  'node status pve5',
+  'ha status',
+  'capacity',
+  'impact',
+  'recap',
+]
 
 function addGuest(vmid: number, node: string): void {
   const keys = { name: `vm${vmid}`, memory: '512' }
@@ -49,7 +58,11 @@ test('no card warns of nodes that are off on purpose', async () => {
   expect((await say('status')).fields).toContainEqual({ name: 'Off on purpose', value: 'pve5, pve6', tone: 'off' })
 
   const checks = await harness.services.doctor.examine({ language: 'en', signal: new AbortController().signal })
-  expect(checks.filter(({ found }) => found.includes('off on purpose')).map(({ verdict }) => verdict)).toEqual(['pass', 'pass', 'pass'])
+  expect(checks.filter(({ found }) => found.includes('off on purpose')).map(({ verdict }) => verdict)).toEqual([
+    'pass',
+    'pass',
+    'pass',
+  ])
 
   const panel = new ClusterOverviews({ ...harness.services, clusterOf: () => undefined })
   expect(JSON.stringify(await panel.list('web:admin', 'web:general')).match(/isOffOnPurpose/g)).toHaveLength(2)
@@ -87,7 +100,9 @@ test('an update skips the offline nodes, and stops if another one fails', async 
   expect((await say('node update pve3')).state).toBe('waiting')
   expect(JSON.stringify(await say('node update'))).toContain('not updated: pve5, pve6')
   expect((await say('node update pve5')).error?.code).toBe('update-node-offline')
-  await expect(requireHealthy(harness.proxmox, ['pve3'], 'en', ['pve5'])).rejects.toMatchObject({ code: 'update-node-offline' })
+  await expect(requireHealthy(harness.proxmox, ['pve3'], 'en', ['pve5'])).rejects.toMatchObject({
+    code: 'update-node-offline',
+  })
 })
 
 test('a window covers degraded Ceph and a lost margin only if it has an end', async () => {
