@@ -11,7 +11,7 @@
 import { listAbsentNodes } from '../core/evidence/node-liveness.ts'
 import { observe } from '../core/observed.ts'
 import type { Client } from './calls/api.ts'
-import { askAgainIfSlow } from './errors/ask-again.ts'
+import { askAgainIfSlow } from './http/ask-again.ts'
 import type { CallOptions } from './http/call-options.ts'
 import type { Endpoints } from './http/endpoints.ts'
 import type { RequestOptions } from './http/engine.ts'

@@ -8,7 +8,6 @@
 import { judgeLiveness, type Liveness, type LivenessFacts } from '../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { RunContext, WorkerStrings } from '../../core/worker.ts'
-import { askAgainIfSlow } from '../../proxmox/errors/ask-again.ts'
 import {
   BadReply,
   CertificateMismatch,
@@ -16,6 +15,7 @@ import {
   PveError,
   Unreachable,
 } from '../../proxmox/errors/errors.ts'
+import { askAgainIfSlow } from '../../proxmox/http/ask-again.ts'
 import type { RequestOptions } from '../../proxmox/http/engine.ts'
 
 /** A node loses its network before it has written everything and switched off. */

@@ -5,8 +5,9 @@
  * request, which a node without power does not. That alone is no proof of life either: the connection may be an old
  * one, or end at a reverse proxy.
  */
-import type { CallOptions } from '../http/call-options.ts'
-import { Unreachable } from './errors.ts'
+
+import { Unreachable } from '../errors/errors.ts'
+import type { CallOptions } from './call-options.ts'
 
 /** Repeats a read once, with much more time, if it was accepted and not answered. */
 export async function askAgainIfSlow<Options extends CallOptions, T>(
