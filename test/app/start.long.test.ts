@@ -70,7 +70,7 @@ test('quorum start runs jobs after its Redis was killed and damaged, says so, an
   appendZeros(cwd)
   first.child.kill('SIGCONT')
   await expect.poll(first.countRepairs, patience).toBe(1)
-  await expect.poll(() => first.say('whoami'), patience).toBe(202)
+  expect(await first.say('whoami')).toBe(202)
   await expect.poll(first.history, patience).toContain('You are web:admin')
   await first.say('vm create web1 cluster:Main')
   await expect.poll(first.history, patience).toContain('(web1) created')

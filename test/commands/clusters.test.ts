@@ -4,23 +4,13 @@ import { CommandHarness } from './fixtures/harness.ts'
 let harness: CommandHarness
 
 beforeAll(async () => {
-  harness = await CommandHarness.open()
+  harness = await CommandHarness.open({ speed: 0 })
 })
 
 afterAll(() => harness.close())
 
 const field = (message: { fields?: { name: string; value: string }[] }, name: string) =>
   message.fields?.find((one) => one.name === name)?.value
-
-/** Types the line again until the answer fits; corosync takes a moment to notice. */
-async function until(line: string, fits: (message: Awaited<ReturnType<CommandHarness['say']>>) => boolean) {
-  for (const end = Date.now() + 20_000; ; ) {
-    const message = await harness.say(line, 'viewer')
-    if (fits(message)) return message
-    if (Date.now() > end) throw new Error(`${line} kept saying ${JSON.stringify(message)}`)
-    await new Promise((resolve) => setTimeout(resolve, 100))
-  }
-}
 
 const power = async (node: string, to: 'on' | 'off') => {
   const reply = await fetch(`${harness.sim.control}/api/lab/nodes/${node}`, {
@@ -29,6 +19,8 @@ const power = async (node: string, to: 'on' | 'off') => {
     body: JSON.stringify({ power: to }),
   })
   expect(reply.status).toBeLessThan(300)
+  // Corosync takes a moment to notice.
+  await harness.sim.cluster.clock.advance(60)
 }
 
 test('three nodes: one may go, then none, then the cluster is read-only; every card says so', async () => {
@@ -36,7 +28,8 @@ test('three nodes: one may go, then none, then the cluster is read-only; every c
   expect(field(await harness.say('status', 'viewer'), 'Quorum')).toBe('Quorate: 3 of 3 votes, can lose 1 more node')
   await power('pve3', 'off')
   const lastMargin = 'Quorate: 2 of 3 votes, cannot lose another node'
-  const edge = await until('status', (m) => field(m, 'Quorum') === lastMargin)
+  const edge = await harness.say('status', 'viewer')
+  expect(field(edge, 'Quorum')).toBe(lastMargin)
   expect(edge.state).toBe('warning')
   expect(edge.table?.rows.find(([node]) => node === 'pve3')?.slice(1)).toEqual(['offline', 'unknown', 'unknown', ''])
   const quorum = await harness.say('quorum', 'viewer')
@@ -47,7 +40,8 @@ test('three nodes: one may go, then none, then the cluster is read-only; every c
   expect(storages.table?.rows).toContainEqual(['local', 'dir', expect.anything(), 'no', 'unknown', 'pve3 (unknown)'])
   expect((await harness.say('vm create web1 node:pve3')).error?.code).toBe('node-offline')
   await power('pve2', 'off')
-  const lost = await until('quorum', (m) => m.state === 'failed')
+  const lost = await harness.say('quorum', 'viewer')
+  expect(lost.state).toBe('failed')
   expect(lost.title).toBe('No quorum: 1 of 3 votes, 2 needed')
   expect((await harness.say('status', 'viewer')).state).toBe('failed')
 })

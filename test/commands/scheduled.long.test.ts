@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { replan } from '../../src/orders/replan.ts'
-import { until } from '../until.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
 
@@ -36,10 +35,9 @@ test('a new guest goes to the node on its card although another has more free me
   await harness.say('vm create placed at:in 2h', 'admin')
   const job = harness.enqueued.at(-1)!
   await harness.machine(791, 'hungry', { node: job.node, running: true, config: { memory: 4096 } })
-  await until(async () => {
-    await harness.say('vm create other', 'admin')
-    return harness.enqueued.at(-1)!.node !== job.node
-  }, 'another node to be preferred')
+  await harness.sim.cluster.clock.advance(30)
+  await harness.say('vm create other', 'admin')
+  expect(harness.enqueued.at(-1)!.node).not.toBe(job.node)
 
   expect(await replan(job, harness.services, async () => {})).toMatchObject({ kind: 'go', job: { node: job.node } })
 })

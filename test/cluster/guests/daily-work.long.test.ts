@@ -2,7 +2,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import type { InterceptedCall } from '../../../src/simulator/model/intercept.ts'
 import { addVm, type VmOptions } from '../../commands/fixtures/example-cluster.ts'
-import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { warmUpCharts } from '../../features/charts/warm-up.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 import { Channel, fieldOf, guestsOf, sshKey, tasksOf } from './installation.ts'
 
@@ -162,15 +163,9 @@ describe.concurrent('settings', () => {
     const channel = await withVms('shown', { running: true, config: { agent: 1 } })
     await channel.done('backup run shown')
     await channel.done('vm set shown cores:3')
-    // On a busy machine the first picture is not ready in time.
-    const card = await until(
-      async () => {
-        const shown = await channel.type('vm show shown')
-        return shown.image && !JSON.stringify(shown.fields).includes('unknown') && shown
-      },
-      'a complete card',
-      50_000,
-    )
+    await warmUpCharts()
+    const card = await channel.type('vm show shown')
+    expect(JSON.stringify(card.fields)).not.toContain('unknown')
     expect(card.image?.url).toMatch(/^data:image\/png;base64,iVBOR/)
     expect(fieldOf(card, 'IP address')).toMatch(/^172\.16\.1\.\d+$/)
     expect(fieldOf(card, 'Last backup')).toContain('NASAccess')

@@ -5,7 +5,7 @@ import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
 import { addVm } from '../../commands/fixtures/example-cluster.ts'
 import { RedfishStandIn } from '../../features/drills/redfish-stand-in.ts'
-import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { Channel, fieldOf, guestsOf } from './installation.ts'
 
 const listHosts = ({ cluster, endpoints, root }: RunningSim) =>
@@ -100,16 +100,15 @@ test('the main job on the second cluster sends the first no write', async ({ onT
     hint: expect.stringContaining('"test/pve3"'),
   })
 
-  const explainDrill = async () => {
-    const card = await type('drill run pve2 kind:power --explain')
-    return card.error === undefined && card
-  }
-  expect(fieldOf(await until(explainDrill, 'HA to manage both VMs'), 'Cluster')).toBe('test')
+  // HA takes over both VMs.
+  await cluster.clock.advance(60)
+  expect(fieldOf(await type('drill run pve2 kind:power --explain'), 'Cluster')).toBe('test')
   await succeed('drill run pve2 kind:power')
   expect((await type('drill report')).title).toMatch(/passed/i)
 
   cutPower(cluster, cluster.nodes[2]!)
-  await until(async () => (await type('node wake pve3')).error?.code === 'ambiguous-entry', 'the refusal to wake pve3')
+  await cluster.clock.advance(30)
+  expect((await type('node wake pve3')).error?.code).toBe('ambiguous-entry')
   await succeed('cluster remove pve3 unplugged:yes')
 
   expect(listMembers(installation.sim)).toEqual(['pve1', 'pve2'])

@@ -74,15 +74,8 @@ const endOf = async (id: string, channel: string, timeoutMs = 20_000) =>
     .message
 
 test('node check measures the hosts before they are in a cluster', async () => {
-  // The worker gets two seconds to measure a host. On a busy machine the host stays unknown, and a person asks again.
-  let askedCount = 0
-  async function checkHosts() {
-    const { table, text } = (await order('node check', `check-${askedCount++}`)).message
-    const [, verdict, found] = table?.rows.find(([what]) => what === 'IP address') ?? []
-    return String(found).includes('172.16.1.104') && { verdict, found, text }
-  }
-
-  const { verdict, found, text } = await until(checkHosts, 'pve2 to be measured', 50_000)
+  const { table, text } = (await order('node check', 'check')).message
+  const [, verdict, found] = table?.rows.find(([what]) => what === 'IP address') ?? []
 
   expect(verdict).toBe('pass')
   for (const address of ['172.16.1.103/24', '172.16.1.104/24']) expect(found).toContain(address)

@@ -1,5 +1,6 @@
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { Redis } from 'ioredis'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { privilegeScript } from '../../../src/cluster/access/least-privilege.ts'
 import type { Message } from '../../../src/core/message.ts'
@@ -96,12 +97,15 @@ test('a privilege that was taken away is told after the next report, in Spanish 
   const { roles } = installation.sim.cluster.nodes[0]!.config.access
   roles.get('Quorum')!.delete('VM.Clone')
   expect((await done('vm clone debian-12-template name:web9')).error).toMatchObject({ code: 'forbidden' })
-  const again = await openWorker()
-  closers.unshift(() => again.close())
-  const card = await until(async () => {
-    const card = await done('doctor', 'admin', 'es')
-    return card.state === 'failed' ? card : undefined
-  }, 'the report')
+  const redis = new Redis(installation.redis.url)
+  onTestFinished(() => redis.disconnect())
+  const reportKey = 'least:rights:act:main'
+  const earlierReport = await redis.get(reportKey)
+  await openWorker()
+  await until(async () => (await redis.get(reportKey)) !== earlierReport, 'the next report')
+
+  const card = await done('doctor', 'admin', 'es')
+  expect(card.state).toBe('failed')
   expect(row(card, 'main: vm clone')).toEqual(['main: vm clone', 'FALLA', 'a quorum@pve!act le falta VM.Clone en /vms'])
   expect(card.fields).toContainEqual({
     name: 'Siguiente paso: vm clone, vm create',

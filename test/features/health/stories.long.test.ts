@@ -1,5 +1,5 @@
 import { Redis } from 'ioredis'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { openQueue } from '../../../src/engine/store/queues.ts'
 import { checkInBackground } from '../../../src/features/health/background.ts'
 import { briefQueue } from '../../../src/features/health/health-store.ts'
@@ -66,7 +66,7 @@ describe('through the chat, with a root worker', () => {
   let chat: Chat
   let proxmox: ReturnType<typeof createProxmoxWriter>
 
-  beforeAll(async () => {
+  async function startQuorum(): Promise<void> {
     installation = await TestInstallation.start({ speed: 30 })
     const { endpoints, token, readToken, ca, root, cluster } = installation.sim
     makeHealthy(cluster)
@@ -78,14 +78,25 @@ describe('through the chat, with a root worker', () => {
     }
     await installation.localWorker('health', settings, { root: true, tempo: 5 })
     chat = await installation.bot('health', settings)
-    // The first check opens every connection. On a busy machine it can run out of time, and then names unknowns.
-    const warmUp = new Channel(chat)
-    await until(async () => (await warmUp.type('health')).state === 'ok', 'a whole check of the healthy cluster')
-  })
+  }
 
-  afterAll(async () => {
+  async function closeQuorum(): Promise<void> {
     await proxmox.close()
     await installation.close()
+  }
+
+  beforeAll(startQuorum)
+  afterAll(closeQuorum)
+
+  // A case that fails leaves its fault in the cluster, where the next ones would find it.
+  afterEach(async ({ task }) => {
+    if (task.result?.state !== 'fail') return
+    await closeQuorum()
+    await startQuorum()
+  })
+
+  test('the first check after the start finds the cluster healthy', async () => {
+    expect(linesOf(await new Channel(chat).done('health'))).toEqual([])
   })
 
   const several = {

@@ -11,6 +11,7 @@ import { startTask } from '../../../src/simulator/system/tasks.ts'
 import { en } from '../../../src/text/en.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { warmUpCharts } from '../charts/warm-up.ts'
 import { answerWith } from '../health/healthy-cluster.ts'
 
 /** Each node has 24 cores and 64 GiB. */
@@ -163,6 +164,7 @@ describe.each(['8.4', '9.2'] as const)('top on Proxmox VE %s', (pve) => {
     const [node, during] = [await ask('top pve1'), await ask('top web')]
     await advance(1200)
     await settle()
+    await warmUpCharts()
     const after = await ask('top web')
 
     expect(node.text).toMatch(/No single guest uses much of it.\nRunning on pve1: Backup db \(101\) since/)
@@ -171,7 +173,7 @@ describe.each(['8.4', '9.2'] as const)('top on Proxmox VE %s', (pve) => {
     expect(linesOf(during)[0]).toBe('task list node:pve1')
     expect(after.title).toContain('nothing stands out now, but it did at')
     expect(after.text).toMatch(/In the worst minute .* waiting for the disk.\nAt the same time: Backup db \(101\) from/)
-    await expect.poll(async () => (await ask('top web')).image?.url).toMatch(/^data:image\/png/)
+    expect(after.image?.url).toMatch(/^data:image\/png/)
   })
 
   test('without an earlier reading the ranking of disks is unknown, and a guest has the rate of its history', async () => {

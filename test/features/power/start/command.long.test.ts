@@ -5,7 +5,6 @@ import { openDevices } from '../../../../src/features/drills/devices.ts'
 import { cutPower, powerOn } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from '../../../commands/fixtures/harness.ts'
 import { simInstallation } from '../../../fixtures/sim-installation.ts'
-import { until } from '../../../until.ts'
 
 async function openHarness(options = {}): Promise<CommandHarness> {
   const harness = await CommandHarness.open(options)
@@ -25,7 +24,8 @@ test('after a power cut it changes nothing, and offers to power on a node that i
   expect(card.actions?.map(({ line }) => line)).toEqual(['node wake pve3', 'status'])
 
   for (const node of cluster.nodes.slice(0, 2)) cutPower(cluster, node)
-  await until(async () => (await harness.say('cluster start')).text?.startsWith('No node answers.'), 'the answer')
+  await cluster.clock.advance(30)
+  expect((await harness.say('cluster start')).text).toMatch(/^No node answers\./)
   expect(harness.enqueued).toEqual([])
 })
 
