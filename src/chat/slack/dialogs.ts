@@ -13,7 +13,6 @@ import { bestEffort } from '../../core/observed.ts'
 import type { OpenForm } from '../../dialog/forms.ts'
 import { translate } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
-import { callTimeoutMs } from './clients.ts'
 import { classifyFailure } from './failure.ts'
 import type { ListenPorts } from './listen.ts'
 import {
@@ -33,6 +32,8 @@ import {
 import { identityOf } from './place.ts'
 import { cut } from './texts.ts'
 
+const triggerLifetimeMs = 3000
+
 /** Parts of the 3 s within which Slack wants an answer. */
 const reopenTimeoutMs = 1800
 const checkTimeoutMs = 800
@@ -50,7 +51,7 @@ export async function openDialog(
   find: () => Promise<OpenForm | undefined>,
 ): Promise<'opened' | 'none' | 'failed'> {
   try {
-    const form = await withTimeLimit(callTimeoutMs, find())
+    const form = await withTimeLimit(triggerLifetimeMs, find())
     if (form === undefined) return 'none'
 
     const view = modal(form, target)
