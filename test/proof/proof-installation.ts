@@ -1,7 +1,6 @@
-import { localMembership } from '../../src/app/membership.ts'
 import { answerRootChecks } from '../../src/cluster/nodes/root-access.ts'
 import { answerVolumeLists } from '../../src/cluster/storage/volume-lists.ts'
-import { loadConfig, parseRedisUrl, readEnvironment } from '../../src/config.ts'
+import { parseRedisUrl } from '../../src/config.ts'
 import type { Message } from '../../src/core/message.ts'
 import { pause } from '../../src/core/pause.ts'
 import { Runs } from '../../src/engine/jobs/runs.ts'
@@ -13,6 +12,7 @@ import { createProxmox } from '../../src/proxmox/client.ts'
 import type { Reply } from '../../src/simulator/base/reply.ts'
 import type { InterceptedCall } from '../../src/simulator/model/intercept.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
+import { loadProcessSettings } from '../fixtures/bot-and-worker.ts'
 import { shortTakeoverMs, TestInstallation, until } from '../fixtures/test-installation.ts'
 import type { Chat, Listed } from '../fixtures/web-chat.ts'
 import { connectByPipes } from '../simulator/piped-nodes.ts'
@@ -132,9 +132,7 @@ export class ProofInstallation {
   /** What a worker process of this installation starts with. */
   async readWorkerParts() {
     const env = { ...(await this.installation.environment(prefix, this.#settings)), ...this.workerEnv }
-    const environment = { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), redis: parseRedisUrl(env.REDIS_URL!) }
-    const config = loadConfig({ role: 'root-worker', env })
-    return { config, environment, key: Buffer.from(env.QUORUM_KEY!, 'hex'), membership: localMembership(true) }
+    return loadProcessSettings('root-worker', { ...env, LOG_LEVEL: 'silent' })
   }
 
   async startWorker(): Promise<void> {

@@ -34,7 +34,7 @@ const said = (part: string) => () => discord.messages('ops').find((message) => t
 
 test('the whole way: slash, card edited until the end, confirmation, refusal to the asker alone', async () => {
   const bot = await installation.bot('discord', settings())
-  const worker = await installation.worker('discord', settings())
+  const worker = await installation.localWorker('discord', settings())
   const ana = { user: 'ana', channel: 'ops' }
 
   const { choices } = await discord.autocomplete('vm create', { iso: 'deb' }, 'iso', ana)
@@ -81,7 +81,7 @@ test('the whole way: slash, card edited until the end, confirmation, refusal to 
   await discord.until(said('(web1) se inició'), 60_000)
 
   expect(discord.violations).toEqual([])
-  await worker.stop()
+  await worker.close()
   await bot.close()
 })
 

@@ -31,7 +31,7 @@ const chat = () => ({
 
 test('a slash command makes a machine: acknowledged at once, one message edited until done, in the speaker’s language', async () => {
   const bot = await installation.bot('slack', chat())
-  const worker = await installation.worker('slack', chat())
+  const worker = await installation.localWorker('slack', chat())
   const { ack } = await slack.slash('/pve', 'vm create name:web1 iso:debian-12.iso cores:2 memory:4G disk:8G', {
     user: 'ana',
     channel: 'ops',
@@ -51,6 +51,6 @@ test('a slash command makes a machine: acknowledged at once, one message edited 
   expect(textsIn(slack.ephemerals('eva')[0]!.blocks).join(' ')).toContain('needs the role operator')
   expect(slack.messages('ops')).toHaveLength(1)
   expect(slack.violations).toEqual([])
-  await worker.stop()
+  await worker.close()
   await bot.close()
 })

@@ -50,11 +50,6 @@ test(`kill -9 of the worker at ${worlds * kills} random moments of a create and 
   const random = draws(7)
   const prefixes = Array.from({ length: worlds }, (_, world) => `world-${world}`)
   const bots = await Promise.all(prefixes.map((prefix) => installation.bot(prefix)))
-  // Ten bots that open their connections at once can take longer than a plan may.
-  for (const bot of bots) {
-    await bot.say('operator', 'node list', 'warm-up')
-    await bot.card(({ state }) => state !== 'running', 'a first answer', 'warm-up')
-  }
 
   const names: string[][] = prefixes.map(() => [])
   let worker = await installation.workers(prefixes)

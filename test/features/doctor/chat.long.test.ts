@@ -1,6 +1,5 @@
 import { join } from 'node:path'
-import { Redis } from 'ioredis'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { privilegeScript } from '../../../src/cluster/access/least-privilege.ts'
 import type { Message } from '../../../src/core/message.ts'
@@ -97,8 +96,7 @@ test('a privilege that was taken away is told after the next report, in Spanish 
   const { roles } = installation.sim.cluster.nodes[0]!.config.access
   roles.get('Quorum')!.delete('VM.Clone')
   expect((await done('vm clone debian-12-template name:web9')).error).toMatchObject({ code: 'forbidden' })
-  const redis = new Redis(installation.redis.url)
-  onTestFinished(() => redis.disconnect())
+  const { redis } = installation.openKeyspace('least')
   const reportKey = 'least:rights:act:main'
   const earlierReport = await redis.get(reportKey)
   await openWorker()

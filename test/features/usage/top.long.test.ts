@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test
 import { layOutUsageChart } from '../../../src/cluster/guests/usage-chart.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { formatDuration, timestampsAsText } from '../../../src/core/time.ts'
-import { takeReading } from '../../../src/features/usage/counters.ts'
+import { openCounterStore, takeReading } from '../../../src/features/usage/counters.ts'
 import { MIB } from '../../../src/simulator/base/sizes.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { type Load, setLoad } from '../../../src/simulator/model/load.ts'
@@ -321,7 +321,7 @@ describe.each(['8.4', '9.2'] as const)('top on Proxmox VE %s', (pve) => {
 })
 
 test('the bot has rates from the reading that the watcher keeps in Redis', async () => {
-  const installation = await TestInstallation.start({ speed: 10 })
+  const installation = await TestInstallation.start({ speed: 0 })
   onTestFinished(() => installation.close())
   const { cluster } = installation.sim
   addGuest(cluster, guests[0])
@@ -329,12 +329,10 @@ test('the bot has rates from the reading that the watcher keeps in Redis', async
   await cluster.clock.advance(60)
   const chat = await installation.both(await installation.environment('top'))
 
-  const askForRate = async () => {
-    const knownIds = new Set((await chat.messages()).map(({ id }) => id))
-    await chat.say('operator', 'top')
-    const { message } = await chat.card(({ table }, { id }) => table !== undefined && !knownIds.has(id), 'the answer')
-    return rowsOf(message, 'Disk').find((row) => row.startsWith('web '))
-  }
+  const counters = openCounterStore(installation.openKeyspace('top'))
+  await until(() => counters.read('main'), 'the first reading')
+  await cluster.clock.advance(30)
 
-  expect(await until(askForRate, 'a rate', 60_000)).toBe('web 80 MiB/s')
+  const message = await chat.answerTo('operator', 'top')
+  expect(rowsOf(message, 'Disk').find((row) => row.startsWith('web '))).toBe('web 80 MiB/s')
 })

@@ -4,12 +4,19 @@ import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { askProbe } from '../../../src/features/drills/probes.ts'
+import { openSignalStore } from '../../../src/features/watch/signals/signal-store.ts'
 import { hangGuest, stopGuestAgent } from '../../../src/simulator/faults/guest-faults.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { makeAuthority } from '../../../src/simulator/system/pki.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { until } from '../../until.ts'
 import { OutageLab } from '../incidents/outage-lab.ts'
+
+async function untilWatched(installation: TestInstallation): Promise<void> {
+  const store = openSignalStore(installation.openKeyspace('signals'))
+  const readCounts = async () => Object.values((await store.read('main'))?.coverage.watchedCounts ?? {})
+  await until(async () => (await readCounts()).some((count) => count > 0), 'the first answer of a guest')
+}
 
 test.each([0, 10])(
   'among 100 VMs on one node, %i with a dead agent, one that hangs just after it answered is reported in five minutes',
@@ -71,9 +78,10 @@ test('a VM hangs: both channels are alerted, no answer is green, and a reset end
   await installation.localWorker('signals', { channels }, { labTime })
   const chat = await installation.bot('signals', { channels })
   const findCard = (title: string, channel: string) => chat.card((card) => card.title === title, title, channel, 90_000)
-  const isWatched = async () =>
-    (await chat.answerTo('admin', 'why web1')).fields?.some(({ name, tone }) => name === 'Answers' && tone === 'good')
-  await until(isWatched, 'the first answer')
+  await untilWatched(installation)
+  expect((await chat.answerTo('admin', 'why web1')).fields).toContainEqual(
+    expect.objectContaining({ name: 'Answers', tone: 'good' }),
+  )
 
   hangGuest(sim, 100)
   const alert = await findCard('VM 100 (web1) does not answer', 'ops')
@@ -118,11 +126,12 @@ test.each([
   const labTime = () => Math.round(sim.clock.now() * 1000)
   await installation.localWorker('signals', { watch: { [off]: 'off' } }, { labTime })
   const chat = await installation.bot('signals', {})
-  const readCoverage = async () => (await chat.answerTo('admin', 'health answers')).text ?? ''
-  await until(async () => (await readCoverage()).includes(covered), 'the first answer')
+  await untilWatched(installation)
 
   const twoRoundsLaterMs = labTime() + 120_000
   await until(() => labTime() > twoRoundsLaterMs, 'two more rounds')
-  expect(await readCoverage()).not.toContain(uncovered)
+  const { text } = await chat.answerTo('admin', 'health answers')
+  expect(text).toContain(covered)
+  expect(text).not.toContain(uncovered)
   expect(paths.some((path) => path.endsWith('/agent/info'))).toBe(isAgentAsked)
 })

@@ -1,7 +1,6 @@
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { startBot } from '../../../../src/app/bot/bot.ts'
 import { createVm, startVm } from '../../../../src/features/course/starting-steps.ts'
 import { addGuest } from '../../../../src/simulator/odd/add-guest.ts'
 import { type RunningSim, startSim } from '../../../../src/simulator/sim.ts'
@@ -168,7 +167,7 @@ test('progress, clusters and a running job survive a restart; a damaged cluster 
 test('an unused cluster stops and comes back with the next line, also with a second bot process', async () => {
   const before = await luis.sim()
   await course.bot().registry!.maintain(Date.now() + 31 * 60_000)
-  const second = await startBot(course.parts)
+  const second = await course.startSecondBot()
   const cards = await Promise.all([1, 2, 3, 4].map(() => luis.say('vm list')))
   expect(second.registry!.isOpen).toBe(false)
   await second.close()

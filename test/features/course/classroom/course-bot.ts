@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto'
-import { startBot } from '../../../../src/app/bot/bot.ts'
 import { localMembership } from '../../../../src/app/membership.ts'
-import { type Config, loadConfig, readEnvironment } from '../../../../src/config.ts'
+import { type Config, loadConfig } from '../../../../src/config.ts'
 import type { ListedMessage } from '../../../../src/core/message.ts'
 import { Secret } from '../../../../src/core/secret.ts'
 import { RecordCrypto } from '../../../../src/engine/store/record-crypto.ts'
 import type { RunningSim } from '../../../../src/simulator/sim.ts'
+import { startLocalBot } from '../../../fixtures/bot-and-worker.ts'
 import { ChannelView } from '../../../fixtures/channel-view.ts'
 import { TestRedis } from '../../../fixtures/test-redis.ts'
 import { isAnswer } from '../../../fixtures/web-chat.ts'
@@ -41,11 +41,7 @@ export async function startCourseBot(settings: Partial<Config> = {}) {
   const testRedis = await TestRedis.start()
   const key = randomBytes(32)
   const recordCrypto = new RecordCrypto(key)
-  const environment = readEnvironment({
-    REDIS_URL: testRedis.redis.url,
-    QUORUM_DATA: testRedis.folder,
-    LOG_LEVEL: 'error',
-  })
+  const env = { REDIS_URL: testRedis.redis.url, QUORUM_DATA: testRedis.folder, LOG_LEVEL: 'error' }
   const config: Config = {
     ...loadConfig({ role: 'lab', env: {} }),
     chat: { web: { listen: anyPort, signIn: 'none' } },
@@ -53,8 +49,8 @@ export async function startCourseBot(settings: Partial<Config> = {}) {
     roles: [{ role: 'admin', who: ['web:admin'] }],
     ...settings,
   }
-  const parts = { config, environment, key, membership: localMembership(false), tempo: 20 }
-  let bot = await startBot(parts)
+  const parts = { config, key, membership: localMembership(false), tempo: 20 }
+  let bot = await startLocalBot(env, parts)
   const views = new Map<string, ChannelView<ListedMessage>>()
 
   function student(user: string, language = 'en', channel = `learn.${user}`) {
@@ -107,12 +103,13 @@ export async function startCourseBot(settings: Partial<Config> = {}) {
     parts,
     student,
     bot: () => bot,
+    startSecondBot: () => startLocalBot(env, parts),
     /** A student's cluster runs until it is removed, and takes processor time from the later tests. */
     remove: (user: string) => bot.registry!.remove(`web:${user}`),
     async restart(changed: Partial<Config> = {}, meanwhile = async () => {}) {
       await bot.close()
       await meanwhile()
-      bot = await startBot({ ...parts, config: { ...config, ...changed } })
+      bot = await startLocalBot(env, { ...parts, config: { ...config, ...changed } })
     },
     async close() {
       await bot.close()

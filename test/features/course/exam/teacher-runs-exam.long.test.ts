@@ -32,7 +32,7 @@ test('a class that has students is not closed at its next start, and its stored 
   const stored = { seed: 42, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 60, grade: 0 }
   await old.seat().use(({ student }) => student.saveProgress({ results: {}, exams: [stored, { ...stored, grade: 9 }] }))
 
-  closeExamOfNewClass(course.parts.environment.dataDir)
+  closeExamOfNewClass(course.testRedis.folder)
 
   expect(await teach('class exam')).toContain("Each student's first exam counts")
   expect(await gradeOf(old)).toBe(0)
