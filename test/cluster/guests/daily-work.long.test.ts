@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { openSignalStore } from '../../../src/features/watch/signals/signal-store.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import type { InterceptedCall } from '../../../src/simulator/model/intercept.ts'
 import { addVm, type VmOptions } from '../../commands/fixtures/example-cluster.ts'
@@ -164,6 +165,10 @@ describe.concurrent('settings', () => {
     await channel.done('backup run shown')
     await channel.done('vm set shown cores:3')
     await warmUpCharts()
+    const signals = openSignalStore(installation.openKeyspace('daily'))
+    const readAgent = async () => (await signals.read('main'))?.guests[`vm:${guest('shown').vmid}`]?.agent
+    await until(async () => (await readAgent())?.answeredAtMs, 'an answer of the guest agent')
+
     const card = await channel.type('vm show shown')
     expect(JSON.stringify(card.fields)).not.toContain('unknown')
     expect(card.image?.url).toMatch(/^data:image\/png;base64,iVBOR/)
