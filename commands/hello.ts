@@ -63,25 +63,26 @@ export default defineCommand({
     // The greeting also works for people without a role, and while the cluster does not answer.
     const state = isRoleAtLeast(caller.role, 'viewer') && cluster !== '' ? await readState(proxmox, signal) : undefined
 
-    const isLoneHost = state !== undefined && 'node' in state
+    // A host that has guests is a site in use, and not the first step to a cluster.
+    const isNewHost = state !== undefined && 'node' in state && state.guestCount === 0
     const lines: string[] = []
     if (state) lines.push('node' in state ? translate('host', state) : translate('cluster', { cluster, ...state }))
-    lines.push(translate(isLoneHost ? 'tryHosts' : 'tryCluster'))
+    lines.push(translate(isNewHost ? 'tryHosts' : 'tryCluster'))
 
     return answer(withInvitation({ title, text: lines.join('\n') }, services, caller.language))
   },
 })
 
-type ClusterState = { node: string } | { online: number; nodes: number; running: number }
+type ClusterState = { node: string; guestCount: number } | { online: number; nodes: number; running: number }
 
-/** Counts the nodes and guests, if Proxmox answers. A host that is in no cluster gives only its name, as `node`. */
+/** Counts the nodes and guests, if Proxmox answers. A host that is in no cluster gives its name, as `node`. */
 async function readState(proxmox: ProxmoxPort, signal: AbortSignal): Promise<ClusterState | undefined> {
   const requests = Promise.all([proxmox.resources({ signal }), proxmox.clusterStatus({ signal })])
   const replies = await bestEffort(requests, 'The greeting then says nothing about the cluster.')
   if (!replies) return undefined
 
   const [{ nodes, guests }, status] = replies
-  if (!status.cluster) return { node: nodes[0]?.name ?? '' }
+  if (!status.cluster) return { node: nodes[0]?.name ?? '', guestCount: guests.length }
 
   const upNodes = listUpNodes(nodes)
   const working = guests.filter((guest) => upNodes.includes(guest.node) && isWorking(guest))

@@ -1,6 +1,9 @@
 import { z } from 'zod'
 import { type Answer, answer, defineCommand, type Plan } from '../src/core/command.ts'
 import { UserError } from '../src/core/errors.ts'
+import { hasSecondNode } from '../src/core/evidence/second-node.ts'
+import { bestEffort } from '../src/core/observed.ts'
+import type { ProxmoxPort } from '../src/core/ports.ts'
 import { roles } from '../src/core/roles.ts'
 import { arg } from '../src/core/values/args.ts'
 import { parseChoice } from '../src/core/values/choice.ts'
@@ -142,7 +145,7 @@ export default defineCommand({
     { input: 'help at', answers: true },
     { input: 'help xyzzy', refuses: 'unknown-command' },
   ],
-  async plan({ args, caller, cluster, channel, translate, services }) {
+  async plan({ args, caller, cluster, channel, proxmox, translate, services, signal }) {
     const place = { cluster: cluster || undefined, channel }
     const poolsByRole = await Promise.all(roles.map((role) => services.access.poolsOf(caller.identity, place, role)))
     const inPools = new Map(roles.map((role, i) => [role, poolsByRole[i]!]))
@@ -159,7 +162,9 @@ export default defineCommand({
 
     if (args.command === undefined) {
       const invite = (card: Answer): Answer => withInvitation({ text: '', ...card }, services, language)
-      return abridge(invite(allCommands(context)), invite(firstPage(context)))
+      const maySeeCluster = cluster !== '' && role !== undefined
+      const isLoneHost = maySeeCluster && (await isLoneHostInUse(proxmox, signal))
+      return abridge(invite(allCommands(context)), invite(firstPage(context, { isLoneHost })))
     }
 
     const tokens = tokenize(args.command.replace(/^\/?(?:pve\s+)?/i, ''))
@@ -181,6 +186,12 @@ export default defineCommand({
     return answerWith((extent) => aboutCommand(match.entry, extent, context))
   },
 })
+
+/** A host without guests is probably the first of a cluster. Help must come at once, also while Proxmox is down. */
+async function isLoneHostInUse(proxmox: ProxmoxPort, signal: AbortSignal): Promise<boolean> {
+  const resources = await bestEffort(proxmox.resources({ signal, wait: 'glance' }), 'the usual commands come first')
+  return resources !== undefined && !hasSecondNode(resources.nodes) && resources.guests.length > 0
+}
 
 /** People see the short card, and programs read the whole one. */
 function abridge(full: Answer, { title, actions = [], ...abridged }: Answer): Plan {

@@ -20,7 +20,7 @@ import {
   recommend,
 } from '../../src/cluster/ceph/setup/assess.ts'
 import { describeDisk } from '../../src/cluster/ceph/setup/disks.ts'
-import { chooseDisks, chooseNetwork } from '../../src/cluster/ceph/setup/layout.ts'
+import { chooseDisks, chooseNetwork, copyCount } from '../../src/cluster/ceph/setup/layout.ts'
 import { usableBytes } from '../../src/cluster/ceph/setup/sizing.ts'
 import { readSurvey } from '../../src/cluster/ceph/setup/survey.ts'
 import { cephSetupEn, cephSetupEs } from '../../src/cluster/ceph/setup/texts.ts'
@@ -98,6 +98,7 @@ export default defineCommand({
       const onlineNodes = listUpNodes(members)
       const { disks } = await readSurvey(proxmox, cluster, onlineNodes, signal)
       const rows = disks.map((disk) => [disk.node, describeDisk(disk), disk.type, texts.diskStates[disk.state]])
+      const planOnline = commandButton(`ceph plan nodes:${onlineNodes.sort().join(',')}`, translate('planOnline'))
       return answer({
         title: translate('incomplete', { node }),
         state: 'warning',
@@ -105,7 +106,7 @@ export default defineCommand({
         table: { columns, rows },
         actions: [
           commandButton(`why ${node}`, translate('diagnose', { node })),
-          commandButton(`ceph plan nodes:${onlineNodes.sort().join(',')}`, translate('planOnline')),
+          ...(members.length < copyCount ? [] : [planOnline]),
         ],
       })
     }

@@ -9,6 +9,7 @@ import { z } from 'zod'
 import { joinNames, listProblems, stateOfProblems } from '../../src/cluster/ceph/problems.ts'
 import { readCeph } from '../../src/cluster/ceph/read.ts'
 import { describeRedundancy, judgeRedundancy } from '../../src/cluster/ceph/redundancy.ts'
+import { copyCount } from '../../src/cluster/ceph/setup/layout.ts'
 import { findSlowOsds, readDetails } from '../../src/cluster/ceph/status/status-details.ts'
 import { statusTexts } from '../../src/cluster/ceph/status/texts.ts'
 import { describeForecast } from '../../src/cluster/storage/forecast.ts'
@@ -34,6 +35,7 @@ export default defineCommand({
         title: 'Ceph on {cluster}: {health}',
         absent: 'Ceph is not set up on {cluster}',
         plan: 'To see whether it suits these nodes: `ceph plan`',
+        tooFewNodes: 'It needs at least {count} nodes.',
         planButton: 'Plan Ceph',
         noPool: 'Ceph has no pool yet. To finish it: `ceph setup`',
         problem: '{cause}\nNext step: {next}',
@@ -57,6 +59,7 @@ export default defineCommand({
         title: 'Ceph en {cluster}: {health}',
         absent: 'Ceph no está configurado en {cluster}',
         plan: 'Para ver si conviene en estos nodos: `ceph plan`',
+        tooFewNodes: 'Necesita al menos {count} nodos.',
         planButton: 'Planear Ceph',
         noPool: 'Ceph aún no tiene un pool. Para terminarlo: `ceph setup`',
         problem: '{cause}\nSiguiente paso: {next}',
@@ -85,6 +88,10 @@ export default defineCommand({
 
     const reading = await readCeph(proxmox, { signal })
     if (reading.state === 'absent') {
+      const { nodes } = await proxmox.resources({ signal })
+      if (nodes.length < copyCount)
+        return answer({ title: translate('absent', { cluster }), text: translate('tooFewNodes', { count: copyCount }) })
+
       return answer({
         title: translate('absent', { cluster }),
         text: translate('plan'),

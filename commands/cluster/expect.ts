@@ -17,6 +17,7 @@ import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { describeReason } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import clusterExpect from '../../workers/cluster/cluster-expect.ts'
+import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
 
 export default defineCommand({
   aliases: { es: ['votos'] },
@@ -78,7 +79,7 @@ export default defineCommand({
       readVoters(proxmox, { signal }),
       readAnsweringNodes(proxmox, signal),
     ])
-    if (voters.quorate) throw userError('has-quorum', { cluster })
+    if (voters.quorate) throw userError('has-quorum', { cluster, ...wordForNodes(voters.members) })
 
     const { expected, present, needed, offline: unsorted } = computeQuorum(voters)
     const offline = unsorted.toSorted()

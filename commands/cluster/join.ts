@@ -10,6 +10,7 @@
  * approval, and workers/cluster/cluster-join-address.ts runs it.
  */
 import { z } from 'zod'
+import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { inspectNewHost } from '../../src/cluster/nodes/membership/inspect-new-host.ts'
 import { formatAddress, isNodeName } from '../../src/cluster/nodes/membership/join-address.ts'
 import {
@@ -34,6 +35,7 @@ import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { HostMeasurements } from '../../src/core/services.ts'
 import { arg } from '../../src/core/values/args.ts'
+import type { CallOptions } from '../../src/proxmox/http/call-options.ts'
 import type { JoinInfo } from '../../src/proxmox/replies/cluster.ts'
 import clusterJoin from '../../workers/cluster/cluster-join.ts'
 import clusterJoinAddress from '../../workers/cluster/cluster-join-address.ts'
@@ -77,6 +79,8 @@ const text = defineTexts({
         'A join replaces the users, tokens and storages of {host} with those of the cluster. If {host} has others, the job stops and lists them, unless you give lose:yes.',
       looks:
         "The job checks {host} first: guests, version, clock, addresses and names. If it cannot join, nothing is changed and root's password of {member} is not used.",
+      qdevice:
+        'Proxmox requires that you remove the QDevice before a node joins. On a node: `pvecm qdevice remove`. Set it up again only for an even number of nodes.',
       readOnly: 'The cluster is read-only for some seconds while {host} joins.',
       clickInfo: 'On {member}: Datacenter → Cluster → "Join Information" → "Copy Information"',
       clickJoin: 'On {host}: Datacenter → Cluster → "Join Cluster", paste it, type the password, then "Join"',
@@ -119,6 +123,8 @@ const text = defineTexts({
         'Al unirse, los usuarios, tokens y almacenamientos de {host} se reemplazan por los del clúster. Si {host} tiene otros, el trabajo se detiene y los muestra, salvo que indiques lose:yes.',
       looks:
         'El trabajo revisa {host} primero: guests, versión, reloj, direcciones y nombres. Si no puede unirse, no se cambia nada y no se usa la contraseña de root de {member}.',
+      qdevice:
+        'Proxmox exige que quites el QDevice antes de unir un nodo. En un nodo: `pvecm qdevice remove`. Configúralo de nuevo solo con un número par de nodos.',
       readOnly: 'El clúster queda en solo lectura unos segundos mientras {host} se une.',
       clickInfo: 'En {member}: Datacenter → Cluster → «Join Information» → «Copy Information»',
       clickJoin: 'En {host}: Datacenter → Cluster → «Join Cluster», pégala, escribe la contraseña y luego «Join»',
@@ -195,9 +201,10 @@ async function planJoinByName(context: Context, host: string): Promise<Plan> {
   }
   if (fingerprint !== undefined) throw userError('fingerprint-of-listed-host', { host })
 
-  const [target, info] = await Promise.all([
+  const [target, info, qdeviceWarnings] = await Promise.all([
     readTargetCluster(proxmox, viaOtherNodes),
     proxmox.joinInfo(undefined, viaOtherNodes),
+    warnOfQdevice(context, viaOtherNodes),
   ])
   const typedLinks = linkNames.map((name) => args[name])
   services.refuseAmbiguousHost?.(target.member, 'member')
@@ -212,7 +219,7 @@ async function planJoinByName(context: Context, host: string): Promise<Plan> {
   return planJob(clusterJoin.job({ ...joinOptions, host }), {
     ...plan,
     fields: [{ name: translate('endpoint'), value: configuredHost.endpoint }, ...plan.fields],
-    warnings: [translate('looks', { host, member: target.member }), ...plan.warnings],
+    warnings: [translate('looks', { host, member: target.member }), ...plan.warnings, ...qdeviceWarnings],
   })
 }
 
@@ -227,6 +234,7 @@ async function planJoinByAddress(context: Context): Promise<Plan> {
     fingerprint,
     links: typedLinks,
   })
+  const qdeviceWarnings = await warnOfQdevice(context, { signal: context.signal })
   const host = formatAddress(newHost.endpoint)
   const addresses = planAddresses(host, target, typedLinks)
 
@@ -239,8 +247,14 @@ async function planJoinByAddress(context: Context): Promise<Plan> {
     ...plan,
     approval: 'access',
     fields: [{ name: translate('hostFingerprint', values), value: newHost.fingerprint }, ...otherFields],
-    warnings: [translate('compare', values), translate('receives', values), ...plan.warnings],
+    warnings: [translate('compare', values), translate('receives', values), ...plan.warnings, ...qdeviceWarnings],
   })
+}
+
+/** Proxmox's manual demands that a QDevice is removed before a join, but its API does not check that. */
+async function warnOfQdevice({ proxmox, translate }: Context, options: CallOptions): Promise<string[]> {
+  const { qdevice } = await readVoters(proxmox, options)
+  return qdevice ? [translate('qdevice')] : []
 }
 
 /** The host already has a vote but no certificate, so the job only creates the certificate. */

@@ -6,6 +6,7 @@
  * verifies the removal on another member.
  */
 import { z } from 'zod'
+import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
@@ -91,7 +92,7 @@ export default defineCommand({
     const { unplugged, replication } = args
     const { members } = await proxmox.clusterStatus({ signal, avoid: [args.node] })
     const node = spellNodeName(members, args.node)
-    if (!unplugged) throw userError('not-unplugged', { node })
+    if (!unplugged) throw userError('not-unplugged', { node, ...wordForNodes(members) })
 
     const removal = await checkRemoval(proxmox, node, { signal, replication })
     const { cluster, witnesses, votes, storages, replicationJobs } = removal

@@ -19,6 +19,7 @@ import {
   refuseWithoutQuorum,
 } from '../../src/cluster/guests/ha-state.ts'
 import { receivingNodes } from '../../src/cluster/guests/receiving-nodes.ts'
+import { wordBlocker } from '../../src/cluster/guests/site-advice.ts'
 import { findStartBlockers, replicasOf } from '../../src/cluster/guests/start-blockers.ts'
 import { readStartFacts } from '../../src/cluster/guests/start-facts.ts'
 import { type Affinities, allowedNodes, findNodeAffinity, preferredNodes } from '../../src/cluster/ha/affinity.ts'
@@ -173,9 +174,9 @@ export default defineCommand({
     const targets = allowedNodes(affinities, sid, nodeNames)
 
     const startFacts = await readStartFacts(proxmox, [config], signal)
-    const blockers = findStartBlockers(guest, config, startFacts, targets).map(({ code, values }) => ({
-      code,
-      values: { ...values, name, guest: vmid },
+    const blockers = findStartBlockers(guest, config, startFacts, targets).map((blocker) => ({
+      code: blocker.code,
+      values: { ...wordBlocker(blocker, facts), ...blocker.values, name, guest: vmid },
     }))
     // A template can start nowhere, so `anyway` does not apply to it.
     refuseFirst(blockers.filter(({ code }) => code === 'ha-template' || !args.anyway))

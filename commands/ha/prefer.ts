@@ -15,9 +15,8 @@ import {
   readHa,
   refuseWithoutQuorum,
   sidOf,
-  vmidOfSid,
 } from '../../src/cluster/guests/ha-state.ts'
-import { formatRankedNodes, parseNodes } from '../../src/cluster/ha/affinity.ts'
+import { formatRankedNodes, parseNodes, suggestRanking } from '../../src/cluster/ha/affinity.ts'
 import {
   groupSettings,
   type HaChange,
@@ -28,7 +27,7 @@ import {
 import { listClicks } from '../../src/cluster/ha/clicks.ts'
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { shellCommand } from '../../src/cluster/ha/describe-changes.ts'
-import { draftsAfter, listGroups } from '../../src/cluster/ha/groups.ts'
+import { draftsAfter, listGroups, requireResource } from '../../src/cluster/ha/groups.ts'
 import { defineCommand, planAction, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
@@ -115,9 +114,10 @@ export default defineCommand({
     const strings = services.strings[caller.language]
     const rule = parseRuleName(args.name)
     const typedNodes = parseNodes(args.order)
-    if (!typedNodes) throw new UserError('ha-bad-nodes', { given: args.order, rule })
-
     const snapshot = await readHa(proxmox, signal)
+    if (!typedNodes)
+      throw new UserError('ha-bad-nodes', { given: args.order, rule, order: suggestRanking(snapshot.nodes) })
+
     const nodes = typedNodes.map((ranked) => ({ ...ranked, node: spellNodeName(snapshot.nodes, ranked.node) }))
     refuseWithoutQuorum(snapshot, cluster)
 
@@ -191,9 +191,9 @@ function computeRuleChange({ rules = [] }: HaSnapshot, { rule, nodes, strict, si
 }
 
 /** Before Proxmox VE 9 the group is saved first, and then each guest names it. */
-function computeGroupChanges({ groups = [], managed }: HaSnapshot, request: AffinityRequest): HaChange[] {
+function computeGroupChanges(snapshot: HaSnapshot, request: AffinityRequest): HaChange[] {
   const { rule, nodes, strict, failback, sids } = request
-  const existingGroup = groups.find(({ group }) => group === rule)
+  const existingGroup = snapshot.groups?.find(({ group }) => group === rule)
   const current = existingGroup ? groupSettings(existingGroup) : null
 
   const failsBack = failback ?? !current?.nofailback
@@ -201,10 +201,7 @@ function computeGroupChanges({ groups = [], managed }: HaSnapshot, request: Affi
   const changes: HaChange[] = [{ what: 'group', id: rule, was: current, to: newSettings }]
 
   for (const sid of sids) {
-    const resource = managed.find((candidate) => candidate.sid === sid)
-    if (!resource) throw new UserError('ha-not-managed', { rule, sid, guest: vmidOfSid(sid) })
-
-    const settings = toResourceSettings(resource, false)
+    const settings = toResourceSettings(requireResource(snapshot, sid), false)
     changes.push({ what: 'resource', id: sid, was: settings, to: { ...settings, group: rule } })
   }
 

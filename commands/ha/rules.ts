@@ -7,9 +7,10 @@
  */
 import { z } from 'zod'
 import { readHa, sidOf } from '../../src/cluster/guests/ha-state.ts'
-import { formatRankedNodes, type NodeAffinity, toAffinities } from '../../src/cluster/ha/affinity.ts'
+import { formatRankedNodes, type NodeAffinity, suggestRanking, toAffinities } from '../../src/cluster/ha/affinity.ts'
 import { describeConflict, findConflicts } from '../../src/cluster/ha/conflicts.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
+import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 
@@ -25,7 +26,7 @@ export default defineCommand({
       args: {},
       strings: {
         title: 'HA rules of {cluster}: {count}',
-        none: 'There are none. To create one: ha prefer NAME pve1:3 pve2:2 pve3:1',
+        none: 'There are none. To create one: ha prefer NAME {order}',
         does: 'Effect',
         prefers: 'prefers {nodes}',
         strictly: 'only on {nodes}',
@@ -39,7 +40,7 @@ export default defineCommand({
       args: {},
       strings: {
         title: 'Reglas de HA de {cluster}: {count}',
-        none: 'No hay ninguna. Para crear una: ha prefer NAME pve1:3 pve2:2 pve3:1',
+        none: 'No hay ninguna. Para crear una: ha prefer NAME {order}',
         does: 'Efecto',
         prefers: 'prefiere {nodes}',
         strictly: 'solo en {nodes}',
@@ -106,7 +107,9 @@ export default defineCommand({
       fields: warnings.map((value) => ({ name: common.warning, value })),
     }
 
-    if (rows.length === 0) return answer({ ...card, text: translate('none') })
+    if (rows.length === 0 && !hasSecondNode(nodes)) return answer({ ...card, text: ha.onlyNode })
+    if (rows.length === 0)
+      return answer({ ...card, text: translate('none', { order: suggestRanking(snapshot.nodes) }) })
     return answer({ ...card, table: tableOf([ha.labels.rule, translate('does'), labels.guests], rows) })
   },
 })

@@ -29,6 +29,7 @@ import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { type HaVerdict, secondsSinceManagerUpdate, silentAfterSeconds } from '../../src/core/evidence/ha-protection.ts'
 import { hasLeftCluster, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
+import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { readFromNodes } from '../../src/core/guests/find.ts'
 import { defineTexts, interpolate, type Language, type Translate } from '../../src/core/language.ts'
 import type { Field, State, Table, Tone } from '../../src/core/message.ts'
@@ -194,6 +195,10 @@ export default defineCommand({
 
     if (status.haGuests.length > 0) {
       card.table = tabulateGuests(status, texts)
+    } else if (!hasSecondNode(snapshot.nodes)) {
+      card.text = strings.ha.onlyNode
+      // Programs still get the fields, which tell a person nothing here.
+      if (status.faults.length === 0) card.abridged = { text: card.text, fields: [] }
     } else if (snapshot.managed.length === 0) {
       card.text = translate('empty', { nodes: snapshot.nodes.map(({ name }) => name).join(',') })
     }

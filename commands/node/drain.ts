@@ -11,6 +11,7 @@ import { z } from 'zod'
 import { getConfirmedHaState, type HaSnapshot, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import type { PlacementFacts } from '../../src/cluster/guests/prediction.ts'
 import { judgeIntake } from '../../src/cluster/guests/receiving-nodes.ts'
+import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
 import { planDrain, type StayingGuest } from '../../src/cluster/ha/drain.ts'
 import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
 import { failbackLine, findFailbacksToDisable } from '../../src/cluster/nodes/maintenance/failback.ts'
@@ -129,7 +130,7 @@ export default defineCommand({
       const wouldCopyingHelp = !args.local && stays.some(({ why }) => why === 'local-disk')
       const next = wouldCopyingHelp ? `node drain ${node} local:true` : `node status ${node}`
       const reasons = stayFields.map(({ name, value }) => `${name} ${value}`).join('; ')
-      throw userError('nothing-moves', { node, stays: reasons, next })
+      throw userError('nothing-moves', { node, stays: reasons, next, ...wordForNodes(facts.model.nodes) })
     }
 
     const failbacks = findFailbacksToDisable(ha, moves)

@@ -27,7 +27,7 @@ import {
 import { type Answer, answer, defineCommand, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { describeHiddenEntries, requireWholeLists } from '../../src/core/evidence/hidden-lists.ts'
-import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
+import { isUp, listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
@@ -312,8 +312,12 @@ function refuseSecondGateway({ node, interfaces }: NodeNetwork, iface: string, u
 /** HA does not run a guest in these states, so its node may lose the network. */
 const idleHaStates = ['stopped', 'disabled', 'ignored']
 
-function refuseIfHaGuestsRun({ entries }: HaSnapshot, node: string): void {
+function refuseIfHaGuestsRun({ entries, nodes }: HaSnapshot, node: string): void {
   const haGuests = entries.filter((entry) => entry.type === 'service' && entry.node === node)
   const sids = haGuests.filter(({ state = '' }) => !idleHaStates.includes(state)).map(({ sid }) => sid)
-  if (sids.length > 0) throw new UserError('network-drain-first', { node, sids: sids.join(', ') })
+  if (sids.length === 0) return
+
+  const canDrain = nodes.some((other) => other.name !== node && isUp(other))
+  const textCode = canDrain ? undefined : 'network-last-node'
+  throw new UserError('network-drain-first', { node, sids: sids.join(', '), textCode })
 }

@@ -8,6 +8,7 @@
  */
 import { z } from 'zod'
 import { readHa } from '../../src/cluster/guests/ha-state.ts'
+import { hasSharedDisks } from '../../src/cluster/guests/site-advice.ts'
 import { describeHeldGuests, findHeldGuests } from '../../src/cluster/nodes/maintenance/held-guests.ts'
 import { findAnswering, findStrandedGuests } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -44,6 +45,8 @@ export default defineCommand({
         haText:
           'Guests managed by HA that are still on {node}: {count}. HA needs quorum and 2 to 4 minutes. See: ha status',
         guests: 'Move the guests without HA',
+        localGuestsText:
+          'Guests without HA on {node}: {count}. Their disks are local, so they need a replica or a backup: backup list',
         guestsText:
           'Guests without HA on {node}: {count}. Those with local disks need a backup. For those on shared storage: node rescue {node}',
         remove: 'Repair or remove the node',
@@ -71,6 +74,8 @@ export default defineCommand({
         ha: 'Deja que HA recupere sus guests',
         haText: 'Guests con HA que siguen en {node}: {count}. HA necesita quórum y de 2 a 4 minutos. Mira: ha status',
         guests: 'Mover los guests sin HA',
+        localGuestsText:
+          'Guests sin HA en {node}: {count}. Sus discos son locales, así que necesitan una réplica o un respaldo: backup list',
         guestsText:
           'Guests sin HA en {node}: {count}. Los que tienen discos locales necesitan un respaldo. Para los de almacenamiento compartido: node rescue {node}',
         remove: 'Reparar o quitar el nodo',
@@ -108,6 +113,7 @@ export default defineCommand({
 
     const guestCount = snapshot.guests.filter((guest) => guest.node === node).length
     const strandedCount = findStrandedGuests(snapshot, node).length
+    const canRescue = hasSharedDisks(snapshot)
     const heldGuests = findHeldGuests(snapshot, node)
     const recoverableCount = guestCount - strandedCount - heldGuests.length
 
@@ -121,7 +127,10 @@ export default defineCommand({
       steps.push({ name: translate('ha'), value: translate('haText', { node, count: recoverableCount }) })
     steps.push(...describeHeldGuests(heldGuests, node, caller.language))
     if (strandedCount > 0)
-      steps.push({ name: translate('guests'), value: translate('guestsText', { node, count: strandedCount }) })
+      steps.push({
+        name: translate('guests'),
+        value: translate(canRescue ? 'guestsText' : 'localGuestsText', { node, count: strandedCount }),
+      })
 
     steps.push({
       name: translate('remove'),
@@ -130,7 +139,7 @@ export default defineCommand({
 
     const buttons: Action[] = []
     if (!isQuorate) buttons.push(commandButton('cluster expect', translate('quorum')))
-    else if (strandedCount > 0) buttons.push(commandButton(`node rescue ${node}`, translate('guests')))
+    else if (strandedCount > 0 && canRescue) buttons.push(commandButton(`node rescue ${node}`, translate('guests')))
 
     return answer({
       title: translate('title', { node }),

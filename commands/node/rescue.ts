@@ -19,6 +19,7 @@ import {
 import { freeMemoryOf, readNodesWithoutCaches } from '../../src/cluster/guests/free-memory.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { findNamedGuests, type HaSnapshot, readHa } from '../../src/cluster/guests/ha-state.ts'
+import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
 import {
   describeHeldGuests,
   findHeldGuests,
@@ -62,7 +63,7 @@ const text = defineTexts({
     errors: {
       'rescue-online': {
         says: 'Node {node} is online, so its guests can migrate normally.',
-        hint: 'node drain {node}',
+        hint: '{next}',
       },
       'rescue-no-quorum': { says: 'Without quorum no guest can change its node.', hint: 'node recover {node}' },
       'rescue-nothing': { says: 'Node {node} has no guests without HA.', hint: 'node recover {node}' },
@@ -99,7 +100,7 @@ const text = defineTexts({
     errors: {
       'rescue-online': {
         says: 'El nodo {node} está en línea, así que sus guests pueden migrar normalmente.',
-        hint: 'node drain {node}',
+        hint: '{next}',
       },
       'rescue-no-quorum': { says: 'Sin quórum ningún guest puede cambiar de nodo.', hint: 'node recover {node}' },
       'rescue-nothing': { says: 'El nodo {node} no tiene guests sin HA.', hint: 'node recover {node}' },
@@ -141,7 +142,11 @@ export default defineCommand({
     ])
 
     const { name: node, online } = findAnyNode(status.members, args.node, cluster)
-    if (online) throw userError('rescue-online', { node })
+    if (online) {
+      const canDrain = status.members.some((member) => member.online && member.name !== node)
+      const next = canDrain ? `node drain ${node}` : 'node list'
+      throw userError('rescue-online', { node, next, ...wordForNodes(status.members) })
+    }
     if (!status.cluster?.quorate) throw userError('rescue-no-quorum', { node })
 
     const heldGuests = findHeldGuests(snapshot, node)

@@ -7,6 +7,7 @@
  */
 import { z } from 'zod'
 import { getConfirmedHaState, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
+import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
 import { findUnreplacedGuests, planReturn } from '../../src/cluster/ha/drain-return.ts'
 import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
 import { failbackLine, findDisabledFailbacks } from '../../src/cluster/nodes/maintenance/failback.ts'
@@ -98,7 +99,7 @@ export default defineCommand({
 
     const node = findNode(snapshot.nodes, args.node, cluster).name
     const { failbacks, failbackSids } = findDisabledFailbacks(snapshot, node)
-    if (!drain && failbacks.length === 0) throw userError('not-drained', { node })
+    if (!drain && failbacks.length === 0) throw userError('not-drained', { node, ...wordForNodes(snapshot.nodes) })
 
     // The job forgets which guests belong here, so it must not run while none of them can return.
     const { moves, stays } = planReturn(facts, { node, sids, failbackSids })

@@ -9,6 +9,7 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { answer, defineCommand, type Plan, type PlanContext, planAction } from '../../src/core/command.ts'
 import { listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
+import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { findGuest, readResources, spellNodeName } from '../../src/core/guests/find.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { commandButton, type Field, optionalField } from '../../src/core/message.ts'
@@ -18,7 +19,7 @@ import { arg } from '../../src/core/values/args.ts'
 import { findDueMoment } from '../../src/core/values/due-moment.ts'
 import { describeWindowEnd, nameWindowSubject } from '../../src/features/incidents/maintenance.ts'
 import { type OncallMaintenanceWindow, openEndMs } from '../../src/features/incidents/oncall/oncall.ts'
-import type { Guest } from '../../src/proxmox/port.ts'
+import type { Guest, Resources } from '../../src/proxmox/port.ts'
 
 /** With `until-back`, a node that is still online has this long to go off. */
 const hoursByChoice = {
@@ -62,6 +63,7 @@ const text = defineTexts({
       pages:
         'No alerts are sent when the node goes offline, is fenced or comes back. Lost quorum, guests in error and other nodes still alert.',
       onceOff: 'the node is back, if it goes off by {time}',
+      onlyNodePages: 'It is the only node, so Quorum still alerts when it does not answer.',
       muting: 'Mute {guest}',
       muted: '{guest} is muted (maintenance window {id})',
       mutedPages:
@@ -112,6 +114,7 @@ const text = defineTexts({
       pages:
         'No se envían alertas cuando el nodo queda fuera de línea, se aísla (fencing) o vuelve. La pérdida de quórum, los guests en error y los otros nodos sí alertan.',
       onceOff: 'que el nodo vuelva, si se apaga antes de {time}',
+      onlyNodePages: 'Es el único nodo, así que Quorum sí alerta cuando no responde.',
       muting: 'Silenciar {guest}',
       muted: 'Alertas de {guest} silenciadas (ventana de mantenimiento {id})',
       mutedPages:
@@ -214,7 +217,7 @@ export default defineCommand({
     const resources = await proxmox.resources({ signal })
     const node = spellNodeName(resources.nodes, args.node)
     const nodes = resources.nodes.map(({ name }) => name)
-    if (nodes.includes(node)) return planNodeWindow(context, node, listAbsentNodes(resources.nodes))
+    if (nodes.includes(node)) return planNodeWindow(context, node, resources)
 
     if (resources.guests.some((guest) => isNamed(guest, node)))
       return planMute(context, open, findGuest(resources.guests, node, cluster))
@@ -266,12 +269,12 @@ function draftWindow({ args, services, caller, cluster, translate, userError }: 
   return { window, fields }
 }
 
-function planNodeWindow(context: Context, node: string, absentNodes: readonly string[]): Plan {
+function planNodeWindow(context: Context, node: string, { nodes }: Resources): Plan {
   const { args, translate, services, caller } = context
   const { window, fields } = draftWindow(context)
 
   if (args.for === 'until-back' && args.until === undefined) {
-    const isOff = absentNodes.includes(node)
+    const isOff = listAbsentNodes(nodes).includes(node)
     window.endsOnReturn = true
     if (isOff) window.until = openEndMs
 
@@ -285,7 +288,8 @@ function planNodeWindow(context: Context, node: string, absentNodes: readonly st
     explain,
     async act(once) {
       const { id } = await services.oncall.openWindow({ ...window, node }, once)
-      return { state: 'ok', title: translate('opened', { node, id }), text: translate('pages'), fields }
+      const text = translate(hasSecondNode(nodes) ? 'pages' : 'onlyNodePages')
+      return { state: 'ok', title: translate('opened', { node, id }), text, fields }
     },
   })
 }

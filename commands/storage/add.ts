@@ -32,6 +32,7 @@ import {
 import { answer, defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { pickOnlineNode } from '../../src/core/evidence/node-liveness.ts'
+import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
 import { withTextForPrograms } from '../../src/core/message.ts'
@@ -62,6 +63,7 @@ interface NewStorage {
   /** The nodes that may use it. */
   allowedNodes: Node[]
   isOnAllNodes: boolean
+  isOnlyNode: boolean
   /** The names of existing storages with the same data. */
   sameDataAs: string[]
   lun: Lun | undefined
@@ -304,7 +306,8 @@ export default defineCommand({
     if (secret) fields.push({ name: secret, value: translate('secret') })
 
     const isOnAllNodes = allowedNodes.length === nodes.length
-    const storage: NewStorage = { id, type, params, allowedNodes, isOnAllNodes, sameDataAs, lun }
+    const isOnlyNode = !hasSecondNode(nodes)
+    const storage: NewStorage = { id, type, params, allowedNodes, isOnAllNodes, isOnlyNode, sameDataAs, lun }
     const secretOption = secret ? ` --${secret} …` : ''
     const plan: PlanDetails = {
       title: translate('title', { id, type }),
@@ -342,13 +345,13 @@ function answerForExisting(
 
 function warnOfLimits(
   { translate }: Context,
-  { id, type, params, allowedNodes, isOnAllNodes, sameDataAs, lun }: NewStorage,
+  { id, type, params, allowedNodes, isOnAllNodes, isOnlyNode, sameDataAs, lun }: NewStorage,
 ): string[] {
   const warnings: string[] = []
   if (lun?.holds === 'unproved') warnings.push(translate('wiped'))
 
   const isShared = sharingSupport(type) === 'always' || params.shared === true
-  if (!isShared && canHoldDisks(type))
+  if (!isShared && canHoldDisks(type) && !isOnlyNode)
     warnings.push(type === 'lvm' ? translate('notShared') : translate('local', { id }))
   if (!isOnAllNodes) warnings.push(translate('some', { nodes: allowedNodes.map(({ name }) => name).join(', ') }))
 

@@ -8,6 +8,7 @@
 import { z } from 'zod'
 import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
+import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -84,7 +85,7 @@ export default defineCommand({
       .filter((run) => run.vmid === vmid)
       .filter(({ target }) => (args.to ?? target).toLowerCase() === target.toLowerCase())
       .sort((a, b) => a.lastSyncSeconds - b.lastSyncSeconds)
-    if (!oldest) throw userError('no-replication', { vmid })
+    if (!oldest) throw userError('no-replication', { vmid, ...wordForNodes(facts.nodes) })
     if (oldest.isDisabled && !args.enable) throw userError('replication-disabled', { vmid, target: oldest.target })
 
     const shellPrefix = args.enable ? shellLine`pvesr enable ${oldest.id} && ` : ''

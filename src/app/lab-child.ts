@@ -20,6 +20,7 @@ export interface LabSettings {
     access: { id: string; secret: string }
     ca: string
     ups: UpsConfig
+    runsQuorumOn: { guest: number } | undefined
   }
   hosts: { name: string; endpoint: string }[]
   /** Used only by the worker. */

@@ -23,7 +23,7 @@ import { labState } from './lab-state.ts'
 import { nodeByName, type SimCluster } from './model/model.ts'
 import { publishUpdates, repairPackages } from './model/packages.ts'
 import { type Backing, backingKey } from './model/storages.ts'
-import { SCENARIOS } from './scenarios.ts'
+import { listResetScenarios, type Scenario } from './scenarios.ts'
 import type { RunningSim } from './sim.ts'
 import { pasteLine } from './system/paste.ts'
 import { upsRoutes } from './ups-routes.ts'
@@ -53,7 +53,8 @@ const MonitorChange = z
   .strictObject({ network: z.enum(['cut', 'up']) })
   .describe('{"network":"cut"} or {"network":"up"}')
 const PoolChange = z.strictObject({ usedRatio: z.number().min(0).max(1) }).describe('{"usedRatio":0.9}')
-const Reset = z.strictObject({ scenario: z.enum(SCENARIOS) }).describe(`{"scenario":"${SCENARIOS.join('|')}"}`)
+const resetTo = (scenarios: Scenario[]) =>
+  z.strictObject({ scenario: z.enum(scenarios) }).describe(`{"scenario":"${scenarios.join('|')}"}`)
 
 /** Every POST answers with the new state. */
 export function labRoutes(sim: Pick<RunningSim, 'cluster' | 'reset' | 'listeners'>, base = '/api/lab') {
@@ -128,7 +129,7 @@ export function labRoutes(sim: Pick<RunningSim, 'cluster' | 'reset' | 'listeners
   })
 
   app.post('/reset', async (c) => {
-    const change = await readBody(c, Reset)
+    const change = await readBody(c, resetTo(listResetScenarios(cluster)))
     if ('error' in change) return c.json(change, 400)
     await sim.reset(change.body.scenario)
     return c.json(labState(cluster))

@@ -17,7 +17,7 @@ import { fillPair, fillSingle } from './small-sites.ts'
 import { formCluster, makeHost, writeHostsFiles } from './system/hosts.ts'
 import { addQuorumAccounts, type TokenGrant, type TokenSecrets } from './system/quorum-accounts.ts'
 
-export const SCENARIOS = ['cluster', 'empty', 'azuay', 'odd', 'ceph', 'single', 'pair'] as const
+const SCENARIOS = ['cluster', 'empty', 'azuay', 'odd', 'ceph', 'single', 'pair'] as const
 export type Scenario = (typeof SCENARIOS)[number]
 
 export interface HostAddress {
@@ -50,6 +50,10 @@ const HOSTS: HostAddress[] = [
 ]
 
 const HOST_COUNTS: Record<Scenario, number> = { cluster: 3, empty: 3, azuay: 3, odd: 3, ceph: 3, single: 1, pair: 2 }
+
+/** A running simulator keeps its servers, so it can only be reset to a scenario with as many hosts. */
+export const listResetScenarios = ({ nodes }: SimCluster): Scenario[] =>
+  SCENARIOS.filter((scenario) => HOST_COUNTS[scenario] === nodes.length)
 
 /** @param ips addresses of the nodes, instead of the default ones */
 export function createScenarioSetup(

@@ -3,6 +3,7 @@ import { formatRankedNodes } from '../../../src/cluster/ha/affinity.ts'
 import { type GroupFacts, nameGuests, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import type { Group } from '../../../src/cluster/ha/groups.ts'
 import { answer, defineCommand } from '../../../src/core/command.ts'
+import { hasSecondNode } from '../../../src/core/evidence/second-node.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 
 /** Lists the HA groups with the columns of Proxmox's own list, on every version. */
@@ -42,6 +43,7 @@ export default defineCommand({
 
     const title = translate('title', { cluster, count: groups.length })
     if (groups.length === 0) {
+      if (!hasSecondNode(snapshot.nodes)) return answer({ title, text: strings.ha.onlyNode })
       return answer({ title, text: translate('none', { nodes: snapshot.nodes.map(({ name }) => name).join(',') }) })
     }
 

@@ -7,8 +7,8 @@ export const addSimulatorOptions = (command: Command): Command =>
     .addOption(
       new Option(
         '--scenario <name>',
-        'cluster: three nodes; empty: three servers without a cluster; azuay: a whole site; odd: replicas, bind mounts and other special cases; ceph: three nodes with VMs on Ceph',
-      ).choices(['cluster', 'empty', 'azuay', 'odd', 'ceph']),
+        'cluster: three nodes; empty: three servers without a cluster; azuay: a whole site; odd: replicas, bind mounts and other special cases; ceph: three nodes with VMs on Ceph; single: one host with containers; pair: two nodes, a QDevice and replicated ZFS',
+      ).choices(['cluster', 'empty', 'azuay', 'odd', 'ceph', 'single', 'pair']),
     )
     .option('--port <number>', 'port of the first node; 0: any free ports', numberBetween(0, 65_533))
     .option('--seed <number>', 'the same seed gives the same cluster', numberBetween(0, 2 ** 31))

@@ -57,7 +57,7 @@ function buildLabConfig(
 ): Config {
   const file = loadConfig({ role: 'lab' })
   const token = ({ id, secret }: { id: string; secret: string }) => ({ id, secret: new Secret(secret) })
-  const { endpoints, act, read, access, ca, ups } = cluster
+  const { endpoints, act, read, access, ca, ups, runsQuorumOn } = cluster
   const password = role === 'worker' ? new Secret(rootPassword) : undefined
   const tokens = role === 'worker' ? { act: token(act), access: token(access) } : { read: token(read) }
 
@@ -66,7 +66,7 @@ function buildLabConfig(
   const publicUrl = file.http.publicUrl ?? `http://127.0.0.1:${linkPort}`
   return {
     ...file,
-    clusters: [{ name: 'lab', endpoints, tokens, tls: { ca }, root: { password }, pollMs: 2000, ups }],
+    clusters: [{ name: 'lab', endpoints, tokens, tls: { ca }, root: { password }, pollMs: 2000, ups, runsQuorumOn }],
     hosts: hosts.map((host) => ({ ...host, password, tls: { ca } })),
     channels: file.channels.map((channel) => ({ ...channel, cluster: 'lab' })),
     roles: hasOwnRoles ? file.roles : labRoles,

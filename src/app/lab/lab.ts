@@ -16,6 +16,7 @@ import { startPrivateRedis } from '../../engine/store/private-redis.ts'
 import { nextUpdates } from '../../simulator/model/packages.ts'
 import type { UpsSettings } from '../../simulator/model/ups.ts'
 import { type RunningSim, type SimOptions, startSim } from '../../simulator/sim.ts'
+import { QUORUM_GUEST } from '../../simulator/small-sites.ts'
 import { startUps } from '../../simulator/ups/nut-server.ts'
 import { LabChild, type LabSettings } from '../lab-child.ts'
 import { onBuild } from '../on-build.ts'
@@ -98,6 +99,7 @@ export async function runLab(options: LabOptions): Promise<{ close(): Promise<vo
       access: sim.accessToken,
       ca,
       ups: { address: ups.address, name: ups.name, shutdown: upsRule },
+      runsQuorumOn: options.simulator.scenario === 'pair' ? { guest: QUORUM_GUEST } : undefined,
     },
     hosts: sim.cluster.nodes.map(({ name }, i) => ({ name, endpoint: sim.endpoints[i]! })),
     rootPassword: sim.root.password,
@@ -153,7 +155,7 @@ function suggestFirstLine(sim: RunningSim, { simulator, language }: LabOptions):
 
   // The blueprint creates the cluster itself, and refuses one with another name.
   if (simulator.scenario === 'azuay') return firstLines.blueprint
-  return isClustered(sim) ? firstLines.vm : firstLines.cluster
+  return isClustered(sim) || simulator.scenario === 'single' ? firstLines.vm : firstLines.cluster
 }
 
 function printWelcome(options: LabOptions, sim: RunningSim, chatUrl: string, logFile: string): void {

@@ -26,6 +26,7 @@ import type {
   Resources,
 } from '../../proxmox/port.ts'
 import { guestTitle } from './guest.ts'
+import { wordUnmanaged } from './site-advice.ts'
 
 /** The HA state and configuration of a cluster, with its nodes, guests and storages. */
 export interface HaSnapshot extends Resources {
@@ -119,7 +120,7 @@ export function findManaged(snapshot: HaSnapshot, input: string, cluster: string
   const resource = namedById ?? snapshot.managed.find((candidate) => candidate.sid === sid)
   if (!resource) {
     if (guest?.template) throw new UserError('ha-template', { name, guest: guest.vmid })
-    throw new UserError('ha-not-under', { name, guest: vmid })
+    throw new UserError('ha-not-under', { name, guest: vmid, ...wordUnmanaged(snapshot) })
   }
 
   const managed: ManagedGuest = { sid, name, vmid, title: titleOfSid(sid, name), resource }

@@ -35,6 +35,8 @@ export interface StartBlocker {
     /** The nodes on which it cannot start, separated by commas. If it is empty, that is all other nodes. */
     nodes: string
   }
+  /** A replication job would remove this `ha-local-disk`. */
+  isReplicable?: true
 }
 
 type BlockerCode = StartBlocker['code']
@@ -55,7 +57,7 @@ export function findStartBlockers(
   facts: StartFacts,
   nodes: readonly string[],
 ): StartBlocker[] {
-  const { isTemplate, drives, devices, nics, snippets } = parseConfig(config)
+  const { isTemplate, drives, disks, devices, nics, snippets } = parseConfig(config)
   const targets = nodes.filter((node) => node !== guest.node)
   const blockers: StartBlocker[] = []
 
@@ -64,7 +66,11 @@ export function findStartBlockers(
     const codes = new Set(targets.flatMap((node) => judge(node) ?? []))
     for (const code of codes) {
       const blockedNodes = targets.filter((node) => judge(node) === code)
-      blockers.push({ code, values: { key, storage, nodes: blockedNodes.join(', ') } })
+      const blocker: StartBlocker = { code, values: { key, storage, nodes: blockedNodes.join(', ') } }
+      if (code === 'ha-local-disk' && disks.some((disk) => disk.key === key && canReplicate(disk, facts))) {
+        blocker.isReplicable = true
+      }
+      blockers.push(blocker)
     }
   }
 

@@ -47,7 +47,7 @@ export async function readStartFacts(
   return { storages, mappings, bridges, replicas: usesZfs ? await readReplicas(proxmox, signal) : [] }
 }
 
-export const supportsReplication = ({ type }: StorageConfig): boolean => type === 'zfspool'
+export const supportsReplication = ({ type }: Pick<StorageConfig, 'type'>): boolean => type === 'zfspool'
 
 async function readMappings(
   proxmox: Proxmox,

@@ -28,6 +28,8 @@ export const guestsEn = {
   system: 'System',
   download: 'Download',
   noKey: 'Without an SSH key (`key:`), nobody can log in by SSH.',
+  needsReplica: 'For HA, a guest on {storage} needs a replication job: in Proxmox, under "Replication" of the guest.',
+  outsidePool: 'Storage {storage} cannot be replicated: HA cannot start this guest on another node. {pool} can be.',
   notShared: 'Storage {storage} is not shared: HA cannot start this guest on another node.',
   backup: 'Backup',
   notes: 'Notes',
@@ -125,6 +127,10 @@ export const guestsEs = defineTranslation(guestsEn, {
   system: 'Sistema',
   download: 'Descarga',
   noKey: 'Sin clave SSH (`key:`), nadie puede entrar por SSH.',
+  needsReplica:
+    'Para HA, un guest en {storage} necesita un trabajo de replicación: en Proxmox, en «Replicación» del guest.',
+  outsidePool:
+    'El almacenamiento {storage} no se puede replicar: HA no puede iniciar este guest en otro nodo. {pool} sí se puede.',
   notShared: 'El almacenamiento {storage} no es compartido: HA no puede iniciar este guest en otro nodo.',
   backup: 'Respaldo',
   notes: 'Notas',

@@ -188,3 +188,14 @@ export function effectsOfMove(
 
   return effects
 }
+
+const exampleNodeCount = 3
+
+/** Ranks the first nodes of the cluster for a suggested line: `pve1:2 pve2:1`. */
+export function suggestRanking(nodes: readonly { name: string }[]): string {
+  const names = nodes
+    .map(({ name }) => name)
+    .sort()
+    .slice(0, exampleNodeCount)
+  return names.map((name, index) => `${name}:${names.length - index}`).join(' ')
+}

@@ -12,6 +12,7 @@ import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import { getConfirmedHaState, type HaSnapshot, refuseFirst, sidOf } from '../guests/ha-state.ts'
 import { receivingNodes } from '../guests/receiving-nodes.ts'
+import { wordUnmanaged } from '../guests/site-advice.ts'
 import { type Affinities, toAffinities } from './affinity.ts'
 import { applyChanges, type HaChange } from './changes.ts'
 import { listClicks } from './clicks.ts'
@@ -57,8 +58,10 @@ export function refuseConflicts(
   const { affinities, managed } = applyChanges(snapshot, changes)
   const nodes = snapshot.nodes.map(({ name }) => name)
 
-  const conflicts = findConflicts(affinities, { nodes, managed, mayBeEmpty })
-  refuseFirst(conflictsWith(conflicts, rule))
+  const conflicts = conflictsWith(findConflicts(affinities, { nodes, managed, mayBeEmpty }), rule)
+  for (const { code, values } of conflicts)
+    if (code === 'ha-not-managed') Object.assign(values, wordUnmanaged(snapshot))
+  refuseFirst(conflicts)
 }
 
 /** Warns of running guests that HA would stop or restart because of these changes. */

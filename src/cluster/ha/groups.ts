@@ -11,6 +11,7 @@
 import { UserError } from '../../core/errors.ts'
 import type { HaResource, RankedNode } from '../../proxmox/port.ts'
 import { type HaSnapshot, vmidOfSid } from '../guests/ha-state.ts'
+import { wordUnmanaged } from '../guests/site-advice.ts'
 import { sortByPriority, toAffinities } from './affinity.ts'
 import { groupSettings, type HaChange, type ResourceSettings, ruleSettings, toResourceSettings } from './changes.ts'
 import type { Draft } from './drafts.ts'
@@ -113,7 +114,7 @@ export function failbackAfterJoining(
 /** @throws UserError `ha-not-managed` */
 export function requireResource(snapshot: HaSnapshot, sid: string): HaResource {
   const resource = snapshot.managed.find((managed) => managed.sid === sid)
-  if (!resource) throw new UserError('ha-not-managed', { sid, guest: vmidOfSid(sid) })
+  if (!resource) throw new UserError('ha-not-managed', { sid, guest: vmidOfSid(sid), ...wordUnmanaged(snapshot) })
   return resource
 }
 

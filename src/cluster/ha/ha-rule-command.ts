@@ -24,6 +24,7 @@ import {
   sidOf,
   vmidOfSid,
 } from '../guests/ha-state.ts'
+import { wordForNodes } from '../guests/site-advice.ts'
 import { type HaChange, ruleSettings, withoutUnchanged } from './changes.ts'
 import { planChanges, refuseConflicts } from './config-plan.ts'
 
@@ -74,7 +75,8 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
     async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
       const [snapshot, { version }] = await Promise.all([readHa(proxmox, signal), proxmox.capabilities({ signal })])
       refuseWithoutQuorum(snapshot, cluster)
-      if (!snapshot.rules) throw new UserError('ha-since-nine', { version: version.version })
+      if (!snapshot.rules)
+        throw new UserError('ha-since-nine', { version: version.version, ...wordForNodes(snapshot.nodes) })
 
       const sids = resolveGuestSids(snapshot, args.guests, cluster)
       const rule = parseRuleName(args.name ?? buildDefaultName(kind, sids))
@@ -136,7 +138,7 @@ function refuseIfManagerKnowsTooFewNodes({ manager, nodes }: HaSnapshot, guestCo
   const knownNodeCount = Object.keys(manager.nodes ?? {}).length
   const isStillLearningNodes = knownNodeCount < nodes.length
   if (isStillLearningNodes && knownNodeCount < guestCount) {
-    throw ruleError('too-early', { count: guestCount, known: knownNodeCount })
+    throw ruleError('too-early', { count: guestCount, known: knownNodeCount, ...wordForNodes(nodes) })
   }
 }
 

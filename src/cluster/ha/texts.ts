@@ -53,6 +53,7 @@ export const haEn = {
     unsaid: 'armed while HA manages guests',
   },
   /** What happens to HA guests when their node is shut down or rebooted, by shutdown policy. */
+  onlyNode: 'There is only one node, so no other node can take over its guests.',
   policies: {
     conditional: {
       shutdown: 'guests stop, then start on other nodes about a minute later',
@@ -173,6 +174,7 @@ export const haEs = defineTranslation(haEn, {
     disarmed: 'DESARMADA ({mode}): nada se aísla, se recupera ni se mueve hasta `ha arm`',
     unsaid: 'armada mientras HA administre guests',
   },
+  onlyNode: 'Solo hay un nodo, así que ningún otro puede hacerse cargo de sus guests.',
   policies: {
     conditional: {
       shutdown: 'los guests se detienen y se inician en otros nodos cerca de un minuto después',
@@ -318,6 +320,23 @@ export const haErrorsEn = {
     says: '{key} of {name} is on {storage}, which only its node has: without replication HA cannot start it on another node.',
     hint: 'vm disk move {guest} disk:{key} storage:STORAGE   # to a shared storage; or add it anyway: ha add {guest} anyway:true',
   },
+  'ha-unreplicated': {
+    says: '{key} of {name} on {storage} has no replica, so HA cannot start it on another node.',
+    hint: 'In Proxmox, add a job to {nodes} under "Replication" of the guest, then try again. Or add it now: `ha add {guest} anyway:true`',
+  },
+  'ha-disk-skipped': {
+    says: '{key} of {name} is left out of replication, so HA cannot start it on another node.',
+    hint: 'In Proxmox, edit the disk and clear "Skip replication". Or add it now: `ha add {guest} anyway:true`',
+  },
+  'ha-disk-outside-pool': {
+    says: '{key} of {name} is on {storage}, which cannot be replicated, so HA cannot start it on another node.',
+    hint: 'vm disk move {guest} disk:{key} storage:{pool}   # then add a replication job in Proxmox',
+  },
+  'ha-needs-replica': {
+    says: 'Guest {guest} is not managed by HA. To be added here, it must have a replication job.',
+    hint: 'help ha add',
+  },
+  'only-node': { says: 'This needs a second node, and there is only one.', hint: 'help cluster' },
   'ha-cdrom': {
     says: 'The disc in {key} of {name} is on {storage}, which some nodes cannot reach: it cannot start there.',
     hint: 'vm cdrom {guest} eject drive:{key}',
@@ -340,7 +359,7 @@ export const haErrorsEn = {
   },
   'ha-bad-nodes': {
     says: '"{given}" is not a list of nodes with priorities.',
-    hint: 'ha prefer {rule} pve1:3 pve2:2 pve3:1   # the highest priority is preferred',
+    hint: 'ha prefer {rule} {order}   # the highest priority is preferred',
   },
   'ha-bad-name': {
     says: '"{given}" is not a valid rule name: it needs a letter first, then one or more letters, digits, - or _.',
@@ -421,6 +440,20 @@ export const haErrorsEs = translateErrors(haErrorsEn, {
     says: '{key} de {name} está en {storage}, que solo tiene su nodo: sin replicación, HA no puede hacer el inicio en otro nodo.',
     hint: 'vm disk move {guest} disk:{key} storage:STORAGE   # a un almacenamiento compartido; o agregar igual: ha add {guest} anyway:true',
   },
+  'ha-unreplicated': {
+    says: '{key} de {name} en {storage} no tiene réplica, así que HA no puede hacer el inicio en otro nodo.',
+    hint: 'En Proxmox, agrega un trabajo hacia {nodes} en «Replicación» del guest, y vuelve a intentarlo. O agrégalo ya: `ha add {guest} anyway:true`',
+  },
+  'ha-disk-skipped': {
+    says: '{key} de {name} está excluido de la replicación, así que HA no puede hacer el inicio en otro nodo.',
+    hint: 'En Proxmox, edita el disco y desmarca «Skip replication». O agrégalo ya: `ha add {guest} anyway:true`',
+  },
+  'ha-disk-outside-pool': {
+    says: '{key} de {name} está en {storage}, que no se puede replicar, así que HA no puede hacer el inicio en otro nodo.',
+    hint: 'vm disk move {guest} disk:{key} storage:{pool}   # luego agrega un trabajo de replicación en Proxmox',
+  },
+  'ha-needs-replica': 'El guest {guest} no tiene HA. Para agregarlo aquí, debe tener un trabajo de replicación.',
+  'only-node': 'Esto necesita un segundo nodo, y solo hay uno.',
   'ha-cdrom': 'El disco en {key} de {name} está en {storage}, al que algunos nodos no llegan: ahí no se puede iniciar.',
   'ha-storage': {
     says: '{key} de {name} está en {storage}, al que {nodes} no llega: ahí no se puede iniciar.',
@@ -440,7 +473,7 @@ export const haErrorsEs = translateErrors(haErrorsEn, {
   },
   'ha-bad-nodes': {
     says: '«{given}» no es una lista de nodos con prioridades.',
-    hint: 'ha prefer {rule} pve1:3 pve2:2 pve3:1   # se prefiere la prioridad más alta',
+    hint: 'ha prefer {rule} {order}   # se prefiere la prioridad más alta',
   },
   'ha-bad-name':
     '«{given}» no es un nombre de regla válido: primero una letra, luego una o más letras, dígitos, - o _.',

@@ -35,15 +35,22 @@ const firstCommands = [
   'glossary',
   'language',
 ]
+/** A lone host gets these in place of the commands that need a second node. */
+const replacementsOnOneNode: Record<string, string> = {
+  'cluster join': 'ct create',
+  'ha group create': 'backup run',
+  'drill run': 'health',
+}
 const firstPageRows = 6
 const groupRows = 5
 const verbsPerGroupInDiscord = 5
 
 /** The main commands, and the topics under which all others are found. */
-export function firstPage(context: HelpContext): Answer & { text: string } {
+export function firstPage(context: HelpContext, { isLoneHost }: { isLoneHost: boolean }): Answer & { text: string } {
   const { translate, language, services, role } = context
   const allowed = services.catalogue.entries.filter((entry) => mayRunCommand(entry, context))
   const rows = firstCommands
+    .map((path) => (isLoneHost ? (replacementsOnOneNode[path] ?? path) : path))
     .flatMap((path) => allowed.filter((entry) => entry.path === path))
     .slice(0, firstPageRows)
     .map(({ path, command }) => [

@@ -8,6 +8,8 @@
  * A "shortage" is hardware that falls short of Ceph's needs, and changes the recommendation. A "risk" is only a
  * warning, such as sharing a network with corosync, whose heartbeats decide which nodes belong to the cluster.
  */
+
+import { hasSecondNode } from '../../../core/evidence/second-node.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import { formatSize } from '../../../core/values/args.ts'
@@ -139,6 +141,7 @@ export function recommend(survey: Survey, shortages: string[]): Recommendation {
 
   if (survey.osds.length > 0) return { choice: 'existing', arrays }
   if (survey.corosyncAddresses.length === 0) return { choice: 'cluster', arrays }
+  if (!hasSecondNode(survey.nodes)) return { choice: 'local', arrays }
   if (shortages.length === 0) return { choice: 'ceph', arrays }
   return { choice: arrays.length > 0 ? 'array' : 'zfs', arrays }
 }

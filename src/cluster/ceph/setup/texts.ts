@@ -71,6 +71,10 @@ export const cephSetupEn = {
       title: 'Recommended: create the cluster first',
       why: 'This host is in no cluster. The disks of other hosts can be checked after they have joined: `help cluster`',
     },
+    local: {
+      title: 'Recommended: local storage and backups',
+      why: 'On one node, a mirror of two disks and backups on another machine protect the guests.',
+    },
     existing: {
       title: 'Ceph has OSDs already; disks that can be added: {count}',
       why: 'The figures include the existing OSDs.',
@@ -152,6 +156,10 @@ export const cephSetupEs = defineTranslation(cephSetupEn, {
     cluster: {
       title: 'Recomendación: crear primero el clúster',
       why: 'Este equipo no está en un clúster. Los discos de otros equipos se pueden revisar después de unirlos: `help cluster`',
+    },
+    local: {
+      title: 'Recomendado: almacenamiento local y respaldos',
+      why: 'Con un solo nodo, un espejo de dos discos y respaldos en otra máquina protegen a los guests.',
     },
     existing: {
       title: 'Ceph ya tiene OSD; discos que se pueden agregar: {count}',

@@ -20,6 +20,7 @@ import type { Disk } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
 import { type GuestFacts, refuseLocked } from '../guest.ts'
 import { warnOfNamesakes } from '../guest-command.ts'
+import { warnOfLocalStorage } from '../site-advice.ts'
 import { findStorage, refuseUnfitStorage } from './choose-storage.ts'
 import { type CloneOrder, cloneOptions } from './clone-guest.ts'
 import { type ClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
@@ -99,9 +100,7 @@ export async function planClone(
       ...nameWarnings,
       ...unreachableSnippets.map(({ volid }) => interpolate(strings.newGuest.needsSnippet, { snippet: volid, node })),
       ...warnOfClosedNode(node, closed, strings),
-      ...storages
-        .filter(({ shared }) => !shared)
-        .map(({ storage }) => interpolate(strings.guests.notShared, { storage })),
+      ...storages.flatMap((storage) => warnOfLocalStorage(storage, source, strings)),
     ],
   }
   if (nameWarnings.length > 0) plan.risk = 'endangers'

@@ -21,6 +21,7 @@ import { lifetimeField } from '../expiry/expiry.ts'
 import { freeMemoryOf } from '../free-memory.ts'
 import { type WithStrings, warnOfNamesakes } from '../guest-command.ts'
 import { chooseBridge, describeNic, nicArgs, refuseUnknownBridge } from '../network.ts'
+import { warnOfLocalStorage } from '../site-advice.ts'
 import { formatTags } from '../tags.ts'
 import { chooseNode } from './choose-node.ts'
 import { chooseStorage } from './choose-storage.ts'
@@ -101,7 +102,8 @@ export async function planNewGuest(
   const required = { cores, memoryBytes: memoryMiB * MiB, storage: disk.storage ?? args.storage, iso }
   const chosen = await chooseNode(proxmox, resources, required, { given: args.node, cluster, closed })
   const node = chosen.node.name
-  const { storage, shared, type } = chooseStorage(resources.storages, node, { kind, storage: args.storage, disk })
+  const chosenStorage = chooseStorage(resources.storages, node, { kind, storage: args.storage, disk })
+  const { storage, type } = chosenStorage
 
   const [bridges] = await Promise.all([proxmox.bridges(node, { signal }), refuseTakenVmid(proxmox, args.vmid, signal)])
   if (args.bridge !== undefined) refuseUnknownBridge(bridges, node, args.bridge)
@@ -124,7 +126,7 @@ export async function planNewGuest(
 
   const nameWarnings = warnOfNamesakes(resources.guests, name, strings)
   const warnings = [...nameWarnings, ...warnOfClosedNode(node, closed, strings)]
-  if (!shared) warnings.push(interpolate(strings.guests.notShared, { storage }))
+  warnings.push(...warnOfLocalStorage(chosenStorage, resources, strings))
   warnings.push(...warnOfLittleMemory(chosen.node, required.memoryBytes, strings))
   if (bridges.length === 0) warnings.push(interpolate(strings.newGuest.bridgesUnknown, { node, bridge }))
 

@@ -310,6 +310,10 @@ export const clusterErrorsEn = {
     says: 'Node {node} has pending network changes from somebody else. They would be applied together with this one.',
     hint: 'node revert-network {node}   # discards them',
   },
+  'network-last-node': {
+    says: 'HA runs guests on {node} ({sids}), and no other node is online to take them during the change.',
+    hint: 'node list',
+  },
   'network-drain-first': {
     says: 'HA runs guests on {node} ({sids}). If the change disconnects the node, it fences itself.',
     hint: 'node drain {node}',
@@ -538,6 +542,8 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
     says: 'El nodo {node} tiene cambios de red pendientes de otra persona. Se aplicarían junto con este.',
     hint: 'node revert-network {node}   # los descarta',
   },
+  'network-last-node':
+    'HA ejecuta guests en {node} ({sids}), y no hay otro nodo en línea que los reciba durante el cambio.',
   'network-drain-first':
     'HA ejecuta guests en {node} ({sids}). Si el cambio deja el nodo sin conexión, el nodo se aísla solo (fencing).',
   'network-bridge-used': {

@@ -96,7 +96,8 @@ function Mains({ ups, changeLab }: { ups: LabUps; changeLab: ChangeLab }): VNode
 }
 
 const speeds = [1, 10, 50]
-const scenarios = ['cluster', 'empty', 'azuay', 'odd', 'ceph']
+/** A reset keeps the lab's servers, so `single` and `pair` can only start again as themselves. */
+const threeHostScenarios = ['cluster', 'empty', 'azuay', 'odd', 'ceph']
 
 export function Controls({ lab, changeLab }: { lab: Lab; changeLab: ChangeLab }): VNode {
   const strings = useClusterStrings()
@@ -130,6 +131,7 @@ function Reset({ scenario, changeLab }: { scenario: string; changeLab: ChangeLab
   const { cancel } = usePage().strings
   const [chosen, setChosen] = useState<string>()
   const [isConfirming, setConfirming] = useState(false)
+  const scenarios = threeHostScenarios.includes(scenario) ? threeHostScenarios : [scenario]
   const selectedScenario = chosen ?? scenario
   const reset = () => {
     setConfirming(false)
@@ -137,7 +139,7 @@ function Reset({ scenario, changeLab }: { scenario: string; changeLab: ChangeLab
   }
   return html`<div class="reset" role="group" aria-label=${strings.reset}>
     <select aria-label=${strings.scenario} value=${selectedScenario} onChange=${(event: Event) => setChosen((event.currentTarget as HTMLSelectElement).value)}>
-      ${[...new Set([scenario, ...scenarios])].map((name) => html`<option value=${name} selected=${name === selectedScenario}>${name}</option>`)}
+      ${scenarios.map((name) => html`<option value=${name} selected=${name === selectedScenario}>${name}</option>`)}
     </select>
     ${
       isConfirming

@@ -101,9 +101,16 @@ export function summarize(clusters: ClusterOverview[], language: Language): stri
   return lines.join('\n')
 }
 
-/** The first commands for simulated nodes that are in no cluster yet. The blueprint of a site creates its cluster itself. */
-export function startersFor(lab: Lab, language: Language): string[] | undefined {
-  if (describeLabQuorum(lab).state !== 'standalone') return undefined
+/** The first commands where the usual ones, on HA and drills, do not fit. A site's blueprint creates its cluster itself. */
+export function startersFor(
+  lab: Lab | undefined,
+  clusters: ClusterOverview[],
+  language: Language,
+): string[] | undefined {
   const strings = clusterStrings[language]
+  const sites = lab ? [lab] : clusters.filter((cluster) => cluster.kind === 'whole')
+  if (sites.length > 0 && sites.every(({ nodes }) => nodes.length === 1)) return strings.oneNodeStarters
+
+  if (!lab || describeLabQuorum(lab).state !== 'standalone') return undefined
   return lab.scenario === 'azuay' ? strings.siteStarters : strings.standaloneStarters
 }

@@ -42,7 +42,7 @@ const en = {
   quorumStates: {
     quorate: 'Quorate',
     lost: 'No quorum: the cluster is read-only',
-    standalone: 'No cluster yet: standalone nodes',
+    standalone: 'Not in a cluster',
     unknown: 'Quorum unknown',
   },
   conditions: {
@@ -60,6 +60,7 @@ const en = {
   moreGuests: (n: number) => `${n} more:`,
   listLine: 'vm list',
   standaloneStarters: ['node check', 'cluster create', 'help'],
+  oneNodeStarters: ['what is down?', 'status', 'vm create', 'health', 'backup list', 'help'],
   siteStarters: ['node check', 'blueprint apply azuay', 'help'],
   yourPools: (pools: string[]) => `${pools.length === 1 ? 'Pool' : 'Pools'} ${pools.join(', ')}`,
   viewOnly: 'view only',
@@ -109,7 +110,7 @@ const es: typeof en = {
   quorumStates: {
     quorate: 'Con quórum',
     lost: 'Sin quórum: el clúster es de solo lectura',
-    standalone: 'Aún no hay clúster: nodos independientes',
+    standalone: 'Sin clúster',
     unknown: 'Quórum desconocido',
   },
   conditions: {
@@ -127,6 +128,7 @@ const es: typeof en = {
   moreGuests: (n) => `${n} más:`,
   listLine: 'vm listar',
   standaloneStarters: ['nodo revisar', 'cluster crear', 'ayuda'],
+  oneNodeStarters: ['¿qué está caído?', 'estado', 'vm crear', 'salud', 'respaldo listar', 'ayuda'],
   siteStarters: ['nodo revisar', 'plano aplicar azuay', 'ayuda'],
   yourPools: (pools) => `${pools.length === 1 ? 'Pool' : 'Pools'} ${pools.join(', ')}`,
   viewOnly: 'solo consulta',

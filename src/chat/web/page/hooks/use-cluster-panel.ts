@@ -64,7 +64,7 @@ export function useClusterPanel(
     lab: lab.value,
     isSimulated: hasLab,
     summary: parts?.summarize(clusters, speaker.language) ?? '',
-    starters: lab.value && parts?.startersFor(lab.value, speaker.language),
+    starters: parts?.startersFor(lab.value, clusters, speaker.language),
     Tour: commonLabAddress && lab.value && speaker.user ? parts?.Tour : undefined,
     view: draw(),
   }
