@@ -1,9 +1,7 @@
 import { z } from 'zod'
+import { findLoneHost } from '../src/cluster/guests/site-advice.ts'
 import { type Answer, answer, defineCommand, type Plan } from '../src/core/command.ts'
 import { UserError } from '../src/core/errors.ts'
-import { hasSecondNode } from '../src/core/evidence/second-node.ts'
-import { bestEffort } from '../src/core/observed.ts'
-import type { ProxmoxPort } from '../src/core/ports.ts'
 import { roles } from '../src/core/roles.ts'
 import { arg } from '../src/core/values/args.ts'
 import { parseChoice } from '../src/core/values/choice.ts'
@@ -163,7 +161,9 @@ export default defineCommand({
     if (args.command === undefined) {
       const invite = (card: Answer): Answer => withInvitation({ text: '', ...card }, services, language)
       const maySeeCluster = cluster !== '' && role !== undefined
-      const isLoneHost = maySeeCluster && (await isLoneHostInUse(proxmox, signal))
+      const host = maySeeCluster ? await findLoneHost(proxmox, signal) : undefined
+      // A host without guests is probably the first of a cluster.
+      const isLoneHost = host !== undefined && host.guests.length > 0
       return abridge(invite(allCommands(context)), invite(firstPage(context, { isLoneHost })))
     }
 
@@ -186,12 +186,6 @@ export default defineCommand({
     return answerWith((extent) => aboutCommand(match.entry, extent, context))
   },
 })
-
-/** A host without guests is probably the first of a cluster. Help must come at once, also while Proxmox is down. */
-async function isLoneHostInUse(proxmox: ProxmoxPort, signal: AbortSignal): Promise<boolean> {
-  const resources = await bestEffort(proxmox.resources({ signal, wait: 'glance' }), 'the usual commands come first')
-  return resources !== undefined && !hasSecondNode(resources.nodes) && resources.guests.length > 0
-}
 
 /** People see the short card, and programs read the whole one. */
 function abridge(full: Answer, { title, actions = [], ...abridged }: Answer): Plan {

@@ -144,7 +144,7 @@ export default defineCommand({
     }
 
     if (!node) {
-      const names = [...nodes.map(({ name }) => name), ...storages.map((row) => row.storage)]
+      const names = [...remainingNodes, ...storages.map((row) => row.storage)]
       const similar = closestMatches(what, names)
       const listed = similar.length > 0 ? similar : names
       const values = { cluster, given: what, names: listed.join(', '), first: listed[0] ?? '' }

@@ -203,7 +203,9 @@ function answerWith(context: Context, overview: Overview): Plan {
   }
 
   const example = list.backups.find(({ isDamaged }) => !isDamaged) ?? rows[0]
-  if (!example) return answer({ title, fields, actions: guest ? [guestButton('backup run', guest.vmid, strings)] : [] })
+  const canBackUp = guest !== undefined && guest.status !== 'unknown'
+  if (!example)
+    return answer({ title, fields, actions: canBackUp ? [guestButton('backup run', guest.vmid, strings)] : [] })
 
   const nextStep = translate('next', { vmid: example.vmid, id: backupId(example) })
   const note = rows.length > maxRows ? `${translate('more', { count: maxRows })} ${nextStep}` : nextStep

@@ -8,6 +8,7 @@
  * Proxmox has no API for this. workers/cluster/cluster-expect.ts shows the line to a person and waits for quorum.
  */
 import { z } from 'zod'
+import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
 import { computeQuorum, isQdeviceFaulty } from '../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { readAnsweringNodes } from '../../src/cluster/nodes/membership/dead-nodes.ts'
@@ -17,7 +18,6 @@ import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { describeReason } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import clusterExpect from '../../workers/cluster/cluster-expect.ts'
-import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
 
 export default defineCommand({
   aliases: { es: ['votos'] },

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { findLoneHost } from '../../src/cluster/guests/site-advice.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import type { Message } from '../../src/core/message.ts'
@@ -57,7 +58,9 @@ export default defineCommand({
 
     const reports = await services.drills.list(cluster)
     const title = translate('title', { count: reports.length })
-    if (reports.length === 0) return answer({ title, text: translate('none') })
+    if (reports.length === 0) {
+      return answer({ title, text: (await findLoneHost(proxmox, signal)) ? strings.ha.onlyNode : translate('none') })
+    }
 
     const context = { ...caller, strings }
     const trend = drillTrend(reports, context)

@@ -20,7 +20,7 @@ import {
 } from '../../src/features/drills/arguments.ts'
 import type { Check } from '../../src/features/drills/check.ts'
 import { acceptAll, type DrillOrder, formatOptions, nameFaultTarget } from '../../src/features/drills/order.ts'
-import { describeChecks, describeInDrill, holdField } from '../../src/features/drills/plan-card.ts'
+import { describeChecks, describeInDrill, holdField, lacksSecondNode } from '../../src/features/drills/plan-card.ts'
 
 const marks = { fail: '❌', warn: '⚠️', pass: '✅' }
 const worstFirst = ['fail', 'warn', 'pass'] as const
@@ -101,6 +101,8 @@ export default defineCommand({
       text: [drill.proves[kind], nextStep, '', ...listChecks(checks, order, strings)].join('\n'),
       fields: [kind === 'storage' ? holdField(plan, strings) : { name: translate('downtime'), value: downtime }],
     }
+    // What a drill would test is of no use to a person who cannot run one.
+    if (lacksSecondNode(checks)) card.abridged = { text: listChecks(checks, order, strings).join('\n') }
     if (impact.predictions.length > 0) {
       const rows = impact.predictions.map((prediction) => guestRow(prediction, strings))
       card.table = { columns: [drill.labels.guest, drill.labels.predicted], rows }

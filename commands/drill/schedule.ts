@@ -5,6 +5,7 @@
  * approved, and a run that would do more is skipped. workers/drills/drill-schedule.ts saves the schedule.
  */
 import { z } from 'zod'
+import { findLoneHost } from '../../src/cluster/guests/site-advice.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
 import type { UserErrorFactory } from '../../src/core/errors.ts'
 import { defineTexts } from '../../src/core/language.ts'
@@ -162,7 +163,11 @@ export default defineCommand({
 
     if (args.node === undefined || when === undefined) {
       const nameOf = (identity: string) => services.access.nameOf(identity)
-      return answer(schedulesCard(await services.drills.schedules(context.cluster), { ...caller, strings, nameOf }))
+      const schedules = await services.drills.schedules(context.cluster)
+      const card = schedulesCard(schedules, { ...caller, strings, nameOf })
+      if (schedules.length === 0 && (await findLoneHost(context.proxmox, context.signal)))
+        card.text = strings.ha.onlyNode
+      return answer(card)
     }
 
     const { order, plan, otherNode, storages } = await planTypedDrill({ ...args, node: args.node }, context)

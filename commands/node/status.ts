@@ -24,6 +24,7 @@ import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { type HaVerdict, judgeHa } from '../../src/core/evidence/ha-protection.ts'
 import { hasLeftCluster, hasStatistics, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
+import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { findAnyNode, readFromNodes, readResources } from '../../src/core/guests/find.ts'
 import { createTranslate, defineTexts, interpolate, type Translate } from '../../src/core/language.ts'
 import { commandButton, type Field } from '../../src/core/message.ts'
@@ -129,7 +130,7 @@ export default defineCommand({
       return translate('title', { node, state })
     }
 
-    const isInCluster = voters.members.length > 1
+    const isInCluster = hasSecondNode(voters.members)
     const quorumFields = isInCluster
       ? [{ name: translate('quorum'), value: describeQuorum(computeQuorum(voters), strings) }]
       : []

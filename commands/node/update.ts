@@ -22,6 +22,7 @@ import { requireRootAccess } from '../../src/cluster/nodes/root-access.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
+import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -67,6 +68,9 @@ export default defineCommand({
         steps: updateTexts.en.strings.nodeByNode,
         withReboot: 'Check quorum and Ceph, drain, install, reboot for a new kernel, migrate the guests back',
         withoutReboot: 'Check quorum and Ceph, drain, install, migrate the guests back',
+        aloneWithReboot: 'Install, and reboot for a new kernel',
+        aloneWithoutReboot: 'Install, without a reboot',
+        aloneClick: 'Under "Updates" of {node} click "Refresh" and "Upgrade". For a new kernel, "Reboot"',
         installation: 'Installation',
         byRoot: 'By the root worker',
         byPaste: 'By you: one line to paste on each node',
@@ -97,6 +101,9 @@ export default defineCommand({
         withReboot:
           'Comprobar quórum y Ceph, vaciar, instalar, reiniciar si hay kernel nuevo, traer de vuelta los guests',
         withoutReboot: 'Comprobar quórum y Ceph, vaciar, instalar, traer de vuelta los guests',
+        aloneWithReboot: 'Instalar, y reiniciar si hay kernel nuevo',
+        aloneWithoutReboot: 'Instalar, sin reiniciar',
+        aloneClick: 'En «Updates» de {node} haz clic en «Refresh» y «Upgrade». Con un kernel nuevo, «Reboot»',
         installation: 'Instalación',
         byRoot: 'La hace el worker con root',
         byPaste: 'La haces tú: una línea para pegar en cada nodo',
@@ -184,9 +191,21 @@ export default defineCommand({
       ),
     )
 
+    const isSingleNode = !hasSecondNode(members)
+    const stepsAlone = args.reboot ? 'aloneWithReboot' : 'aloneWithoutReboot'
+    const stepsInCluster = args.reboot ? 'withReboot' : 'withoutReboot'
+    const movesFields = drains.map(({ node, moves }) => ({
+      name: node,
+      value: translate(drained.includes(node) ? 'drained' : 'moves', { count: moves.length }),
+      tone: 'off' as const,
+    }))
+    const stepFields = isSingleNode
+      ? [{ name: nodes[0]!, value: translate(stepsAlone) }]
+      : [...movesFields, { name: translate('steps'), value: translate(stepsInCluster) }]
+
     const job = nodeUpdate.job({
       nodes,
-      isSingleNode: members.length === 1,
+      isSingleNode,
       usesRoot,
       mayCopyDisks: args.local,
       mayReboot: args.reboot,
@@ -199,12 +218,7 @@ export default defineCommand({
       node: nodes[0]!,
       role: 'admin',
       fields: [
-        ...drains.map(({ node, moves }) => ({
-          name: node,
-          value: translate(drained.includes(node) ? 'drained' : 'moves', { count: moves.length }),
-          tone: 'off' as const,
-        })),
-        { name: translate('steps'), value: translate(args.reboot ? 'withReboot' : 'withoutReboot') },
+        ...stepFields,
         asDetail({ name: translate('installation'), value: translate(usesRoot ? 'byRoot' : 'byPaste') }),
       ],
       warnings,
@@ -215,7 +229,7 @@ export default defineCommand({
           'apt-get update',
           'apt-get dist-upgrade',
         ]),
-        clicks: nodes.map((node) => translate('click', { node })),
+        clicks: nodes.map((node) => translate(isSingleNode ? 'aloneClick' : 'click', { node })),
       },
       state: restarting.map(({ sid }) => sid).sort(),
     })
@@ -238,7 +252,7 @@ function warnOfOwnGuest(own: OwnLocation, { moves, stays }: Drain, model: Cluste
 function requireDrainable(
   { node, stays }: Drain & { node: string },
   args: Args,
-  { managed, policy }: ClusterModel,
+  { managed, policy, nodes }: ClusterModel,
   strings: Strings,
 ): void {
   if (stays.length === 0 || !args.reboot) return
@@ -246,7 +260,8 @@ function requireDrainable(
   if (!args.shutdown) {
     const wouldCopyingHelp = !args.local && stays.some(({ why }) => why === 'local-disk')
     const next = formatUpdateCommand(wouldCopyingHelp ? { ...args, local: true } : { ...args, shutdown: true })
-    throw updateError('update-cannot-drain', { node, stays: listStays(stays, node, strings), next })
+    const textCode = hasSecondNode(nodes) ? undefined : 'update-stops-guests'
+    throw updateError('update-cannot-drain', { node, stays: listStays(stays, node, strings), next, textCode })
   }
 
   const stayingHaGuest = stays.find(({ sid }) =>

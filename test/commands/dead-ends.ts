@@ -30,6 +30,8 @@ const isPlan = ({ state }: Message) => state === 'queued' || state === 'waiting'
 export class SuggestionWalk {
   readonly cards = new Map<string, Message>()
   readonly faults = new Set<string>()
+  /** Each suggestion that is refused, even if that refusal leads on. */
+  readonly refusedOffers = new Set<string>()
   readonly #visited = new Set<string>()
   readonly #stage: CommandHarness
   readonly #language: string
@@ -57,6 +59,7 @@ export class SuggestionWalk {
       if (error && isPlan(card) && nothingToUndo.includes(error.code)) continue
       // A corrected line can have a second fault, which was in the typed line too.
       const isSecondFault = card.error && card.error.code !== error?.code && commandOf(next) === commandOf(line)
+      if (error && !isSecondFault) this.refusedOffers.add(`${line} → ${next}: ${error.code}`)
       if (error && !isSecondFault && !(await this.#leadsToChange(next, [])))
         this.faults.add(`${line} → ${next}: ${error.code}`)
       await this.follow(next)
@@ -95,7 +98,7 @@ export const textsOf = ({ title, text = '', fields = [], table, error }: Message
   error?.hint ?? '',
 ]
 
-export function suggestionsOf(card: Message, placeholders: Record<string, string>): string[] {
+function suggestionsOf(card: Message, placeholders: Record<string, string>): string[] {
   const inTexts = textsOf(card).flatMap((text) => linesIn({ text, isHint: text === card.error?.hint }, catalogue))
   const lines = [
     ...(card.actions ?? []).flatMap(({ line }) => line ?? []),

@@ -91,7 +91,12 @@ const outsideOfChat: Record<string, string[]> = {
     'upgradeLine',
   ],
   'no API for the maintenance mode': ['maintenanceIs'],
-  'no API sets up or removes a QDevice': ['commands/quorum.ts two', 'commands/quorum.ts even', 'leave-qdevice', 'commands/cluster/join.ts qdevice'],
+  'no API sets up or removes a QDevice': [
+    'commands/quorum.ts two',
+    'commands/quorum.ts even',
+    'leave-qdevice',
+    'commands/cluster/join.ts qdevice',
+  ],
   'no API starts corosync-qdevice, or asks it through another node': [
     'src/cluster/hosts/describe-qdevice.ts',
     'src/features/health/checks/votes.ts',

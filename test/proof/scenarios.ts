@@ -12,6 +12,7 @@ import { properties } from './scenarios/properties.ts'
 import { proxmoxFaults } from './scenarios/proxmox-faults.ts'
 import { rollback } from './scenarios/rollback.ts'
 import { sentinel } from './scenarios/sentinel.ts'
+import { sites, slowCluster } from './scenarios/sites.ts'
 import { upgrade } from './scenarios/upgrade.ts'
 
 /** In the order of the table. */
@@ -29,5 +30,7 @@ export const scenarios: readonly Scenario[] = [
   chatOutage,
   forger,
   hostileInput,
+  sites,
+  slowCluster,
   properties,
 ]

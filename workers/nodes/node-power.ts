@@ -37,6 +37,7 @@ import { requireBoot } from '../../src/cluster/nodes/boot.ts'
 import { Unavailable, UserError } from '../../src/core/errors.ts'
 import { bootLimitMs } from '../../src/core/evidence/node-boot.ts'
 import { isAlive, judgeLiveness, type Liveness } from '../../src/core/evidence/node-liveness.ts'
+import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { describeReason, known, observe, type Reason, unobserved } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -287,7 +288,7 @@ async function predictImpact(
   return {
     changes: expectNodeLoss(impact, { staysOff, isOnlyWayIn: isOnlyWay }),
     isOnlyWayIn: isOnlyWay,
-    needsCephCheck: cephLoss.verdict !== 'no-ceph' && snapshot.status.members.length > 1,
+    needsCephCheck: cephLoss.verdict !== 'no-ceph' && hasSecondNode(snapshot.status.members),
     stopsOsds: reducesCopies(cephLoss),
     recovering: isOnlyWay || !staysOff ? [] : recovering.map(({ sid, name }) => ({ sid, name })),
     recoveryMs: (impact.down.to + slackSeconds) * 1000,

@@ -32,7 +32,7 @@ export default defineCommand({
       errors: {
         'no-test-screen': {
           says: 'No restore test of {guest} has left a screen in the last {days} days.',
-          hint: 'backup verify {guest}',
+          hint: '{next}',
         },
       },
     },
@@ -43,7 +43,7 @@ export default defineCommand({
       errors: {
         'no-test-screen': {
           says: 'Ninguna prueba de restauración de {guest} dejó una pantalla en los últimos {days} días.',
-          hint: 'backup verify {guest}',
+          hint: '{next}',
         },
       },
     },
@@ -62,7 +62,11 @@ export default defineCommand({
     // An earlier guest with this VMID may have been in another pool.
     const visibleTests = caller.pools ? (await readOwnTests(proxmox, resources, [history])).get(vmid) : history.tests
     const test = visibleTests?.find(({ id }) => id === screen?.testId)
-    if (!screen || !test) throw userError('no-test-screen', { guest: args.guest, days: screenRetentionDays })
+    if (!screen || !test) {
+      // A guest that was never tested may have no backup to test.
+      const next = `${visibleTests?.length ? 'backup verify' : 'backup list'} ${args.guest}`
+      throw userError('no-test-screen', { guest: args.guest, days: screenRetentionDays, next })
+    }
 
     const title = translate('title', { guest: guestTitle(test) })
     const fields = [

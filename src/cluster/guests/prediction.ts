@@ -90,7 +90,7 @@ export const describeTarget = (
 
 /** What happens to the guest, and why. */
 export function describePrediction(prediction: Prediction, strings: Strings): [then: string, why: string] {
-  const { outcomes, predictions, tight, homeAgain, replicas, blocksShutdown } = strings.ha.impact
+  const { outcomes, tight, homeAgain, replicas, blocksShutdown } = strings.ha.impact
   const to = describeTarget(prediction, strings) || (prediction.values.to ?? '')
   const values = { ...prediction.values, node: prediction.from, to, home: prediction.home ?? '' }
 
@@ -100,12 +100,21 @@ export function describePrediction(prediction: Prediction, strings: Strings): [t
   if (prediction.tight) consequences.push(interpolate(tight, values))
 
   // Each code has values of its own, which the prediction carries as a plain record.
-  const mainReason = prediction.isOwnWithoutHa ? strings.ha.impact.ownGuest : predictions[prediction.code]
-  const reasons = [interpolateUnchecked(mainReason, values)]
+  const reasons = [interpolateUnchecked(chooseReason(prediction, strings), values)]
   if (prediction.reason) reasons.push(describeUnread(prediction.reason, strings))
   if (prediction.replica) reasons.push(replicas[prediction.replica])
 
   return [consequences.join('; '), reasons.join(' ')]
+}
+
+function chooseReason({ code, haObstacle, isOwnWithoutHa }: Prediction, strings: Strings): string {
+  const { predictions, ownGuest, withoutHa } = strings.ha.impact
+  const startsAtBoot = code === 'not-ha-boots'
+
+  if (haObstacle === 'only-node') return startsAtBoot ? withoutHa.boots : withoutHa.staysOff
+  if (isOwnWithoutHa) return ownGuest
+  if (!haObstacle) return predictions[code]
+  return startsAtBoot ? `${withoutHa[haObstacle]} ${withoutHa.boots}` : withoutHa[haObstacle]
 }
 
 /** Words why something is unknown, as a sentence of its own. */

@@ -6,8 +6,10 @@
  * since programs read it, and only its `textCode` differs.
  */
 import { hasSecondNode } from '../../core/evidence/second-node.ts'
-import { interpolate, type Values } from '../../core/language.ts'
-import type { Strings } from '../../core/ports.ts'
+import { interpolate } from '../../core/language.ts'
+import { bestEffort } from '../../core/observed.ts'
+import type { Values } from '../../core/placeholders.ts'
+import type { ProxmoxPort, Strings } from '../../core/ports.ts'
 import type { Resources, StorageOnNode } from '../../proxmox/port.ts'
 import type { StartBlocker } from './start-blockers.ts'
 import { supportsReplication } from './start-facts.ts'
@@ -67,4 +69,10 @@ export function warnOfLocalStorage(chosen: StorageOnNode, site: Site, { guests }
   const pool = findReplicationPool(site)
   if (pool === undefined) return [interpolate(guests.notShared, { storage })]
   return [interpolate(supportsReplication(chosen) ? guests.needsReplica : guests.outsidePool, { storage, pool })]
+}
+
+/** For a card that reads nothing else from Proxmox, and so must come at once also while that does not answer. */
+export async function findLoneHost(proxmox: ProxmoxPort, signal: AbortSignal): Promise<Resources | undefined> {
+  const resources = await bestEffort(proxmox.resources({ signal, wait: 'glance' }), 'the card gives its usual advice')
+  return resources && !hasSecondNode(resources.nodes) ? resources : undefined
 }

@@ -6,6 +6,8 @@
  * start or change anything. Ceph, the storage that spans the nodes, needs enough copies of its data. And high
  * availability (HA) needs a node for each guest that it would move.
  */
+
+import { hasSecondNode } from '../../core/evidence/second-node.ts'
 import type { Language } from '../../core/language.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Guest, Proxmox } from '../../proxmox/port.ts'
@@ -50,7 +52,7 @@ export interface StopFacts {
 
 export function findObjections(node: string, { voters, cephLoss, services, predictions }: StopFacts): Objection[] {
   const objections: Objection[] = []
-  if (voters.members.length <= 1) {
+  if (!hasSecondNode(voters.members)) {
     objections.push('only-node')
   } else {
     objections.push(...findQuorumObjections(node, voters))
@@ -65,7 +67,7 @@ export function findObjections(node: string, { voters, cephLoss, services, predi
 
 export function findQuorumObjections(node: string, voters: Voters): Objection[] {
   const outcome = predictQuorum(node, voters)
-  if (outcome === 'kept' || voters.members.length <= 1) return []
+  if (outcome === 'kept' || !hasSecondNode(voters.members)) return []
   return [outcome === 'lost' ? 'quorum-lost' : 'quorum-unknown']
 }
 

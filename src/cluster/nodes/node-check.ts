@@ -9,6 +9,7 @@
  * The topics `links` and `votes` are about corosync, which connects the nodes and needs a majority of their votes.
  */
 
+import { hasSecondNode } from '../../core/evidence/second-node.ts'
 import type { Placeholders } from '../../core/placeholders.ts'
 import { networkOf } from '../hosts/ipv4.ts'
 import { type AptSources, findStandardUri, judgeRepositories } from '../hosts/packages/repositories.ts'
@@ -168,10 +169,12 @@ export const topics = Object.keys(checks) as Topic[]
 
 /** All findings, in the order of `topics`. A node that is offline is checked for `reach` only. */
 export function checkNodes(cluster: ClusterFacts): Finding[] {
+  // With a second host, even one that has not joined yet, a cluster is being built.
+  const hasSeveralHosts = hasSecondNode(cluster.hosts) || hasSecondNode(cluster.corosync ?? [])
   return topics.flatMap((topic) =>
     cluster.hosts
       .filter(({ online }) => online || topic === 'reach')
-      .filter(({ standalone }) => standalone === undefined || !clusterTopics.has(topic))
+      .filter(({ standalone }) => (hasSeveralHosts && standalone === undefined) || !clusterTopics.has(topic))
       .map((host) => ({ topic, node: host.name, ...checks[topic](host, cluster) })),
   )
 }
@@ -265,19 +268,20 @@ function checkBootDisk({ disks }: NodeFacts) {
   return createResult('pass', 'boot-disk', values, boot.length > 1 ? undefined : 'boot-single')
 }
 
-function checkDisks({ disks }: NodeFacts) {
+function checkDisks({ disks }: NodeFacts, { corosync }: ClusterFacts) {
   const wholeDisks = disks?.filter(({ parent }) => !parent)
   if (!wholeDisks || wholeDisks.length === 0) return notReadable
 
   const kinds = [...new Set(wholeDisks.map(({ type }) => type))].sort()
   const values = { count: wholeDisks.length, kinds: kinds.join(', '), disk: '' }
 
+  const advice = corosync && !hasSecondNode(corosync) ? 'replace-alone' : 'replace'
   const failing = wholeDisks.find(({ health }) => classifySmartHealth(health) === 'failing')
-  if (failing) return createResult('fail', 'disk-failing', { ...values, disk: failing.devpath }, 'replace')
+  if (failing) return createResult('fail', 'disk-failing', { ...values, disk: failing.devpath }, advice)
 
   const worn = wholeDisks.find(({ lifeLeft }) => lifeLeft !== undefined && lifeLeft < minLifeLeftPercent)
   if (worn)
-    return createResult('warn', 'disk-worn', { ...values, disk: worn.devpath, left: worn.lifeLeft ?? 0 }, 'replace')
+    return createResult('warn', 'disk-worn', { ...values, disk: worn.devpath, left: worn.lifeLeft ?? 0 }, advice)
 
   if (wholeDisks.some(({ health }) => classifySmartHealth(health) === 'implausible')) return notReadable
   if (!kinds.some((kind) => kind === 'ssd' || kind === 'nvme')) return createResult('warn', 'disks', values, 'ssd')

@@ -12,6 +12,7 @@ import { z } from 'zod'
 import { asDetail } from '../../core/cards/marks.ts'
 import { type Aliases, type Command, defineCommand, type Phrases, planJob } from '../../core/command.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
+import { hasSecondNode } from '../../core/evidence/second-node.ts'
 import { findNode, readResources } from '../../core/guests/find.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
@@ -100,7 +101,7 @@ export function nodePowerCommand(
         part === 'bot' && own.kind === 'guest' ? guestTitle(own.guest) : part,
       )
       const canPowerOn = wakeAddress !== undefined || hasPowerDevice(services.drills.powerControl(node))
-      const isInCluster = snapshot.status.cluster !== undefined
+      const hasOtherNodes = hasSecondNode(nodes)
       const policy = snapshot.options?.shutdownPolicy ?? 'conditional'
 
       const managedSids = new Set(snapshot.ha.managed.map(({ sid }) => sid))
@@ -118,31 +119,35 @@ export function nodePowerCommand(
         .filter(({ sid }) => managedSids.has(sid))
         .map((prediction) => describeOutcome(prediction, strings))
 
-      const losesQuorum = objections.includes('quorum-lost') || objections.includes('only-node')
+      const losesQuorum = objections.includes('quorum-lost')
       const usesLastSpareVote = after.quorate && after.margin === 0
       const qdeviceNote = describeQdevice(snapshot.voters.qdevice, caller.language)
       const staysOff = action === 'shutdown' && !canPowerOn
 
       const warnings: string[] = []
-      if (!isInCluster) warnings.push(power.lone)
-      if (isInCluster && !snapshot.options)
+      if (!hasOtherNodes) warnings.push(action === 'shutdown' ? power.loneShutdown : power.lone)
+      if (hasOtherNodes && !snapshot.options)
         warnings.push(interpolate(strings.ha.impact.card.unread, { what: 'datacenter.cfg' }))
-      if (isInCluster && losesQuorum) warnings.push(power.quorumLost)
+      if (losesQuorum) warnings.push(power.quorumLost)
       if (objections.includes('quorum-unknown'))
         warnings.push(after.assumedNodes ? power.quorumAssumed : power.quorumUnknown)
       if (qdeviceNote) warnings.push(qdeviceNote.text)
       if (objections.includes('ha-no-target')) warnings.push(warnOfStrandedGuests(node, predictions, strings))
-      if (isInCluster && usesLastSpareVote) warnings.push(power.lastMargin)
+      if (hasOtherNodes && usesLastSpareVote) warnings.push(power.lastMargin)
       if (stoppedWithoutHa.length > 0)
-        warnings.push(interpolate(power.outside, { guests: listGuests(stoppedWithoutHa) }))
+        warnings.push(
+          interpolate(hasOtherNodes ? power.outside : power.stopping, { guests: listGuests(stoppedWithoutHa) }),
+        )
       if (ownServices.length > 0) warnings.push(interpolate(power.lives, { what: ownServices.join(', ') }))
       if (own.kind === 'unknown') warnings.push(interpolate(strings.hosts.ownUnknown, { stated: own.stated }))
-      if (isInCluster && staysOff) warnings.push(interpolate(power.noWake, { node }))
+      if (hasOtherNodes && staysOff) warnings.push(interpolate(power.noWake, { node }))
 
       return planJob(worker.job({ node, action, lone: otherNodes.length === 0 }), {
         title: interpolate(power.titles[action], { node }),
         node: otherNodes[0] ?? node,
-        fields: isInCluster ? [...quorumFields, ...lossFields(cephLoss, caller.language), ...guestFields] : guestFields,
+        fields: hasOtherNodes
+          ? [...quorumFields, ...lossFields(cephLoss, caller.language), ...guestFields]
+          : guestFields,
         warnings,
         explain: {
           shell: [`pvesh create /nodes/${node}/status --command ${action}`],

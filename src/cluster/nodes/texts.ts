@@ -87,6 +87,7 @@ export const hostsEn = {
     'boot-usb': 'Install on a disk: USB sticks wear out soon.',
     'boot-small': 'Use a disk of 32 GB or more: logs and updates fill this one.',
     'boot-single': 'Proxmox sees one disk. It cannot see whether a RAID controller is behind it.',
+    'replace-alone': 'Replace it before it fails. First check the backups: backup list',
     replace: 'Replace it before it fails. First: node drain {node}',
     ssd: 'SSDs are much faster when several guests run.',
     card: 'Add a network card.',
@@ -123,7 +124,9 @@ export const hostsEn = {
     lives: 'Quorum itself runs on this node ({what}). It stops too and cannot power anything on again.',
     noWake:
       'The node has no Wake-on-LAN address, so `node wake {node}` cannot power it on. To add it now: node set {node} wakeonlan:MAC',
-    lone: 'The node is in no cluster, so no other node can confirm that it is back.',
+    loneShutdown: 'It is the only node, so no other node can wake it or confirm that it is off.',
+    stopping: 'Will stop: {guests}',
+    lone: 'It is the only node, so no other node can confirm that it is back.',
     clickSelect: 'Select node {node} in the tree on the left',
     click: {
       shutdown: 'Click "Shutdown" at the top right, and confirm',
@@ -292,6 +295,7 @@ export const hostsEs = defineTranslation(hostsEn, {
     'boot-usb': 'Instala en un disco: las memorias USB se gastan pronto.',
     'boot-small': 'Usa un disco de 32 GB o más: los registros y las actualizaciones llenan este.',
     'boot-single': 'Proxmox ve un solo disco. No puede ver si detrás hay una controladora RAID.',
+    'replace-alone': 'Reemplázalo antes de que falle. Primero revisa los respaldos: backup list',
     replace: 'Cámbialo antes de que falle. Primero: node drain {node}',
     ssd: 'Los SSD son mucho más rápidos cuando hay varios guests.',
     card: 'Agrega una tarjeta de red.',
@@ -327,7 +331,9 @@ export const hostsEs = defineTranslation(hostsEn, {
     lives: 'El propio Quorum funciona en este nodo ({what}). También se detiene y no podrá encender nada.',
     noWake:
       'El nodo no tiene dirección de Wake-on-LAN, así que `node wake {node}` no puede encenderlo. Para agregarla ahora: node set {node} wakeonlan:MAC',
-    lone: 'El nodo no está en ningún clúster, así que ningún otro nodo puede confirmar que volvió.',
+    loneShutdown: 'Es el único nodo, así que ningún otro puede encenderlo ni confirmar que está apagado.',
+    stopping: 'Se detendrán: {guests}',
+    lone: 'Es el único nodo, así que ningún otro puede confirmar que volvió.',
     clickSelect: 'Selecciona el nodo {node} en el árbol de la izquierda',
     click: {
       shutdown: 'Clic en «Shutdown», arriba a la derecha, y confirma',

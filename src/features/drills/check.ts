@@ -22,6 +22,7 @@ import { listNodesWithView, quorumWithout, type Voters } from '../../cluster/hos
 import { hasPowerDevice, type PowerControl } from '../../cluster/nodes/power-device.ts'
 import type { StorageCut } from '../../cluster/storage/storage-cut.ts'
 import type { HaVerdict } from '../../core/evidence/ha-protection.ts'
+import { hasSecondNode } from '../../core/evidence/second-node.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import { isMoving } from './downtime.ts'
@@ -84,6 +85,8 @@ export interface StorageFaultFacts extends CommonFacts {
 
 /** The checks before a node is shut down, rebooted, or loses its power or network, in the order in which people read them. */
 export function checkNodeFault(facts: NodeFaultFacts): Check[] {
+  if (!hasSecondNode(facts.model.nodes)) return [failed('second-node')]
+
   const { kind, impact } = facts
   const checks = [
     ...checkCluster(facts, kind),
@@ -103,6 +106,8 @@ export function checkNodeFault(facts: NodeFaultFacts): Check[] {
 
 /** The checks before a node loses a storage. */
 export function checkStorageFault(facts: StorageFaultFacts): Check[] {
+  if (!hasSecondNode(facts.model.nodes)) return [failed('second-node')]
+
   const { model: cluster, impact, cut, powerControl } = facts
   const hanging = impact.predictions.filter(({ outcome }) => outcome === 'stalls')
   const hangingWithoutHa = hanging.filter(({ sid }) => !cluster.managed.some((resource) => resource.sid === sid))

@@ -108,6 +108,7 @@ export function overdueCard(
   const { labels, overdue: texts } = context.strings.ha.drill
   const overdue = groups.filter((group) => group.overdue)
   const [first] = overdue
+  if (groups.length === 0) return { title: texts.nothingToTest, state: 'ok' }
   if (!first) return { title: interpolate(texts.none, { days }), state: 'ok' }
 
   const testable = overdue.flatMap(({ guests }) => guests).find(({ node }) => !ownNodes.includes(node))

@@ -33,10 +33,12 @@ export function planFields({ impact }: DrillPlan, { kind }: DrillOrder, strings:
 export function describeInDrill(prediction: Prediction, strings: Strings): { outcome: string; reason: string } {
   const texts = strings.ha.drill
   const values = { ...prediction.values, node: prediction.from, guest: vmidOfSid(prediction.sid) }
-  if (prediction.code === 'not-ha' && !prediction.isOwnWithoutHa)
-    return { outcome: interpolate(texts.again, values), reason: interpolate(texts.alone, values) }
-
   const [outcome, reason] = describePrediction(prediction, strings)
+  if (prediction.code === 'not-ha' && !prediction.isOwnWithoutHa) {
+    const advice = prediction.haObstacle ? reason : interpolate(texts.alone, values)
+    return { outcome: interpolate(texts.again, values), reason: advice }
+  }
+
   if (prediction.outcome === 'down') return { outcome: interpolate(texts.down, values), reason }
   return { outcome, reason }
 }
@@ -56,6 +58,8 @@ export const describeChecks = (
 ): string[] =>
   checks.filter((check) => check.result === result).map((check) => describeCheck(check, node, strings.ha.drill))
 
+export const lacksSecondNode = (checks: readonly Check[]): boolean => checks.some(({ code }) => code === 'second-node')
+
 /** The values of the refusal `checks-failed`, if a check failed. They include the options of `drill plan` for the same drill. */
 export function describeFailure(
   checks: readonly Check[],
@@ -64,5 +68,6 @@ export function describeFailure(
 ): ValuesOf<'node' | 'options' | 'checks'> | undefined {
   const failed = describeChecks(checks, 'fail', order, strings)
   if (failed.length === 0) return undefined
-  return { node: order.node, options: formatOptions(acceptAll(order, checks)), checks: failed.join('\n') }
+  const textCode = lacksSecondNode(checks) ? 'only-node' : undefined
+  return { node: order.node, options: formatOptions(acceptAll(order, checks)), checks: failed.join('\n'), textCode }
 }

@@ -23,6 +23,7 @@ export const drillEn = {
       'Shows that HA does not react to a lost storage: it watches nodes and processes. A guest without its disk hangs, but stays in the state "started". Only a probe of the guest can measure for how long. It does not test a failed node, nor a storage that fails for all nodes.',
   } as const satisfies Record<DrillKind, string>,
   checks: {
+    'second-node': 'There is a second node.',
     quorum: 'The cluster keeps quorum without {node}.',
     margin: 'Without {node} the cluster can lose 1 more node and keep quorum.',
     armed: 'HA is armed.',
@@ -68,6 +69,7 @@ export const drillEn = {
   },
   /** The same checks when they fail or warn, with what to do first. */
   failedChecks: {
+    'second-node': 'A drill needs a second node. To see what a failure would do: impact {node}',
     quorum: 'Without {node} the cluster has no quorum. See: quorum',
     margin: 'Without {node} the cluster cannot lose another node: one more failure loses quorum.',
     armed: 'HA is disarmed. First: ha arm',
@@ -229,6 +231,7 @@ export const drillEn = {
     group: 'Group or rule',
     tested: 'Last tested',
     never: 'never: {guests}',
+    nothingToTest: 'HA runs no guests, so no drill is due',
     besideQuorum:
       'Quorum itself runs on {node}, so a drill there is refused. To see what to do first: drill plan {node}',
     noGroup: 'in no group',
@@ -296,6 +299,7 @@ export const drillEs = defineTranslation(drillEn, {
       'Muestra que HA no reacciona a un almacenamiento perdido: vigila nodos y procesos. Un guest sin su disco se cuelga, pero sigue en el estado «started». Solo una sonda del guest puede medir por cuánto tiempo. No prueba la falla de un nodo, ni la de un almacenamiento que falla para todos los nodos.',
   },
   checks: {
+    'second-node': 'Hay un segundo nodo.',
     quorum: 'El clúster mantiene el quórum sin {node}.',
     margin: 'Sin {node} el clúster puede perder 1 nodo más y mantener el quórum.',
     armed: 'HA está armada.',
@@ -340,6 +344,7 @@ export const drillEs = defineTranslation(drillEn, {
     seen: 'Otro nodo también llega a él, y puede decir cuándo volvió.',
   },
   failedChecks: {
+    'second-node': 'Un simulacro necesita un segundo nodo. Para ver qué haría una falla: impact {node}',
     quorum: 'Sin {node} el clúster no tiene quórum. Mira: quorum',
     margin: 'Sin {node} el clúster no puede perder otro nodo: con otra falla se pierde el quórum.',
     armed: 'HA está desarmada. Primero: ha arm',
@@ -502,6 +507,7 @@ export const drillEs = defineTranslation(drillEn, {
     group: 'Grupo o regla',
     tested: 'Última prueba',
     never: 'nunca: {guests}',
+    nothingToTest: 'HA no ejecuta ningún guest, así que no hay simulacros pendientes',
     besideQuorum:
       'El propio Quorum funciona en {node}, así que ahí se rechaza un simulacro. Para ver qué hacer antes: drill plan {node}',
     noGroup: 'en ningún grupo',

@@ -7,12 +7,12 @@ export const updateTexts = defineTexts({
   en: {
     steps: {
       refresh: 'Look for updates',
-      check: 'Check quorum, HA and Ceph',
-      drained: 'Check that the guests run on other nodes',
+      check: 'Check that all is healthy',
+      drained: 'Check where the guests run',
       time: 'Read the time of the node',
       install: 'Install the updates',
       kernel: 'Check whether a reboot is needed',
-      healthy: 'Wait for quorum, HA, Ceph and storages',
+      healthy: 'Wait until all is healthy again',
       start: 'Start the guests that were shut down',
       return: 'Plan the return of the guests',
       verify: 'Check the guests and measure their downtime',
@@ -89,6 +89,10 @@ export const updateTexts = defineTexts({
         says: 'The repositories of {node} lead to Proxmox VE {version}. A major upgrade is done by hand, with the guide of Proxmox.',
         hint: 'node check {node}',
       },
+      'update-stops-guests': {
+        says: '{node} is the only node, so its guests are down while it reboots for a new kernel.',
+        hint: 'To accept that: `{next}`. To reboot later: `node update reboot:false`',
+      },
       'update-cannot-drain': { says: '{node} cannot be drained: {stays}', hint: '{next}' },
       'update-guests-left': {
         says: '{node} was not rebooted, because guests are still on it: {guests}.',
@@ -108,12 +112,12 @@ export const updateTexts = defineTexts({
   es: {
     steps: {
       refresh: 'Buscar actualizaciones',
-      check: 'Comprobar quórum, HA y Ceph',
-      drained: 'Comprobar que los guests funcionan en otros nodos',
+      check: 'Comprobar que todo está en orden',
+      drained: 'Comprobar dónde funcionan los guests',
       time: 'Leer la hora del nodo',
       install: 'Instalar las actualizaciones',
       kernel: 'Comprobar si hay que reiniciar',
-      healthy: 'Esperar al quórum, HA, Ceph y los almacenamientos',
+      healthy: 'Esperar a que todo vuelva a estar en orden',
       start: 'Iniciar los guests que se apagaron',
       return: 'Planear la vuelta de los guests',
       verify: 'Comprobar los guests y medir su caída',
@@ -195,6 +199,10 @@ export const updateTexts = defineTexts({
       'update-major': {
         says: 'Los repositorios de {node} llevan a Proxmox VE {version}. Un cambio de versión mayor se hace a mano, con la guía de Proxmox.',
         hint: 'node check {node}',
+      },
+      'update-stops-guests': {
+        says: '{node} es el único nodo, así que sus guests quedan apagados mientras se reinicia por un kernel nuevo.',
+        hint: 'Para aceptarlo: `{next}`. Para reiniciar después: `node update reboot:false`',
       },
       'update-cannot-drain': { says: 'No se puede vaciar {node}: {stays}', hint: '{next}' },
       'update-guests-left': { says: '{node} no se reinició porque aún tiene guests: {guests}.', hint: 'why {guest}' },

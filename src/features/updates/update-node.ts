@@ -217,7 +217,9 @@ export class NodeUpdate {
 
   async #runJob(phase: Phase, request: JobRequest): Promise<Outcome> {
     const { payload, runChild, translate } = this.#context
-    await this.#showState(translate(phase), 'busy')
+    // On the only node these phases move nothing.
+    const isIdle = payload.isSingleNode && (phase === 'drain' || phase === 'undrain')
+    if (!isIdle) await this.#showState(translate(phase), 'busy')
     const n = partNumber(payload.nodes, this.#node, phase)
     return runChild({ n, of: payload.nodes.length * phases.length }, request)
   }

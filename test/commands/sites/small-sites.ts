@@ -8,6 +8,7 @@ import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
+import { QUORUM_GUEST } from '../../../src/simulator/small-sites.ts'
 import { formCluster } from '../../../src/simulator/system/hosts.ts'
 import { exampleLines, examplesAbout } from '../dead-ends.ts'
 import { addPeople } from '../fixtures/example-cluster.ts'
@@ -47,6 +48,8 @@ export async function openSmallSite(name: SiteName): Promise<CommandHarness> {
   const harness = await CommandHarness.open({ scenario, pve, speed: 0, grant: 'setup-with-screens' })
   const { cluster } = harness.sim
   addWhatExamplesName(cluster)
+  harness.hasRootWorker = true
+  if (scenario === 'pair') harness.power.ownPlace = { kind: 'guest', vmid: QUORUM_GUEST }
   harness.incidents.begin('i-4f2a9c', { kind: 'storage.lost', storage: 'NASAccess', node: 'pve1' })
   await cluster.clock.advance(haStartSeconds)
 

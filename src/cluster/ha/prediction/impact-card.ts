@@ -11,6 +11,7 @@
  */
 import { percentOf } from '../../../core/cards/marks.ts'
 import type { Answer } from '../../../core/command.ts'
+import { hasSecondNode } from '../../../core/evidence/second-node.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Field, State, Table, Tone } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
@@ -113,6 +114,8 @@ function summarizeNodeStop(
   const predictions = listAffected(impact)
   if (predictions.length === 0 && !facts.placement.ha.hidden) return labels.nobody
 
+  if (objections.includes('only-node')) return context.strings.ha.onlyNode
+
   const disclaimer = interpolate(labels.prediction, { node, kind })
   if (!isSudden(impact) || objections.includes('quorum-unknown')) return disclaimer
 
@@ -133,7 +136,8 @@ function summarizeNodeStop(
 function listNodeFields(stop: NodeStop, { placement, own }: NodeFacts, { strings, language }: RenderContext): Field[] {
   const { card: labels } = strings.ha.impact
   const { impact, cephLoss } = stop
-  const fields: Field[] = [{ name: labels.quorum, value: describeQuorumAfter(stop, strings) }]
+  const isOnlyNode = stop.objections.includes('only-node')
+  const fields: Field[] = isOnlyNode ? [] : [{ name: labels.quorum, value: describeQuorumAfter(stop, strings) }]
   const qdeviceNote = describeQdevice(placement.voters.qdevice, language)
   if (qdeviceNote) fields.push({ name: 'QDevice', value: qdeviceNote.text })
   fields.push(...lossFields(cephLoss, language))
@@ -234,6 +238,7 @@ export function storageImpactCard(
 ): Answer {
   const { card: labels, titles } = strings.ha.impact
   const model = modelCluster(placement)
+  const isOnlyNode = !hasSecondNode(model.nodes)
   const lostStorages = listStoragesLostWith(placement.storages, storage)
 
   const fields: Field[] = []
@@ -252,7 +257,7 @@ export function storageImpactCard(
     return {
       ...describeGuests(predictions, placement, strings),
       title: addVerdicts(interpolate(titles.storage, { node, storage }), countOutcomes(predictions, strings)),
-      text: interpolate(labels.storageHolds, { node, storage }),
+      text: isOnlyNode ? labels.storageWaits : interpolate(labels.storageHolds, { node, storage }),
       fields: [...fields, ...warnOfOwnGuest(predictions)],
     }
   }
@@ -260,12 +265,13 @@ export function storageImpactCard(
   const allPredictions = predictStorageLoss(model, { storage, gone: lostStorages })
   const predictions = allPredictions.filter(({ code }) => code !== 'elsewhere' && code !== 'is-off')
 
+  const consequence = isOnlyNode ? labels.storageWaits : labels.storageHint
   const storageConfig = placement.storages.find((config) => config.storage === storage)
   const nodeNames = storageConfig?.nodes ?? placement.ha.nodes.map(({ name }) => name)
   return {
     ...describeGuests(predictions, placement, strings),
     title: addVerdicts(interpolate(labels.storageTitle, { storage }), countOutcomes(predictions, strings)),
-    text: predictions.length > 0 || placement.ha.hidden ? labels.storageHint : labels.storageNobody,
+    text: predictions.length > 0 || placement.ha.hidden ? consequence : labels.storageNobody,
     fields: [{ name: labels.storageSeen, value: nodeNames.join(', ') }, ...fields, ...warnOfOwnGuest(predictions)],
   }
 }

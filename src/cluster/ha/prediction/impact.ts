@@ -7,6 +7,7 @@
  * three guests of pve1 may be predicted on pve2, pve3 and pve2. predict-guest.ts decides about each single guest.
  */
 import type { Reason } from '../../../core/observed.ts'
+import type { HaObstacle } from '../../guests/site-advice.ts'
 import { computeQuorum, type Quorum, quorumWithout } from '../../hosts/quorum.ts'
 import { type ClusterModel, openNodesOf, votersOf } from '../cluster-model.ts'
 import { countActiveGuests } from '../selection.ts'
@@ -51,6 +52,8 @@ export interface Prediction {
   home?: string
   /** Quorum itself runs in it, and HA does not manage it. */
   isOwnWithoutHa?: true
+  /** Why `ha add` would not protect this guest, which HA does not manage. */
+  haObstacle?: HaObstacle
   code: PredictionCode
   values: Record<string, string | number>
   /** Why the outcome is unknown. */

@@ -11,8 +11,10 @@
  * `unknown`.
  */
 import { hasGap } from '../../../core/evidence/ha-protection.ts'
+import { hasSecondNode } from '../../../core/evidence/second-node.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { vmidOfSid } from '../../guests/ha-state.ts'
+import { findHaObstacle } from '../../guests/site-advice.ts'
 import { findBlocker, type StartBlocker } from '../../guests/start-blockers.ts'
 import { findNodeAffinity, listResourceAffinities } from '../affinity.ts'
 import type { ClusterModel, ManagedGuest, ModelGuest } from '../cluster-model.ts'
@@ -56,7 +58,7 @@ function predict(model: ClusterModel, guest: ModelGuest, failure: Failure): Resu
 
   if (!guest.running && (!managed || isIgnored)) return { outcome: 'off', code: 'is-off' }
   if (isIgnored) return { outcome: 'down', code: 'ignored' }
-  if (!managed) return guest.onBoot ? { outcome: 'waits', code: 'not-ha-boots' } : { outcome: 'down', code: 'not-ha' }
+  if (!managed) return predictUnmanaged(model, guest)
 
   if (managed.state === 'error') return { outcome: 'down', code: 'in-error' }
 
@@ -73,6 +75,7 @@ function predict(model: ClusterModel, guest: ModelGuest, failure: Failure): Resu
 
   const action = decideShutdownAction(model, failure)
   if (action === 'freeze') return { outcome: 'waits', code: 'frozen', values: { policy: model.policy } }
+  if (!hasSecondNode(model.nodes)) return { outcome: 'waits', code: 'only-node' }
   if (failure.quorum === 'lost') return { outcome: 'down', code: 'no-quorum' }
   if (model.votesUnread) return { outcome: 'unknown', code: 'votes-unread', reason: model.votesUnread }
   if (failure.quorum === 'unknown') return { outcome: 'unknown', code: 'quorum-unknown' }
@@ -81,6 +84,12 @@ function predict(model: ClusterModel, guest: ModelGuest, failure: Failure): Resu
   if (action === 'migrate' && hasGap(protection, 'dead-lrm'))
     return { outcome: 'down', code: 'dead-lrm', values: { dead: failure.node } }
   return predictPlacement(model, guest, managed, failure, action)
+}
+
+function predictUnmanaged({ nodes }: ClusterModel, { onBoot, startBlockers }: ModelGuest): Result {
+  const result: Result = onBoot ? { outcome: 'waits', code: 'not-ha-boots' } : { outcome: 'down', code: 'not-ha' }
+  const haObstacle = findHaObstacle(nodes, startBlockers)
+  return haObstacle ? { ...result, haObstacle } : result
 }
 
 /** What HA does with the guests of the node: recover them elsewhere, freeze them until it is back, or migrate them first. */

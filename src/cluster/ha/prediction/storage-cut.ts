@@ -2,6 +2,8 @@
  * Predicts which guests hang when a storage becomes unreachable, for one node or for all. The command `impact` shows
  * this, and a drill (a rehearsed failure) that cuts a node off from a storage expects it.
  */
+
+import { hasSecondNode } from '../../../core/evidence/second-node.ts'
 import { vmidOfSid } from '../../guests/ha-state.ts'
 import type { ClusterModel, ModelGuest } from '../cluster-model.ts'
 import { type Impact, type Prediction, predictNodeLoss } from './impact.ts'
@@ -21,16 +23,17 @@ interface StorageLoss {
  * Predicts what happens to guests when a storage is lost. HA monitors nodes and guest processes, not disks: a guest with a
  * disk there is blocked, stays `started` and is not moved.
  */
-export function predictStorageLoss({ guests }: Pick<ClusterModel, 'guests'>, loss: StorageLoss): Prediction[] {
-  return guests
+export function predictStorageLoss(model: ClusterModel, loss: StorageLoss): Prediction[] {
+  return model.guests
     .filter(({ node }) => loss.node === undefined || node === loss.node)
     .toSorted((a, b) => (a.sid < b.sid ? -1 : 1))
-    .map((guest) => predictGuest(guest, loss))
+    .map((guest) => predictGuest(guest, loss, model))
 }
 
 function predictGuest(
   { sid, name, node, running, drives }: ModelGuest,
   { storage, gone: lostStorages }: StorageLoss,
+  { nodes }: ClusterModel,
 ): Prediction {
   const lostDrives = (drives ?? []).filter((drive) => lostStorages.includes(drive.storage))
   const lostDisks = lostDrives.filter(({ cdrom }) => !cdrom)
@@ -45,7 +48,7 @@ function predictGuest(
 
   if (!running) return predict('off', lostDrives.length > 0 ? 'off-disk' : 'is-off')
   if (drives === undefined) return predict('unknown', 'unread')
-  if (lostDisks.length > 0) return predict('stalls', 'disk-gone')
+  if (lostDisks.length > 0) return predict('stalls', hasSecondNode(nodes) ? 'disk-gone' : 'disk-gone-alone')
   return predict('stays', lostDrives.length > 0 ? 'iso-gone' : 'elsewhere')
 }
 

@@ -47,6 +47,7 @@ export const impactEn = {
     'not-taken': 'The HA manager has not picked it up yet. See: why {guest}',
     strict: 'Rule {rule} allows none of the other nodes.',
     apart: 'Rule {rule} keeps it apart from guests on all other nodes.',
+    'only-node': 'HA would start it again when {node} is back.',
     'no-node': 'No other node is online and ready for HA.',
     'local-disk': 'Its {key} is on {storage}, which only {node} has. HA would try {to}, where it could not start.',
     storage: 'Its {key} is on {storage}, which {nodes} cannot reach. HA would try {to}, where it could not start.',
@@ -66,6 +67,7 @@ export const impactEn = {
     'is-off': 'It is stopped.',
     'disk-gone':
       'Its {keys} is on {storage}: programs inside would wait for their disk. HA does not notice a lost storage and would move nothing.',
+    'disk-gone-alone': 'Its {keys} is on {storage}: programs inside would wait for their disk.',
     'iso-gone':
       'The ISO image in {keys} is on {storage}: until that is back, it could not start or migrate. To eject it: vm cdrom {guest} eject',
     elsewhere: 'It has nothing on {storage}.',
@@ -85,6 +87,13 @@ export const impactEn = {
     stale: 'It would start from a replica whose job is failing or disabled, and lose everything since the last sync.',
   },
   needsQdevice: 'only if the QDevice votes there',
+  /** These replace the advice `ha add` where that would not help. */
+  withoutHa: {
+    boots: 'It would start at boot of {node}.',
+    staysOff: 'It does not start at boot. To change that: vm set {guest} onboot:true',
+    'no-replica': 'Not managed by HA, for which it first needs a replication job in Proxmox.',
+    tied: 'Not managed by HA, and it uses a disk, device or bridge that another node lacks.',
+  },
   tight: '{to} may not have enough memory for it',
   ownGuest: 'Quorum itself runs in it. Keep it out of HA, and let it start with its node.',
   homeAgain: 'fails back to {home} when that is online',
@@ -138,6 +147,7 @@ export const impactEn = {
     storageAssumed: 'Assumed to fail with it (LUN unknown)',
     storageHolds:
       'Only this node would be affected: HA would neither fence nor move anything. This is a prediction. To test it: drill plan {node} kind:storage storage:{storage}',
+    storageWaits: 'Guests with a disk on it would hang until it is back.',
     storageHint: 'HA would not help: no other node could reach the storage, so guests could not start there either.',
   },
 } as const
@@ -187,6 +197,7 @@ export const impactEs = defineTranslation(impactEn, {
     'not-taken': 'El gestor de HA todavía no la tomó. Mira: why {guest}',
     strict: 'La regla {rule} no permite ninguno de los otros nodos.',
     apart: 'La regla {rule} la mantiene separada de guests que están en todos los demás nodos.',
+    'only-node': 'HA haría el inicio cuando vuelva {node}.',
     'no-node': 'Ningún otro nodo está en línea y listo para HA.',
     'local-disk': 'Su {key} está en {storage}, que solo {node} tiene. HA probaría {to}, donde no se podría iniciar.',
     storage: 'Su {key} está en {storage}, al que {nodes} no llega. HA probaría {to}, donde no se podría iniciar.',
@@ -204,6 +215,7 @@ export const impactEs = defineTranslation(impactEn, {
     'is-off': 'No está en ejecución.',
     'disk-gone':
       'Su {keys} está en {storage}: los programas adentro esperarían su disco. HA no nota la pérdida de un almacenamiento y no migraría nada.',
+    'disk-gone-alone': 'Su {keys} está en {storage}: sus programas esperarían al disco.',
     'iso-gone':
       'La imagen ISO de {keys} está en {storage}: hasta que vuelva no se podría iniciar ni migrar. Para expulsarla: vm cdrom {guest} eject',
     elsewhere: 'No tiene nada en {storage}.',
@@ -224,6 +236,12 @@ export const impactEs = defineTranslation(impactEn, {
       'Se iniciaría desde una réplica cuyo trabajo falla o está desactivado, y perdería todo desde la última sincronización.',
   },
   needsQdevice: 'solo si el QDevice vota ahí',
+  withoutHa: {
+    boots: 'Se iniciaría al arrancar {node}.',
+    staysOff: 'No se inicia al arrancar el nodo. Para cambiarlo: vm set {guest} onboot:true',
+    'no-replica': 'No tiene HA, y para eso necesita antes un trabajo de replicación en Proxmox.',
+    tied: 'No tiene HA, y usa un disco, dispositivo o bridge que le falta a otro nodo.',
+  },
   tight: '{to} quizás no tenga memoria suficiente',
   ownGuest: 'El propio Quorum funciona ahí. Déjalo fuera de HA, y haz que inicie con su nodo.',
   homeAgain: 'vuelve a {home} cuando esté en línea (failback)',
@@ -276,6 +294,7 @@ export const impactEs = defineTranslation(impactEn, {
     storageAssumed: 'Se supone que falla con él (LUN desconocida)',
     storageHolds:
       'Solo afectaría a este nodo: HA no aislaría ni movería nada. Es lo previsto. Para comprobarlo: drill plan {node} kind:storage storage:{storage}',
+    storageWaits: 'Los guests con un disco ahí se colgarían hasta que vuelva.',
     storageHint:
       'HA no ayudaría: ningún otro nodo llegaría al almacenamiento, así que los guests tampoco se podrían iniciar ahí.',
   },

@@ -70,6 +70,11 @@ export const reasonsEn = {
     '{key} is on storage {storage}, which {node} cannot reach: programs inside wait for their disk. HA does not notice that and moves nothing. See: storage show {storage}',
   'runs-as-wanted': 'HA keeps it running. No rule prefers a node for it.',
   'runs-quorum': 'Quorum itself runs in it: if {node} fails, nobody is alerted.',
+  'runs-alone': '{node} is the only node, so it runs only while that is on.',
+  'runs-unreplicated':
+    'It is not managed by HA: if {node} fails, it stays down. For HA it first needs a replication job in Proxmox.',
+  'runs-tied':
+    'It is not managed by HA: if {node} fails, it stays down. It uses a disk, device or bridge that another node lacks.',
   'runs-unmanaged': 'It is not managed by HA: if {node} fails, it stays down. To change that: ha add {vmid}',
   'is-template': 'It is a template. To make a VM from it: vm clone {vmid} name:NAME',
   'rule-ignored': 'Proxmox ignores rule {rule}, which names it, because it cannot be fulfilled:',
@@ -169,6 +174,11 @@ export const reasonsEs = defineTranslation(reasonsEn, {
     '{key} está en el almacenamiento {storage}, al que {node} no llega: los programas adentro esperan su disco. HA no lo nota y no migra nada. Mira: storage show {storage}',
   'runs-as-wanted': 'HA la mantiene en ejecución. Ninguna regla prefiere un nodo para ella.',
   'runs-quorum': 'El propio Quorum funciona ahí: si falla {node}, nadie recibe alertas.',
+  'runs-alone': '{node} es el único nodo, así que solo funciona mientras ese esté encendido.',
+  'runs-unreplicated':
+    'No tiene HA: si falla {node}, deja de funcionar. Para HA necesita antes un trabajo de replicación en Proxmox.',
+  'runs-tied':
+    'No tiene HA: si falla {node}, deja de funcionar. Usa un disco, dispositivo o bridge que le falta a otro nodo.',
   'runs-unmanaged': 'No tiene HA: si falla {node}, deja de funcionar. Para cambiarlo: ha add {vmid}',
   'is-template': 'Es una plantilla. Para crear una VM con ella: vm clone {vmid} name:NAME',
   'rule-ignored': 'Proxmox ignora la regla {rule}, que la nombra, porque no se puede cumplir:',

@@ -20,6 +20,8 @@ import {
   silentAfterSeconds,
 } from '../../../core/evidence/ha-protection.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
+import { hasSecondNode } from '../../../core/evidence/second-node.ts'
+import { findHaObstacle } from '../../guests/site-advice.ts'
 import { findBlocker, type StartBlocker } from '../../guests/start-blockers.ts'
 import { allowedNodes, findNodeAffinity } from '../affinity.ts'
 import { type Reason, reason } from './reason.ts'
@@ -113,7 +115,14 @@ function explainUnmanaged(facts: WhyFacts, { template, status, lock, node }: Gue
   if (template) return reason('is-template')
   if (isOffline(facts, node)) return reason('node-offline', { node })
   if (isSwitchedOff({ status, lock })) return explainStopped(facts, node)
-  return reason(facts.isOwn ? 'runs-quorum' : 'runs-unmanaged', { node })
+  return facts.isOwn ? reason('runs-quorum', { node }) : explainRunning(facts, node)
+}
+
+const reasonByObstacle = { 'only-node': 'runs-alone', 'no-replica': 'runs-unreplicated', tied: 'runs-tied' } as const
+
+function explainRunning({ nodes, startBlockers = [] }: WhyFacts, node: string): Reason {
+  const obstacle = findHaObstacle(nodes, startBlockers)
+  return reason(obstacle ? reasonByObstacle[obstacle] : 'runs-unmanaged', { node })
 }
 
 /** The last task tells who stopped a guest that HA does not manage. */
@@ -309,7 +318,7 @@ function explainFailover(facts: WhyFacts): Reason[] {
     return repair === undefined ? blocked : { ...blocked, repair }
   })
 
-  const isPinned = guest?.status === 'running' && nodes.length > 1 && allowed.length === 1
+  const isPinned = guest?.status === 'running' && hasSecondNode(nodes) && allowed.length === 1
   if (!isPinned) return reasons
 
   // A strict rule is right for a guest that could not start elsewhere anyway.

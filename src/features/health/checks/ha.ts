@@ -19,6 +19,7 @@ import { findWorstOverfill, mayOverfill } from '../../../cluster/ha/capacity/nod
 import { findUnknownReason, listGuestsWithGap } from '../../../cluster/ha/describe-protection.ts'
 import { judgeHa } from '../../../core/evidence/ha-protection.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
+import { hasSecondNode } from '../../../core/evidence/second-node.ts'
 import { observe } from '../../../core/observed.ts'
 import { formatSize } from '../../../core/values/args.ts'
 import type { Proxmox, Resources, StorageOnNode } from '../../../proxmox/port.ts'
@@ -138,7 +139,7 @@ export const ha: Check = {
   },
   async checkGuests({ proxmox, resources, signal }, guests) {
     const managed = guests.filter(({ guest: { haState } }) => haState && !['ignored', 'disabled'].includes(haState))
-    if (managed.length === 0 || resources.nodes.length < 2) return []
+    if (managed.length === 0 || !hasSecondNode(resources.nodes)) return []
 
     const facts = await readStartFacts(
       proxmox,

@@ -1,0 +1,52 @@
+/**
+ * Types lines on a quick cluster, and again while it takes 3 s for each answer. The verdicts must be the same.
+ *
+ * Each line has a bot of its own, so the lines wait at the same time without queueing behind each other. That is also the
+ * hardest case: no client has learnt yet that the cluster is slow.
+ */
+import { STATS_INTERVAL_SECONDS } from '../../../src/simulator/model/stats.ts'
+import type { RunningSim } from '../../../src/simulator/sim.ts'
+import type { Tried } from '../../proof/scenario.ts'
+import { prepareExamples } from '../fixtures/example-cluster.ts'
+import { CommandHarness } from '../fixtures/harness.ts'
+
+const slowAnswerMs = 3000
+
+export async function compareSlowVerdicts(lines: readonly string[]): Promise<Tried> {
+  const harness = await CommandHarness.open({ grant: 'setup-with-screens' })
+  const { sim } = harness
+  try {
+    await prepareExamples(sim.cluster, harness.proxmox)
+    sim.cluster.clock.setSpeed(0)
+    await sim.cluster.clock.advance(STATS_INTERVAL_SECONDS + 1)
+
+    const quick: string[] = []
+    for (const line of lines) quick.push(await readVerdict(sim, line))
+    sim.cluster.answerDelayMs = slowAnswerMs
+    const slow = await Promise.all(lines.map((line) => readVerdict(sim, line)))
+
+    const failures = lines.flatMap((line, i) => (slow[i] === quick[i] ? [] : `${line}: ${slow[i]}, not ${quick[i]}`))
+    return { points: lines.length, failures }
+  } finally {
+    await harness.close()
+  }
+}
+
+/** A warning more or less, or a table that lacks rows, is another verdict too. */
+async function readVerdict(sim: RunningSim, line: string): Promise<string> {
+  const harness = new CommandHarness(sim)
+  try {
+    const { state, title, error, fields, table } = await harness.say(line, 'admin')
+    return JSON.stringify({
+      state,
+      title: title.replace(/<t:[^>]*>|\d\d?:\d\d/g, 'TIME'),
+      code: error?.code,
+      fields: fields?.map(({ name }) => name),
+      rowCount: table?.rows.length,
+      workers: harness.enqueued.map(({ worker }) => worker),
+      reported: harness.reported.map(String),
+    })
+  } finally {
+    await harness.closeClients()
+  }
+}
