@@ -17,6 +17,7 @@ import { readVotersOf } from '../hosts/voters.ts'
 import { readZfsCaches, type ZfsCaches } from './free-memory.ts'
 import { type HaSnapshot, readHa, sidOf } from './ha-state.ts'
 import { listStoppedByBackup } from './lock-task.ts'
+import type { HaObstacle } from './site-advice.ts'
 import { readStartFacts, type StartFacts } from './start-facts.ts'
 
 /** What a prediction needs to know of a cluster. */
@@ -77,6 +78,7 @@ interface Prediction {
   reason?: Reason
   blocksShutdown?: true
   isOwnWithoutHa?: true
+  haObstacle?: HaObstacle
   tight?: true
   needsQdevice?: true
   replica?: keyof Strings['ha']['impact']['replicas']

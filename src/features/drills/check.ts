@@ -238,7 +238,10 @@ function checkGuests({ kind, model: cluster, impact, accepted }: NodeFaultFacts)
   if (startedAtBoot.length > 0) checks.push(warnIfAny('onboot', nameGuests(startedAtBoot)))
 
   const boundToHardware = predictions.filter(isBlockedByHardware)
-  checks.push(failIfAny('drives', nameGuests(boundToHardware)))
+  const unreplicatedSids = new Set(cluster.guests.filter(lacksOnlyReplication).map(({ sid }) => sid))
+  const unreplicated = boundToHardware.filter(({ sid }) => unreplicatedSids.has(sid))
+  const needsOnlyReplication = unreplicated.length > 0 && unreplicated.length === boundToHardware.length
+  checks.push(failIfAny(needsOnlyReplication ? 'replicated' : 'drives', nameGuests(boundToHardware)))
 
   const withoutConfig = new Set(
     cluster.guests.filter((guest) => guest.node === node && isConfigUnread(guest)).map(({ sid }) => sid),
@@ -254,6 +257,9 @@ function checkGuests({ kind, model: cluster, impact, accepted }: NodeFaultFacts)
 
   return checks
 }
+
+const lacksOnlyReplication = ({ startBlockers }: ClusterModel['guests'][number]): boolean =>
+  startBlockers.length > 0 && startBlockers.every(({ isReplicable }) => isReplicable)
 
 const isConfigUnread = ({ drives, startBlockers }: ClusterModel['guests'][number]): boolean =>
   drives === undefined && startBlockers.some(({ code }) => code === 'ha-start-unknown')

@@ -23,6 +23,7 @@ export const drillEn = {
       'Shows that HA does not react to a lost storage: it watches nodes and processes. A guest without its disk hangs, but stays in the state "started". Only a probe of the guest can measure for how long. It does not test a failed node, nor a storage that fails for all nodes.',
   } as const satisfies Record<DrillKind, string>,
   checks: {
+    replicated: 'All guests that move have a replica.',
     'second-node': 'There is a second node.',
     quorum: 'The cluster keeps quorum without {node}.',
     margin: 'Without {node} the cluster can lose 1 more node and keep quorum.',
@@ -69,6 +70,7 @@ export const drillEn = {
   },
   /** The same checks when they fail or warn, with what to do first. */
   failedChecks: {
+    replicated: 'It has no replica, so it cannot start on another node. First add a replication job in Proxmox.',
     'second-node': 'A drill needs a second node. To see what a failure would do: impact {node}',
     quorum: 'Without {node} the cluster has no quorum. See: quorum',
     margin: 'Without {node} the cluster cannot lose another node: one more failure loses quorum.',
@@ -299,6 +301,7 @@ export const drillEs = defineTranslation(drillEn, {
       'Muestra que HA no reacciona a un almacenamiento perdido: vigila nodos y procesos. Un guest sin su disco se cuelga, pero sigue en el estado «started». Solo una sonda del guest puede medir por cuánto tiempo. No prueba la falla de un nodo, ni la de un almacenamiento que falla para todos los nodos.',
   },
   checks: {
+    replicated: 'Todos los guests que se mueven tienen réplica.',
     'second-node': 'Hay un segundo nodo.',
     quorum: 'El clúster mantiene el quórum sin {node}.',
     margin: 'Sin {node} el clúster puede perder 1 nodo más y mantener el quórum.',
@@ -344,6 +347,8 @@ export const drillEs = defineTranslation(drillEn, {
     seen: 'Otro nodo también llega a él, y puede decir cuándo volvió.',
   },
   failedChecks: {
+    replicated:
+      'No tiene réplica, así que no puede iniciar en otro nodo. Primero agrega un trabajo de replicación en Proxmox.',
     'second-node': 'Un simulacro necesita un segundo nodo. Para ver qué haría una falla: impact {node}',
     quorum: 'Sin {node} el clúster no tiene quórum. Mira: quorum',
     margin: 'Sin {node} el clúster no puede perder otro nodo: con otra falla se pierde el quórum.',

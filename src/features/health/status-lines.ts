@@ -194,7 +194,7 @@ export function quorumLine(voters: Observed<Voters | 'lone'>, texts: Texts): Lin
 
   const quorum = computeQuorum(voters.value)
   const isAlone = quorum.quorate && !hasSecondNode(voters.value.members)
-  if (isAlone) return { name, value: describeQuorum(quorum, strings), state: 'ok', weight: 'detail' }
+  if (isAlone) return { name, value: translate('onlyNode'), state: 'ok', weight: 'detail' }
 
   let state: State = 'ok'
   if (!quorum.quorate) state = 'failed'

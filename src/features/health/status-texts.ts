@@ -39,6 +39,7 @@ export const statusTexts = defineTexts({
     openIncidents: '{count} open incidents',
     incidentsUnknown: 'incidents unknown',
     quorum: 'Quorum',
+    onlyNode: 'not needed with one node',
     lone: 'not in a cluster',
     manager: 'manager on {node}',
     managerOffline: 'its manager was on {node}, which is offline; another node takes over within 2 minutes',
@@ -101,6 +102,7 @@ export const statusTexts = defineTexts({
     openIncidents: '{count} incidentes abiertos',
     incidentsUnknown: 'incidentes desconocidos',
     quorum: 'Quórum',
+    onlyNode: 'no hace falta con un solo nodo',
     lone: 'no está en un clúster',
     manager: 'gestor en {node}',
     managerOffline:

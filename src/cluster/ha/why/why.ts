@@ -327,9 +327,9 @@ function explainFailover(facts: WhyFacts): Reason[] {
   return [...reasons, reasons.length > 0 ? pinned : { ...pinned, repair: `ha group set ${rule} restricted:false` }]
 }
 
-function findRepair(facts: WhyFacts, { code, values: { key } }: StartBlocker): string | undefined {
+function findRepair(facts: WhyFacts, { code, isReplicable, values: { key } }: StartBlocker): string | undefined {
   if (code === 'ha-cdrom') return `${commandFor(facts, 'cdrom')} eject drive:${key}`
-  return code === 'ha-local-disk' ? `${commandFor(facts, 'disk move')} ${key}` : undefined
+  return code === 'ha-local-disk' && !isReplicable ? `${commandFor(facts, 'disk move')} ${key}` : undefined
 }
 
 function isOffline({ nodes }: WhyFacts, nodeName: string): boolean {

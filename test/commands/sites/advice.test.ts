@@ -1,0 +1,87 @@
+/** What the owners of a lone host, and of two nodes with replicated ZFS, are told. */
+import { expect, onTestFinished, test } from 'vitest'
+import { forPeople } from '../../../src/core/message.ts'
+import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
+import { restoreCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
+import type { SimOptions } from '../../../src/simulator/sim.ts'
+import { CommandHarness } from '../fixtures/harness.ts'
+
+async function openSite(options: SimOptions): Promise<CommandHarness> {
+  const harness = await CommandHarness.open({ speed: 0, ...options })
+  onTestFinished(() => harness.close())
+  await harness.sim.cluster.clock.advance(60)
+  return harness
+}
+
+test.for(['single', 'pair'] as const)(
+  '%s is healthy, and keeps its hosts when it is reset or saved',
+  async (scenario) => {
+    const harness = await openSite({ scenario })
+    for (const line of ['status', 'down', 'health', 'capacity'])
+      expect((await harness.say(line)).state, line).toBe('ok')
+
+    const { sim } = harness
+    const reset = (to: string) =>
+      fetch(`${sim.control}/api/lab/reset`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify({ scenario: to }),
+      })
+    expect((await reset('cluster')).status).toBe(400)
+    expect((await reset(scenario)).status).toBe(200)
+
+    const restored = await restoreCluster(saveCluster(sim))
+    onTestFinished(() => restored.close())
+    expect(restored.endpoints).toHaveLength(sim.endpoints.length)
+    expect(restored.cluster.nodes[0]!.config.guests).toEqual(sim.cluster.nodes[0]!.config.guests)
+  },
+)
+
+test('a lone host is told what its guests do, and nothing of quorum or HA', async () => {
+  const harness = await openSite({ scenario: 'single' })
+  delete harness.sim.cluster.nodes[0]!.config.guests.get(201)!.keys.onboot
+
+  const impact = await harness.say('impact pve1')
+  expect(JSON.stringify(impact)).not.toMatch(/quorum|\bha\b|drill/i)
+  expect(impact.table?.rows.slice(0, 2)).toEqual([
+    ['dns (ct:201)', 'stays down', 'It does not start at boot. To change that: vm set 201 onboot:true'],
+    ['proxy (ct:202)', 'down until pve1 is back', 'It would start at boot of pve1.'],
+  ])
+  expect((await harness.say('vm set 201 onboot:true')).state).toBe('queued')
+
+  const says = 'This needs a second node, and there is only one.'
+  expect((await harness.say('drill run pve1', 'admin')).error).toMatchObject({ code: 'checks-failed', says })
+  expect((await harness.say('node drain pve1', 'admin')).error).toMatchObject({ code: 'nothing-moves', says })
+  expect(forPeople(await harness.say('help', 'admin')).table?.rows[0]?.[0]).toBe('ct create')
+})
+
+test('two nodes with ZFS are led to HA by replication', async () => {
+  const harness = await openSite({ scenario: 'pair' })
+  const { cluster } = harness.sim
+  const { replication } = cluster.nodes[0]!.config
+  const running = { node: 'pve2', state: 'running' } as const
+  addGuest(cluster, { ...running, vmid: 110, name: 'thin', keys: { scsi0: 'local-lvm:vm-110-disk-0' } })
+  addGuest(cluster, { ...running, vmid: 111, name: 'mail', keys: { scsi0: 'tank:vm-111-disk-0' } })
+
+  const commands = ['vm disk move 110 disk:scsi0 storage:tank']
+  expect((await harness.say('ha add thin')).error).toMatchObject({ code: 'ha-local-disk', commands })
+  expect((await harness.say('ha add mail')).error?.hint).toContain('add a job to pve1 under "Replication"')
+  for (const line of ['why mail', 'impact pve2']) {
+    const card = JSON.stringify(await harness.say(line))
+    expect(card).toContain('needs a replication job')
+    expect(card).not.toContain('ha add')
+  }
+
+  replication!.set('111-0', { guest: 111, target: 'pve1' })
+  expect(JSON.stringify(await harness.say('why mail'))).toContain('ha add 111')
+  expect((await harness.say('ha add mail')).state).toBe('queued')
+
+  replication!.delete('100-0')
+  expect((await harness.say('drill run pve1', 'admin')).error?.says).toContain('add a replication job in Proxmox. (web')
+})
+
+test('a join says that the QDevice must go first', async () => {
+  const harness = await openSite({ scenario: 'pair' })
+  harness.hosts.push({ name: 'pve3', endpoint: 'https://pve3.lab.test:8006' })
+  expect(JSON.stringify(await harness.say('cluster join pve3', 'admin'))).toContain('pvecm qdevice remove')
+})
