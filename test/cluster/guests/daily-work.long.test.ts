@@ -4,7 +4,7 @@ import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import type { InterceptedCall } from '../../../src/simulator/model/intercept.ts'
 import { addVm, type VmOptions } from '../../commands/fixtures/example-cluster.ts'
 import { warmUpCharts } from '../../features/charts/warm-up.ts'
-import { TestInstallation } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 import { Channel, fieldOf, guestsOf, sshKey, tasksOf } from './installation.ts'
 
