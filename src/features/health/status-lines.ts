@@ -209,7 +209,12 @@ export function quorumLine(voters: Observed<Voters | 'lone'>, texts: Texts): Lin
 
   const value = [...sentences, note.text].join('. ')
   if (state === 'ok' && note.state === 'info') return { name, value, state: 'info', tone: 'unknown' }
-  return { name, value, state: state === 'ok' ? 'warning' : state, problem: note.summary }
+  return {
+    name,
+    value,
+    state: state === 'ok' ? 'warning' : state,
+    problem: note.state === 'info' ? problem : note.summary,
+  }
 }
 
 export function haLine(entries: Observed<HaEntry[]>, nodes: readonly Node[], quorum: Line, texts: Texts): Line {

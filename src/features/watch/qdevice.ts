@@ -79,9 +79,10 @@ function listOpenFaults({ qdeviceFaults = {}, isQdeviceReported }: VotesState, s
   return Object.fromEntries(Object.entries(qdeviceFaults).filter(isOpen))
 }
 
-function isStartingOrStopping(name: string, { nodes }: WatchState): boolean {
+function isStartingOrStopping(name: string, { nodes, votes }: WatchState): boolean {
   const node = nodes[name]
   if (!node) return false
+  if (votes.stoppingNodes?.includes(name)) return true
   return !node.isOnline || node.boot !== undefined || node.mode === 'shutdown' || node.mode === 'reboot'
 }
 

@@ -284,6 +284,8 @@ export interface VotesState {
   /** By node. */
   qdeviceFaults?: Readonly<Record<string, QdeviceFault>>
   isQdeviceReported?: true
+  /** With a QDevice: the nodes that stop all their guests, which is the first sign of a shutdown. */
+  stoppingNodes?: readonly string[]
 }
 
 /** A node lacks the vote of the QDevice. */

@@ -20,6 +20,10 @@ export function compareVotes(before: WatchState, snapshot: ClusterSnapshot, coll
   const next = { ...before.votes }
   if (snapshot.votes) next.votes = snapshot.votes
   if (snapshot.status) compareMargin(next, snapshot, collector)
+  if (snapshot.tasks && next.qdevice !== undefined) {
+    const bulkStops = snapshot.tasks.filter(({ type, endtime }) => type === 'stopall' && endtime === undefined)
+    next.stoppingNodes = bulkStops.map(({ node }) => node)
+  }
   if (snapshot.qdevice)
     compareQdevice(next, { sample: snapshot.qdevice, state: before, watchedMs: snapshot.watchedMs }, collector)
 

@@ -5,6 +5,7 @@
  * passes the call on. So it must go to an address that is known to be that node's, and never fails over.
  */
 import { bestEffort } from '../../core/observed.ts'
+import { steadyNow } from '../../core/time.ts'
 import { PveError } from '../errors/errors.ts'
 import type { CallOptions } from '../http/call-options.ts'
 import type { Endpoints } from '../http/endpoints.ts'
@@ -15,9 +16,13 @@ import type { Client } from './api.ts'
 /** No address of the node is configured, and none that the cluster names has ever answered. */
 export class NodeOutOfReach extends Error {}
 
+/** How often an address is tried that has never answered. */
+const blockedRetryMs = 60_000
+
 export function qdeviceReads({ api, read }: Client, endpoints: Endpoints) {
   const { qdeviceMemory } = endpoints
   const identifications = new Map<string, Promise<void>>()
+  const retryAtMs = new Map<string, number>()
 
   const request = (options: RequestOptions): Promise<Qdevice> =>
     read(QdeviceReply, api(options).cluster.config.qdevice.$get())
@@ -54,6 +59,11 @@ export function qdeviceReads({ api, read }: Client, endpoints: Endpoints) {
     const origin = await findOrigin(node)
     const isProven = endpoints.isConfigured(origin) || qdeviceMemory.answeredOrigins.has(origin)
     const isBlocked = !isProven && endpoints.isSilent(origin)
+    if (isBlocked) {
+      if (steadyNow() < (retryAtMs.get(origin) ?? 0)) throw new NodeOutOfReach(node)
+      retryAtMs.set(origin, steadyNow() + blockedRetryMs)
+    }
+
     const answer = request({ ...options, ...aimAt(origin) })
     if (isProven) return answer
 

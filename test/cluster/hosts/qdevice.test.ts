@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { readVoters } from '../../../src/cluster/hosts/voters.ts'
+import { injectFault } from '../../../src/features/drills/job/inject-fault.ts'
 import { createProxmox, type ProxmoxOptions } from '../../../src/proxmox/client.ts'
 import { KnownNodes, KnownNodesFile } from '../../../src/proxmox/http/known-nodes.ts'
 import { QdeviceMemory } from '../../../src/proxmox/http/qdevice-memory.ts'
@@ -12,7 +13,7 @@ import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { isQuorate, nodeByName, type SimNode } from '../../../src/simulator/model/model.ts'
 import { changeQdevice } from '../../../src/simulator/model/qdevice.ts'
 import { rewindCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
-import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
 
 let harness: CommandHarness
 let healthy: Buffer
@@ -94,6 +95,21 @@ describe.each(losses)('with the service ended on $survivor', ({ lost, survivor }
     for (const line of [...lines, `node shutdown ${lost}`]) expect(await textOf(line), line).toContain(finding)
     expect((await say(`node update ${lost}`)).error?.code).toBe('update-loses-quorum')
   })
+})
+
+test('a drill sends nothing if the service has ended since its checks', async () => {
+  changeQdevice(node('pve2'), 'qdevice-ended')
+  const context = {
+    payload: { node: 'pve1', kind: 'shutdown', accept: [] },
+    job: { id: 'j-1' },
+    proxmox: harness.proxmox,
+    strings: strings.en,
+    drills: { postEvent: async () => {} },
+    runStep: (_name: string, run: () => unknown) => run(),
+    userError: (code: string, { checks }: { checks: string }) => new Error(`${code}: ${checks}`),
+  }
+  const drill = { context, clockNode: 'pve2', nooutOwner: 'nobody', mustRecountVotes: true }
+  await expect(injectFault(drill as never)).rejects.toThrow(/checks-failed.*corosync-qdevice: pve2/)
 })
 
 test('with one address, the other node is unknown: no alarm, no drill that needs it, and updates go on', async () => {

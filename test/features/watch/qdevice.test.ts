@@ -61,6 +61,27 @@ test('a node that reboots in order opens no incident of the QDevice', async () =
   expect(listKinds(lab)).toEqual([])
 })
 
+test('a node whose guests take minutes to stop may end its service first', async () => {
+  const lab = await startWithQdevice(2)
+  await lab.pass(20)
+  const bulkStop = { upid: 'UPID:pve2:stopall', type: 'stopall', node: 'pve2', id: '', user: 'root@pam', starttime: 0 }
+  vi.spyOn(lab.proxmox, 'clusterTasks').mockResolvedValue([bulkStop as never])
+  changeQdevice(lab.sim.nodes[1]!, 'qdevice-ended')
+  await lab.pass(120)
+  expect(listKinds(lab)).toEqual([])
+})
+
+test('a service that is started and cannot connect keeps its incident, with the new next step', async () => {
+  const lab = await startWithQdevice(2)
+  for (const fault of ['qdevice-ended', 'qdevice-disconnected'] as const) {
+    changeQdevice(lab.sim.nodes[1]!, fault)
+    await lab.pass(100)
+  }
+  expect(lab.incidents).toMatchObject([{ state: 'open' }])
+  expect(JSON.stringify(lab.card())).toContain('Check the network from pve2')
+  expect(lab.card(undefined, 'es').title).toBe('El QDevice de main no vota en pve2: corosync-qdevice no está conectado')
+})
+
 test('of four nodes, the one without the vote loses quorum with the second failure, as predicted', async () => {
   const lab = await startWithQdevice(4)
   const pve2 = lab.sim.nodes[1]!
