@@ -16,8 +16,9 @@ import { parseConfig } from './config/parse.ts'
 export interface Replica {
   vmid: number
   node: string
-  /** Its job fails or is disabled, so the copy can be of any age. */
+  /** Its job fails, is late or is disabled, so the copy can be of any age. */
   isStale: boolean
+  isSyncing?: true
 }
 
 /** What decides where guests can start, apart from their own configurations. */
@@ -94,12 +95,31 @@ async function readReplicas(proxmox: Proxmox, signal: AbortSignal): Promise<Star
       [],
     ),
   )
+  const clockRequests = sourceNodes.map((node) =>
+    bestEffort(proxmox.nodeTime(node, { signal, wait: 'urgent' }), 'a replica is never called current', 0),
+  )
+  const nowSeconds = Math.max(0, ...(await Promise.all(clockRequests)))
   const statesById = new Map((await Promise.all(stateRequests)).flat().map((state) => [state.id, state]))
 
   return plans.value.flatMap(({ id, guest, target, isDisabled, isBeingRemoved }) => {
     const state = statesById.get(id)
     const hasNeverSynced = state?.lastSyncSeconds === 0
     if (isBeingRemoved || hasNeverSynced) return []
-    return [{ vmid: guest, node: target, isStale: isDisabled || (state?.failCount ?? 0) > 0 }]
+
+    const isBehind = state !== undefined && (state.failCount > 0 || isReplicationLate(state, nowSeconds))
+    const replica: Replica = { vmid: guest, node: target, isStale: isDisabled || isBehind }
+    if (state?.pid !== undefined) replica.isSyncing = true
+    return [replica]
   })
+}
+
+/** A node runs its jobs one after the other, so a job can be a little late. */
+const toleratedDelaySeconds = 3600
+
+/** Proxmox computes the next run from the last attempt, so it lies in the past when the job no longer runs. */
+export function isReplicationLate(
+  { lastSyncSeconds = 0, nextSyncSeconds = 0 }: { lastSyncSeconds?: number; nextSyncSeconds?: number },
+  nowSeconds: number,
+): boolean {
+  return lastSyncSeconds > 0 && nowSeconds - Math.max(lastSyncSeconds, nextSyncSeconds) > toleratedDelaySeconds
 }

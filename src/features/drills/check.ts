@@ -45,7 +45,7 @@ export interface Check {
 
 /** What else goes on in the cluster, and where Quorum runs. */
 export interface ClusterActivity {
-  /** Proxmox tasks that a fault would break, such as backups and migrations. A running replication is not seen. */
+  /** Proxmox tasks that a fault would break, such as backups and migrations. A replication is no task. */
   tasks: readonly string[]
   /** The ids of Quorum's running jobs. */
   jobs: readonly string[]
@@ -251,6 +251,15 @@ function checkGuests({ kind, model: cluster, impact, accepted }: NodeFaultFacts)
 
   const replicated = predictions.filter(({ replica }) => replica)
   if (replicated.length > 0) checks.push(warnIfAny('replica', nameGuests(replicated)))
+
+  const outdated = replicated.filter(({ replica }) => replica === 'stale')
+  if (outdated.length > 0) checks.push(warnIfAny('replica-stale', nameGuests(outdated)))
+
+  // ZFS keeps the previous replica if a run is cut off, so this is no reason to refuse.
+  const syncing = cluster.guests.filter(
+    (guest) => guest.node === node && guest.replicas?.some(({ isSyncing }) => isSyncing),
+  )
+  if (syncing.length > 0) checks.push(warnIfAny('replicating', nameGuests(syncing)))
 
   const shortOfMemory = predictions.filter(({ tight }) => tight)
   checks.push(warnIfAny('memory', nameGuests(shortOfMemory)))

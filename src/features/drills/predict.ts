@@ -84,9 +84,9 @@ export const selectApprovedPart = ({ impact, checks }: DrillPlan) => ({
     to: to ?? possibleTargets,
     code,
   })),
-  // The drill undoes what `onboot` warns of, and approvals of earlier releases lack it.
+  // The drill undoes what `onboot` warns of, and approvals of earlier releases lack it. Replications come and go.
   checks: checks
-    .filter(({ code, result }) => result !== 'pass' && code !== 'onboot')
+    .filter(({ code, result }) => result !== 'pass' && code !== 'onboot' && code !== 'replicating')
     .map(({ code, result }) => ({ code, result })),
 })
 

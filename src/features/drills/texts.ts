@@ -56,6 +56,8 @@ export const drillEn = {
     means: 'The lab or a power device can cut the power of {node}.',
     wake: 'Proxmox has a Wake-on-LAN address for {node}. Whether its BIOS obeys is unknown until it is tried.',
     device: '{node} has a power device. The drill tests it first, and does nothing if that fails.',
+    'replica-stale': 'No replica is outdated.',
+    replicating: 'No replication is running.',
     replica: 'No guest starts from a replica.',
     restore: 'Quorum can power on {node} again.',
     master: 'The HA manager runs on another node.',
@@ -97,7 +99,7 @@ export const drillEn = {
     onboot: 'Off now, but with onboot the boot of {node} starts it. The drill then shuts it down again.',
     acpi: 'It may not respond to a shutdown request. Then it is stopped hard after a minute.',
     drives:
-      'The other nodes cannot reach its disks or CD image, so it cannot start there. First: vm cdrom GUEST eject, or use a shared storage',
+      'The other nodes cannot reach its disks or CD image, so it cannot start there. First: vm cdrom GUEST eject, or use a shared storage or a replication that has run',
     memory: 'The other nodes may not have enough memory for it.',
     lives: 'Quorum or its Redis runs on {node}. Move it to another host first.',
     'own-place':
@@ -107,6 +109,8 @@ export const drillEn = {
     means: 'Nothing here can cut the power of {node}. Configure: power: { {node}: { redfish: … } }',
     wake: 'Quorum cannot power on {node} again: Proxmox shows no Wake-on-LAN address for it, so a person is asked. To add it: node set {node} wakeonlan:MAC',
     device: 'The power device of {node} does not work. Check `power:` in quorum.yaml.',
+    'replica-stale': 'Their replication is late, failing or disabled, so these guests can lose much more:',
+    replicating: 'These guests are being replicated. If the fault cuts that off, they start from the previous replica:',
     replica: 'These guests start from a replica and lose what was written since the last sync:',
     restore: 'Quorum cannot power on {node} again: it asks a person to do it.',
     master: 'The HA manager runs on {node}. Another node takes over first, which takes about a minute more.',
@@ -334,6 +338,8 @@ export const drillEs = defineTranslation(drillEn, {
     means: 'El laboratorio o un dispositivo de energía puede cortar la energía de {node}.',
     wake: 'Proxmox tiene la dirección de Wake-on-LAN de {node}. No se sabe si su BIOS obedece hasta probarlo.',
     device: '{node} tiene un dispositivo de energía. El simulacro lo prueba primero, y no hace nada si falla.',
+    'replica-stale': 'Ninguna réplica está desactualizada.',
+    replicating: 'No hay replicaciones en ejecución.',
     replica: 'Ningún guest inicia desde una réplica.',
     restore: 'Quorum puede encender {node} otra vez.',
     master: 'El gestor de HA está en otro nodo.',
@@ -376,7 +382,7 @@ export const drillEs = defineTranslation(drillEn, {
     onboot: 'Ahora no se ejecuta, pero con onboot inicia al arrancar {node}. El simulacro repite entonces su apagado.',
     acpi: 'Quizás no responda a la solicitud de apagado. Entonces se detiene a la fuerza después de un minuto.',
     drives:
-      'Los otros nodos no llegan a sus discos o a su imagen de CD, así que ahí no se puede iniciar. Primero: vm cdrom GUEST eject, o usa un almacenamiento compartido',
+      'Los otros nodos no llegan a sus discos o a su imagen de CD, así que ahí no se puede iniciar. Primero: vm cdrom GUEST eject, o usa un almacenamiento compartido o una replicación ya ejecutada',
     memory: 'Los otros nodos quizás no tengan memoria suficiente.',
     lives: 'Quorum o su Redis están en {node}. Primero muévelos a otro equipo.',
     'own-place':
@@ -386,6 +392,9 @@ export const drillEs = defineTranslation(drillEn, {
     means: 'Aquí nada puede cortar la energía de {node}. Configura: power: { {node}: { redfish: … } }',
     wake: 'Quorum no puede encender {node} otra vez: Proxmox no muestra su dirección de Wake-on-LAN, así que se le pide a una persona. Para agregarla: node set {node} wakeonlan:MAC',
     device: 'El dispositivo de energía de {node} no funciona. Revisa `power:` en quorum.yaml.',
+    'replica-stale':
+      'Su replicación se atrasó, falla o está desactivada, así que estos guests pueden perder mucho más:',
+    replicating: 'Estos guests se están replicando. Si la falla lo interrumpe, inician desde la réplica anterior:',
     replica: 'Estos guests inician desde una réplica y pierden lo escrito desde la última sincronización:',
     restore: 'Quorum no puede encender {node} otra vez: se lo pide a una persona.',
     master: 'El gestor de HA está en {node}. Antes toma su lugar otro nodo, lo que tarda cerca de un minuto más.',

@@ -161,7 +161,7 @@ export const ReplicationPlansReply = z.array(
 /** A replication job as its source node sees it. */
 export type ReplicationJob = z.output<typeof ReplicationReply>[number]
 
-/** `fail_count` is 0 after a success, and `last_sync` is 0 before the first one. */
+/** `fail_count` is 0 after a success, and `last_sync` is 0 before the first one. A job has a `pid` while it runs, and no task. */
 export const ReplicationReply = z.array(
   z
     .object({
@@ -169,14 +169,18 @@ export const ReplicationReply = z.array(
       guest: Num.optional(),
       fail_count: Num.default(0),
       last_sync: Num.optional(),
+      next_sync: Num.optional(),
+      pid: Num.optional(),
       error: Text.optional(),
     })
-    .transform(({ id, guest, fail_count, last_sync, error }) =>
+    .transform(({ id, guest, fail_count, last_sync, next_sync, pid, error }) =>
       omitUndefined({
         id,
         guest: guest ?? Number(id.split('-')[0]),
         failCount: fail_count,
         lastSyncSeconds: last_sync,
+        nextSyncSeconds: next_sync,
+        pid,
         error,
       }),
     ),

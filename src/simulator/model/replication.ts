@@ -16,6 +16,8 @@ export interface ReplicationJob {
   error?: string
   /** No run has succeeded yet, so the target has no replica. */
   hasNeverSynced?: boolean
+  /** The process of a run that is under way. */
+  pid?: number
   /** A run on request fails with `error` too. */
   keepsFailing?: boolean
   /** Its last run, after which the scheduler has not run it any more. */

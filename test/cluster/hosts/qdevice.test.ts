@@ -14,6 +14,7 @@ import { isQuorate, nodeByName, type SimNode } from '../../../src/simulator/mode
 import { changeQdevice } from '../../../src/simulator/model/qdevice.ts'
 import { rewindCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
+import { until } from '../../until.ts'
 
 let harness: CommandHarness
 let healthy: Buffer
@@ -125,6 +126,20 @@ test('with one address, the other node is unknown: no alarm, no drill that needs
   expect(await textOf('node update pve1 local:yes')).toContain(unknown)
 })
 
+test('a node is asked at the address that the cluster names, and is out of reach until that has answered', async () => {
+  const { endpoints, fingerprints } = harness.sim
+  const nodes = new KnownNodes()
+  nodes.learn([{ name: 'pve2', origin: endpoints[1]!, fingerprint: fingerprints[1]! }])
+  nodes.silentOrigins.add(endpoints[1]!)
+  changeQdevice(node('pve2'), 'qdevice-ended')
+
+  const client = startProcess({ endpoints: endpoints.slice(0, 1), nodes })
+  const readView = async () => (await readVoters(client, {})).qdevice?.views?.pve2
+  expect(await readView()).toBe('out-of-reach')
+  await until(() => nodes.qdeviceMemory.answeredOrigins.size > 0, 'the answer of pve2')
+  expect(await readView()).toBe('ended')
+})
+
 test("the answer at a load balancer counts as no node's", async () => {
   const nodes = new KnownNodes()
   const endpoints = harness.sim.endpoints.slice(0, 1)
@@ -177,4 +192,30 @@ test('a node that is offline is not asked, and two nodes without a QDevice are s
   cutPower(harness.sim.cluster, node('pve2'))
   await harness.sim.cluster.clock.advance(20)
   expect(await listAsked()).toEqual(['pve1'])
+})
+
+describe('the replica of a guest', () => {
+  const changeJob = (change: object) => Object.assign(node('pve1').config.replication!.get('100-0')!, change)
+  beforeEach(() => void startProcess())
+
+  test.each([{ error: 'out of space' }, { isDisabled: true }, { stalledAt: 1000 }])(
+    'is outdated with %o',
+    async (change) => {
+      expect(await textOf('drill run pve1')).not.toContain('can lose much more')
+      changeJob(change)
+      expect(await textOf('impact pve1')).toContain('late, failing or disabled')
+      expect(await textOf('drill run pve1')).toContain('can lose much more: (web (vm:100))')
+    },
+  )
+
+  test('that was never made leaves it down, and no drill is accepted', async () => {
+    changeJob({ hasNeverSynced: true })
+    expect((await say('impact pve1')).table?.rows).toContainEqual(['web (vm:100)', 'stays down', expect.any(String)])
+    expect((await say('drill run pve1')).error?.says).toContain('web (vm:100)')
+  })
+
+  test('that is being written is a warning of the drill', async () => {
+    changeJob({ pid: 4711 })
+    expect(await textOf('drill run pve1')).toContain('the previous replica: (web (vm:100))')
+  })
 })

@@ -84,7 +84,8 @@ export const impactEn = {
   } as const satisfies Record<DrillKind, string>,
   replicas: {
     synced: 'It would start from a replica and lose what was written since the last sync.',
-    stale: 'It would start from a replica whose job is failing or disabled, and lose everything since the last sync.',
+    stale:
+      'It would start from a replica whose job is late, failing or disabled, and lose everything since the last sync.',
   },
   needsQdevice: 'only if the QDevice votes there',
   /** These replace the advice `ha add` where that would not help. */
@@ -233,7 +234,7 @@ export const impactEs = defineTranslation(impactEn, {
   replicas: {
     synced: 'Se iniciaría desde una réplica y perdería lo escrito desde la última sincronización.',
     stale:
-      'Se iniciaría desde una réplica cuyo trabajo falla o está desactivado, y perdería todo desde la última sincronización.',
+      'Se iniciaría desde una réplica cuyo trabajo se atrasó, falla o está desactivado, y perdería todo desde la última sincronización.',
   },
   needsQdevice: 'solo si el QDevice vota ahí',
   withoutHa: {

@@ -66,7 +66,7 @@ export function listSkipReasons(plan: DrillPlan, approved: ApprovedEffects, { ha
 
 /**
  * An open incident is never accepted in advance. Which node runs the HA manager changes by itself and does no harm, and the drill
- * undoes a start at boot.
+ * undoes a start at boot. A replication often starts at the same full hour as the drill.
  */
 const isAccepted = (code: CheckCode, approved: ApprovedEffects): boolean =>
-  code === 'master' || code === 'onboot' || (code !== 'incidents' && approved.warnings.includes(code))
+  ['master', 'onboot', 'replicating'].includes(code) || (code !== 'incidents' && approved.warnings.includes(code))

@@ -5,12 +5,9 @@
  * replica, so everything written since the last successful run is lost.
  */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
+import { isReplicationLate } from '../../../cluster/guests/start-facts.ts'
 import { quote } from '../../../core/observed.ts'
-import type { ReplicationRun } from '../../../proxmox/replies/health.ts'
 import { type Check, defineFindingKind, findingWithFix } from '../check.ts'
-
-/** A node runs its jobs one after the other, so a job can be a little late. */
-const toleratedDelaySeconds = 3600
 
 const failed = defineFindingKind({
   id: 'replication-failed',
@@ -55,12 +52,7 @@ export const replication: Check = {
 
       if (run.isDisabled) return findingWithFix(disabled, subject, values, `${fix} enable:true`)
       if (run.hasFailed) return findingWithFix(failed, subject, values, fix)
-      return isLate(run, nowSeconds) ? findingWithFix(late, subject, values, fix) : []
+      return isReplicationLate(run, nowSeconds) ? findingWithFix(late, subject, values, fix) : []
     })
   },
-}
-
-/** Proxmox computes the next run from the last attempt, so it lies in the past when the job no longer runs. */
-function isLate({ lastSyncSeconds, nextSyncSeconds }: ReplicationRun, nowSeconds: number): boolean {
-  return lastSyncSeconds > 0 && nowSeconds - Math.max(lastSyncSeconds, nextSyncSeconds) > toleratedDelaySeconds
 }

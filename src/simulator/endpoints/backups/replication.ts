@@ -43,7 +43,7 @@ function listStates(ctx: Context): Json {
   const startOfInterval = (seconds: number): number => Math.floor(seconds / INTERVAL_SECONDS) * INTERVAL_SECONDS
   return listVisibleJobs(ctx)
     .filter(([, job]) => config.guests.get(job.guest)?.node === node.name)
-    .map(([id, { guest, target, error, hasNeverSynced, isDisabled, stalledAt, requestedAt = 0 }]) => {
+    .map(([id, { guest, target, error, hasNeverSynced, isDisabled, pid, stalledAt, requestedAt = 0 }]) => {
       const failCount = error === undefined ? 0 : 1
       const lastTry = stalledAt ?? Math.max(startOfInterval(now), requestedAt)
       return {
@@ -53,6 +53,7 @@ function listStates(ctx: Context): Json {
         type: 'local',
         error,
         disable: isDisabled ? 1 : undefined,
+        pid,
         fail_count: failCount,
         last_try: lastTry,
         last_sync: hasNeverSynced ? 0 : lastTry - failCount * INTERVAL_SECONDS,
