@@ -7,6 +7,7 @@ import { UserError } from '../../../src/core/errors.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import { PveError } from '../../../src/proxmox/errors/errors.ts'
 import { explain } from '../../../src/proxmox/explain.ts'
+import { QdeviceMemory } from '../../../src/proxmox/http/qdevice-memory.ts'
 import type { ProxmoxRoot, ProxmoxWriter, RootAccess } from '../../../src/proxmox/port.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import type { SimNode } from '../../../src/simulator/model/model.ts'
@@ -338,7 +339,12 @@ describe('a node cannot be removed', () => {
         /node recover pve3/,
       ],
       ['leave-ceph', { cephNodes: async () => ['pve2', 'pve3'] }, /Ceph/, /ceph|https/],
-      ['leave-qdevice', { qdevice: async () => ({ state: 'Connected' }) }, /QDevice/i, /qdevice/],
+      [
+        'leave-qdevice',
+        { qdevice: async () => ({ state: 'Connected' }), qdeviceMemory: new QdeviceMemory() },
+        /QDevice/i,
+        /qdevice/,
+      ],
     ])('%s', async (code, answers, says, hint) => {
       const { en, es } = await refused(answers)
       expect([en.code, es.code]).toEqual([code, code])
