@@ -10,6 +10,7 @@ import { describeUnread } from '../src/cluster/guests/prediction.ts'
 import { describeQuorum } from '../src/cluster/ha/prediction/outlook.ts'
 import { describeQdevice } from '../src/cluster/hosts/describe-qdevice.ts'
 import { computeQuorum, isQdeviceFaulty, type Quorum } from '../src/cluster/hosts/quorum.ts'
+import { listSpareFields, readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
 import { readVotersOf } from '../src/cluster/hosts/voters.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
@@ -76,6 +77,7 @@ export default defineCommand({
     const strings = services.strings[caller.language]
     const { labels, nodeStates } = strings
 
+    const sparesReading = readSpareNodes({ proxmox, services, cluster: proxmox.cluster, signal })
     const status = await proxmox.clusterStatus({ signal })
     const { cluster, members } = status
     if (!cluster) {
@@ -99,18 +101,24 @@ export default defineCommand({
     const qdeviceNote = describeQdevice(qdevice, caller.language)
     if (qdeviceNote?.state === 'warning') advice.push(qdeviceNote.text)
 
+    const spares = await sparesReading
     const fields: Field[] = [asDetail({ name: translate('cluster'), value: cluster.name })]
     if (quorum.offline.length > 0) fields.push({ name: translate('offline'), value: quorum.offline.join(', ') })
+    fields.push(...listSpareFields(spares, strings))
     for (const value of advice) fields.push({ name: strings.common.warning, value })
     if (qdeviceNote?.state === 'info') fields.push({ name: 'QDevice', value: qdeviceNote.text, tone: 'unknown' })
 
     const countVotes = (node: string): number =>
       areVotesKnown ? (votes.find(({ name }) => name === node)?.votes ?? 0) : 1
+    const describeOffline = (node: string): Cell => ({
+      text: nodeStates.offline,
+      tone: spares.includes(node) ? 'off' : 'bad',
+    })
     const rows = members
       .toSorted((a, b) => a.name.localeCompare(b.name))
       .map(({ name, online, ip }): (string | Cell)[] => [
         name,
-        isUp({ online }) ? { text: nodeStates.online, tone: 'good' } : { text: nodeStates.offline, tone: 'bad' },
+        isUp({ online }) ? { text: nodeStates.online, tone: 'good' } : describeOffline(name),
         String(countVotes(name)),
         ip ?? '',
       ])

@@ -6,6 +6,7 @@
  * a verdict, and the card has one row for each topic, with the worst verdict of all nodes.
  */
 import { z } from 'zod'
+import { listSpareFields, readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import {
   checkNodes,
   type Finding,
@@ -72,9 +73,10 @@ export default defineCommand({
     const knownHosts = [...nodes, ...standaloneNames.map((name) => ({ name }))]
     const selectedNode = args.node === undefined ? undefined : findAnyNode(knownHosts, args.node, cluster).name
 
-    const [facts, measurements] = await Promise.all([
+    const [facts, measurements, spares] = await Promise.all([
       readNodes(proxmox, selectedNode, signal),
       standaloneNames.length > 0 ? services.measureHosts(cluster, standaloneNames, signal) : undefined,
+      readSpareNodes({ proxmox, services, cluster, signal }),
     ])
     const standaloneHosts = standaloneNames.map((name) => pickMeasuredHost(measurements, name))
 
@@ -84,7 +86,9 @@ export default defineCommand({
     )
 
     const allFindings = checkNodes({ ...facts, hosts })
-    const findings = allFindings.filter(({ node }) => selectedNode === undefined || node === selectedNode)
+    const findings = allFindings.filter(({ node }) =>
+      selectedNode === undefined ? !spares.includes(node) : node === selectedNode,
+    )
     const countFindings = (verdict: Verdict) => findings.filter((finding) => finding.verdict === verdict).length
     const counts = { fail: countFindings('fail'), warn: countFindings('warn'), unknown: countFindings('unknown') }
 
@@ -96,6 +100,7 @@ export default defineCommand({
       state: rateCounts(counts),
       table: tabulateTopics(findings, standaloneNames, services.strings[caller.language]),
     }
+    if (spares.length > 0) card.fields = listSpareFields(spares, services.strings[caller.language])
     if (standaloneNames.length > 0) card.text = translate('outside', { names: standaloneNames.join(', ') })
     return answer(withTextForPrograms(card))
   },

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { readHa } from '../../src/cluster/guests/ha-state.ts'
 import { describeRisk, storageRisks } from '../../src/cluster/ha/storage-risks.ts'
+import { readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { nearlyFullPercent, usageCell } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
@@ -61,14 +62,18 @@ export default defineCommand({
     const { args, proxmox, cluster, translate, services, caller, signal } = context
     const strings = services.strings[caller.language]
     const { labels } = strings
-    const [snapshot, sections] = await Promise.all([readHa(proxmox, signal), proxmox.storageConfig({ signal })])
+    const [snapshot, sections, spares] = await Promise.all([
+      readHa(proxmox, signal),
+      proxmox.storageConfig({ signal }),
+      readSpareNodes(context),
+    ])
 
     const nodeName = args.node === undefined ? undefined : findAnyNode(snapshot.nodes, args.node, cluster).name
     const entries = markOfflineStorages(snapshot.storages, snapshot.nodes)
       .filter(({ node }) => nodeName === undefined || node === nodeName)
       .sort((a, b) => a.storage.localeCompare(b.storage) || a.node.localeCompare(b.node))
     const groups = groupSharedStorages(entries)
-    const unreadNames = listDistinctNames(entries.filter((entry) => !hasUsage(entry)))
+    const unreadNames = listDistinctNames(entries.filter((entry) => !hasUsage(entry) && !spares.includes(entry.node)))
 
     const warnings: string[] = []
     if (unreadNames.length > 0) warnings.push(translate('text', { storages: unreadNames.join(', ') }))

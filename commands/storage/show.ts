@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { readHa } from '../../src/cluster/guests/ha-state.ts'
 import { describeUsers, listByNode, readUsers } from '../../src/cluster/guests/storage-users.ts'
 import { describeRisk, readStorageRisks } from '../../src/cluster/ha/storage-risks.ts'
+import { listSpareFields, readSpareNodes, withoutSpares } from '../../src/cluster/hosts/spare-nodes.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { readStorageAvailability, withQuickRefusal } from '../../src/cluster/storage/storage-reach.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
@@ -59,12 +60,19 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
     const strings = services.strings[caller.language]
-    const [snapshot, sections] = await Promise.all([readHa(proxmox, signal), proxmox.storageConfig({ signal })])
+    const [snapshot, sections, spares] = await Promise.all([
+      readHa(proxmox, signal),
+      proxmox.storageConfig({ signal }),
+      readSpareNodes({ proxmox, services, cluster, signal }),
+    ])
     const section = findStorage(sections, args.storage, cluster)
     const { storage, type } = section
 
     const [reach, { users, unread }, risks] = await Promise.all([
-      readStorageAvailability(withQuickRefusal(proxmox, section), section, { nodes: snapshot.nodes, strings }),
+      readStorageAvailability(withQuickRefusal(proxmox, section), section, {
+        nodes: withoutSpares(snapshot.nodes, spares),
+        strings,
+      }),
       readUsers(proxmox, section, signal),
       readStorageRisks(proxmox, snapshot, section, signal),
     ])
@@ -86,6 +94,7 @@ export default defineCommand({
     if (warnings.length > 0) card.text = warnings.join('\n')
     card.fields = [
       ...reach.fields,
+      ...listSpareFields(spares, strings),
       asDetail({ name: strings.labels.content, value: section.content.join(', ') }),
       asDetail({ name: translate('shared'), value: section.shared ? strings.common.yes : strings.common.no }),
       ...optionFields,

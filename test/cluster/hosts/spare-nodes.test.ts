@@ -23,6 +23,8 @@ const overviewLines = [
   'capacity',
   'impact',
   'recap',
+  'storage list',
+  'storage show Storage',
 ]
 
 function addGuest(vmid: number, node: string): void {
@@ -56,6 +58,7 @@ afterAll(() => harness.close())
 test('no card warns of nodes that are off on purpose', async () => {
   expect(await listCalmLines()).toEqual(overviewLines)
   expect((await say('status')).fields).toContainEqual({ name: 'Off on purpose', value: 'pve5, pve6', tone: 'off' })
+  expect(JSON.stringify(await say('node check'))).not.toContain('OFFLINE')
 
   const checks = await harness.services.doctor.examine({ language: 'en', signal: new AbortController().signal })
   expect(checks.filter(({ found }) => found.includes('off on purpose')).map(({ verdict }) => verdict)).toEqual([
