@@ -23,7 +23,6 @@ import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import { lossFields, requireSafeLoss } from '../ceph/loss.ts'
 import { lossErrors } from '../ceph/texts.ts'
-import { guestTitle } from '../guests/guest.ts'
 import { describePrediction } from '../guests/prediction.ts'
 import { hasNoTarget, readNodeStop } from '../ha/node-stop.ts'
 import type { Impact, Prediction } from '../ha/prediction/impact.ts'
@@ -98,7 +97,7 @@ export function nodePowerCommand(
       const { after, predictions } = impact
       const own = await locateQuorumIn(snapshot, services.power, cluster)
       const ownServices = listStoppedParts(own, impact).map((part) =>
-        part === 'bot' && own.kind === 'guest' ? guestTitle(own.guest) : part,
+        part === 'bot' && own.kind === 'guest' ? own.guest.name : part,
       )
       const canPowerOn = wakeAddress !== undefined || hasPowerDevice(services.drills.powerControl(node))
       const hasOtherNodes = hasSecondNode(nodes)

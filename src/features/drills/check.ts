@@ -8,7 +8,6 @@
  * The checks are pure. Each passes, warns or fails, and all are returned, so that a person sees every obstacle at once.
  */
 import { type CephLoss, isLayoutUnknown } from '../../cluster/ceph/loss.ts'
-import { guestTitle } from '../../cluster/guests/guest.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { findBlocker } from '../../cluster/guests/start-blockers.ts'
 import { type ClusterModel, openNodesOf, votersOf } from '../../cluster/ha/cluster-model.ts'
@@ -288,7 +287,7 @@ function checkOwnServices(facts: CommonFacts): Check[] {
 function checkOwnPlace({ own, impact, model }: CommonFacts): Check {
   const stoppedParts = listStoppedParts(own, impact)
   if (own.kind === 'guest' && stoppedParts.includes('bot')) {
-    const check = failed('lives', guestTitle(own.guest))
+    const check = failed('lives', own.guest.name)
     const guest = model.guests.find(({ sid }) => sid === sidOf(own.guest))
     const target = guest && findMigrationTarget(model, guest)
     return target ? { ...check, remedy: `vm migrate ${own.guest.vmid} ${target} local:true` } : check
