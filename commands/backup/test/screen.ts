@@ -32,7 +32,7 @@ export default defineCommand({
       errors: {
         'no-test-screen': {
           says: 'No restore test of {guest} has left a screen in the last {days} days.',
-          hint: '{next}',
+          hint: 'backup verify {guest}',
         },
       },
     },
@@ -43,7 +43,7 @@ export default defineCommand({
       errors: {
         'no-test-screen': {
           says: 'Ninguna prueba de restauración de {guest} dejó una pantalla en los últimos {days} días.',
-          hint: '{next}',
+          hint: 'backup verify {guest}',
         },
       },
     },
@@ -62,11 +62,7 @@ export default defineCommand({
     // An earlier guest with this VMID may have been in another pool.
     const visibleTests = caller.pools ? (await readOwnTests(proxmox, resources, [history])).get(vmid) : history.tests
     const test = visibleTests?.find(({ id }) => id === screen?.testId)
-    if (!screen || !test) {
-      // A guest that was never tested may have no backup to test.
-      const next = `${visibleTests?.length ? 'backup verify' : 'backup list'} ${args.guest}`
-      throw userError('no-test-screen', { guest: args.guest, days: screenRetentionDays, next })
-    }
+    if (!screen || !test) throw userError('no-test-screen', { guest: args.guest, days: screenRetentionDays })
 
     const title = translate('title', { guest: guestTitle(test) })
     const fields = [

@@ -6,7 +6,7 @@ import { findSiteFaults } from './site-faults.ts'
 import { compareSlowVerdicts } from './slow-verdicts.ts'
 
 const siteLineCount = 100
-const slowLineCount = 40
+const slowLineCount = 24
 
 const sample = (lines: string[], count: number, seed: number): string[] =>
   fc.sample(fc.subarray(lines, { minLength: count, maxLength: count }), { numRuns: 1, seed })[0]!

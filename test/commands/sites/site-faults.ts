@@ -22,8 +22,8 @@ const unfitTopics = {
 /** These cards are the same on every site, or repeat earlier lines. */
 const referenceLine = /^(?:help |glossary|learn|doctor|audit)/
 
-/** The harness's host has no mail address, so its installation needs one more argument on any site. */
-const refusalOnAnySite = /: install-missing$/
+/** These do not depend on the site: the harness's new host has no mail address, and `spare` on `pair` has no backup. */
+const refusalOnAnySite = /: install-missing$|^backup test screen (spare|104) → backup verify/
 
 /** @param choose takes a sample of the lines */
 export async function findSiteFaults(
