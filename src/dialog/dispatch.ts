@@ -29,8 +29,9 @@ import { shortTitle } from '../orders/order-card.ts'
 import { answerCardKey, readLocale, readOrder, tryReadLine } from '../orders/read-order.ts'
 import { explainPresentRefusal } from '../orders/schedule.ts'
 import { expandShortcut } from '../orders/shortcuts.ts'
+import { type NotePlace, startWaitingNote } from '../orders/waiting-note.ts'
 import { errorMessage } from '../syntax/error-message.ts'
-import { commandClicks } from './buttons/command-buttons.ts'
+import { commandClicks, threadOfAnswer } from './buttons/command-buttons.ts'
 import { withHintButtons } from './buttons/hint-buttons.ts'
 import { converse } from './conversation/converse.ts'
 import { beginTurn, remember, rememberClick, rememberOrder } from './conversation/history.ts'
@@ -72,6 +73,7 @@ export class Dispatch {
     const card = answerCardKey(typed, services)
     const attempt = { identity, target, thread, card, line, locale }
 
+    const endNote = startWaitingNote(async () => ({ key: card, target, thread, language: locale.language }), services)
     let order: Order | undefined
     try {
       await beginTurn(typed, { thread }, services)
@@ -92,10 +94,12 @@ export class Dispatch {
       if (tryReadLine(attempt.line, services.catalogue)?.isGroupAlone) await answerGroup(order, typed, services)
       else await executeOrder(order, services)
     } catch (thrown) {
-      if (mayBeSentence(thrown)) return this.#resolve(typed, thrown, attempt)
+      if (mayBeSentence(thrown)) return await this.#resolve(typed, thrown, attempt)
 
       const remark = order && thrown instanceof UserError ? explainPresentRefusal(order, thrown.code) : undefined
       await this.#answerError(thrown, attempt, remark === undefined ? {} : { remark })
+    } finally {
+      await endNote()
     }
   }
 
@@ -158,6 +162,7 @@ export class Dispatch {
     const card = `r-${this.#services.hash(clicked.event)}`
     const attempt: Attempt = { identity, target, thread, card, line: action, action, locale }
 
+    const endNote = startWaitingNote(() => this.#placeNote(clicked, locale), this.#services)
     try {
       const click = await this.#findClick(clicked, locale)
       const answerKey = answerCardKey(clicked, this.#services)
@@ -179,7 +184,25 @@ export class Dispatch {
         thrown,
         progressCard ? { ...attempt, card: progressCard.key, thread: progressCard.thread } : attempt,
       )
+    } finally {
+      await endNote()
     }
+  }
+
+  /** A decision changes the card of its question. Any other click is answered below its card. */
+  async #placeNote(clicked: Click, { language }: Locale): Promise<NotePlace> {
+    const { outbox, pendingOrders } = this.#services
+    const [card, pending] = await Promise.all([
+      outbox.find(clicked.card),
+      pendingOrders.find(originalCard(clicked.card)),
+    ])
+    if (pending) {
+      const { target, thread } = pending.order
+      return { key: clicked.card, target, thread, language: card?.language ?? language, isQuestion: true }
+    }
+
+    const target = card?.onlyTo === undefined ? clicked.target : card.target
+    return { key: answerCardKey(clicked, this.#services), target, thread: card && threadOfAnswer(card), language }
   }
 
   /** What a click does: a decision about an order that waits, a button that a feature has registered in `cardClicks`, or one of a job. */

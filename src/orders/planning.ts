@@ -53,7 +53,8 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
   const { role, pools } = await requesterRights(order, services)
   const strings = command.text[language].strings as Record<string, string> | undefined
   const client = cluster === '' ? undefined : services.clusters.get(cluster)
-  const signal = client?.pace.signal('plan') ?? AbortSignal.timeout(withoutClusterMs)
+  const limit = client?.pace.startSeries('plan')
+  const signal = limit?.signal ?? AbortSignal.timeout(withoutClusterMs)
 
   const planWith = async (proxmox?: ProxmoxPort): Promise<Plan> => {
     // Lists show the requester's pools only. Other commands see all guests, to notice whom they would affect.
@@ -93,6 +94,7 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
       const hasTimedOut = error === signal.reason
       throw hasTimedOut ? new Unavailable('proxmox-slow', { service: `Proxmox ${cluster}`, cause: error }) : error
     })
+    .finally(() => limit?.end())
 
   const amended = commandPlan.kind === 'answer' ? undefined : services.amendPlan?.(commandPlan, order, command)
   const warned = warnOfOwnGuest(amended ?? commandPlan, order, services)
@@ -132,8 +134,8 @@ export async function planForReaders(order: Order, services: DispatchServices): 
 export async function withProgress<T>(order: Order, services: DispatchServices, work: () => Promise<T>): Promise<T> {
   const { common } = services.strings[order.language]
   const timer = setTimeout(() => {
-    const text = interpolate(common.reading, { cluster: order.cluster })
-    withLead({ title: shortTitle(order.line), state: 'running', text }, order, services)
+    const note = order.cluster === '' ? {} : { text: interpolate(common.reading, { cluster: order.cluster }) }
+    withLead({ title: shortTitle(order.line), state: 'running', ...note }, order, services)
       .then((message) => showOnCard(order, { ...message, state: 'running' }, CardStage.interim, services))
       .catch((error) => services.report(error, { card: order.card }))
   }, progressAfterMs)

@@ -151,7 +151,10 @@ export const en = {
     ip: 'an IPv4 address such as 192.168.1.1',
   },
   common: {
-    reading: 'Reading cluster {cluster}…',
+    reading: 'Waiting for Proxmox ({cluster})…',
+    waitingForProxmox: 'Waiting for Proxmox…',
+    waitEnded: 'No longer waiting for Proxmox',
+    received: 'Received',
     viewpoint: 'Seen from',
     mayBeHidden: "That covers only what Quorum's token may see: it lacks {privilege}.",
     viewpointWithoutQuorum:

@@ -148,7 +148,10 @@ export const es = defineTranslation(en, {
     ip: 'una dirección IPv4 como 192.168.1.1',
   },
   common: {
-    reading: 'Leyendo el clúster {cluster}…',
+    reading: 'Esperando a Proxmox ({cluster})…',
+    waitingForProxmox: 'Esperando a Proxmox…',
+    waitEnded: 'Terminó la espera a Proxmox',
+    received: 'Recibido',
     viewpoint: 'Visto desde',
     mayBeHidden: 'Eso solo abarca lo que puede ver el token de Quorum: le falta {privilege}.',
     viewpointWithoutQuorum:

@@ -44,9 +44,15 @@ export async function runCheck(address: string | undefined, flags: CheckFlags): 
   }
 }
 
+const noteAfterMs = 1200
+
 async function checkCluster(proxmox: Proxmox, { flags: { language }, translate }: AccessContext): Promise<CheckResult> {
   const explain = refuseWith(translate, 'proxmoxFailed')
-  const version = await proxmox.version().catch(explain)
+  const note = process.stderr.isTTY ? setTimeout(() => console.error(texts[language].waiting), noteAfterMs) : undefined
+  const version = await proxmox
+    .version()
+    .catch(explain)
+    .finally(() => clearTimeout(note))
   if (isOld(version)) throw new CliError(translate('versionOld', { version: version.version }))
 
   const read = process.stderr.isTTY ? readWithBar(proxmox, language) : readCluster(proxmox, () => {})

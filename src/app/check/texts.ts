@@ -31,6 +31,7 @@ export const texts = defineTexts({
   en: {
     cancelled: 'Cancelled.',
     reading: 'Reading the cluster',
+    waiting: 'Waiting for Proxmox…',
     size: 'Proxmox VE {version}. Nodes: {nodeCount}. Guests: {guestCount}.',
     quorum: 'Quorum',
     noQuorum:
@@ -52,6 +53,7 @@ export const texts = defineTexts({
   es: {
     cancelled: 'Cancelado.',
     reading: 'Leyendo el clúster',
+    waiting: 'Esperando a Proxmox…',
     size: 'Proxmox VE {version}. Nodos: {nodeCount}. Guests: {guestCount}.',
     quorum: 'Quórum',
     noQuorum:

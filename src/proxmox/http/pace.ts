@@ -25,8 +25,11 @@ const controlPauseMs = 30_000
 const rememberedAnswers = 5
 const forgetAfterMs = 120_000
 
-/** How many slow answers a limit allows for. A call outlasts an attempt, so that a second endpoint has its chance. */
-const answersPer = { attempt: 2, call: 4 } as const
+/**
+ * How many slow answers a limit allows for. An attempt may have to wait for a free connection. A call outlasts an attempt,
+ * so that a second endpoint has its chance.
+ */
+const answersPer = { attempt: 3, call: 5 } as const
 
 /** A request for the version, which costs a node next to nothing. */
 export interface Control {
@@ -39,6 +42,8 @@ export interface Control {
 export interface OpenRequest {
   /** The node that has to answer, or `wholeCluster`. */
   subject: string
+  /** False for a call that is known to be slow, a login, and one with a fixed limit. */
+  isMeasured: boolean
   sentAtMs: number
   waitedMs(): number
   sendControl(subject: string): Control
@@ -61,6 +66,17 @@ export class Pace {
   /** How much longer than a quick cluster this one takes for an answer. */
   get lagMs(): number {
     return this.#lagOf(wholeCluster)
+  }
+
+  /** Some request has been open for longer than a quick answer takes. */
+  get isAwaited(): boolean {
+    return [...this.#openRequests].some((request) => request.waitedMs() >= quickAnswerMs)
+  }
+
+  /** Whether the node has answered a request that was sent after this `steadyNow`. A control counts. */
+  hasAnsweredSince(node: string, sinceMs: number): boolean {
+    const history = this.#recall(node)
+    return history !== undefined && history.silentAtMs === undefined && history.lastSentAtMs > sinceMs
   }
 
   /** A limit over several reads. It aborts with a `TimeoutError`, and does not keep the process alive. */
@@ -150,7 +166,7 @@ export class Pace {
   #checkOverdueRequests(): void {
     for (const request of this.#openRequests) {
       const lagMs = Math.max(this.lagMs, this.#lagOf(request.subject))
-      if (request.waitedMs() < overdueAfterMs + answersPer.attempt * lagMs) continue
+      if (!request.isMeasured || request.waitedMs() < overdueAfterMs + 2 * lagMs) continue
 
       for (const subject of [wholeCluster, request.subject]) {
         if (this.#needsControl(subject, request)) void this.#runControl(subject, request)

@@ -11,6 +11,8 @@ export const waitLimitsMs = {
   glance: 800,
   /** An alert or an answer waits, and the node may be the one that has just failed. */
   urgent: 1500,
+  /** A worker measures hosts, which may be off, while the bot waits for it. */
+  survey: 2200,
   /** Asks a node that may well be off. */
   probe: 3000,
   /** Proxmox gives up on a guest agent after 3 s. */
@@ -30,9 +32,7 @@ export const waitLimitsMs = {
 
 export type Wait = keyof typeof waitLimitsMs
 
-/**
- * What even a healthy node answers slowly. Its endpoint still counts as good, and no other is asked meanwhile.
- */
+/** What even a healthy node answers slowly. Its endpoint still counts as good, and no other is asked meanwhile. */
 interface SlowCall {
   method: Method
   /** Below `/api2/json`, with `*` for each argument. */

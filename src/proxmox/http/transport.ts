@@ -125,17 +125,23 @@ export function createTransport(settings: TransportOptions): Transport {
   ): Promise<HttpResponse> {
     const { 'content-type': _, ...headers } = outgoing.headers
     const isAuthenticated = 'authorization' in headers || 'cookie' in headers
-    if (outgoing.isSlow || !deadline.isPaced || !isAuthenticated) return response
+    const isMeasured = !outgoing.isSlow && deadline.isPaced && isAuthenticated
 
     const earlierMs = deadline.waitedMs()
     const request: OpenRequest = {
       subject,
+      isMeasured,
       sentAtMs: steadyNow(),
       waitedMs: () => deadline.waitedMs() - earlierMs,
       sendControl: (about) => sendControl(settings, { subject: about, endpoint, headers, signal: closing.signal }),
     }
     const answer = await pace.follow(request, response)
-    if (outgoing.method === 'GET' && answer.status === 200 && showsPace(outgoing.path, request.waitedMs())) {
+    if (
+      isMeasured &&
+      outgoing.method === 'GET' &&
+      answer.status === 200 &&
+      showsPace(outgoing.path, request.waitedMs())
+    ) {
       pace.recordAnswer(subject, request.sentAtMs, request.waitedMs())
     }
     return answer

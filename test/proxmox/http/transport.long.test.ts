@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { connect, createServer, type Socket } from 'node:net'
+import { pipeline } from 'node:stream'
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { LostJob } from '../../../src/core/errors.ts'
@@ -325,6 +326,19 @@ describe('Proxmox takes its time', () => {
     )
     expect(await failureOf(call)).toMatchObject({ name: 'PveError', status: 401 })
     expect(nodes[1]!.hits).toEqual([])
+  })
+
+  test('over the TLS handshake of a new process: longer than the limits for connecting and for the read', async () => {
+    const pve = await node({ handler: (_, response) => version(response) })
+    const server = createServer(async (socket) => {
+      await sleep(2000)
+      pipeline(socket, connect(Number(new URL(pve.url).port), '127.0.0.1'), socket, () => {})
+    })
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => void server.close())
+
+    const reader = client([`https://127.0.0.1:${(server.address() as AddressInfo).port}`], { connectTimeoutMs: 1250 })
+    await expect(reader.version({ wait: 'urgent' })).resolves.toMatchObject({ version: '9.2.11' })
   })
 
   test('over the package list: longer than over anything else, and the endpoint stays the first one', async () => {
