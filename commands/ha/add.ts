@@ -176,7 +176,13 @@ export default defineCommand({
     const startFacts = await readStartFacts(proxmox, [config], signal)
     const blockers = findStartBlockers(guest, config, startFacts, targets).map((blocker) => ({
       code: blocker.code,
-      values: { ...wordBlocker(blocker, facts), ...blocker.values, name, guest: vmid },
+      values: {
+        ...wordBlocker(blocker, facts),
+        ...blocker.values,
+        name,
+        guest: vmid,
+        ...(blocker.isLate && { textCode: 'ha-start-late' }),
+      },
     }))
     // A template can start nowhere, so `anyway` does not apply to it.
     refuseFirst(blockers.filter(({ code }) => code === 'ha-template' || !args.anyway))

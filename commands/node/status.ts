@@ -137,14 +137,14 @@ export default defineCommand({
 
     if (!reading.isKnown) {
       const { reason } = reading
-      const hasAnswered = reason.kind === 'error' || reason.kind === 'privilege'
+      const mayBeUp = reason.isTimeout || reason.kind === 'error' || reason.kind === 'privilege'
       const needsPerson = isOffline && (await services.drills.listUnwakeableNodes(cluster, [node])).includes(node)
       const { text, buttons } = adviseOnUnreachableNode({ node, needsPerson }, translate, strings)
 
       const card: Answer = {
         title: writeTitle(isOffline ? 'offline' : 'unknown'),
         state: 'warning',
-        text: bootText ?? (hasAnswered ? describeUnread(reason, strings) : text),
+        text: bootText ?? (mayBeUp ? describeUnread(reason, strings) : text),
         fields: quorumFields,
         actions: isOffline ? buttons : [],
       }

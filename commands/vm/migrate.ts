@@ -114,6 +114,10 @@ const text = defineTexts({
         says: 'Whether the guest can run on {node} is unknown: the details of {key} cannot be read.',
         hint: 'vm show {vmid}   # to see a mapping, the read token needs Mapping.Audit',
       },
+      'migrate-late': {
+        says: 'Whether the guest can run on {node} is unknown: Proxmox did not answer in time about {key}.',
+        hint: 'vm migrate {vmid} {node}',
+      },
       'storage-under-ha': {
         says: 'HA migrates this guest, and HA cannot change its storage.',
         hint: 'vm disk move {vmid} storage:{storage}',
@@ -190,6 +194,10 @@ const text = defineTexts({
         says: 'No se sabe si el guest puede funcionar en {node}: no se pueden leer los detalles de {key}.',
         hint: 'vm show {vmid}   # para ver un mapeo, el token de lectura necesita Mapping.Audit',
       },
+      'migrate-late': {
+        says: 'No se sabe si el guest puede funcionar en {node}: Proxmox no respondió a tiempo sobre {key}.',
+        hint: 'vm migrate {vmid} {node}',
+      },
       'storage-under-ha': {
         says: 'HA migra este guest, y HA no puede cambiar su almacenamiento.',
         hint: 'vm disk move {vmid} storage:{storage}',
@@ -255,19 +263,19 @@ export default defineCommand({
 
     // Proxmox copies local disks without being asked, except in a live migration.
     const copy = { isAllowed: args.local || storage !== undefined || mode !== 'live', storage }
-    const obstacles = findObstacles(
-      migrationFacts,
-      { ...modelGuest(guest, migrationFacts.snapshot), running },
-      node,
-      copy,
-    )
+    const model = { ...modelGuest(guest, migrationFacts.snapshot), running }
+    const obstacles = findObstacles(migrationFacts, model, node, copy)
     // Local disks come last: the card has the button of the first obstacle, and copying helps only once the others are solved.
     obstacles.sort((a, b) => Number(a.why === 'local-disk') - Number(b.why === 'local-disk'))
     // A template can be migrated, so `findObstacles` never gives that reason, and it has no text.
     refuseAll(
-      obstacles.flatMap(({ why, ...values }) =>
-        why === 'template' ? [] : userError(`migrate-${why}`, { ...values, vmid, node }),
-      ),
+      obstacles.flatMap(({ why, ...values }) => {
+        if (why === 'template') return []
+        const isLate =
+          why === 'unknown' && model.startBlockers.some((one) => one.isLate && one.values.key === values.key)
+        if (isLate) return userError('migrate-late', { ...values, vmid, node }).withCode('migrate-unknown')
+        return userError(`migrate-${why}`, { ...values, vmid, node })
+      }),
     )
 
     const isMovedByHa = migrationFacts.model.managed.some(

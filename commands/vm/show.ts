@@ -25,6 +25,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { isSwitchedOff, isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'
 import { type Field, optionalField } from '../../src/core/message.ts'
+import { observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
@@ -59,6 +60,7 @@ const text = defineTexts({
       lastBackup: 'Last backup',
       pending: 'After a reboot',
       needsAgent: 'unknown: no guest agent answers',
+      addressLate: 'unknown: no answer in time',
       console: 'Console',
       open: 'Open in Proxmox, then "Console"',
       noConsole: 'none in a simulation. In a real Proxmox: select the guest, then "Console"',
@@ -80,6 +82,7 @@ const text = defineTexts({
       lastBackup: 'Último respaldo',
       pending: 'Después de reiniciar',
       needsAgent: 'desconocida: no responde ningún guest agent',
+      addressLate: 'desconocida: sin respuesta a tiempo',
       console: 'Consola',
       open: 'Abrir en Proxmox, luego «Console»',
       noConsole: 'no hay en una simulación. En un Proxmox real: selecciona el guest, luego «Console»',
@@ -177,21 +180,25 @@ async function readDetails({ proxmox, services, cluster, caller }: Context, fact
   const isRunning = isWorking(toCurrentGuest(facts))
   const reportsAddresses = isRunning && hasAgent(facts)
 
-  const drawChart = async (signal: AbortSignal) => {
-    const samples = await proxmox.guestUsage(guest, 'day')
+  const drawChart = async () => {
+    const samples = await proxmox.pace.tryWithin('urgent', () => proxmox.guestUsage(guest, 'day'))
+    if (!samples) return undefined
+
     const hasRun = isRunning || samples.some(({ cpu }) => cpu !== undefined)
     const labels = services.strings[caller.language].guests.chart
-    return hasRun ? draw({ kind: 'usage', period: 'day', samples, labels }, signal) : undefined
+    return hasRun
+      ? tryWithin(chartTimeoutMs, (signal) => draw({ kind: 'usage', period: 'day', samples, labels }, signal))
+      : undefined
   }
 
   const [addresses, backups, snapshots, pending, chart] = await Promise.all([
-    reportsAddresses ? proxmox.pace.tryWithin('urgent', () => proxmox.guestAddresses(guest)) : undefined,
+    reportsAddresses ? observe(proxmox.pace.within('urgent', () => proxmox.guestAddresses(guest))) : undefined,
     proxmox.pace.tryWithin('urgent', (signal) =>
       readGuestBackups({ proxmox, services, cluster, signal }, facts, guest.vmid),
     ),
     proxmox.pace.tryWithin('urgent', () => proxmox.snapshots(guest)),
     proxmox.pace.tryWithin('urgent', () => proxmox.pendingChanges(guest)),
-    tryWithin(chartTimeoutMs, drawChart),
+    drawChart(),
   ])
   const testFields =
     backups &&
@@ -280,8 +287,10 @@ function describeConsole({ proxmox, translate, services }: Context, guest: Guest
 }
 
 function describeAddresses({ translate, services, caller }: Context, guest: Guest, { addresses }: Details): string {
-  if (addresses === undefined && guest.kind === 'qemu') return translate('needsAgent')
-  return addresses?.slice(0, maxAddresses).join(', ') || services.strings[caller.language].common.unknown
+  const { unknown } = services.strings[caller.language].common
+  if (addresses?.isKnown) return addresses.value.slice(0, maxAddresses).join(', ') || unknown
+  if (addresses?.reason.isTimeout) return translate('addressLate')
+  return guest.kind === 'qemu' ? translate('needsAgent') : unknown
 }
 
 function describeLastBackup({ services, caller }: Context, { backups: list }: Details): string {

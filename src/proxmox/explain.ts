@@ -81,6 +81,7 @@ function findOutageCode(error: PveError): SharedErrorCode | undefined {
   if (isStorageTimeout(error)) return 'storage-timeout'
   // A read may be repeated after the monitors' election. A write may have arrived, so it is refused.
   if (isCephTimeout(error)) return error.method === 'GET' ? 'pve-ceph-no-answer' : undefined
+  if (error.hasProxyTimedOut && error.method === 'GET') return 'proxmox-slow'
   if (error.nodeUnreachable) return 'node-unreachable'
   if (isGatewayStatus(error.status)) return 'proxmox-unreachable'
   return undefined

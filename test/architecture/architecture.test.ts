@@ -110,6 +110,11 @@ const broken: Record<string, Project[]> = {
   'only judgeLiveness compares the status of a node': [
     { 'src/cluster/ha/up.ts': `const isUp = node.status !== 'offline'` },
   ],
+  'a limit for Proxmox is a named kind of wait': [
+    { 'src/cluster/nodes/boot.ts': 'proxmox.nodeTime(node, { timeoutMs: 2000 })' },
+    { 'src/cluster/nodes/boot.ts': 'const signal = AbortSignal.timeout(800)\nproxmox.resources({ signal })' },
+    { 'src/cluster/nodes/boot.ts': 'tryWithin(800, () => proxmox.resources())' },
+  ],
   'a wait inside a process is measured with steadyNow': [
     { 'src/engine/jobs/wait.ts': 'const deadlineMs = Date.now() + 1000' },
     { 'src/engine/jobs/wait.ts': 'class Wait { #beganAtMs = Date.now() }' },

@@ -173,6 +173,10 @@ const nodeStatusComparison = /\bstatus [!=]== '(?:online|offline)'/
 /** A time in a private field or a deadline stays in its process, so it needs no time of day. */
 const wallClockWait = /(?:#\w+|\bdeadline\w*) (?:\?\?)?= Date\.now\(\)|Date\.now\(\) \*/
 
+/** Options of a call or a signal with their own milliseconds. The waits of `pollUntil` have an interval beside them. */
+const privateLimit =
+  /\bproxmox\.\w+\([^()]*(?:\btimeoutMs\b|AbortSignal\.timeout)|\{ signal, timeoutMs[: ]|[oO]ptions = \{ timeoutMs\b|signal = AbortSignal\.timeout\(.*\n.*\bproxmox\b|(?<!\.)tryWithin\(.*\bproxmox\b/
+
 /** Any string fits such an annotation, so it would let a Spanish text with other placeholders through. */
 const annotatedTexts = /\bconst \w+: (?:Translation|Bilingual)<.*> = \{/
 
@@ -206,6 +210,7 @@ export const rules: readonly Rule[] = [
   { says: 'a failure becomes a value only through observe or bestEffort', faults: findInProduct(droppedError) },
   { says: 'only judgeLiveness compares the status of a node', faults: findInProduct(nodeStatusComparison) },
   { says: 'a wait inside a process is measured with steadyNow', faults: findInProduct(wallClockWait) },
+  { says: 'a limit for Proxmox is a named kind of wait', faults: findInProduct(privateLimit) },
   { says: 'a table of texts is checked by defineTexts or defineTranslation', faults: findInProduct(annotatedTexts) },
   { says: 'our files import each other in no circle', faults: circles },
 ]

@@ -116,9 +116,9 @@ export async function startBot(options: BotOptions): Promise<Running> {
 
   // Workers answer these questions, because the bot has neither root's password nor a token that sees backups.
   const requests = { ...runtime, redis: requestRedis, now: Date.now }
-  const hostMeasurer = new HostMeasurer(requests)
+  const hostMeasurer = new HostMeasurer(requests, readers)
   const rootChecks = openRootChecks(requests)
-  const volumeLists = openVolumeLists(requests)
+  const volumeLists = openVolumeLists(requests, readers)
 
   const featureServices = openFeatureServices({
     runtime,

@@ -5,7 +5,6 @@
  * Proxmox is asked only while somebody with a role looks, and all who look share one read. Each person's view is cut
  * from that read afterwards: somebody whose role is limited to resource pools gets only the guests of those pools.
  */
-import { withTimeLimit } from '../../chat/time-limit.ts'
 import type { ClusterOverview, PanelGuest, PanelGuests, PanelNode, PanelQuorum } from '../../chat/web/page/wire.ts'
 import { computeQuorum } from '../../cluster/hosts/quorum.ts'
 import { readSpareNodes, type WindowSource } from '../../cluster/hosts/spare-nodes.ts'
@@ -17,8 +16,6 @@ import type { Guest, Node, Proxmox, Resources, Task } from '../../proxmox/port.t
 
 /** Everybody who asks within this time gets the same answer of Proxmox, or the same failure. */
 const maxAgeMs = 5000
-/** If Proxmox has not answered by then, the panel says that the state is unknown. */
-const readTimeoutMs = 8000
 /** The panel only counts further guests. */
 const maxGuestsPerList = 24
 const maxTasks = 10
@@ -75,7 +72,7 @@ export class ClusterOverviews {
     if (cached && now() < cached.expiresAtMs) return cached.snapshot
 
     const snapshot = bestEffort(
-      withTimeLimit(readTimeoutMs, readSnapshot(clusters.get(name), this.#options.oncall)),
+      clusters.get(name).pace.within('patient', () => readSnapshot(clusters.get(name), this.#options.oncall)),
       'the panel says that the cluster does not answer',
     )
     const read = { snapshot, expiresAtMs: Number.POSITIVE_INFINITY }

@@ -10,7 +10,6 @@ import { AnswerCache } from '../../chat/answer-cache.ts'
 import type { GetCardStyle } from '../../chat/cards.ts'
 import type { HomeContent, HomeEntry, ReadHome } from '../../chat/slack/home.ts'
 import { translate } from '../../chat/texts.ts'
-import { withTimeLimit } from '../../chat/time-limit.ts'
 import { isDirectMessage } from '../../core/direct-messages.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
@@ -35,13 +34,12 @@ import { planOrder } from '../../orders/planning.ts'
 import { readLocale, readOrder } from '../../orders/read-order.ts'
 import { requesterRights } from '../../orders/rights.ts'
 import { withCache } from '../../proxmox/cache.ts'
+import { waitLimitsMs } from '../../proxmox/http/time-limits.ts'
 import { errorMessage } from '../../syntax/error-message.ts'
 import type { Runtime } from '../runtime.ts'
 
 /** However many people open the tab, a cluster is read this often for each language and role. */
 const statusFreshMs = 15_000
-/** A cluster that does not answer must not hold back the incident about it. */
-const statusTimeoutMs = 5000
 const maxIncidents = 100
 
 interface Person extends Locale {
@@ -75,7 +73,7 @@ export class HomeReader {
 
   constructor(services: DispatchServices, runtime: Runtime, getCardStyle: GetCardStyle) {
     const { clusters, now, report } = services
-    const caching = { maxAgeMs: statusFreshMs, staleAfterMs: statusTimeoutMs, now }
+    const caching = { maxAgeMs: statusFreshMs, staleAfterMs: waitLimitsMs.routine, now }
     const cached = new Map(clusters.names.map((name) => [name, withCache(clusters.get(name), caching)]))
 
     this.#services = services
@@ -136,7 +134,7 @@ export class HomeReader {
     const key = JSON.stringify([cluster, locale, rights])
     const reading = this.#statuses.get(key, () => this.#askStatus(order))
     const status = await bestEffort(
-      withTimeLimit(statusTimeoutMs, reading),
+      services.clusters.get(cluster).pace.within('routine', () => reading),
       'the tab says that the cluster does not answer',
     )
     if (status && !isSilence(status.message.error?.code)) return status

@@ -4,7 +4,7 @@
  * A wrong password, a second factor or an untrusted certificate would otherwise show only when the job is under way.
  * Each problem is returned as the code of the error that the person will read.
  */
-import { type RootProblem, rootCheckTimeoutMs } from '../../cluster/nodes/root-access.ts'
+import type { RootProblem } from '../../cluster/nodes/root-access.ts'
 import { UserError } from '../../core/errors.ts'
 import { redact } from '../../core/redact.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors/errors.ts'
@@ -13,8 +13,8 @@ import type { RootAccess } from '../../proxmox/port.ts'
 /** Logs in on each node as a job would, and changes nothing. A node whose password a person will enter is left out. */
 export function createRootChecker(root: RootAccess) {
   async function findProblem(cluster: string, node: string): Promise<RootProblem | undefined> {
-    const signal = AbortSignal.timeout(rootCheckTimeoutMs)
     const client = root.open({ host: node, cluster })
+    const signal = client.pace.signal('routine')
     try {
       const login = await client.logIn({ signal })
       if (login === 'wrong-password') return { node, code: 'root-password' }

@@ -14,21 +14,18 @@ import type { HostMeasurements } from '../../core/services.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors/errors.ts'
 import type { ProxmoxRoot, RootAccess } from '../../proxmox/port.ts'
 
-/** The bot waits 2.5 s for the answer. */
-const timeoutMs = 2200
-
 /**
  * Measures hosts that are in no cluster, each by its own API as root. The clocks of all hosts and of the cluster's nodes
  * are read together, because only times from the same moment can be compared.
  */
 export function createHostMeasurer(root: RootAccess, clusters: { get(name: string): ProxmoxPort }) {
   return async (cluster: string, names: readonly string[]): Promise<HostMeasurements> => {
-    const signal = AbortSignal.timeout(timeoutMs)
+    const proxmox = clusters.get(cluster)
+    const signal = proxmox.pace.signal('survey')
     const withPassword = names.filter((host) => root.knows({ host }))
     const clients = withPassword.map((host) => root.open({ host }))
 
     try {
-      const proxmox = clusters.get(cluster)
       const [resources, ...measured] = await Promise.all([
         bestEffort(proxmox.resources({ signal }), 'a node whose clock was not read gets no offset'),
         ...withPassword.map((host, i) => measure(host, clients[i]!, signal)),

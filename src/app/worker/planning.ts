@@ -33,7 +33,7 @@ export function openPlanning(
   const { config, environment, jobs, ends, lab = false } = parts
   const { queueRedis, prefix, access } = runtime
 
-  const hostMeasurer = new HostMeasurer({ ...runtime, redis: queueRedis, now: Date.now })
+  const hostMeasurer = new HostMeasurer({ ...runtime, redis: queueRedis, now: Date.now }, parts.writers)
   const rootChecks = openRootChecks({ ...runtime, redis: queueRedis, now: Date.now })
   const chat = { slack: 'off', discord: 'off' } as const
   const features = openFeatureServices({ runtime, config, environment, lab, commandRedis: queueRedis, chat })

@@ -6,7 +6,7 @@
  * privilege propagates to the paths below. Most paths are not listed and inherit from a parent. A command needs its
  * privilege on a pattern such as `/vms/{vmid}`, so the answer can also be "only for some guests".
  */
-import { bestEffort } from '../../core/observed.ts'
+import { bestEffort, observe } from '../../core/observed.ts'
 import type { AccessRole, AclEntry, Proxmox } from '../../proxmox/port.ts'
 import { findTokenExpiry, type TokenExpiry } from './token-faults.ts'
 
@@ -21,6 +21,8 @@ export interface TokenRights {
   roles?: AccessRole[]
   /** Reports of earlier releases lack it. */
   expiry?: TokenExpiry
+  /** The expiry is unknown because its read timed out. */
+  isExpiryLate?: true
 }
 
 /** A token whose permissions could not be read, because Proxmox refused it or did not answer. */
@@ -49,10 +51,11 @@ export async function readTokenRights(
     const [acl, roles, users] = await Promise.all([
       bestEffort(proxmox.accessList(options), 'it only refines the advice', []),
       bestEffort(proxmox.accessRoles(options), 'it only refines the advice'),
-      bestEffort(proxmox.users(options), 'the expiry is shown as unknown', []),
+      observe(proxmox.users(options)),
     ])
 
-    const rights: TokenRights = { token, permissions, expiry: findTokenExpiry(token, users) }
+    const rights: TokenRights = { token, permissions, expiry: findTokenExpiry(token, users.isKnown ? users.value : []) }
+    if (!users.isKnown && users.reason.isTimeout) rights.isExpiryLate = true
     if (acl.length > 0) rights.acl = acl
     if (roles) rights.roles = roles
     return rights

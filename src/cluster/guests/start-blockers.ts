@@ -12,7 +12,7 @@ import type { GuestConfig, GuestRef, ResourceMapping } from '../../proxmox/port.
 import type { Device, MappedDevice } from './config/devices.ts'
 import { type Disk, type Drive, sourceOf } from './config/drives.ts'
 import { parseConfig } from './config/parse.ts'
-import { type Replica, type StartFacts, supportsReplication } from './start-facts.ts'
+import { type Replica, type StartFacts, type StartRead, supportsReplication } from './start-facts.ts'
 
 /** Something that prevents the start of a guest on another node. With `ha-start-unknown`, it may or may not. */
 export interface StartBlocker {
@@ -28,6 +28,8 @@ export interface StartBlocker {
     | 'ha-mapping'
     | 'ha-bridge'
     | 'ha-start-unknown'
+  /** It is unknown because an answer did not come in time. */
+  isLate?: true
   values: {
     key: string
     /** The storage, path, mapping or bridge that `key` names. */
@@ -61,6 +63,11 @@ export function findStartBlockers(
   const targets = nodes.filter((node) => node !== guest.node)
   const blockers: StartBlocker[] = []
 
+  function findDecidingRead(key: string): StartRead {
+    if (nics.some((nic) => nic.key === key)) return 'bridges'
+    return devices.some((device) => device.key === key) ? 'mappings' : 'replicas'
+  }
+
   /** Adds one blocker for each kind of problem that a drive, device or NIC has on the other nodes. */
   function addBlockers(key: string, storage: string, judge: (node: string) => BlockerCode | undefined): void {
     const codes = new Set(targets.flatMap((node) => judge(node) ?? []))
@@ -70,6 +77,7 @@ export function findStartBlockers(
       if (code === 'ha-local-disk' && disks.some((disk) => disk.key === key && canReplicate(disk, facts))) {
         blocker.isReplicable = true
       }
+      if (code === 'ha-start-unknown' && facts.lateReads?.has(findDecidingRead(key))) blocker.isLate = true
       blockers.push(blocker)
     }
   }

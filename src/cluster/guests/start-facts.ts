@@ -6,8 +6,9 @@
  * This is often needed while a node is down. So replicas, bridges and mappings that cannot be read count as unknown.
  */
 import { isUp } from '../../core/evidence/node-liveness.ts'
-import { bestEffort, observe } from '../../core/observed.ts'
+import { bestEffort, type Observed, observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
+import { steadyNow } from '../../core/time.ts'
 import type { GuestConfig, Proxmox, ResourceMapping, StorageConfig } from '../../proxmox/port.ts'
 import type { MappedDevice } from './config/devices.ts'
 import { parseConfig } from './config/parse.ts'
@@ -29,7 +30,11 @@ export interface StartFacts {
   mappings: readonly (ResourceMapping & { type: MappedDevice['mappingType'] })[]
   /** The bridges and SDN networks of each node that is up. */
   bridges: ReadonlyMap<string, readonly string[] | 'unknown'>
+  /** What is unknown because it did not arrive in time, and not because it is hidden. */
+  lateReads?: ReadonlySet<StartRead>
 }
+
+export type StartRead = 'bridges' | 'mappings' | 'replicas'
 
 /** Replication, mappings and bridges are read only if one of the configurations can depend on them. */
 export async function readStartFacts(
@@ -37,32 +42,39 @@ export async function readStartFacts(
   configs: readonly GuestConfig[],
   signal: AbortSignal,
 ): Promise<StartFacts> {
+  const lateReads = new Set<StartRead>()
   const [storages, mappings, bridges] = await Promise.all([
     proxmox.storageConfig({ signal }),
-    readMappings(proxmox, configs, signal),
-    readBridges(proxmox, configs, signal),
+    readMappings(proxmox, configs, signal, lateReads),
+    readBridges(proxmox, configs, signal, lateReads),
   ])
 
   const usedStorages = new Set(configs.flatMap((config) => parseConfig(config).disks.map(({ storage }) => storage)))
   const usesZfs = storages.some((section) => supportsReplication(section) && usedStorages.has(section.storage))
-  return { storages, mappings, bridges, replicas: usesZfs ? await readReplicas(proxmox, signal) : [] }
+  return {
+    storages,
+    mappings,
+    bridges,
+    lateReads,
+    replicas: usesZfs ? await readReplicas(proxmox, signal, lateReads) : [],
+  }
 }
 
 export const supportsReplication = ({ type }: Pick<StorageConfig, 'type'>): boolean => type === 'zfspool'
+
+const isLate = (reading: Observed<unknown>): boolean => !reading.isKnown && reading.reason.kind === 'no-answer'
 
 async function readMappings(
   proxmox: Proxmox,
   configs: readonly GuestConfig[],
   signal: AbortSignal,
+  lateReads: Set<StartRead>,
 ): Promise<StartFacts['mappings']> {
   const devices = configs.flatMap((config) => parseConfig(config).devices).filter((device) => device.kind === 'mapped')
   const mappingRequests = [...new Set(devices.map(({ mappingType }) => mappingType))].map(async (type) => {
-    const mappings = await bestEffort(
-      proxmox.resourceMappings(type, { signal }),
-      'a missing mapping counts as unknown',
-      [],
-    )
-    return mappings.map((mapping) => ({ ...mapping, type }))
+    const mappings = await observe(proxmox.resourceMappings(type, { signal }))
+    if (isLate(mappings)) lateReads.add('mappings')
+    return mappings.isKnown ? mappings.value.map((mapping) => ({ ...mapping, type })) : []
   })
   return (await Promise.all(mappingRequests)).flat()
 }
@@ -71,20 +83,33 @@ async function readBridges(
   proxmox: Proxmox,
   configs: readonly GuestConfig[],
   signal: AbortSignal,
+  lateReads: Set<StartRead>,
 ): Promise<StartFacts['bridges']> {
   const bridges = new Map<string, string[] | 'unknown'>()
   if (configs.every((config) => parseConfig(config).nics.length === 0)) return bridges
 
   const { members } = await proxmox.clusterStatus({ signal })
   await requestEach(members.filter(isUp), async ({ name }) => {
-    const names = await observe(proxmox.bridges(name, { signal, wait: 'urgent' }))
+    const beganAtMs = steadyNow()
+    let names = await observe(proxmox.bridges(name, { signal, wait: 'urgent' }))
+    // The first limit is for a node that has just failed. One that has answered something else meanwhile gets the usual one.
+    if (isLate(names) && proxmox.pace.hasAnsweredSince(name, beganAtMs)) {
+      names = await observe(proxmox.bridges(name, { signal }))
+    }
+
+    if (isLate(names)) lateReads.add('bridges')
     bridges.set(name, names.isKnown ? names.value : 'unknown')
   })
   return bridges
 }
 
-async function readReplicas(proxmox: Proxmox, signal: AbortSignal): Promise<StartFacts['replicas']> {
+async function readReplicas(
+  proxmox: Proxmox,
+  signal: AbortSignal,
+  lateReads: Set<StartRead>,
+): Promise<StartFacts['replicas']> {
   const plans = await observe(proxmox.replicationPlans({ signal }))
+  if (isLate(plans)) lateReads.add('replicas')
   if (!plans.isKnown) return 'unknown'
 
   const sourceNodes = [...new Set(plans.value.flatMap(({ source }) => source ?? []))]

@@ -274,7 +274,7 @@ export const guestErrorsEn = {
     hint: 'storage update NAME content:TYPES   # with {content} among them',
   },
   'storages-unread': {
-    says: 'The contents of {storages} cannot be read: the storage is disabled or does not answer, the token may not see them, or no worker is running.',
+    says: 'The contents of {storages} cannot be read: the storage or a worker did not answer in time, or Proxmox refused the request.',
     hint: 'doctor',
   },
   'which-nic': { says: 'Name one of its network cards: {nics}.', hint: 'vm show {vmid}' },
@@ -364,6 +364,10 @@ export const guestErrorsEn = {
     says: 'Whether {name} can start on {nodes} is unknown: the bridge, mapping or replication of {key} ({storage}) cannot be read.',
     hint: 'ha add {guest} anyway:true   # or first give the read token the role PVEAuditor on /',
   },
+  'ha-start-late': {
+    says: 'Whether {name} can start on {nodes} is unknown: Proxmox did not answer in time about {key}.',
+    hint: 'Try again in half a minute.',
+  },
   'affinity-conflict': { says: 'An HA affinity rule does not allow this.', hint: 'ha rules' },
 } as const
 
@@ -417,7 +421,7 @@ export const guestErrorsEs = translateErrors(guestErrorsEn, {
     hint: 'storage update NOMBRE content:TIPOS   # con {content} entre ellos',
   },
   'storages-unread':
-    'No se puede leer el contenido de {storages}: el almacenamiento está desactivado o no responde, el token no puede verlo, o no hay ningún worker en ejecución.',
+    'No se puede leer el contenido de {storages}: el almacenamiento o un worker no respondió a tiempo, o Proxmox rechazó la solicitud.',
   'which-nic': 'Indica una de sus tarjetas de red: {nics}.',
   'unknown-bridge': 'El nodo {node} no tiene el bridge {given}. Tiene: {bridges}.',
   'missing-bridge': 'El nodo no tiene el bridge {bridge}.',
@@ -492,6 +496,10 @@ export const guestErrorsEs = translateErrors(guestErrorsEn, {
   'ha-start-unknown': {
     says: 'No se sabe si {name} se puede iniciar en {nodes}: no se puede leer el bridge, el mapeo o la replicación de {key} ({storage}).',
     hint: 'ha add {guest} anyway:true   # o da antes al token de lectura el rol PVEAuditor en /',
+  },
+  'ha-start-late': {
+    says: 'No se sabe si {name} se puede iniciar en {nodes}: Proxmox no respondió a tiempo sobre {key}.',
+    hint: 'Inténtalo de nuevo en medio minuto.',
   },
   'affinity-conflict': 'Una regla de afinidad de HA no lo permite.',
 })

@@ -124,7 +124,7 @@ export function findObstacles(
   }
 
   /** Unlike a recovery by HA, a migration can move a template and copy what is local. */
-  function findMigrationReason({ code, values: { key, storage } }: StartBlocker): Obstacle['why'] | undefined {
+  function findMigrationReason({ code, isLate, values: { key, storage } }: StartBlocker): Obstacle['why'] | undefined {
     if (code === 'ha-template') return undefined
     // Proxmox migrates without looking at snippets, and many admins keep a copy on each node.
     if (code === 'ha-snippet') return undefined
@@ -138,7 +138,8 @@ export function findObstacles(
     // Thin LVM cannot export snapshots. While the VM runs, they get to the target only by replication.
     const isThinLvm = findStorage(snapshot.ha.storages, guest.node, storage)?.type === 'lvmthin'
     if (withSnapshots.has(vmid) && (isThinLvm || isLive)) return 'snapshots'
-    return copy.isAllowed ? undefined : 'local-disk'
+    if (copy.isAllowed) return undefined
+    return isLate ? 'unknown' : 'local-disk'
   }
 }
 

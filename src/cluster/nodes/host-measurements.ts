@@ -7,6 +7,7 @@
  */
 import type { HostMeasurements } from '../../core/services.ts'
 import { answerQuestions, type Installation, RemoteAnswers, type Topic } from '../../engine/messaging/remote-answers.ts'
+import type { Clusters } from '../../proxmox/port.ts'
 
 const topic: Topic = { queue: 'host-looks', freshMs: 10_000, waitMs: 2500, checkIntervalMs: 50 }
 
@@ -34,17 +35,20 @@ export function answerHostMeasurements({ look: measureHosts, log, ...installatio
 /** Measures hosts that are not in a cluster yet, by way of a worker that may log in on them. */
 export class HostMeasurer {
   readonly #answers: RemoteAnswers<Question, HostMeasurements>
+  readonly #clusters: Pick<Clusters, 'get'> | undefined
 
-  constructor(installation: Installation) {
+  constructor(installation: Installation, clusters?: Pick<Clusters, 'get'>) {
+    this.#clusters = clusters
     this.#answers = new RemoteAnswers(topic, installation)
   }
 
-  /** Undefined when no worker has answered within 2.5 seconds. */
+  /** Undefined when no worker has answered in time. The worker's own limit is shorter. */
   readonly ask = (
     cluster: string,
     names: readonly string[],
     signal: AbortSignal,
-  ): Promise<HostMeasurements | undefined> => this.#answers.ask({ cluster, names }, signal)
+  ): Promise<HostMeasurements | undefined> =>
+    this.#answers.ask({ cluster, names }, signal, this.#clusters?.get(cluster).pace.signal('probe'))
 
   close = (): Promise<void> => this.#answers.close()
 }

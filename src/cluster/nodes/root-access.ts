@@ -8,6 +8,7 @@
 import type { Services } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { answerQuestions, type Installation, RemoteAnswers, type Topic } from '../../engine/messaging/remote-answers.ts'
+import { waitLimitsMs } from '../../proxmox/http/time-limits.ts'
 
 /** Why the root worker cannot act on a node. `raw` is the text of the error. */
 export interface RootProblem {
@@ -18,10 +19,7 @@ export interface RootProblem {
 
 export type RootCheck = { kind: 'checked'; problems: RootProblem[] } | { kind: 'no-worker-answered' }
 
-/** Longer than the 3 s by which Proxmox delays the refusal of a password. */
-export const rootCheckTimeoutMs = 5000
-
-const topic: Topic = { queue: 'root-checks', freshMs: 2000, waitMs: rootCheckTimeoutMs + 1000, checkIntervalMs: 25 }
+const topic: Topic = { queue: 'root-checks', freshMs: 2000, waitMs: waitLimitsMs.routine + 1000, checkIntervalMs: 25 }
 
 interface Question {
   cluster: string

@@ -12,10 +12,11 @@ import { UserError } from '../../core/errors.ts'
 import { redact } from '../../core/redact.ts'
 import type { Installation } from '../../engine/messaging/remote-answers.ts'
 import { answerQuestions, RemoteAnswers, type Topic } from '../../engine/messaging/remote-answers.ts'
+import { waitLimitsMs } from '../../proxmox/http/time-limits.ts'
 import type { Clusters, Proxmox, Volume } from '../../proxmox/port.ts'
 import type { TokenRights } from '../access/rights.ts'
 
-const topic: Topic = { queue: 'volume-lists', freshMs: 15_000, waitMs: 10_000, checkIntervalMs: 25 }
+const topic: Topic = { queue: 'volume-lists', freshMs: 15_000, waitMs: waitLimitsMs.usual, checkIntervalMs: 25 }
 
 /** The contents of a storage, the configuration in a backup, or the permissions of the token that lists them. */
 type Subject =
@@ -68,12 +69,19 @@ export const answerVolumeLists = (
   )
 
 /** The service `volumes` of the bot. */
-export function openVolumeLists(installation: Installation): Pick<Services, 'volumes'> & { close(): Promise<void> } {
+export function openVolumeLists(
+  installation: Installation,
+  clusters: Pick<Clusters, 'get'>,
+): Pick<Services, 'volumes'> & { close(): Promise<void> } {
   const answers = new RemoteAnswers<string, Answer>(topic, installation)
 
   const ask = (cluster: string, subject: Subject, signal: AbortSignal | undefined): Promise<Answer | undefined> => {
     const question: Question = { ...subject, cluster, id: randomUUID() }
-    return answers.ask(installation.recordCrypto.wrap(topic.queue, 'question', question), signal)
+    return answers.ask(
+      installation.recordCrypto.wrap(topic.queue, 'question', question),
+      signal,
+      clusters.get(cluster).pace.signal('usual'),
+    )
   }
   const toUnreadError = (storages: string, answer: Answer | undefined): UserError =>
     new UserError('storages-unread', { storages }, { raw: answer && 'error' in answer ? answer.error : undefined })

@@ -84,8 +84,8 @@ export class RemoteAnswers<Q, A> {
     this.#installation = installation
   }
 
-  /** Undefined when no process has answered in time. */
-  async ask(question: Q, signal?: AbortSignal): Promise<A | undefined> {
+  /** Undefined when no process has answered in time. `limit` replaces the topic's own. */
+  async ask(question: Q, signal?: AbortSignal, limit?: AbortSignal): Promise<A | undefined> {
     const key = answerKey(this.#topic, this.#installation, question)
     const cached = await this.#read(key)
     if (cached) return cached.answer
@@ -96,7 +96,7 @@ export class RemoteAnswers<Q, A> {
     // The same question of several processes is answered once.
     await this.#queue.add('ask', { question }, { deduplication: { id: key } })
 
-    const signals = [AbortSignal.timeout(this.#topic.waitMs)]
+    const signals = [limit ?? AbortSignal.timeout(this.#topic.waitMs)]
     if (signal) signals.push(signal)
     const timeout = AbortSignal.any(signals)
 

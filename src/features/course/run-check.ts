@@ -20,8 +20,6 @@ import { checkCeph, checkStorage } from './checks/storage.ts'
 import type { NodeSwitches, Student, StudentCluster } from './classroom/student.ts'
 import type { LessonFacts, Task } from './lesson.ts'
 
-const timeoutMs = 8000
-
 /** What a check reads of a student. */
 type Checked = Pick<Student, 'progress'> & { cluster: Pick<StudentCluster, 'proxmox' | 'nodes' | 'history'> }
 
@@ -29,7 +27,7 @@ export const isDisconnected = ({ power, network }: NodeSwitches): boolean => pow
 
 /** What is missing from the goal of a task on the student's cluster. A cluster that does not answer is a finding too. */
 export async function runCheck(task: Task, student: Checked): Promise<Finding[]> {
-  const signal = AbortSignal.timeout(timeoutMs)
+  const signal = student.cluster.proxmox().pace.signal('patient')
   try {
     const facts = await readFacts(student, signal)
     const findings: Finding[] = []

@@ -192,9 +192,14 @@ export function tokenCheck(kind: 'read' | 'act', report: TokenReport, translate:
   return result('fail', what, translate('tokenRefused', { token }), extendTokenLine(token), createAgain)
 }
 
-function checkTokenExpiry(what: string, { token, expiry = 'unknown' }: TokenRights, translate: Translate): CheckResult {
+function checkTokenExpiry(
+  what: string,
+  { token, expiry = 'unknown', isExpiryLate }: TokenRights,
+  translate: Translate,
+): CheckResult {
   if (expiry === 'never') return result('pass', what, translate('tokenPass', { token }))
-  if (expiry === 'unknown') return result('pass', what, translate('tokenUndated', { token }))
+  if (expiry === 'unknown')
+    return result('pass', what, translate(isExpiryLate ? 'tokenDateLate' : 'tokenUndated', { token }))
 
   const message = translate('tokenUntil', { token, day: new Date(expiry.atSeconds * 1000).toISOString().slice(0, 10) })
   const endsSoon = expiry.atSeconds - Date.now() / 1000 < warnBeforeExpirySeconds

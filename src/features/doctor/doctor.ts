@@ -93,7 +93,11 @@ export function createDoctor(ports: DoctorPorts): Doctor {
         cardChecks(ports.validateCards, translate),
         entryChecks(ports.entries, ports.clusters, signal, translate),
         Promise.all(
-          selectedClusters.map((cluster) => examineCluster(cluster, { ...ports, signal, language }, translate)),
+          selectedClusters.map((cluster) => {
+            // The caller's limit does not know how fast this cluster answers.
+            const limit = cluster.read?.pace.signal('plan') ?? signal
+            return examineCluster(cluster, { ...ports, signal: limit, language }, translate)
+          }),
         ),
       ])
 

@@ -212,7 +212,7 @@ function checkFailover({ kind, model: cluster, impact, expectsNothing }: NodeFau
 
   // Without quorum or with HA disarmed nothing can move, which other checks already report.
   const canMoveGuests = impact.after.quorate && !cluster.disarmed
-  const isInDoubt = impact.predictions.some(({ reason }) => reason !== undefined)
+  const isInDoubt = impact.predictions.some(({ code, reason }) => reason !== undefined || code === 'start-unknown')
   const shouldMoveGuests = canMoveGuests && !expectsNothing
   if (impact.predictions.some(isMoving)) checks.push(passed('moves-nothing'))
   else if (shouldMoveGuests) checks.push(failed(isInDoubt ? 'moves-unknown' : 'moves-nothing'))

@@ -77,7 +77,7 @@ export const drillEn = {
     quorum: 'Without {node} the cluster has no quorum. See: quorum',
     margin: 'Without {node} the cluster cannot lose another node: one more failure loses quorum.',
     armed: 'HA is disarmed. First: ha arm',
-    lrm: 'The HA service of {node} is not ready. After a start of the node it needs up to 2 minutes. See: ha status',
+    lrm: 'The HA service of {node} is not known to be ready. After a start of the node it needs up to 2 minutes. See: ha status',
     'ha-works': 'HA is not known to work, so it may recover nothing. See: ha status',
     options: 'The options of the datacenter cannot be read, so the shutdown policy is unknown. See: doctor',
     'votes-read': 'The votes cannot be read, so quorum without {node} is unknown. See: quorum',
@@ -359,7 +359,7 @@ export const drillEs = defineTranslation(drillEn, {
     quorum: 'Sin {node} el clúster no tiene quórum. Mira: quorum',
     margin: 'Sin {node} el clúster no puede perder otro nodo: con otra falla se pierde el quórum.',
     armed: 'HA está desarmada. Primero: ha arm',
-    lrm: 'El servicio de HA de {node} no está listo. Tras iniciar el nodo necesita hasta 2 minutos. Mira: ha status',
+    lrm: 'No consta que el servicio de HA de {node} esté listo. Tras iniciar el nodo necesita hasta 2 minutos. Mira: ha status',
     'ha-works': 'No consta que HA funcione, así que puede que no recupere nada. Mira: ha status',
     options:
       'No se pueden leer las opciones del centro de datos, así que se desconoce la política de apagado. Mira: doctor',

@@ -29,6 +29,7 @@ export const gaps = [
   'no-figures',
   'not-running',
   'unread-node',
+  'late',
   'not-asked',
   'left-out',
 ] as const

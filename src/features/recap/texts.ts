@@ -109,7 +109,7 @@ const en = {
   unknown: 'Unknown',
   gaps: {
     cluster: 'The cluster does not answer, so changes outside Quorum and backups are unknown.',
-    nodes: 'Backups and changes outside Quorum on {nodes} are unknown: offline or not answering.',
+    nodes: 'Backups and changes outside Quorum on {nodes} are unknown: no answer came.',
     spares: 'The tasks of {nodes} were not read: off on purpose.',
     oldTasks:
       'Backups and changes outside Quorum on {nodes} before {before} are unknown: too many tasks came after them.',
@@ -243,8 +243,7 @@ export const texts = defineTexts({
     unknown: 'Desconocido',
     gaps: {
       cluster: 'El clúster no responde: se desconocen los cambios hechos fuera de Quorum y los respaldos.',
-      nodes:
-        'Se desconocen los respaldos y los cambios hechos fuera de Quorum en {nodes}: fuera de línea o sin respuesta.',
+      nodes: 'Se desconocen los respaldos y los cambios hechos fuera de Quorum en {nodes}: no llegó respuesta.',
       spares: 'No se leyeron las tareas de {nodes}: apagado a propósito.',
       oldTasks:
         'Se desconocen los respaldos y los cambios hechos fuera de Quorum en {nodes} antes del {before}: hubo demasiadas tareas después.',

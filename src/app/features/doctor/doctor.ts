@@ -29,6 +29,7 @@ import { createProxmox, type ProxmoxOptions } from '../../../proxmox/client.ts'
 import { inspectCertificate } from '../../../proxmox/http/certificate.ts'
 import { endpointOrigin } from '../../../proxmox/http/endpoints.ts'
 import type { KnownNodes } from '../../../proxmox/http/known-nodes.ts'
+import { waitLimitsMs } from '../../../proxmox/http/time-limits.ts'
 import type { Proxmox, ProxmoxWriter } from '../../../proxmox/port.ts'
 import type { Catalogue } from '../../../syntax/catalogue.ts'
 import { describeChannels } from '../../channels.ts'
@@ -42,8 +43,6 @@ import { readUpsOf } from '../power/power.ts'
 import { type TokenTest, testTokensIntervalMs } from './tokens.ts'
 
 export const connectTimeoutMs = 3000
-/** A node that hangs delays the check of its endpoint and then that of its clock, and both must fit into the 20 s of a command. */
-const endpointTimeoutMs = 8000
 
 type Cluster = Config['clusters'][number]
 type Route = Pick<ProxmoxOptions, 'endpoints' | 'nodes' | 'readTimeoutMs'>
@@ -110,7 +109,10 @@ export function openClusterInspector(
 
   const ownClients = { read: open('read', { endpoints, nodes }), act: open('act', { endpoints, nodes }) }
   const clientsByEndpoint = new Map(
-    endpoints.map((endpoint) => [endpoint, open('read', { endpoints: [endpoint], readTimeoutMs: endpointTimeoutMs })]),
+    endpoints.map((endpoint) => [
+      endpoint,
+      open('read', { endpoints: [endpoint], readTimeoutMs: waitLimitsMs.patient }),
+    ]),
   )
 
   return {

@@ -313,7 +313,7 @@ const codeByBlocker: Record<StartBlocker['code'], PredictionCode> = {
 
 /** Whether a drive or device keeps the guest from getting to the node that HA chooses, or may do so. */
 export function isBlockedByHardware({ code }: Pick<Prediction, 'code'>): boolean {
-  if (code === 'in-error') return false
+  if (code === 'in-error' || code === 'start-unknown') return false
   return ['mapped-live', 'may-not-start', 'copies-disk', ...Object.values(codeByBlocker)].includes(code)
 }
 

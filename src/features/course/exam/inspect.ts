@@ -37,7 +37,6 @@ interface ExamFacts extends LessonFacts {
   tasks: Task[]
 }
 
-const timeoutMs = 8000
 const fullStorageRatio = 0.9
 const settledHaStates = ['started', 'stopped', 'disabled', 'ignored', 'error']
 
@@ -56,7 +55,7 @@ export async function inspectExamCluster(
     return { problems: [...listProblemsWithoutNodes(shop), ...listInterruptions(shop, student)], isSettling: false }
   }
 
-  const signal = AbortSignal.timeout(timeoutMs)
+  const signal = student.cluster.proxmox().pace.signal('patient')
   try {
     const facts = await readExamFacts(student, services, signal)
     const onlineGuests = facts.guests.filter(({ node }) => facts.onlineNodes.includes(node))

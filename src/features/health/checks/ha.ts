@@ -192,14 +192,14 @@ async function readAffinities(proxmox: Proxmox): Promise<Affinities> {
 }
 
 function describeBlocker(
-  { code, values: { key, storage: source, nodes } }: StartBlocker,
+  { code, isLate, values: { key, storage: source, nodes } }: StartBlocker,
   inspected: InspectedGuest,
   resources: Resources,
 ): Result {
   const { vmid, name, node } = inspected.guest
   const subject = `${vmid}/${key}`
   const values = { guest: guestTitle(inspected.guest), name, node }
-  if (code === 'ha-start-unknown') return unknown('unread-placement', subject)
+  if (code === 'ha-start-unknown') return unknown(isLate ? 'no-answer' : 'unread-placement', subject)
 
   if (code === 'ha-local-disk') {
     const result = finding(localDisk, subject, { ...values, key, source })

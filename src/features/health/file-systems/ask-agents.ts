@@ -8,6 +8,7 @@
  * figures is recorded as its `gap`.
  */
 import { guestAgentPermission } from '../../../cluster/guests/network.ts'
+import { isTimeout } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import { BadReply, PveError } from '../../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
@@ -82,7 +83,7 @@ async function findUnaskableNodes({ onlineNodes, readNodeVersion }: CheckContext
 
 /** Up to half of a round goes to VMs with findings, and the rest to those that have waited longest. */
 function chooseAgents(vms: readonly GuestReading[], maxCount: number, nowMs: number): GuestReading[] {
-  const isSilent = ({ reading }: GuestReading): boolean => reading.gap === 'silent-agent'
+  const isSilent = ({ reading }: GuestReading): boolean => reading.gap === 'silent-agent' || reading.gap === 'late'
   const isPaused = (vm: GuestReading): boolean => isSilent(vm) && nowMs - vm.reading.triedAtMs < silentAgentPauseMs
 
   // An agent serves one caller at a time, and a backup or snapshot needs it to freeze the file systems.
@@ -119,6 +120,7 @@ async function askAgent(
 }
 
 function classifyFailure(error: unknown): Gap {
+  if (isTimeout(error)) return 'late'
   if (error instanceof BadReply) return 'no-figures'
   if (!(error instanceof PveError)) return 'silent-agent'
 

@@ -45,6 +45,7 @@ const en = {
     'no-figures': { brief: 'without usable figures', explained: 'no usable figures were reported.' },
     'not-running': { brief: 'paused or in an unknown state', explained: 'paused, or in an unknown state.' },
     'unread-node': { brief: 'whose node does not answer', explained: 'the node does not answer.' },
+    late: { brief: 'without an answer in time', explained: 'no answer came in time.' },
   } as const satisfies Record<Gap, GapStrings>,
 } as const
 
@@ -85,6 +86,7 @@ const texts = defineTexts({
       'no-figures': { brief: 'sin cifras válidas', explained: 'no se recibieron cifras válidas.' },
       'not-running': { brief: 'en pausa o en estado desconocido', explained: 'en pausa o en estado desconocido.' },
       'unread-node': { brief: 'cuyo nodo no responde', explained: 'el nodo no responde.' },
+      late: { brief: 'sin respuesta a tiempo', explained: 'no llegó respuesta a tiempo.' },
     },
   },
 })

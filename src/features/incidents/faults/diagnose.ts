@@ -15,10 +15,8 @@ import { findDeathEvidence } from './death-evidence.ts'
 import { findFreezeCause } from './freeze-cause.ts'
 import { type DeathCause, type Diagnosis, type FaultProblem, isDeath, isFreeze } from './guest-fault.ts'
 
-type Requests = LogSource & Pick<Proxmox, 'guestConfig' | 'resources'>
+type Requests = LogSource & Pick<Proxmox, 'guestConfig' | 'resources' | 'pace'>
 
-/** A page for a guest that died waits for its diagnosis, so what has not answered by then stays unknown. */
-export const diagnosisTimeoutMs = 10_000
 const maxConfigs = 100
 /** The clocks of a node and of the cluster may differ a little. */
 const clockToleranceSeconds = 5
@@ -29,8 +27,9 @@ export async function diagnoseFaults(
   problems: readonly FaultProblem[],
   stopSignal: AbortSignal,
 ): Promise<Map<string, Diagnosis>> {
-  const signal = AbortSignal.any([stopSignal, AbortSignal.timeout(diagnosisTimeoutMs)])
-  const options = { signal, timeoutMs: diagnosisTimeoutMs }
+  // A page for a guest that died waits for its diagnosis, so what has not answered by then stays unknown.
+  const signal = AbortSignal.any([stopSignal, proxmox.pace.signal('usual')])
+  const options = { signal, wait: 'usual' } as const
   const deaths = problems.filter(isDeath)
 
   const [configs, deathCauses, storages] = await Promise.all([

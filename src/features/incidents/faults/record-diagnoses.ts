@@ -6,15 +6,16 @@
  * succeeds for only one worker; then it diagnoses them and stores the result. If it crashes in between, the claim
  * expires and another worker repeats the diagnosis, which only reads.
  */
+
+import { waitLimitsMs } from '../../../proxmox/http/time-limits.ts'
 import { alertAgain } from '../alerts.ts'
 import type { Incident, Problem } from '../incidents.ts'
 import { raiseVersion } from '../timeline.ts'
-import { diagnosisTimeoutMs } from './diagnose.ts'
 import { activeFaultsOf, type Diagnosis, type FaultProblem, type GuestFault } from './guest-fault.ts'
 import { escalationSeverity, isMeantToRun } from './urgency.ts'
 
 /** A claim that is older than this is taken to belong to a crashed worker. */
-const claimTimeoutMs = 2 * diagnosisTimeoutMs
+const claimTimeoutMs = 2 * waitLimitsMs.usual
 
 /** Resolves to the diagnosis of each fault, by the key of its problem. */
 export type Diagnose = (faults: readonly FaultProblem[], signal: AbortSignal) => Promise<ReadonlyMap<string, Diagnosis>>

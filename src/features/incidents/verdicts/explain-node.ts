@@ -40,7 +40,7 @@ const en = {
   offline: 'Node {node} is offline',
   offlineFor: 'Node {node} has been offline for about {time}',
   silent: 'Node {node} does not answer',
-  silentText: 'The cluster lists it as online. It may have failed a moment ago, or still be starting.',
+  silentText: 'The cluster lists it as online. It may be busy, have failed a moment ago, or still be starting.',
   askAgain: 'Ask again in 10 seconds.',
   inMaintenance: 'It is in maintenance: HA moves its guests to other nodes.',
   nobodyAffected: 'No guest is affected.',
@@ -67,7 +67,8 @@ const texts = defineTexts({
     offline: 'El nodo {node} está fuera de línea',
     offlineFor: 'El nodo {node} está fuera de línea desde hace unos {time}',
     silent: 'El nodo {node} no responde',
-    silentText: 'El clúster lo muestra en línea. Puede haber fallado hace un momento, o estar arrancando todavía.',
+    silentText:
+      'El clúster lo muestra en línea. Puede estar ocupado, haber fallado hace un momento, o estar arrancando todavía.',
     askAgain: 'Pregunta otra vez en 10 segundos.',
     inMaintenance: 'Está en mantenimiento: HA migra sus guests a otros nodos.',
     nobodyAffected: 'Ningún guest está afectado.',
