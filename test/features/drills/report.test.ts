@@ -96,6 +96,8 @@ test.each(['en', 'es'] as const)('the trend is a picture that begins with the ol
   const png = await draw({ kind: 'trend', trend })
   expect(png.subarray(1, 4).toString()).toBe('PNG')
   expect(png.readUInt32BE(16)).toBe(1920)
+  expect(await draw({ kind: 'trend', trend: structuredClone(trend) }), 'it is drawn once').toBe(png)
+  expect(png.equals(await draw({ kind: 'trend', trend: { ...trend, bars: trend.bars.slice(1) } }))).toBe(false)
   expect(drillTrend([], renderContext)).toBeUndefined()
 })
 
