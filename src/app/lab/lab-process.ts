@@ -27,18 +27,7 @@ export async function runLabProcess(role: 'bot' | 'worker'): Promise<{ close(): 
   process.on('message', (message) => time.follow((message as ClockMessage).clock))
   process.once('disconnect', () => process.exit(0))
 
-  const environment: Environment = { ...readEnvironment(), labControl: settings.control }
-  if (settings.redisUrl !== undefined) environment.redis = parseRedisUrl(settings.redisUrl)
-  const options = {
-    config: buildLabConfig(role, settings),
-    environment,
-    key: loadKey({ dataDir: environment.dataDir }),
-    membership: localMembership(true),
-    labTime: time.now,
-    labLanguage: new LabLanguage(join(environment.dataDir, 'lab', 'language')),
-    lab: true,
-  }
-
+  const options = buildLabOptions(role, settings, time.now)
   if (role === 'worker') {
     const worker = await startWorker({ ...options, root: true })
     process.send?.({} satisfies ReadyMessage)
@@ -48,6 +37,24 @@ export async function runLabProcess(role: 'bot' | 'worker'): Promise<{ close(): 
   const bot = await startBot(options)
   process.send?.({ chatUrl: bot.web } satisfies ReadyMessage)
   return bot
+}
+
+export function buildLabOptions(
+  role: 'bot' | 'worker',
+  settings: LabSettings,
+  labTime: () => number,
+): Parameters<typeof startBot>[0] {
+  const environment: Environment = { ...readEnvironment(), labControl: settings.control }
+  if (settings.redisUrl !== undefined) environment.redis = parseRedisUrl(settings.redisUrl)
+  return {
+    config: buildLabConfig(role, settings),
+    environment,
+    key: loadKey({ dataDir: environment.dataDir }),
+    membership: localMembership(true),
+    labTime,
+    labLanguage: new LabLanguage(join(environment.dataDir, 'lab', 'language')),
+    lab: true,
+  }
 }
 
 /** The configuration file if there is one, with the simulated cluster in place of the configured ones. */

@@ -1,25 +1,14 @@
 /**
  * `quorum lab`: a whole Quorum in front of a simulated Proxmox cluster, for trying it out and for development.
  *
- * This process runs the simulator and a simulated UPS, and starts a private Redis unless REDIS_URL is set. The bot and
- * a worker are its child processes. A child that ends is started again, so that people can kill one and see its jobs go
- * on.
+ * This process runs the site of lab-site.ts. The bot and a worker are its child processes. A child that ends is started
+ * again, so that people can kill one and see its jobs go on.
  */
-import { randomUUID } from 'node:crypto'
-import { once } from 'node:events'
-import { mkdirSync, writeFileSync } from 'node:fs'
-import { type AddressInfo, createServer } from 'node:net'
-import { join } from 'node:path'
-import { loadConfig, readEnvironment } from '../../config.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
-import { startPrivateRedis } from '../../engine/store/private-redis.ts'
-import { nextUpdates } from '../../simulator/model/packages.ts'
-import type { UpsSettings } from '../../simulator/model/ups.ts'
-import { type RunningSim, type SimOptions, startSim } from '../../simulator/sim.ts'
-import { QUORUM_GUEST } from '../../simulator/small-sites.ts'
-import { startUps } from '../../simulator/ups/nut-server.ts'
-import { LabChild, type LabSettings } from '../lab-child.ts'
+import type { RunningSim, SimOptions } from '../../simulator/sim.ts'
+import { LabChild } from '../lab-child.ts'
 import { onBuild } from '../on-build.ts'
+import { isClustered, startLabSite } from './lab-site.ts'
 
 interface LabOptions {
   simulator: SimOptions
@@ -65,51 +54,9 @@ const texts = defineTexts({
   },
 })
 
-const upsRule = { runtimeLeftMs: 600_000, countdownMs: 30_000, forceAfterMs: 60_000, stableForMs: 20_000 }
-
-/** The countdown begins 15 seconds after a power cut, and the battery outlasts the shutdown at any speed of the clock. */
-const battery: Partial<UpsSettings> = {
-  fullRuntimeSeconds: upsRule.runtimeLeftMs / 1000 + 15,
-  rechargeSeconds: 60,
-  pace: 'real',
-}
-
 export async function runLab(options: LabOptions): Promise<{ close(): Promise<void> }> {
-  const environment = readEnvironment()
-  const config = loadConfig({ role: 'lab' })
-  const folder = join(environment.dataDir, 'lab')
-  mkdirSync(folder, { recursive: true, mode: 0o700 })
-
-  const redis = environment.redis ? undefined : await startPrivateRedis({ dir: folder, kind: 'lab' })
-  const sim = await startSim({ ...options.simulator, grant: 'setup-with-screens' })
-  for (const node of sim.cluster.nodes) node.updates = nextUpdates(sim.cluster, node)
-  const ups = await startUps(sim.cluster, battery)
-
-  const ca = join(folder, 'pve-root-ca.pem')
-  writeFileSync(ca, sim.ca)
-  const logFile = join(folder, 'lab.log')
-  writeFileSync(logFile, '')
-
-  const settings: LabSettings = {
-    cluster: {
-      // Servers without a cluster each answer for themselves, so only one of them can be the endpoint.
-      endpoints: isClustered(sim) ? sim.endpoints : sim.endpoints.slice(0, 1),
-      act: sim.token,
-      read: sim.readToken,
-      access: sim.accessToken,
-      ca,
-      ups: { address: ups.address, name: ups.name, shutdown: upsRule },
-      runsQuorumOn: options.simulator.scenario === 'pair' ? { guest: QUORUM_GUEST } : undefined,
-    },
-    hosts: sim.cluster.nodes.map(({ name }, i) => ({ name, endpoint: sim.endpoints[i]! })),
-    rootPassword: sim.root.password,
-    logFile,
-    control: sim.control,
-    linkPort: await findFreePort(),
-    redisUrl: redis?.url,
-    // Each lab starts with a new cluster, so what an earlier lab stored in Redis must not be read.
-    prefix: `${config.redis.prefix}-lab-${randomUUID().slice(0, 8)}`,
-  }
+  const site = await startLabSite(options.simulator)
+  const { sim, settings } = site
 
   const { clock } = sim.cluster
   const readClock = () => ({ at: Date.now(), shows: clock.now() * 1000, speed: clock.speed })
@@ -121,7 +68,7 @@ export async function runLab(options: LabOptions): Promise<{ close(): Promise<vo
 
   const [chatUrl] = await Promise.all([bot.ready, worker.ready])
   // The lab always configures the web chat, so its bot reports an address.
-  printWelcome(options, sim, chatUrl!, logFile)
+  printWelcome(options, sim, chatUrl!, settings.logFile)
 
   const restartChildren = (): void => {
     options.print(texts[options.language].newBuild)
@@ -133,22 +80,10 @@ export async function runLab(options: LabOptions): Promise<{ close(): Promise<vo
     async close() {
       stopWatching?.()
       await Promise.all([bot.stop(), worker.stop()])
-      await ups.close()
-      await sim.close()
-      await redis?.stop()
+      await site.close()
     },
   }
 }
-
-async function findFreePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo
-  await once(server.close(), 'close')
-  return port
-}
-
-const isClustered = ({ cluster }: RunningSim): boolean => cluster.nodes.some(({ config }) => config.corosync)
 
 function suggestFirstLine(sim: RunningSim, { simulator, language }: LabOptions): string {
   const { firstLines } = texts[language]

@@ -1,7 +1,11 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
 import type { ListedMessage } from '../../../src/core/message.ts'
 import { until } from '../../until.ts'
 import type { CourseBot } from './classroom/course-bot.ts'
+
+/** A student checks again while the cluster is still on its way to the goal, such as during a failover. */
+const checkAgainMs = 500
 
 export const commandsIn = (text = '') => [...text.matchAll(/`(\/pve [^`]+)`/g)].map(([, line]) => line!)
 
@@ -43,7 +47,10 @@ export function reader(student: ReturnType<CourseBot['student']>) {
       return until(async () => {
         const checked = await student.say('learn check')
         missing = checked.message.text
-        return checked.message.state === 'ok' && checked
+        if (checked.message.state === 'ok') return checked
+
+        await sleep(checkAgainMs)
+        return undefined
       }, 'the check to pass').catch((cause) => {
         throw new Error(`the check still says: ${missing}`, { cause })
       })

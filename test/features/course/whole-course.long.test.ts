@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ListedMessage } from '../../../src/core/message.ts'
-import { until } from '../../until.ts'
 import { type CourseBot, startCourseBot } from './classroom/course-bot.ts'
 import { buttonOf, commandsIn, reader } from './reader.ts'
 
@@ -79,7 +78,7 @@ describe.each(readers)('a student who knows only what the cards say ($language)'
 
 describe('other right ways, through the chat', () => {
   const luis = () => course.student('luis', 'es')
-  const passes = () => until(async () => (await luis().say('learn check')).message.state === 'ok', 'the check to pass')
+  const passes = () => reader(luis()).reachQuestion()
 
   async function type(...lines: string[]) {
     for (const line of lines) {

@@ -1,0 +1,34 @@
+/** A lab in the process of the test. Starting the three processes of `quorum lab` costs more than most pages of the manual. */
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Command } from 'commander'
+import { type TestContext, vi } from 'vitest'
+import { addSimulatorOptions } from '../../../src/app/cli/simulator-options.ts'
+import { languageOption } from '../../../src/app/cli/terminal-language.ts'
+import { buildLabOptions } from '../../../src/app/lab/lab-process.ts'
+import { isClustered, startLabSite } from '../../../src/app/lab/lab-site.ts'
+import { startLocalBot, startLocalWorker } from '../../fixtures/bot-and-worker.ts'
+import { listLabArguments } from '../../fixtures/lab-tour.ts'
+import { Chat } from '../../fixtures/web-chat.ts'
+import { connectAllByPipes } from '../../simulator/piped-nodes.ts'
+
+/** `options` are those of `npm run lab`. The parts end with the test, the last one first. */
+export async function startLocalLab(options: string, onTestFinished: TestContext['onTestFinished']): Promise<Chat> {
+  const folder = await mkdtemp(join(tmpdir(), 'quorum-lab-'))
+  onTestFinished(() => rm(folder, { recursive: true, force: true }))
+  vi.stubEnv('QUORUM_DATA', folder).stubEnv('QUORUM_CONFIG', undefined).stubEnv('LOG_LEVEL', 'silent')
+
+  const command = addSimulatorOptions(new Command()).addOption(languageOption()).exitOverride()
+  const { sim, settings, close } = await startLabSite(command.parse(listLabArguments(options), { from: 'user' }).opts())
+  onTestFinished(close)
+  if (isClustered(sim)) connectAllByPipes(sim)
+
+  const labTime = () => Math.round(sim.cluster.clock.now() * 1000)
+  const [bot, worker] = await Promise.all([
+    startLocalBot({}, buildLabOptions('bot', settings, labTime)),
+    startLocalWorker({}, { ...buildLabOptions('worker', settings, labTime), root: true }),
+  ])
+  onTestFinished(async () => void (await Promise.all([bot.close(), worker.close()])))
+  return new Chat(bot.web!)
+}
