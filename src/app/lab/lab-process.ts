@@ -13,6 +13,7 @@ import type { ClockMessage, LabSettings, ReadyMessage } from '../lab-child.ts'
 import { LabLanguage } from '../lab-language.ts'
 import { LabTime } from '../lab-time.ts'
 import { labRoles, localMembership } from '../membership.ts'
+import type { RuntimeOptions } from '../runtime.ts'
 import { startWorker } from '../worker/worker.ts'
 
 /** The lab's own roles have one admin, whom nobody could approve. */
@@ -43,7 +44,7 @@ export function buildLabOptions(
   role: 'bot' | 'worker',
   settings: LabSettings,
   labTime: () => number,
-): Parameters<typeof startBot>[0] {
+): RuntimeOptions & { lab: true } {
   const environment: Environment = { ...readEnvironment(), labControl: settings.control }
   if (settings.redisUrl !== undefined) environment.redis = parseRedisUrl(settings.redisUrl)
   return {
