@@ -50,7 +50,11 @@ async function createVmInSlack(slack: SlackStandIn, name: string, time: TimeStep
 
 async function createVmInDiscord(discord: DiscordStandIn, name: string, time: TimeStep): Promise<void> {
   const modalResponse = 9
-  await time('dialog', async () => (await discord.slash('vm create', {}, luis)).response?.type === modalResponse)
+  const lacksStorage = { node: 'pve1', kind: 'storage' }
+  await time(
+    'dialog',
+    async () => (await discord.slash('drill plan', lacksStorage, luis)).response?.type === modalResponse,
+  )
   await time(
     'suggestions',
     async () => (await discord.autocomplete('vm create', { iso: 'deb' }, 'iso', luis)).choices[0],
