@@ -160,11 +160,13 @@ describe.concurrent('settings', () => {
     expect(guest('crashed').keys.cores).toBe(3)
   })
 
-  test('vm show has addresses, backup, picture, console and buttons, which give no rights', async () => {
+  test('vm show has addresses, backup, picture, console and buttons, which give no rights', {
+    concurrent: false,
+  }, async () => {
     const channel = await withVms('shown', { running: true, config: { agent: 1 } })
     await channel.done('backup run shown')
     await channel.done('vm set shown cores:3')
-    await warmUpCharts()
+    await warmUpCharts(await proxmox.guestUsage({ node: 'pve1', kind: 'qemu', vmid: guest('shown').vmid }, 'day'))
     const signals = openSignalStore(installation.openKeyspace('daily'))
     const readAgent = async () => (await signals.read('main'))?.guests[`vm:${guest('shown').vmid}`]?.agent
     await until(async () => (await readAgent())?.answeredAtMs, 'an answer of the guest agent')

@@ -1,9 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { realTakeover, shortTakeoverMs, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
+import { isWholeRun } from '../../sample.ts'
 
 /** Worlds side by side, and how often the process with the workers of all is killed. */
-const worlds = 10
+const worlds = isWholeRun ? 10 : 4
 const kills = 3
 /** Until both jobs of a round have ended undisturbed; later kills would prove nothing. */
 const longestMs = 3500

@@ -9,10 +9,13 @@ import { Channel } from '../../cluster/guests/installation.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
+import { isWholeRun } from '../../sample.ts'
 import { faults } from './faults.ts'
 import { addBareVm, addSoundVm, addVmWithAgent, configOf, day, linesOf, makeHealthy } from './healthy-cluster.ts'
 
-test('seven healthy days with nightly backups, a snapshot and replication have no finding', async () => {
+const dayCount = isWholeRun ? 7 : 3
+
+test(`${dayCount} healthy days with nightly backups, a snapshot and replication have no finding`, async () => {
   const harness = await CommandHarness.open({ speed: 0 })
   onTestFinished(() => harness.close())
   const { services, proxmox } = harness
@@ -35,7 +38,7 @@ test('seven healthy days with nightly backups, a snapshot and replication have n
     const readings = listReadings((await services.health.report('main'))!)
     expect(readings.flatMap(({ findings, unknowns }) => [...findings, ...unknowns])).toEqual([])
   }
-  for (let days = 0; days < 7; days++) {
+  for (let days = 0; days < dayCount; days++) {
     for (let quarter = 0; quarter < 4; quarter++) await checkAfter(day / 4)
     await proxmox.backUp(vm, { vmid: '100,101', storage: 'NASAccess' })
     await checkAfter(1)

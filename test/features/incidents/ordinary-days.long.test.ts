@@ -1,6 +1,7 @@
 /** A week in which guests stop and start for every ordinary reason. The watcher polls around each piece of work. */
 import { expect, test } from 'vitest'
 import { crashGuest, hangGuest } from '../../../src/simulator/faults/guest-faults.ts'
+import { isWholeRun } from '../../sample.ts'
 import { OrdinarySite, vmids } from './ordinary-site.ts'
 import { nightlyBackup, ordinaryWork, type Work } from './ordinary-work.ts'
 
@@ -55,16 +56,19 @@ async function passDay(site: OrdinarySite, day: Day, beginsAt: number): Promise<
 test('seven ordinary days open no incident, and a crash and a hang on the eighth do', async () => {
   const site = await OrdinarySite.start()
   const weekBeginsAt = site.sim.clock.now()
+  // Nothing is polled in the rest of a day, but HA's rounds in it take much processor time.
+  const findBeginOfDay = (index: number) =>
+    isWholeRun ? weekBeginsAt + index * daySeconds : site.sim.clock.now() + slotSeconds
 
   const falseAlarms: string[] = []
   for (const [index, day] of week.entries()) {
-    falseAlarms.push(...(await passDay(site, day, weekBeginsAt + index * daySeconds)))
+    falseAlarms.push(...(await passDay(site, day, findBeginOfDay(index))))
   }
   expect(falseAlarms).toEqual([])
   expect(site.lab.incidents).toEqual([])
 
   site.stallSeconds = 0
-  await site.skipTo(weekBeginsAt + 7 * daySeconds)
+  await site.skipTo(findBeginOfDay(7))
   crashGuest(site.sim, vmids.vm)
   await site.settle()
 

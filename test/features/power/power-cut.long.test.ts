@@ -29,7 +29,7 @@ async function openSite(pve: Version, { onTestFinished }: TestContext) {
   return { installation, cut, cluster: installation.sim.cluster, awaitLastCard }
 }
 
-/** Starts what runs on the machine outside the cluster, with the UPS on mains power. */
+/** Starts NUT on the machine outside the cluster, with the UPS on mains power. `env` is for the Quorum of that machine. */
 async function bootMachine(
   { installation, cut }: { installation: TestInstallation; cut: PowerCut },
   { language, fullBattery }: Story,
@@ -43,11 +43,7 @@ async function bootMachine(
   const { ups } = parse(readGuideFile('quorum.yaml')).clusters[0]
   const otherUps = { ...ups, address: `${nut.address.host}:${nut.address.port}` }
   const settings = cut.buildSettings({ language, poll: '500ms', otherUps })
-  const bot = await installation.botProcess(prefix, settings)
-  const worker = await installation.worker(prefix, settings, [], realTakeover)
-
-  const kill = () => Promise.all([bot.kill9(), worker.kill9(), upsmon.close(), nut.close()])
-  return { nut, upsmon, bot, kill }
+  return { nut, upsmon, env: await installation.environment(prefix, settings) }
 }
 
 interface Story {
@@ -111,9 +107,11 @@ test.concurrent.for(stories)(
   async (story, context) => {
     const { expect } = context
     const site = await openSite(story.pve, context)
-    const { cut, cluster } = site
+    const { installation, cut, cluster } = site
     const machine = await bootMachine(site, story, context)
-    const { nut, upsmon, bot } = machine
+    const { nut, upsmon, env } = machine
+    const quorum = installation.pair({ ...env, ...realTakeover })
+    const bot = await quorum.begin()
     cluster.clock.setSpeed(shutdownSpeed)
 
     await story.begin(machine, cut)
@@ -130,12 +128,13 @@ test.concurrent.for(stories)(
     if (story.firstToAct === 'quorum') await nut.set(lowBattery)
     await upsmon.skipFinalDelay()
     expect(upsmon.hasPowerDownFlag()).toBe(true)
-    await machine.kill()
+    await Promise.all([quorum.kill9(), upsmon.close(), nut.close()])
 
     cluster.clock.setSpeed(speed)
     const rebooted = await bootMachine(site, story, context)
-    const lastCard = await site.awaitLastCard(rebooted.bot)
-    expect(await cut.listFaults(rebooted.bot, lastCard, { allowsHurry: story.firstToAct === 'upsmon' })).toEqual([])
+    const nextBot = await installation.both(rebooted.env)
+    const lastCard = await site.awaitLastCard(nextBot)
+    expect(await cut.listFaults(nextBot, lastCard, { allowsHurry: story.firstToAct === 'upsmon' })).toEqual([])
     expect(cut.stoppedNodes.toSorted()).toEqual(['pve1', 'pve2', 'pve3'])
   },
 )

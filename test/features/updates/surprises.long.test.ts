@@ -6,6 +6,7 @@ import { sixNodes } from '../../cluster/hosts/six-nodes.ts'
 import { addVm } from '../../commands/fixtures/example-cluster.ts'
 import { fieldOf, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import type { ProofInstallation } from '../../proof/proof-installation.ts'
+import { sample } from '../../sample.ts'
 import { until } from '../../until.ts'
 import { cancelAtOnce, openOutdatedCluster, paste, placesOf, rebootsOf, resume, writerOf } from './cluster.ts'
 
@@ -273,20 +274,26 @@ test('a worker that takes over while apt runs waits for it and does not start it
   expect(proof.effects.filter(({ params }) => params.cmd === 'upgrade')).toHaveLength(1)
 })
 
-test('three nodes with twelve guests are updated although the worker is killed after each step', async () => {
+test('three nodes with twelve guests are updated although the worker is killed again and again', async () => {
   proof = await openOutdatedCluster(4)
   const places = placesOf(proof)
-  const killedAt = new Set<string>()
+  const steps = new Set<string>()
+  let killCount = 0
   proof.around = async (what, proceed) => {
     const result = await proceed()
-    if (!/^(?:step:|POST|PUT)/.test(what) || killedAt.has(what)) return result
-    killedAt.add(what)
+    if (!/^(?:step:|POST|PUT)/.test(what) || steps.has(what)) return result
+    steps.add(what)
+    // The three nodes have the same steps.
+    if (sample([what], { oneIn: 3, salt: 'kill' }).length === 0) return result
+
+    killCount += 1
     proof.killWorker()
     return new Promise<never>(() => {})
   }
   const { message } = await update()
   expect(message).toMatchObject({ state: 'ok', title: 'Update finished. Nodes updated: 3' })
-  expect(killedAt.size).toBeGreaterThan(100)
+  expect(steps.size).toBeGreaterThan(100)
+  expect(killCount).toBeGreaterThan(25)
   expect(message.table?.rows.filter(([, downtime]) => /^\d/.test(downtime!))).toHaveLength(12)
   expect(rebootsOf(proof)).toEqual(['pve1', 'pve2', 'pve3'])
   expect(cluster().nodes.map(({ updatedPackages }) => updatedPackages?.length)).toEqual([3, 3, 3])
