@@ -123,12 +123,11 @@ export default defineCommand({
   async plan({ proxmox, cluster, caller, translate, services, signal }) {
     const context = createRenderContext(services.strings, services.access, caller)
     const signals = await services.signals?.read(cluster)
+    const listing = proxmox.resources({ signal })
     const [{ nodes, guests, isQuorate }, openIncidents, outage, tasks, spares] = await Promise.all([
-      readCluster(proxmox, { isWanted: () => true, signals, wait: 'probe', signal }),
+      readCluster(proxmox, { isWanted: () => true, signals, listing, wait: 'probe', signal }),
       services.incidents.list({ cluster, live: true, limit: 50 }),
-      proxmox
-        .resources({ signal })
-        .then((resources) => readStorageOutage(proxmox, resources, caller.language, { signal })),
+      listing.then((resources) => readStorageOutage(proxmox, resources, caller.language, { signal })),
       observe(proxmox.clusterTasks({ signal })),
       readSpareNodes({ proxmox, services, cluster, signal }),
     ])

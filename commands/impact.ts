@@ -7,7 +7,7 @@
  */
 import { z } from 'zod'
 import { disarmedState } from '../src/cluster/guests/ha-state.ts'
-import { type PlacementFacts, readPlacementFacts } from '../src/cluster/guests/prediction.ts'
+import { type PlacementFacts, readPlacementAhead, readPlacementFacts } from '../src/cluster/guests/prediction.ts'
 import { readEachNodeStop, readNodeStop } from '../src/cluster/ha/node-stop.ts'
 import { anyNodeImpactCard } from '../src/cluster/ha/prediction/any-node-card.ts'
 import { drillKinds } from '../src/cluster/ha/prediction/impact.ts'
@@ -110,6 +110,7 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, services, caller, signal, userError }) {
     const context = { strings: services.strings[caller.language], language: caller.language }
+    readPlacementAhead(proxmox, signal)
     const [{ nodes, guests }, storages] = await Promise.all([
       proxmox.resources({ signal }),
       proxmox.storageConfig({ signal }),

@@ -85,22 +85,33 @@ export default defineCommand({
       const status = await proxmox.clusterStatus({ signal })
       return status.cluster ? readVotersOf(status, proxmox, { signal }) : ('lone' as const)
     }
-    const [{ nodes, guests, storages, hidden = [] }, voters, ha, tasks, jobs, incidents, drains, spares] =
-      await Promise.all([
-        readResources(proxmox, signal),
-        observe(readVotes()),
-        observe(proxmox.haStatus({ signal })),
-        observe(proxmox.clusterTasks({ signal })),
-        observe(services.jobs.list({ cluster, live: true, limit: maxTasks })),
-        observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
-        services.drains.list(cluster),
-        readSpareNodes({ proxmox, services, cluster, signal }),
-      ])
+    const listing = readResources(proxmox, signal)
+    const [
+      { nodes, guests, storages, hidden = [] },
+      cephReading,
+      boots,
+      voters,
+      ha,
+      tasks,
+      jobs,
+      incidents,
+      drains,
+      spares,
+    ] = await Promise.all([
+      listing,
+      listing.then((listed) => (listed.storages.some(isCephType) ? readCeph(proxmox, { signal }) : undefined)),
+      listing.then((listed) => readBootingNodes(proxmox, listed.nodes)),
+      observe(readVotes()),
+      observe(proxmox.haStatus({ signal })),
+      observe(proxmox.clusterTasks({ signal })),
+      observe(services.jobs.list({ cluster, live: true, limit: maxTasks })),
+      observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
+      services.drains.list(cluster),
+      readSpareNodes({ proxmox, services, cluster, signal }),
+    ])
     const shutdown = await services.power.readShutdown(cluster)
-    const cephReading = storages.some(isCephType) ? await readCeph(proxmox, { signal }) : undefined
     const ceph = cephReading ? summarizeCeph(cephReading, caller.language) : []
 
-    const boots = await readBootingNodes(proxmox, nodes)
     const bootLines = [...boots].map(([node, boot]): Line => {
       const value = describeBoot(node, boot, caller.language)
       return { name: labels.node, value, state: 'warning', problem: translate('booting', { node }) }

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { readStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
+import { readWhyFactsAhead } from '../src/cluster/ha/why/why-facts.ts'
 import { readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
 import { readLikelyQdevice } from '../src/cluster/hosts/voters.ts'
 import { spareNodeCard } from '../src/cluster/nodes/describe-node.ts'
@@ -71,6 +72,7 @@ export default defineCommand({
   ],
   async plan(context) {
     const { args, proxmox, services, caller, signal } = context
+    proxmox.memo?.readAhead(readWhyFactsAhead(proxmox, args.guest, signal), proxmox.clusterStatus({ signal }))
     const [snapshot, spares] = await Promise.all([readGuestContext(context), readSpareNodes(context)])
 
     const node = snapshot.nodes.find(({ name }) => name.toLowerCase() === args.guest.trim().toLowerCase())

@@ -169,11 +169,11 @@ export default defineCommand({
   },
   examples: [{ input: 'ha status', answers: true }],
   async plan({ proxmox, cluster, translate, services, caller, signal }) {
-    const [snapshot, spares] = await Promise.all([
+    const [snapshot, spares, options] = await Promise.all([
       readHa(proxmox, signal),
       readSpareNodes({ proxmox, services, cluster, signal }),
+      observe(proxmox.clusterOptions({ signal })),
     ])
-    const options = await observe(proxmox.clusterOptions({ signal }))
     const guests = await withKnownNames(snapshot.guests, services, cluster)
     const status = await readStatus(proxmox, { ...snapshot, guests: [...guests] }, spares, caller.language, signal)
 

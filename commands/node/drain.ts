@@ -10,6 +10,7 @@
 import { z } from 'zod'
 import { getConfirmedHaState, type HaSnapshot, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import type { PlacementFacts } from '../../src/cluster/guests/prediction.ts'
+import { readPlacementAhead } from '../../src/cluster/guests/prediction.ts'
 import { judgeIntake } from '../../src/cluster/guests/receiving-nodes.ts'
 import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
 import { planDrain, type StayingGuest } from '../../src/cluster/ha/drain.ts'
@@ -106,6 +107,7 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
     const strings = services.strings[caller.language]
+    readPlacementAhead(proxmox, signal)
     const { nodes } = await readResources(proxmox, signal)
     const drainedNodes = (await services.drains.list(cluster)).map((drain) => drain.node)
     const node = findNode(nodes, args.node, cluster).name

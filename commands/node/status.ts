@@ -113,13 +113,14 @@ export default defineCommand({
     const listedNode = findAnyNode(resources.nodes, args.node, cluster)
     const node = listedNode.name
     const isOffline = hasLeftCluster(listedNode)
+    const listedGuests = resources.guests.filter((guest) => guest.node === node && !guest.template)
+    const liveReading = readFromNodes(proxmox, isOffline ? [] : listedGuests)
     const reading = isOffline
       ? unobserved('offline')
       : await observe(proxmox.hostStatus(node, { signal, wait: 'probe' }))
 
-    const listedGuests = resources.guests.filter((guest) => guest.node === node && !guest.template)
     const namedGuests = await withKnownNames(listedGuests, services, cluster)
-    const liveStates = await readFromNodes(proxmox, reading.isKnown ? namedGuests : [])
+    const liveStates: Awaited<typeof liveReading> = reading.isKnown ? await liveReading : new Map()
     const guests = namedGuests.map((guest) => withLiveStatus(guest, liveStates.get(guest.vmid)))
 
     const boots = await readBootingNodes(proxmox, [listedNode])

@@ -21,6 +21,7 @@ import { type GuestFacts, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
+import { readPlacementAhead } from '../../src/cluster/guests/prediction.ts'
 import { modelGuest } from '../../src/cluster/ha/cluster-model.ts'
 import { planDrain } from '../../src/cluster/ha/drain.ts'
 import {
@@ -242,6 +243,7 @@ export default defineCommand({
   ],
   async plan(context) {
     const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
+    readPlacementAhead(proxmox, signal)
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, state, sid, nodes } = facts
     const { vmid, kind } = guest

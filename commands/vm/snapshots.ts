@@ -49,7 +49,7 @@ export default defineCommand({
     const { args, proxmox, cluster, translate, services, caller, signal } = context
     const strings = services.strings[caller.language]
     const { guest } = await readGuest(proxmox, args.guest, cluster, signal)
-    const snapshots = (await proxmox.snapshots(guest, { signal })).reverse()
+    const snapshots = (await proxmox.snapshots(guest, { signal })).toReversed()
 
     const title = translate('title', { guest: guestTitle(guest), count: snapshots.length })
     const [newest] = snapshots

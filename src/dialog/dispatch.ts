@@ -26,6 +26,7 @@ import { executeOrder } from '../orders/execute.ts'
 import { jobClicks } from '../orders/job.ts'
 import { withLeadsOnError } from '../orders/lead.ts'
 import { shortTitle } from '../orders/order-card.ts'
+import { readingOnce } from '../orders/read-once.ts'
 import { answerCardKey, readLocale, readOrder, tryReadLine } from '../orders/read-order.ts'
 import { explainPresentRefusal } from '../orders/schedule.ts'
 import { expandShortcut } from '../orders/shortcuts.ts'
@@ -140,7 +141,7 @@ export class Dispatch {
     const isSpanish = detectLanguage(typed.text, services.catalogue) === 'es'
     const locale: Locale = isSpanish ? { ...first.locale, language: 'es' } : first.locale
 
-    const resolution = await converse(typed, locale, refusal, services).catch(
+    const resolution = await readingOnce(services, (shared) => converse(typed, locale, refusal, shared)).catch(
       (error): Resolution & { locale: Locale } => ({ kind: 'failed', line: typed.text, error, locale }),
     )
     const attempt = { ...first, locale: resolution.locale }

@@ -65,6 +65,8 @@ export type CardClicks = (clicked: Click, caller: Locale, services: DispatchServ
 /** What `Dispatch` needs: the services of commands, and the stores for cards, jobs and decisions. */
 export interface DispatchServices extends Services {
   clusters: { names: readonly string[]; get(name: string): ProxmoxPort }
+  /** The clients that remember their answers, while `readingOnce` runs. */
+  planReaders?: { beganAtMs: number; get(cluster: string): ProxmoxPort }
   channels: {
     clusterOf(target: Target): string | undefined
     languageOf(target: Target): Language | undefined

@@ -27,6 +27,7 @@ import { withLead } from './lead.ts'
 import { type Agreement, agreementField, explainedCard, planFields, showChange, showOnCard } from './order-card.ts'
 import { bindToSeenGuests, readPlannedGuests } from './order-guests.ts'
 import { auditOrder, planForReaders, planHash, readPlanClock, withProgress } from './planning.ts'
+import { readingOnce } from './read-once.ts'
 import { readOrder } from './read-order.ts'
 import { locateOrder } from './rights.ts'
 import { describeQueuedJob, dueFields } from './schedule.ts'
@@ -46,8 +47,10 @@ export async function executeOrder(order: Order, services: DispatchServices, agr
   // Converting the values refuses wrong ones before the cluster is read.
   convertArguments(order, command)
 
-  const located = await locateOrder(order, services)
-  const planned = await withProgress(located, services, () => planForReaders(located, services))
+  const planned = await readingOnce(services, async (shared) => {
+    const located = await locateOrder(order, shared)
+    return withProgress(located, services, () => planForReaders(located, shared))
+  })
   await followPlan({ ...planned, agreedPlan }, services)
 }
 
@@ -212,8 +215,10 @@ async function prepareJob(
 ): Promise<OrderedJob> {
   // Proxmox dates its tasks by the node's clock, so the time of the order is converted to that clock.
   const waitedSeconds = Math.max(0, services.now() - order.askedAt) / 1000
-  const nodeNowSeconds = await readPlanClock(order, plan, services)
-  const guests = await readPlannedGuests(order, plan.job, services)
+  const [nodeNowSeconds, guests] = await Promise.all([
+    readPlanClock(order, plan, services),
+    readPlannedGuests(order, plan.job, services),
+  ])
 
   const fields: Field[] = [...dueFields(order), ...planFields(plan, services.strings[order.language])]
   if (agreement) fields.push(agreementField(agreement, order, services))

@@ -19,7 +19,6 @@ import {
   qualifyAbsence,
   withHiddenLists,
 } from '../core/evidence/hidden-lists.ts'
-import { withCurrentGuests } from '../core/guests/current-guests.ts'
 import { retryWithCurrentNames } from '../core/guests/renamed-guests.ts'
 import { createTranslate, interpolate } from '../core/language.ts'
 import type { Field } from '../core/message.ts'
@@ -35,6 +34,7 @@ import { withLead } from './lead.ts'
 import { nameClusterInPlan } from './name-cluster.ts'
 import { shortTitle, showOnCard } from './order-card.ts'
 import { warnOfOwnGuest } from './own-guest.ts'
+import { getPlanReader, readingOnce } from './read-once.ts'
 import { limitToPools, requesterRights, requireRequesterRole } from './rights.ts'
 import { isBeforeDue } from './schedule.ts'
 
@@ -47,12 +47,15 @@ const withoutClusterMs = 20_000
  * Asks the command what the order would do. This only reads the cluster.
  * @throws UserError
  */
-export async function planOrder(order: Order, services: DispatchServices): Promise<Plan> {
+export const planOrder = (order: Order, services: DispatchServices): Promise<Plan> =>
+  readingOnce(services, (shared) => askCommand(order, shared))
+
+async function askCommand(order: Order, services: DispatchServices): Promise<Plan> {
   const { path, cluster, language } = order
   const command = services.catalogue.commandAt(path)
   const { role, pools } = await requesterRights(order, services)
   const strings = command.text[language].strings as Record<string, string> | undefined
-  const client = cluster === '' ? undefined : services.clusters.get(cluster)
+  const client = cluster === '' ? undefined : getPlanReader(services, cluster)
   const limit = client?.pace.startSeries('plan')
   const signal = limit?.signal ?? AbortSignal.timeout(withoutClusterMs)
 
@@ -76,8 +79,8 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
     })
   }
 
-  const beganAtMs = steadyNow()
-  let reader = client && withCurrentGuests(client)
+  const beganAtMs = services.planReaders?.beganAtMs ?? steadyNow()
+  let reader = client
   let hiddenLists: HiddenList[] = []
   if (reader && judgesWholeLists(command)) {
     reader = withHiddenLists(reader, (lists) => {
@@ -121,13 +124,15 @@ function withViewpoint(card: Answer, node: string, { common }: Strings): Answer 
  * Plans an order in the language of those who read its card. An answer is for the requester; a change concerns the whole
  * channel, so it is planned again in the channel's language where one is configured.
  */
-export async function planForReaders(order: Order, services: DispatchServices): Promise<{ order: Order; plan: Plan }> {
-  const plan = await planOrder(order, services)
-  const language = services.channels.languageOf(order.target) ?? order.language
-  if (plan.kind === 'answer' || order.explain || language === order.language) return { order, plan }
+export function planForReaders(order: Order, services: DispatchServices): Promise<{ order: Order; plan: Plan }> {
+  return readingOnce(services, async (shared) => {
+    const plan = await planOrder(order, shared)
+    const language = services.channels.languageOf(order.target) ?? order.language
+    if (plan.kind === 'answer' || order.explain || language === order.language) return { order, plan }
 
-  const translated = { ...order, language }
-  return { order: translated, plan: await planOrder(translated, services) }
+    const translated = { ...order, language }
+    return { order: translated, plan: await planOrder(translated, shared) }
+  })
 }
 
 /** Says on the card that the cluster is being read if `work` takes longer than a moment. */

@@ -105,7 +105,10 @@ export async function locateOrder(order: Order, services: DispatchServices): Pro
 
   // For somebody who is limited to pools, guests outside of them do not exist.
   const { pools: allowedPools } = await requesterRights(order, services)
-  const proxmox = limitToPools(services.clusters.get(order.cluster), allowedPools)
+  const proxmox = limitToPools(
+    services.planReaders?.get(order.cluster) ?? services.clusters.get(order.cluster),
+    allowedPools,
+  )
   const signal = proxmox.pace.signal('plan')
 
   const guests: PooledGuest[] = []

@@ -75,6 +75,13 @@ export interface Proxmox
   capabilities(options?: CallOptions): Promise<Capabilities>
   /** The node that was asked about the cluster since this `steadyNow` because none has quorum. Only `withQuorumCheck` adds it. */
   nodeReadWithoutQuorum?(sinceMs: number): string | undefined
+  /** Only the client of a plan has it, which asks each thing once. See src/orders/read-once.ts. */
+  memo?: {
+    /** Begins reads that the plan needs later. A failure is left to that later reader, so it cannot overtake a refusal. */
+    readAhead(...readings: Promise<unknown>[]): void
+    /** For a plan that reads something again to see whether it has changed. */
+    forget(): void
+  }
 }
 
 /** Calls that change something. Each is sent at most once; see `OutcomeUnknown`. */

@@ -44,18 +44,31 @@ export interface HaSnapshot extends Resources {
 
 /** Sends five requests at once, and one more for each guest that was created seconds ago. */
 export async function readHa(proxmox: Proxmox, signal: AbortSignal): Promise<HaSnapshot> {
+  const [state, affinities] = await Promise.all([readHaState(proxmox, signal), readAffinities(proxmox, signal)])
+  return { ...state, ...affinities }
+}
+
+/** These wait for the cluster's version if that is not known yet. */
+export async function readAffinities(
+  proxmox: Proxmox,
+  signal: AbortSignal,
+): Promise<Pick<HaSnapshot, 'rules' | 'groups'>> {
   const { haRules } = await proxmox.capabilities({ signal })
-  const [resources, entries, manager, managed, affinities] = await Promise.all([
+  return haRules ? { rules: await proxmox.haRules({ signal }) } : { groups: await proxmox.haGroups({ signal }) }
+}
+
+export async function readHaState(
+  proxmox: Proxmox,
+  signal: AbortSignal,
+): Promise<Omit<HaSnapshot, 'rules' | 'groups'>> {
+  const [resources, entries, manager, managed] = await Promise.all([
     readResources(proxmox, signal),
     proxmox.haStatus({ signal }),
     observe(proxmox.managerStatus({ signal })),
     proxmox.haResources({ signal }),
-    haRules
-      ? proxmox.haRules({ signal }).then((rules) => ({ rules }))
-      : proxmox.haGroups({ signal }).then((groups) => ({ groups })),
   ])
 
-  const snapshot: HaSnapshot = { ...resources, entries, managed, ...affinities }
+  const snapshot: HaSnapshot = { ...resources, entries, managed }
   if (manager.isKnown) snapshot.manager = manager.value
   else snapshot.managerUnread = manager.reason
   return snapshot

@@ -13,12 +13,12 @@ import type { Values } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { ClusterOptions, ClusterStatus, Guest, GuestConfig, Proxmox } from '../../proxmox/port.ts'
 import type { Voters } from '../hosts/quorum.ts'
-import { readVotersOf } from '../hosts/voters.ts'
+import { readVoters, readVotersOf } from '../hosts/voters.ts'
 import { readZfsCaches, type ZfsCaches } from './free-memory.ts'
-import { type HaSnapshot, readHa, sidOf } from './ha-state.ts'
+import { type HaSnapshot, readAffinities, readHa, readHaState, sidOf } from './ha-state.ts'
 import { listStoppedByBackup } from './lock-task.ts'
 import type { HaObstacle } from './site-advice.ts'
-import { readStartFacts, type StartFacts } from './start-facts.ts'
+import { readStartFacts, readStartFactsAhead, type StartFacts } from './start-facts.ts'
 
 /** What a prediction needs to know of a cluster. */
 export interface PlacementFacts extends StartFacts {
@@ -40,30 +40,62 @@ export async function readPlacementFacts(
   needsConfig: (guest: Guest, isManaged: boolean) => boolean,
   signal: AbortSignal,
 ): Promise<PlacementFacts> {
+  const stateReading = readHaState(proxmox, signal)
   const statusReading = proxmox.clusterStatus({ signal })
-  const [ha, status, voters, options] = await Promise.all([
-    readHa(proxmox, signal),
+  const optionsReading = observe(proxmox.clusterOptions({ signal }))
+  const [state, affinities, status, voters, options, guestFacts, zfsCaches, stoppedByBackup] = await Promise.all([
+    stateReading,
+    readAffinities(proxmox, signal),
     statusReading,
     statusReading.then((clusterStatus) => readVotersOf(clusterStatus, proxmox, { signal })),
-    observe(proxmox.clusterOptions({ signal })),
+    optionsReading,
+    stateReading.then((ha) => readGuestNeeds(proxmox, ha, needsConfig, { earlierRead: optionsReading, signal })),
+    stateReading.then((ha) => readZfsCaches(proxmox, ha)),
+    stateReading.then((ha) => listStoppedByBackup(proxmox, ha.guests, { signal })),
   ])
+
+  const snapshot: PlacementFacts = {
+    ha: { ...state, ...affinities },
+    status,
+    voters,
+    ...guestFacts,
+    zfsCaches,
+    stoppedByBackup,
+  }
+  if (options.isKnown) snapshot.options = options.value
+  return snapshot
+}
+
+/** For a plan that must find its node or guest in the cluster's list before it can call `readPlacementFacts`. */
+export function readPlacementAhead(proxmox: Proxmox, signal: AbortSignal): void {
+  // The settings follow the list, so that a node does not get all requests at once.
+  const readSettings = async (): Promise<void> => {
+    readStartFactsAhead(proxmox, await proxmox.resources({ signal }), signal)
+    await proxmox.clusterOptions({ signal })
+  }
+  proxmox.memo?.readAhead(readHa(proxmox, signal), readVoters(proxmox, { signal }), readSettings())
+}
+
+/** A node has three API workers, so only this many configurations are requested beside the reads about the cluster. */
+const firstConfigCount = 4
+
+async function readGuestNeeds(
+  proxmox: Proxmox,
+  ha: HaSnapshot,
+  needsConfig: (guest: Guest, isManaged: boolean) => boolean,
+  { earlierRead, signal }: { earlierRead: Promise<unknown>; signal: AbortSignal },
+): Promise<StartFacts & Pick<PlacementFacts, 'configs'>> {
+  readStartFactsAhead(proxmox, ha, signal)
 
   const managedSids = new Set(ha.managed.map(({ sid }) => sid))
   const guests = ha.guests.filter((guest) => needsConfig(guest, managedSids.has(sidOf(guest))))
   const configs = new Map<number, GuestConfig>()
-  await requestEach(guests, async (guest) => {
+  await requestEach([...guests.entries()], async ([index, guest]) => {
+    if (index >= firstConfigCount) await earlierRead
     const config = await observe(proxmox.guestConfig(guest, { signal }))
     if (config.isKnown) configs.set(guest.vmid, config.value)
   })
-  const [startFacts, zfsCaches, stoppedByBackup] = await Promise.all([
-    readStartFacts(proxmox, [...configs.values()], signal),
-    readZfsCaches(proxmox, ha),
-    listStoppedByBackup(proxmox, ha.guests, { signal }),
-  ])
-
-  const snapshot: PlacementFacts = { ha, status, voters, ...startFacts, configs, zfsCaches, stoppedByBackup }
-  if (options.isKnown) snapshot.options = options.value
-  return snapshot
+  return { ...(await readStartFacts(proxmox, [...configs.values()], signal)), configs }
 }
 
 /** What is predicted for one guest, as `ha/prediction/impact.ts` computes it. */

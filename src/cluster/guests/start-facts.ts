@@ -9,7 +9,7 @@ import { isUp } from '../../core/evidence/node-liveness.ts'
 import { bestEffort, type Observed, observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { steadyNow } from '../../core/time.ts'
-import type { GuestConfig, Proxmox, ResourceMapping, StorageConfig } from '../../proxmox/port.ts'
+import type { GuestConfig, Proxmox, ResourceMapping, Resources, StorageConfig } from '../../proxmox/port.ts'
 import type { MappedDevice } from './config/devices.ts'
 import { parseConfig } from './config/parse.ts'
 
@@ -43,21 +43,24 @@ export async function readStartFacts(
   signal: AbortSignal,
 ): Promise<StartFacts> {
   const lateReads = new Set<StartRead>()
-  const [storages, mappings, bridges] = await Promise.all([
-    proxmox.storageConfig({ signal }),
+  const usedStorages = new Set(configs.flatMap((config) => parseConfig(config).disks.map(({ storage }) => storage)))
+  const isUsedZfs = (section: StorageConfig): boolean =>
+    supportsReplication(section) && usedStorages.has(section.storage)
+
+  const storageReading = proxmox.storageConfig({ signal })
+  const [storages, replicas, mappings, bridges] = await Promise.all([
+    storageReading,
+    storageReading.then((sections) => (sections.some(isUsedZfs) ? readReplicas(proxmox, signal, lateReads) : [])),
     readMappings(proxmox, configs, signal, lateReads),
     readBridges(proxmox, configs, signal, lateReads),
   ])
+  return { storages, mappings, bridges, lateReads, replicas }
+}
 
-  const usedStorages = new Set(configs.flatMap((config) => parseConfig(config).disks.map(({ storage }) => storage)))
-  const usesZfs = storages.some((section) => supportsReplication(section) && usedStorages.has(section.storage))
-  return {
-    storages,
-    mappings,
-    bridges,
-    lateReads,
-    replicas: usesZfs ? await readReplicas(proxmox, signal, lateReads) : [],
-  }
+/** Begins the reads of `readStartFacts` that need no configuration. */
+export function readStartFactsAhead(proxmox: Proxmox, { storages }: Resources, signal: AbortSignal): void {
+  proxmox.memo?.readAhead(proxmox.storageConfig({ signal }), proxmox.clusterStatus({ signal }))
+  if (storages.some(supportsReplication)) proxmox.memo?.readAhead(proxmox.replicationPlans({ signal }))
 }
 
 export const supportsReplication = ({ type }: Pick<StorageConfig, 'type'>): boolean => type === 'zfspool'
@@ -121,7 +124,11 @@ async function readReplicas(
     ),
   )
   const clockRequests = sourceNodes.map((node) =>
-    bestEffort(proxmox.nodeTime(node, { signal, wait: 'urgent' }), 'a replica is never called current', 0),
+    bestEffort(
+      proxmox.nodeClock(node, { signal, wait: 'urgent' }).then((clock) => clock.nowSeconds),
+      'a replica is never called current',
+      0,
+    ),
   )
   const nowSeconds = Math.max(0, ...(await Promise.all(clockRequests)))
   const statesById = new Map((await Promise.all(stateRequests)).flat().map((state) => [state.id, state]))

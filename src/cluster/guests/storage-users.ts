@@ -87,6 +87,7 @@ export async function readAllConfigs(proxmox: Proxmox, signal?: AbortSignal): Pr
       const hasLeftNode = error instanceof PveError && /^Configuration file .* does not exist/.test(error.text)
       if (!hasLeftNode || attemptCount === maxReadAttempts) throw error
       await delay(retryDelayMs)
+      proxmox.memo?.forget()
     }
   }
 }

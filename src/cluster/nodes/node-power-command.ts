@@ -23,7 +23,7 @@ import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import { lossFields, requireSafeLoss } from '../ceph/loss.ts'
 import { lossErrors } from '../ceph/texts.ts'
-import { describePrediction } from '../guests/prediction.ts'
+import { describePrediction, readPlacementAhead } from '../guests/prediction.ts'
 import { hasNoTarget, readNodeStop } from '../ha/node-stop.ts'
 import type { Impact, Prediction } from '../ha/prediction/impact.ts'
 import { outcomeTones } from '../ha/prediction/impact-card.ts'
@@ -84,6 +84,7 @@ export function nodePowerCommand(
     async plan({ args, proxmox, cluster, services, caller, signal }) {
       const strings = services.strings[caller.language]
       const { power } = strings.hosts
+      readPlacementAhead(proxmox, signal)
       const { nodes } = await readResources(proxmox, signal)
       const node = findNode(nodes, args.node, cluster).name
       const otherNodes = nodes.filter((member) => member.name !== node && isUp(member)).map(({ name }) => name)

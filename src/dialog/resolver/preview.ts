@@ -40,6 +40,10 @@ export async function readInventory(inexactLine: InexactLine): Promise<Inventory
     const order = await orderOf('vm list', inexactLine)
     const { pools } = await requesterRights(order, services)
     const proxmox = limitToPools(services.clusters.get(order.cluster), pools)
+
+    // The plans of the line need the current states too, which are not worth a wait here.
+    const planReader = services.planReaders?.get(order.cluster)
+    planReader?.memo?.readAhead(planReader.resources())
     return await readResources(proxmox, proxmox.pace.signal('urgent'))
   } catch {
     // Many lines need no name, and the command of any other reports the cause itself.

@@ -6,6 +6,7 @@
  * that `db` is down meanwhile.
  */
 
+import { readPlacementAhead } from '../../cluster/guests/prediction.ts'
 import { type DrillKind, drillKinds } from '../../cluster/ha/prediction/impact.ts'
 import { findStorage } from '../../cluster/storage/find-storage.ts'
 import type { CommandStrings, PlanContext } from '../../core/command.ts'
@@ -63,6 +64,7 @@ export async function planTypedDrill(
   { kind, storage, accept = '', expect, ...typed }: TypedDrill,
   { proxmox, services, cluster, signal }: Omit<PlanContext<unknown, CommandStrings>, 'args' | 'translate'>,
 ) {
+  readPlacementAhead(proxmox, signal)
   const { nodes } = await proxmox.resources({ signal })
   const node = findNode(nodes, typed.node, cluster).name
   if (storage !== undefined && kind !== 'storage') throw new UserError('storage-of-kind', { node, kind, storage })

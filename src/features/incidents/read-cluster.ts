@@ -57,6 +57,8 @@ export interface ReadingOptions {
   checksVisibility?: boolean
   /** Whether guests answer. Without it, a guest works once its process has started. */
   signals?: ClusterSignals | undefined
+  /** The list that the caller has requested with a client that checks the quorum. It is used if any node has quorum. */
+  listing?: ReturnType<Proxmox['resources']>
   /** For each request. */
   wait: Wait
   signal: AbortSignal
@@ -65,12 +67,16 @@ export interface ReadingOptions {
 /** Sends at most two requests for guests to each node. Throws if no node answers. */
 export async function readCluster(
   proxmox: Proxmox,
-  { isWanted, checksVisibility, signals, ...options }: ReadingOptions,
+  { isWanted, checksVisibility, signals, listing, ...options }: ReadingOptions,
 ): Promise<ClusterReading> {
   const partitions = await findPartitions(proxmox, options)
   const mainPartition = partitions[0]!
   const resourceClient = checksVisibility ? withHiddenLists(proxmox, () => {}) : proxmox
-  const resources = await resourceClient.resources(routeToPartition(mainPartition, options))
+  const isListedWithQuorum = hasQuorum(mainPartition) && proxmox.nodeReadWithoutQuorum?.(0) === undefined
+  const resources =
+    listing && isListedWithQuorum
+      ? await listing
+      : await resourceClient.resources(routeToPartition(mainPartition, options))
 
   const listed = resources.guests.filter(({ template }) => !template)
   const wanted = listed.filter((guest) => isWanted(sidOf(guest)))

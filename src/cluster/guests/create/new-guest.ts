@@ -97,6 +97,7 @@ export async function planNewGuest(
   const memoryMiB = Math.floor(memory / MiB)
   if (memoryMiB < minMemoryMiB) throw new UserError('too-little-memory')
 
+  proxmox.memo?.readAhead(proxmox.managerStatus({ signal }), proxmox.capabilities())
   const resources = await readResources(proxmox, signal)
   const closed = await readClosedNodes(context, resources.nodes)
   const required = { cores, memoryBytes: memoryMiB * MiB, storage: disk.storage ?? args.storage, iso }

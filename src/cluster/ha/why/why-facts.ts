@@ -8,13 +8,22 @@
  */
 
 import { isPauseTask, markBackups } from '../../../core/evidence/guest-condition.ts'
-import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
+import { hasLeftCluster, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { hasSucceeded, withoutQemuArguments } from '../../../core/evidence/task-exit.ts'
+import { findGuest, readResources } from '../../../core/guests/find.ts'
 import { observe, type Reason } from '../../../core/observed.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { isConsoleTask } from '../../../proxmox/calls/recent-tasks.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
-import type { Guest, GuestConfig, HaEntry, HaResource, ManagerStatus, Task } from '../../../proxmox/port.ts'
+import type {
+  Guest,
+  GuestConfig,
+  HaEntry,
+  HaResource,
+  ManagerStatus,
+  StorageConfig,
+  Task,
+} from '../../../proxmox/port.ts'
 import { type CephReading, isCephType, isOnOwnCeph, readCeph } from '../../ceph/read.ts'
 import { parseNics } from '../../guests/config/nics.ts'
 import { parseConfig } from '../../guests/config/parse.ts'
@@ -22,7 +31,7 @@ import type { HaSnapshot } from '../../guests/ha-state.ts'
 import { type BackupProgress, findLockTask, readBackupProgress } from '../../guests/lock-task.ts'
 import { readNicsWithoutBridge } from '../../guests/missing-bridges.ts'
 import { findStartBlockers, type StartBlocker } from '../../guests/start-blockers.ts'
-import { readStartFacts } from '../../guests/start-facts.ts'
+import { readStartFacts, readStartFactsAhead } from '../../guests/start-facts.ts'
 import { type Affinities, toAffinities } from '../affinity.ts'
 
 /** What is known of a guest and of its cluster. Anything that could not be read is left out. */
@@ -152,6 +161,16 @@ export async function readWhyFacts(
   return facts
 }
 
+/** Begins the reads of `readWhyFacts` that need only the cluster's list. It rejects if `typedGuest` is no guest. */
+export async function readWhyFactsAhead(proxmox: ProxmoxPort, typedGuest: string, signal: AbortSignal): Promise<void> {
+  const resources = await readResources(proxmox, signal)
+  const guest = findGuest(resources.guests, typedGuest, proxmox.cluster)
+  if (!listUpNodes(resources.nodes).includes(guest.node)) return
+
+  readStartFactsAhead(proxmox, resources, signal)
+  await proxmox.guestConfig(guest, { signal, wait: 'urgent' })
+}
+
 async function readFromGuestNode(
   proxmox: ProxmoxPort,
   snapshot: HaSnapshot,
@@ -220,6 +239,7 @@ async function readLock(
   }
 
   // The task may have ended, and removed its lock, since the configuration was read.
+  proxmox.memo?.forget()
   const isLockStale = (await proxmox.guestConfig(guest, options)).lock === lock
   return { lock, backup: undefined, isLockStale }
 }
@@ -233,20 +253,20 @@ async function readDependencies(
   signal: AbortSignal,
 ): Promise<Partial<WhyFacts>> {
   const { disks } = parseConfig(config)
-  const [diskFacts, startFacts] = await Promise.all([
+  const isUsedCeph = (row: StorageConfig): boolean =>
+    isOnOwnCeph(row) && disks.some(({ storage }) => storage === row.storage)
+  const [diskFacts, startFacts, ceph] = await Promise.all([
     readLostDisks(proxmox, snapshot, guest, disks, signal),
     observe(readStartFacts(proxmox, [config], signal)),
+    observe(proxmox.storageConfig({ signal })).then((rows) =>
+      rows.isKnown && rows.value.some(isUsedCeph) ? readCeph(proxmox, { signal }) : undefined,
+    ),
   ])
   if (!startFacts.isKnown) return { ...diskFacts, unread: startFacts.reason }
 
   const nodeNames = snapshot.nodes.map(({ name }) => name)
   const startBlockers = findStartBlockers(guest, config, startFacts.value, nodeNames)
-  const usesCeph = startFacts.value.storages.some(
-    (row) => isOnOwnCeph(row) && disks.some(({ storage }) => storage === row.storage),
-  )
-  return usesCeph
-    ? { ...diskFacts, startBlockers, ceph: await readCeph(proxmox, { signal }) }
-    : { ...diskFacts, startBlockers }
+  return ceph ? { ...diskFacts, startBlockers, ceph } : { ...diskFacts, startBlockers }
 }
 
 /** The cluster's list calls a dead network storage available for five minutes, so the node is asked. Ceph is read apart. */

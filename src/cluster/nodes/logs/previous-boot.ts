@@ -38,8 +38,10 @@ export async function readBootTime(
   node: string,
   options?: CallOptions,
 ): Promise<BootTime> {
-  const { uptime } = await proxmox.hostStatus(node, options)
-  const nowSeconds = await proxmox.nodeTime(node, options)
+  const [{ uptime }, nowSeconds] = await Promise.all([
+    proxmox.hostStatus(node, options),
+    proxmox.nodeTime(node, options),
+  ])
   return { bootedAtSeconds: nowSeconds - uptime, nowSeconds }
 }
 
