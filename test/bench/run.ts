@@ -16,6 +16,7 @@ const parts: Record<string, () => Promise<Part>> = {
   'slack-acks': () => import('./slack-acks.ts'),
   'chat-limits': () => import('./chat-limits.ts'),
   'many-creates': () => import('./many-creates.ts'),
+  'slow-reads': () => import('./slow-reads.ts'),
   resolver: () => import('./resolver.ts'),
   start: () => import('./start.ts'),
   classroom: () => import('./classroom.ts'),

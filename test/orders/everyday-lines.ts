@@ -1,0 +1,46 @@
+/** The lines whose reads the bench times and a test counts, on the scenario `ceph`. */
+export interface EverydayLine {
+  line: string
+  /** The card's title, so that a quick refusal does not pass for an answer. */
+  title: RegExp
+  /** The longest chain of reads in which each needs the answer before it. */
+  floor: readonly string[]
+  /** For how many answers in a row it waits with a new client. */
+  rounds: number
+  /** The most answers in a row that are acceptable. */
+  target: number
+}
+
+const list = 'list of guests'
+const placement = [list, 'configurations', 'bridges']
+
+export const everydayLines: readonly EverydayLine[] = [
+  { line: 'status', title: /is healthy/, floor: [list, 'Ceph'], rounds: 2, target: 2 },
+  { line: 'down', title: /^No failure/, floor: [list, 'guests of each node'], rounds: 2, target: 2 },
+  { line: 'ha status', title: /3 of 3 guests running/, floor: [list, 'guests of each node'], rounds: 3, target: 4 },
+  { line: 'vm show web', title: /running on pve1/, floor: [list, 'configuration'], rounds: 4, target: 4 },
+  { line: 'why web', title: /is running on pve1/, floor: [list, 'configuration', 'Ceph'], rounds: 4, target: 4 },
+  { line: 'node status pve2', title: /online, 1 of 1/, floor: [list, 'guests of the node'], rounds: 3, target: 4 },
+  { line: 'impact pve1', title: /1 guest moves/, floor: placement, rounds: 3, target: 4 },
+  { line: 'drill run pve1', title: /^Run a drill/, floor: placement, rounds: 3, target: 4 },
+  { line: 'node shutdown pve1', title: /^Shut down node/, floor: placement, rounds: 3, target: 4 },
+  { line: 'node drain pve1', title: /1 guest migrates/, floor: placement, rounds: 4, target: 4 },
+  { line: 'vm migrate web pve3 --explain', title: /^Plan only/, floor: [list, 'configuration'], rounds: 2, target: 4 },
+  {
+    line: 'vm create app1 iso:debian-12.iso --explain',
+    title: /^Plan only/,
+    floor: [list, 'ISO images', 'bridges'],
+    rounds: 3,
+    target: 4,
+  },
+  {
+    line: 'ha group create front nodes:pve1:2,pve2:1 guests:web --explain',
+    title: /^Plan only/,
+    floor: ['rules of HA'],
+    rounds: 2,
+    target: 4,
+  },
+  { line: 'please give web 8gb of ram', title: /^Change VM 100/, floor: [list, 'configuration'], rounds: 3, target: 4 },
+  { line: 'capacity', title: /of its memory/, floor: [list], rounds: 3, target: 4 },
+  { line: 'cluster shutdown', title: /^Shut down the whole/, floor: [list], rounds: 1, target: 4 },
+]
