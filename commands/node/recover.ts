@@ -15,8 +15,10 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { hasQuorum, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { type Action, commandButton, type Field } from '../../src/core/message.ts'
+import { bestEffort } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
+import type { Guest, Proxmox } from '../../src/proxmox/port.ts'
 
 export default defineCommand({
   aliases: { es: ['recuperar'] },
@@ -46,9 +48,9 @@ export default defineCommand({
           'Guests managed by HA that are still on {node}: {count}. HA needs quorum and 2 to 4 minutes. See: ha status',
         guests: 'Move the guests without HA',
         localGuestsText:
-          'Guests without HA on {node}: {count}. Their disks are local, so they need a replica or a backup: backup list',
+          'Guests without HA on {node}: {count}. Their disks are local and not replicated, so they need a backup: backup list',
         guestsText:
-          'Guests without HA on {node}: {count}. Those with local disks need a backup. For those on shared storage: node rescue {node}',
+          'Guests without HA on {node}: {count}. Those with local disks need a backup. For those with shared or replicated disks: node rescue {node}',
         remove: 'Repair or remove the node',
         removeText:
           'A repaired node rejoins when it boots. If it never returns, once it has no guests: cluster remove {node}',
@@ -75,9 +77,9 @@ export default defineCommand({
         haText: 'Guests con HA que siguen en {node}: {count}. HA necesita quórum y de 2 a 4 minutos. Mira: ha status',
         guests: 'Mover los guests sin HA',
         localGuestsText:
-          'Guests sin HA en {node}: {count}. Sus discos son locales, así que necesitan una réplica o un respaldo: backup list',
+          'Guests sin HA en {node}: {count}. Sus discos son locales y no tienen réplica, así que necesitan un respaldo: backup list',
         guestsText:
-          'Guests sin HA en {node}: {count}. Los que tienen discos locales necesitan un respaldo. Para los de almacenamiento compartido: node rescue {node}',
+          'Guests sin HA en {node}: {count}. Los que tienen discos locales necesitan un respaldo. Para los de discos compartidos o replicados: node rescue {node}',
         remove: 'Reparar o quitar el nodo',
         removeText:
           'Un nodo reparado vuelve al clúster al arrancar. Si no va a volver, cuando ya no tenga guests: cluster remove {node}',
@@ -112,8 +114,9 @@ export default defineCommand({
     const answeringNode = await findAnswering(proxmox, missingNodes, signal)
 
     const guestCount = snapshot.guests.filter((guest) => guest.node === node).length
-    const strandedCount = findStrandedGuests(snapshot, node).length
-    const canRescue = hasSharedDisks(snapshot)
+    const stranded = findStrandedGuests(snapshot, node)
+    const strandedCount = stranded.length
+    const canRescue = hasSharedDisks(snapshot) || (await mayHaveReplica(proxmox, stranded, signal))
     const heldGuests = findHeldGuests(snapshot, node)
     const recoverableCount = guestCount - strandedCount - heldGuests.length
 
@@ -150,3 +153,8 @@ export default defineCommand({
     })
   },
 })
+
+async function mayHaveReplica(proxmox: Proxmox, guests: readonly Guest[], signal: AbortSignal): Promise<boolean> {
+  const jobs = await bestEffort(proxmox.replicationPlans({ signal }), '`node rescue` then looks for the disks')
+  return jobs?.some((job) => guests.some(({ vmid }) => vmid === job.guest)) ?? true
+}

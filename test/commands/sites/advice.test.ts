@@ -1,6 +1,7 @@
 /** What the owners of a lone host, and of two nodes with replicated ZFS, are told. */
 import { expect, onTestFinished, test } from 'vitest'
 import { forPeople } from '../../../src/core/message.ts'
+import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { restoreCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
@@ -84,4 +85,15 @@ test('a join says that the QDevice must go first', async () => {
   const harness = await openSite({ scenario: 'pair' })
   harness.hosts.push({ name: 'pve3', endpoint: 'https://pve3.lab.test:8006' })
   expect(JSON.stringify(await harness.say('cluster join pve3', 'admin'))).toContain('pvecm qdevice remove')
+})
+
+test('without shared storage, a rescue is offered only for a guest with a replica', async () => {
+  const harness = await openSite({ scenario: 'pair' })
+  const { cluster } = harness.sim
+  cutPower(cluster, cluster.nodes[1]!)
+  await cluster.clock.advance(300)
+  expect(await harness.say('node recover pve2', 'admin')).toMatchObject({ state: 'warning', actions: [] })
+
+  cluster.nodes[0]!.config.replication!.set('103-0', { guest: 103, target: 'pve1' })
+  expect((await harness.say('node recover pve2', 'admin')).actions).toMatchObject([{ line: 'node rescue pve2' }])
 })

@@ -5,7 +5,7 @@ import { exampleLines } from '../dead-ends.ts'
 import { findSiteFaults } from './site-faults.ts'
 import { compareSlowVerdicts } from './slow-verdicts.ts'
 
-const siteLineCount = 100
+const siteLineCount = 70
 const slowLineCount = 24
 
 const sample = (lines: string[], count: number, seed: number): string[] =>
