@@ -37,6 +37,7 @@ const earlyFiles = [
 const slowFiles = [
   '/app/installed.long.test.ts',
   '/app/manual.long.test.ts',
+  '/app/slow-cluster.long.test.ts',
   '/commands/dead-ends.long.test.ts',
   '/dialog/rights-matrix.long.test.ts',
   '/exam/buttons.long.test.ts',

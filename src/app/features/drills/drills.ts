@@ -101,7 +101,9 @@ export function openDrills(
 
       const pollMs = config.clusters.find(({ name }) => name === cluster)?.pollMs ?? 0
       const ageMs = Date.now() - shared.at
-      const isFresh = Math.abs(ageMs) < pollMs * 2 + snapshotGraceMs
+      // A slow cluster has older snapshots, and can least afford that the drill reads it all again.
+      const lagMs = runtime.nodes.get(cluster)?.pace.lagMs ?? 0
+      const isFresh = Math.abs(ageMs) < (pollMs + lagMs) * 2 + snapshotGraceMs
       if (!isFresh) return undefined
 
       const snapshot = snapshotOfWatcher(shared)
