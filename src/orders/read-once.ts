@@ -71,11 +71,14 @@ export async function readingOnce<T>(
     return memo.client
   }
 
-  const shared: DispatchServices = { ...services, planReaders: { beganAtMs: steadyNow(), get } }
+  let planReaders: DispatchServices['planReaders'] = { beganAtMs: steadyNow(), get }
+  const shared = new Proxy(services, {
+    get: (all, name) => (name === 'planReaders' ? planReaders : Reflect.get(all, name)),
+  })
   try {
     return await work(shared)
   } finally {
-    delete shared.planReaders
+    planReaders = undefined
     for (const memo of memos.values()) memo.end()
   }
 }
@@ -98,13 +101,15 @@ class ReadMemo {
       readAhead: (...readings) => void Promise.allSettled(readings),
       forget: () => this.#sentReads.clear(),
     }
-    this.client = { ...proxmox, ...Object.fromEntries(reads), memo }
+    const overrides: object = { ...Object.fromEntries(reads), memo }
+    this.client = new Proxy(proxmox, {
+      get: (client, name) => Reflect.get(!this.#hasEnded && name in overrides ? overrides : client, name),
+    })
   }
 
   end(): void {
     this.#hasEnded = true
     this.#sentReads.clear()
-    delete this.client.memo
   }
 
   async #read(name: string, read: Read, args: unknown[]): Promise<unknown> {

@@ -91,6 +91,7 @@ export function startDispatch() {
     restoreTests: new MemoryRestoreTests(),
     student: undefined as never,
     entriesOf: undefined,
+    planReaders: undefined as never,
     refuseAmbiguousHost: () => {},
     installs: { url: undefined, list: () => [], open: async () => {}, close: async () => {} } as never,
     catalogue,

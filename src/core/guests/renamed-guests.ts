@@ -36,7 +36,8 @@ async function withCurrentNames(proxmox: ProxmoxPort): Promise<ProxmoxPort> {
     resources.guests.filter(({ node }) => online.has(node)),
   )
   const guests = resources.guests.map((guest) => ({ ...guest, name: current.get(guest.vmid)?.name || guest.name }))
-  return { ...proxmox, resources: async () => ({ ...resources, guests }) }
+  const readRenamed: ProxmoxPort['resources'] = async () => ({ ...resources, guests })
+  return new Proxy(proxmox, { get: (client, name) => (name === 'resources' ? readRenamed : Reflect.get(client, name)) })
 }
 
 /**
