@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parseRedisUrl } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
+import { IncidentStore } from '../../../src/features/incidents/incident-store.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 import type { Listed } from '../../fixtures/web-chat.ts'
@@ -25,6 +26,15 @@ const inFields = ({ fields }: Message) => JSON.stringify(fields)
 /** How often the power device was told to cut the power. */
 const offs = () => world.device.told.filter((one) => one.includes('off')).length
 const isRefused = ({ state }: Message) => state === 'refused'
+
+/** The drill of an earlier test may have opened one. */
+async function untilNoIncidentIsOpen(): Promise<void> {
+  const { redis, prefix, recordCrypto } = world.installation.openKeyspace('ends')
+  const store = new IncidentStore(redis, prefix, recordCrypto)
+  const areAllResolved = async () =>
+    (await store.newest()).every(({ state, isNotice }) => isNotice || state === 'resolved')
+  await until(areAllResolved, 'the end of all incidents')
+}
 
 test('a HA guest with a local disk: the drill is refused with what to do first, in both languages', async () => {
   await world.startGuestWithoutHa(107, 'rooted')
@@ -169,6 +179,7 @@ test('an incident that closes between the question and Confirm does not make a n
 
   worker = await installation.worker('ends', more)
   await chat.card(({ state }, { id }) => id === incident.id && state === 'ok', 'the end of the incident', 'ops')
+  await untilNoIncidentIsOpen()
   await chat.click('operator', asked.id, 'confirm')
 
   const isAnswer = (_: Message, { id, revision }: Listed) => id === asked.id && revision > asked.revision
