@@ -49,7 +49,11 @@ test('a HA guest with a local disk: the drill is refused with what to do first, 
       'First: vm cdrom GUEST eject, or use a shared storage or a replication that has run (rooted (vm:107))',
       'drill plan pve1 kind:shutdown',
     ],
-    ['es', 'Primero: vm cdrom GUEST  (rooted (vm:107))', 'simulacro plan pve1 tipo:apagado'],
+    [
+      'es',
+      'Primero: vm cdrom GUEST expulsar, o usa un almacenamiento compartido o una replicación ya ejecutada (rooted (vm:107))',
+      'simulacro plan pve1 tipo:apagado',
+    ],
   ] as const) {
     const { error } = await world.answerTo('drill run pve1', isRefused, 'operator', language)
     expect(error?.says).toContain(says)
