@@ -44,7 +44,7 @@ export function buildLabOptions(
   role: 'bot' | 'worker',
   settings: LabSettings,
   labTime: () => number,
-): RuntimeOptions & { lab: true } {
+): RuntimeOptions & { lab: true; labTime: () => number } {
   const environment: Environment = { ...readEnvironment(), labControl: settings.control }
   if (settings.redisUrl !== undefined) environment.redis = parseRedisUrl(settings.redisUrl)
   return {
