@@ -2,15 +2,23 @@
 import type { Reporter, TestModule } from 'vitest/node'
 
 const costliestCount = 15
+const maxMessageLength = 1000
 
 const cpuSecondsOf = (file: TestModule): number => file.meta().cpuSeconds ?? 0
 const formatSeconds = (seconds: number): string => `${seconds.toFixed(0).padStart(4)} s`
+
+/** The whole report comes only at the end of the run, which may be half an hour later. */
+function describeFirstFailure(file: TestModule): string {
+  const [test] = file.children.allTests('failed')
+  const [error] = test?.result().errors ?? file.errors()
+  return `\n     ${test?.fullName ?? 'outside of a test'}: ${error?.message.slice(0, maxMessageLength)}`
+}
 
 function describeCost(file: TestModule): string {
   const { collectDuration, duration } = file.diagnostic()
   const wallSeconds = (collectDuration + duration) / 1000
   const line = `${formatSeconds(cpuSecondsOf(file))} CPU ${formatSeconds(wallSeconds)} wall  ${file.relativeModuleId}`
-  if (!file.ok()) return `${line} (failed)`
+  if (!file.ok()) return `${line} (failed)${describeFirstFailure(file)}`
 
   const leftovers = new Set(file.meta().leftovers)
   return leftovers.size > 0 ? `${line} (left behind: ${[...leftovers].join(', ')})` : line
