@@ -318,7 +318,7 @@ function isReturnOfVotes({ problems }: Incident, { kind, values, at }: ClusterEv
 }
 
 /** The health checks that the loss of a node raises. */
-export const nodeLossChecks = ['MGR_DOWN', 'SLOW_OPS', 'FS_WITH_FAILED_MDS']
+const nodeLossChecks = ['MGR_DOWN', 'SLOW_OPS', 'FS_WITH_FAILED_MDS']
 
 /** Whether a problem of Ceph began together with the failure of the incident's node. It is reported minutes later. */
 function isCephLossOfNode({ node, problems }: Incident, { kind, values, at, since = at }: ClusterEvent): boolean {

@@ -10,7 +10,6 @@ import type { Locale } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import { guestsStillDown } from './affected.ts'
-import { nodeLossChecks } from './grouping.ts'
 import { type Incident, isActive } from './incidents.ts'
 import { isOpenEnded, type OncallMaintenanceWindow } from './oncall/oncall.ts'
 import { isPowerCut } from './power-cut.ts'
@@ -29,9 +28,6 @@ const expectedKinds = new Set([
   'lrm.dead',
   'storage.lost',
 ])
-
-/** The keys of the problems of Ceph that the absence of a node causes. Unavailable data is not among them. */
-const cephKeysOfNodeLoss = ['ceph.degraded', ...nodeLossChecks.map((check) => `ceph.unhealthy ${check}`)]
 
 /** The keys of the problems that muting a guest silences. Its failed backups and replications still alert. */
 const guestProblemPattern = /^(?:fault|died|frozen|halted|silent|agent-silent|guest|task) (\S+)/
@@ -111,18 +107,12 @@ interface Concern {
   node?: string | undefined
   /** Set if it is about this guest alone. */
   guest?: string | undefined
-  /** Set for a problem of Ceph that began with the loss of this node. */
-  cephNode?: string | undefined
 }
 
 function listConcerns(incident: Incident): Concern[] {
   const { kind, node, subject, problems } = incident
   const findGuest = (key: string): string | undefined => guestProblemPattern.exec(key)?.[1]
-  const active = problems.filter(isActive).map((problem) => ({
-    ...problem,
-    guest: findGuest(problem.key),
-    cephNode: cephKeysOfNodeLoss.includes(problem.key) ? node : undefined,
-  }))
+  const active = problems.filter(isActive).map((problem) => ({ ...problem, guest: findGuest(problem.key) }))
   if (active.length > 0) return active
 
   // After its problems have ended, an incident stays open for the guests that do not run yet.
@@ -130,12 +120,12 @@ function listConcerns(incident: Incident): Concern[] {
   return down.length > 0 ? down : [{ kind, node, guest: findGuest(subject) }]
 }
 
-function explains(window: OncallMaintenanceWindow, { kind, node, guest, cephNode }: Concern): boolean {
+function explains(window: OncallMaintenanceWindow, { kind, node, guest }: Concern): boolean {
   if (window.guest) return guest === window.guest.sid
   if (window.node === undefined) return true
 
   // A cluster may be without reserves for the time of some work, but not for good.
-  if (kind === 'quorum.margin' || cephNode === window.node) return !isOpenEnded(window)
+  if (kind === 'quorum.margin') return !isOpenEnded(window)
   return expectedKinds.has(kind) && node === window.node
 }
 

@@ -108,7 +108,7 @@ test('an update skips the offline nodes, and stops if another one fails', async 
   })
 })
 
-test('a window covers degraded Ceph and a lost margin only if it has an end', async () => {
+test('a window covers a lost margin only if it has an end, and never a problem of Ceph', async () => {
   const incident = (await harness.incidents.get('i-1'))!
   const endless = harness.oncall.kept.windows[0]!
   const now = Date.now()
@@ -118,7 +118,7 @@ test('a window covers degraded Ceph and a lost margin only if it has an end', as
       return findMaintenance({ ...incident, problems }, [{ ...endless, until }], now)
     })
 
-  expect(listMuted(now + 1000)).toEqual(['ceph.degraded', 'quorum.margin'])
+  expect(listMuted(now + 1000)).toEqual(['quorum.margin'])
   expect(listMuted(endless.until)).toEqual([])
   expect(incidentCardState(labelMaintenance(incident, [endless], now))).toBe('info')
   expect(listNodeWindows([endless], 'main', now)).toEqual([])
