@@ -53,6 +53,12 @@ function addReadableValues(strings: Strings, values: Values): Values {
   return readable
 }
 
+/** Programs rely on an error's code, so another wording for the same code is named by the value `textCode`. */
+function chooseTextCode(error: UserError | Unavailable): string {
+  const textCode = error instanceof UserError ? error.values.textCode : undefined
+  return textCode?.toString() ?? error.code
+}
+
 /** The `error` of a message, in the reader's language, with Proxmox's own message. */
 export function toMessageError(
   strings: Strings,
@@ -60,15 +66,14 @@ export function toMessageError(
   error: UserError | Unavailable,
   context: Values = {},
 ): MessageError {
-  const textCode = error instanceof UserError ? error.values.textCode?.toString() : undefined
-  const { says, hint, button } = findErrorText(strings, ownErrors, textCode ?? error.code)
+  const { says, hint, button } = findErrorText(strings, ownErrors, chooseTextCode(error))
   const errorValues = error instanceof UserError ? spellKeys(strings, error) : { service: error.service }
   const values = addReadableValues(strings, { shellLines: strings.common.linesOfExplain, ...context, ...errorValues })
 
   const faults = error instanceof UserError ? [error, ...error.others] : []
   const describeFault = (fault: UserError) => {
     const faultValues = addReadableValues(strings, { ...context, ...spellKeys(strings, fault) })
-    return interpolateUnchecked(findErrorText(strings, ownErrors, fault.code).says, faultValues)
+    return interpolateUnchecked(findErrorText(strings, ownErrors, chooseTextCode(fault)).says, faultValues)
   }
 
   const hasSeveralFaults = faults.length > 1

@@ -21,6 +21,7 @@ import {
   type WorkerStrings,
 } from '../../core/worker.ts'
 import { withSharedResources } from '../../proxmox/cache.ts'
+import { concernsOneCall } from '../../proxmox/errors/errors.ts'
 import { toMessageError } from '../../syntax/error-message.ts'
 import { markUnverified } from './read-back.ts'
 import type { RunCard } from './run-card.ts'
@@ -99,7 +100,7 @@ async function tryPart(
 }
 
 const concernsOnePart = (error: UserError | Unavailable): boolean =>
-  error instanceof UserError || ['node-unreachable', 'outcome-unknown'].includes(error.code)
+  error instanceof UserError || concernsOneCall(error)
 
 /** The steps of part 2 are stored under names that begin with `2/`. */
 function createPartContext({ record, card, contextFor }: Parent, n: number, request: JobRequest): Context {

@@ -207,3 +207,7 @@ function describeCause(cause: unknown): string {
   const text = cause.message || (inner instanceof Error ? inner.message : '') || cause.name
   return typeof code === 'string' && !text.includes(code) ? `${code} ${text}` : text
 }
+
+/** Whether a job can go on with its other guests. A time-out that pveproxy reports is that of one node, since the cluster answers. */
+export const concernsOneCall = ({ code, cause }: Unavailable): boolean =>
+  code === 'proxmox-slow' ? cause instanceof PveError : ['node-unreachable', 'outcome-unknown'].includes(code)

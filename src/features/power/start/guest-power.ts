@@ -15,7 +15,7 @@ import {
 } from '../../../cluster/nodes/onboot.ts'
 import { Unavailable, UserError } from '../../../core/errors.ts'
 import { redact } from '../../../core/redact.ts'
-import { PveError } from '../../../proxmox/errors/errors.ts'
+import { concernsOneCall, PveError } from '../../../proxmox/errors/errors.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
 import { toMessageError } from '../../../syntax/error-message.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
@@ -66,7 +66,7 @@ type GuestError = PveError | UserError | Unavailable
 
 /** Any other error ends the job or its attempt: a cancel, the battery, a cluster that does not answer. */
 export function concernsOneGuest(error: unknown): error is GuestError {
-  if (error instanceof Unavailable) return ['node-unreachable', 'outcome-unknown'].includes(error.code)
+  if (error instanceof Unavailable) return concernsOneCall(error)
   return error instanceof PveError || (error instanceof UserError && !isOnBattery(error))
 }
 
