@@ -147,7 +147,7 @@ function checkCluster(facts: CommonFacts, kind: LossKind): Check[] {
 }
 
 export function checkQuorum(node: string, voters: Voters): Check[] {
-  if (voters.members.length <= 1) return [failed('quorum')]
+  if (!hasSecondNode(voters.members)) return [failed('quorum')]
 
   const outcome = predictQuorum(node, voters)
   const { margin, assumedNodes = [] } = quorumWithout(node, voters)
@@ -240,7 +240,10 @@ function checkGuests({ kind, model: cluster, impact, accepted }: NodeFaultFacts)
   const unreplicatedSids = new Set(cluster.guests.filter(lacksOnlyReplication).map(({ sid }) => sid))
   const unreplicated = boundToHardware.filter(({ sid }) => unreplicatedSids.has(sid))
   const needsOnlyReplication = unreplicated.length > 0 && unreplicated.length === boundToHardware.length
-  checks.push(failIfAny(needsOnlyReplication ? 'replicated' : 'drives', nameGuests(boundToHardware)))
+  // What is unknown fails the check `read`, and must not pass this one.
+  const areDrivesJudged = boundToHardware.length > 0 || predictions.every(({ code }) => code !== 'start-unknown')
+  if (areDrivesJudged)
+    checks.push(failIfAny(needsOnlyReplication ? 'replicated' : 'drives', nameGuests(boundToHardware)))
 
   const withoutConfig = new Set(
     cluster.guests.filter((guest) => guest.node === node && isConfigUnread(guest)).map(({ sid }) => sid),

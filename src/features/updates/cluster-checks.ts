@@ -1,8 +1,8 @@
 /**
  * Checks that a cluster can do without a node, before `node update` drains or reboots it.
  *
- * No node may have failed since the plan, and the others must keep quorum (the majority of the votes). HA must have no unsettled
- * guest, and Ceph must keep enough copies. The same checks run after the node's update, repeated by `waitToPass`, so
+ * No node may have failed since the plan, and the others must keep quorum (the majority of the votes). HA must have no
+ * unsettled guest, and Ceph must keep enough copies. The same checks run after the node's update, in `waitToPass`, so
  * that the next node is not touched until the cluster has recovered.
  */
 import { readCephLoss, requireSafeLoss } from '../../cluster/ceph/loss.ts'
@@ -63,16 +63,15 @@ export async function requireHealthy(
 export function requireSpareVotes(voters: Voters, nodes: readonly string[], absentNodes: readonly string[] = []): void {
   if (!voters.quorate) throw updateError('update-no-quorum')
 
-  const lacksVotes = nodes.some(
-    (node) => findQuorumObjections(node, voters).length > 0 && predictQuorum(node, voters) !== 'assumed',
-  )
-  const isNeeded = (name: string): boolean => lacksVotes || nodes.includes(name) || !absentNodes.includes(name)
+  const essentialNodes = nodes.filter((node) => findQuorumObjections(node, voters).length > 0)
+  const isNeeded = (name: string): boolean =>
+    essentialNodes.length > 0 || nodes.includes(name) || !absentNodes.includes(name)
   const offline = voters.members.find((member) => !isUp(member) && isNeeded(member.name))
   if (offline) throw updateError('update-node-offline', { node: offline.name })
   if (voters.unread) throw updateError('update-votes-unread', {}, { raw: voters.unread.detail })
 
   const { qdevice } = voters
-  for (const node of nodes.filter((name) => findQuorumObjections(name, voters).length > 0)) {
+  for (const node of essentialNodes) {
     const mayAssume = predictQuorum(node, voters) === 'assumed' && qdevice && !isQdeviceFaulty(qdevice)
     if (!mayAssume) throw updateError('update-loses-quorum', { node })
 

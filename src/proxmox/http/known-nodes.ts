@@ -39,6 +39,7 @@ const noNodes: StoredNodes = { nodes: [], names: [] }
  */
 export class KnownNodesFile {
   readonly #path: string
+  #unwrittenQdeviceConfig: string | undefined
   readonly #trust: string
 
   /** @param trust identifies the settings of the cluster: nodes that were stored under other settings are ignored */
@@ -68,7 +69,7 @@ export class KnownNodesFile {
   /** It has a file of its own, so that a process that has not seen the QDevice does not erase it. */
   readQdeviceConfig(): string | undefined {
     try {
-      return readFileSync(`${this.#path}.qdevice`, 'utf8')
+      return this.#unwrittenQdeviceConfig ?? readFileSync(`${this.#path}.qdevice`, 'utf8')
     } catch {
       return undefined
     }
@@ -77,8 +78,10 @@ export class KnownNodesFile {
   writeQdeviceConfig(config: string): void {
     try {
       replaceFile(`${this.#path}.qdevice`, config)
+      this.#unwrittenQdeviceConfig = undefined
     } catch {
-      // A full disk must not make the votes unreadable.
+      // A full disk must not make the votes unreadable, nor leave the older text in force.
+      this.#unwrittenQdeviceConfig = config
     }
   }
 }

@@ -1,10 +1,11 @@
 /** Two nodes and a QDevice: what the commands say of the votes is what the simulator then does. */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { readVoters } from '../../../src/cluster/hosts/voters.ts'
 import { injectFault } from '../../../src/features/drills/job/inject-fault.ts'
+import { requireSpareVotes } from '../../../src/features/updates/cluster-checks.ts'
 import { createProxmox, type ProxmoxOptions } from '../../../src/proxmox/client.ts'
 import { KnownNodes, KnownNodesFile } from '../../../src/proxmox/http/known-nodes.ts'
 import { QdeviceMemory } from '../../../src/proxmox/http/qdevice-memory.ts'
@@ -170,6 +171,30 @@ test('a service that outlives the removal of its QDevice by seconds is not remem
   expect(memory.readConfig()).toBe('3')
   memory.noteSeen('4', 70_000)
   expect(memory.readConfig()).toBe('4')
+})
+
+test('a damaged file that cannot be replaced does not hide a QDevice that was seen', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'qdevice-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const file = new KnownNodesFile(join(folder, 'main.json'), 'trust')
+  file.writeQdeviceConfig('damaged')
+  // A folder in the place of the temporary file makes each write fail, also for root.
+  mkdirSync(join(folder, `main.json.qdevice.${process.pid}`))
+
+  const memory = new QdeviceMemory(file)
+  for (const nowMs of [0, 70_000]) memory.noteSeen('4', nowMs)
+  expect(memory.readConfig()).toBe('4')
+})
+
+test('an update does not do without an offline node if quorum then rests on an unknown vote', () => {
+  const members = ['a', 'b', 'c', 'd'].map((name) => ({ name, online: name !== 'd' }))
+  const update = (view: 'connected' | 'out-of-reach') => () => {
+    const qdevice = { votes: 1, isConnected: true, views: { a: 'connected', b: view, c: view } } as const
+    requireSpareVotes({ quorate: true, members, votes: [], qdevice }, ['a'], ['d'])
+  }
+
+  expect(update('connected')).not.toThrow()
+  expect(update('out-of-reach')).toThrow('update-node-offline')
 })
 
 test('a node that is offline is not asked, and two nodes without a QDevice are searched only once', async () => {

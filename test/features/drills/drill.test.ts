@@ -253,3 +253,11 @@ test('a plan says which configuration cannot be read, and does not guess at onbo
   expect(codesOf(blind)).toEqual(['read'])
   expect(codesOf(blind, 'warn')).toEqual(['margin', 'options'])
 })
+
+test('drives that cannot be read do not pass their check', () => {
+  const unread = guest('vm:100', { startBlockers: [{ code: 'ha-start-unknown', values: { nodes: 'pve2, pve3' } }] })
+  const blind = facts({ model: site({ guests: [unread] }) })
+
+  expect(codesOf(blind)).toContain('read')
+  expect(codesOf(blind, 'pass')).not.toContain('drives')
+})
