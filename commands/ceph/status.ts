@@ -14,7 +14,7 @@ import { findSlowOsds, readDetails } from '../../src/cluster/ceph/status/status-
 import { statusTexts } from '../../src/cluster/ceph/status/texts.ts'
 import { describeForecast } from '../../src/cluster/storage/forecast.ts'
 import { asDetail, percentOf } from '../../src/core/cards/marks.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { commandButton, type Field, optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -89,14 +89,15 @@ export default defineCommand({
     const reading = await readCeph(proxmox, { signal })
     if (reading.state === 'absent') {
       const { nodes } = await proxmox.resources({ signal })
-      if (nodes.length < copyCount)
-        return answer({ title: translate('absent', { cluster }), text: translate('tooFewNodes', { count: copyCount }) })
-
-      return answer({
+      const card: Answer = {
         title: translate('absent', { cluster }),
         text: translate('plan'),
         actions: [commandButton('ceph plan', translate('planButton'))],
-      })
+      }
+      // Programs keep the button, which is of no use to a person here.
+      if (nodes.length < copyCount)
+        card.abridged = { text: translate('tooFewNodes', { count: copyCount }), actions: [] }
+      return answer(card)
     }
 
     const problems = listProblems(reading, caller.language)

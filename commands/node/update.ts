@@ -133,6 +133,7 @@ export default defineCommand({
     { input: 'node update pve9', refuses: 'unknown-node' },
   ],
   async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
+    const strings = services.strings[caller.language]
     const [{ members }, spares] = await Promise.all([
       proxmox.clusterStatus({ signal }),
       readSpareNodes({ proxmox, services, cluster, signal }),
@@ -165,7 +166,7 @@ export default defineCommand({
     const facts = await readRunningFacts(proxmox, nodes, signal)
     const avoid = drained.filter((node) => !nodes.includes(node))
     const drains = nodes.map((node) => ({ node, ...planDrain(facts, node, { copies: args.local, avoid }) }))
-    for (const drain of drains) requireDrainable(drain, args, facts.model, services.strings[caller.language])
+    for (const drain of drains) requireDrainable(drain, args, facts.model, strings)
 
     const moves = drains.flatMap((drain) => drain.moves)
     const stays = drains.flatMap((drain) => drain.stays)
@@ -182,26 +183,18 @@ export default defineCommand({
     if (copied.length > 0) warnings.push(translate('copies', { guests: listGuests(copied) }))
     if (stays.length > 0 && args.reboot) warnings.push(translate('shutDown', { guests: listGuests(stays) }))
     if (ownNodes.some((node) => nodes.includes(node))) warnings.push(translate('ownNode'))
-    warnings.push(
-      ...warnOfOwnGuest(
-        own,
-        { moves: restarting, stays: args.reboot ? stays : [] },
-        facts.model,
-        services.strings[caller.language],
-      ),
-    )
+    warnings.push(...warnOfOwnGuest(own, { moves: restarting, stays: args.reboot ? stays : [] }, facts.model, strings))
 
     const isSingleNode = !hasSecondNode(members)
     const stepsAlone = args.reboot ? 'aloneWithReboot' : 'aloneWithoutReboot'
     const stepsInCluster = args.reboot ? 'withReboot' : 'withoutReboot'
-    const movesFields = drains.map(({ node, moves }) => ({
+    const nodeFields = drains.map(({ node, moves }) => ({
       name: node,
-      value: translate(drained.includes(node) ? 'drained' : 'moves', { count: moves.length }),
+      value: isSingleNode
+        ? strings.ha.onlyNode
+        : translate(drained.includes(node) ? 'drained' : 'moves', { count: moves.length }),
       tone: 'off' as const,
     }))
-    const stepFields = isSingleNode
-      ? [{ name: nodes[0]!, value: translate(stepsAlone) }]
-      : [...movesFields, { name: translate('steps'), value: translate(stepsInCluster) }]
 
     const job = nodeUpdate.job({
       nodes,
@@ -218,7 +211,8 @@ export default defineCommand({
       node: nodes[0]!,
       role: 'admin',
       fields: [
-        ...stepFields,
+        ...nodeFields,
+        { name: translate('steps'), value: translate(isSingleNode ? stepsAlone : stepsInCluster) },
         asDetail({ name: translate('installation'), value: translate(usesRoot ? 'byRoot' : 'byPaste') }),
       ],
       warnings,

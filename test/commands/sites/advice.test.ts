@@ -97,3 +97,14 @@ test('without shared storage, a rescue is offered only for a guest with a replic
   cluster.nodes[0]!.config.replication!.set('103-0', { guest: 103, target: 'pve1' })
   expect((await harness.say('node recover pve2', 'admin')).actions).toMatchObject([{ line: 'node rescue pve2' }])
 })
+
+test('programs keep the button of Ceph and the fields of an update on a lone host', async () => {
+  const harness = await openSite({ scenario: 'single' })
+
+  const ceph = await harness.say('ceph status')
+  expect(ceph.actions).toHaveLength(1)
+  expect(forPeople(ceph).actions).toEqual([])
+
+  const { fields = [] } = await harness.say('node update shutdown:true', 'admin')
+  expect(fields.map(({ name }) => name)).toEqual(expect.arrayContaining(['pve1', 'One node at a time']))
+})

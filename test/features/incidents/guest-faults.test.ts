@@ -105,6 +105,14 @@ describe('incidents of guests that die or freeze', () => {
     expect(listStates(cluster)).toEqual(['guest.died resolved', 'guest.died open'])
   })
 
+  test('an incident with the subject of release 0.3.0 follows its guest to the end', () => {
+    const cluster = new Cluster().report('guest.io-error', 100)
+    cluster.all = [{ ...cluster.all[0]!, subject: 'frozen vm:100' }]
+
+    expect(listStates(cluster.wait(600).report('guest.halted', 100))).toEqual(['guest.io-error open'])
+    expect(listStates(cluster.wait(600).report('guest.back', 100))).toEqual(['guest.io-error resolved'])
+  })
+
   test('the death of a frozen VM keeps the incident of its freeze open', () => {
     const cluster = new Cluster().report('guest.io-error', 100).wait(600).report('guest.died', 100)
     expect(listStates(cluster)).toEqual(['guest.io-error open'])
