@@ -5,8 +5,10 @@
  * with the earlier readings in `services.counters`. For one guest the card adds its history and a chart.
  * With `period`, it shows only the guest's history, also if the guest is stopped now.
  */
+
 import { z } from 'zod'
 import { guestTitle } from '../src/cluster/guests/guest.ts'
+import { readSpareNodes, withoutSpares } from '../src/cluster/hosts/spare-nodes.ts'
 import { type Answer, answer, defineCommand, type Phrase } from '../src/core/command.ts'
 import { listUpNodes } from '../src/core/evidence/node-liveness.ts'
 import { findGuest, findNode, readResources } from '../src/core/guests/find.ts'
@@ -130,10 +132,11 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, services, caller, signal, userError }) {
     // The list of guests needs the tasks too, and those who ask at the same moment share one request.
-    const [{ nodes, guests }, tasks, earlierCounters] = await Promise.all([
+    const [{ nodes, guests }, tasks, earlierCounters, spares] = await Promise.all([
       readResources(proxmox, signal),
       bestEffort(proxmox.clusterTasks({ signal }), 'the card says that the tasks are unknown'),
       services.counters.read(cluster),
+      readSpareNodes({ proxmox, services, cluster, signal }),
     ])
 
     const { language, tz, pools } = caller
@@ -162,7 +165,7 @@ export default defineCommand({
 
     if (args.guest === undefined) {
       const hosts = new Set(guests.map(({ node }) => node))
-      const shownNodes = nodes.filter(({ name }) => sees === 'everything' || hosts.has(name))
+      const shownNodes = withoutSpares(nodes, spares).filter(({ name }) => sees === 'everything' || hosts.has(name))
       const usage = await readUsage(proxmox, { nodes: shownNodes, guests, tasks }, earlierCounters)
       return answer(describeCluster(cluster, usage, context))
     }

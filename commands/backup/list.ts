@@ -5,6 +5,7 @@
  * backup of VMID 100 may belong to another guest than today's VM 100. Such backups are listed apart. Neither they nor
  * those that failed verification make a guest count as backed up.
  */
+
 import { z } from 'zod'
 import { type Backup, backupId, vmidOf } from '../../src/cluster/backups/backups.ts'
 import { type OwnedBackups, readAllBackups, readGuestBackups } from '../../src/cluster/backups/ownership.ts'
@@ -12,6 +13,7 @@ import { isTestCopy } from '../../src/cluster/backups/test-copy.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
+import { areOnSpares, readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { answer, defineCommand, type Plan, type PlanContext } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -99,14 +101,14 @@ export default defineCommand({
   ],
   async plan(context) {
     const { args, proxmox, cluster, signal } = context
-    const resources = await readResources(proxmox, signal)
+    const [resources, spares] = await Promise.all([readResources(proxmox, signal), readSpareNodes(context)])
 
     const overview =
       args.guest === undefined
         ? await readClusterOverview(context, resources)
         : await readGuestOverview(context, resources, args.guest, vmidOf(resources, args.guest, cluster))
     refuseIfNothingRead(resources, overview.list)
-    return answerWith(context, overview)
+    return answerWith(context, overview, { isIncomplete: !areOnSpares(overview.list.unread, resources, spares) })
   },
 })
 
@@ -183,11 +185,10 @@ function refuseIfNothingRead({ storages }: Resources, { backups, unread }: Owned
   if (isNothingRead) throw new UserError('storages-unread', { storages: unread.join(', ') })
 }
 
-function answerWith(context: Context, overview: Overview): Plan {
+function answerWith(context: Context, overview: Overview, { isIncomplete }: { isIncomplete: boolean }): Plan {
   const { translate, services, caller } = context
   const strings = services.strings[caller.language]
   const { list, rows, guest } = overview
-  const isIncomplete = list.unread.length > 0
   const title = isIncomplete ? translate('partly', { title: overview.title }) : overview.title
 
   const fields = [
@@ -197,9 +198,9 @@ function answerWith(context: Context, overview: Overview): Plan {
     ...optionalField(translate('damaged'), listIds(list.backups.filter(({ isDamaged }) => isDamaged))),
     ...optionalField(translate('earlier'), listIds(list.ofEarlierGuests)),
   ]
-  if (isIncomplete) {
+  if (list.unread.length > 0) {
     const value = interpolate(strings.guests.backupsUnread, { storages: list.unread.join(', ') })
-    fields.push({ name: strings.common.warning, value })
+    fields.push({ name: isIncomplete ? strings.common.warning : strings.hosts.spare.label, value })
   }
 
   const example = list.backups.find(({ isDamaged }) => !isDamaged) ?? rows[0]

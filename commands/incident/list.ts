@@ -4,7 +4,12 @@ import { commandButton, type Tone } from '../../src/core/message.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { describeState, incidentCardState, incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
+import {
+  describeState,
+  incidentCardState,
+  incidentTitle,
+  isOffOnPurpose,
+} from '../../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
 import { visibleIncidents } from '../../src/features/incidents/incident-commands.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
@@ -78,7 +83,9 @@ export default defineCommand({
     const columns = [translate('id'), translate('what'), fields.cluster, translate('began'), fields.state]
     return answer({
       ...card,
-      state: incidents.some(({ state }) => state !== 'resolved') ? 'warning' : 'info',
+      state: incidents.some((incident) => incident.state !== 'resolved' && !isOffOnPurpose(incident))
+        ? 'warning'
+        : 'info',
       table: tableOf(columns, rows, [translate('what'), fields.state, translate('began')]),
     })
   },
@@ -96,6 +103,7 @@ function shortId({ id }: Incident, searched: readonly Incident[]): string {
 function chooseTone(incident: Incident): Tone {
   const state = incidentCardState(incident)
   if (state === 'ok') return 'good'
+  if (isOffOnPurpose(incident)) return 'off'
   if (state === 'stale') return 'unknown'
   return state === 'failed' ? 'bad' : 'warning'
 }

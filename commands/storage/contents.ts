@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { areOnSpares, readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { volumeTypes } from '../../src/cluster/storage/storage-params.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
@@ -72,7 +73,10 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
     const { labels } = services.strings[caller.language]
-    const { storages, nodes } = await proxmox.resources({ signal })
+    const [{ storages, nodes }, spares] = await Promise.all([
+      proxmox.resources({ signal }),
+      readSpareNodes({ proxmox, services, cluster, signal }),
+    ])
     const { content } = args
 
     const nodeName = args.node === undefined ? undefined : findNode(nodes, args.node, cluster).name
@@ -104,7 +108,7 @@ export default defineCommand({
 
     const card: Answer = {
       title: translate('title', { storage: storageName ?? translate('all'), count: volumes.length }),
-      state: unread.size > 0 ? 'warning' : 'info',
+      state: areOnSpares([...unread.keys()], { storages }, spares) ? 'info' : 'warning',
     }
     if (notes.length > 0) card.text = notes.join('\n')
     if (rows.length > 0)

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { listSpareFields, readSpareNodes, withoutSpares } from '../../src/cluster/hosts/spare-nodes.ts'
 import { timeCells } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { describeHiddenEntries } from '../../src/core/evidence/hidden-lists.ts'
@@ -109,12 +110,16 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
     const strings = services.strings[caller.language]
-    const resources = await readResources(proxmox, signal)
+    const [resources, spares] = await Promise.all([
+      readResources(proxmox, signal),
+      readSpareNodes({ proxmox, services, cluster, signal }),
+    ])
 
     // `task list pve2` means the node.
     const nodeAsGuest = resources.nodes.find(({ name }) => name.toLowerCase() === args.guest?.toLowerCase())
     const nodeName = args.node ?? nodeAsGuest?.name
-    const nodes = nodeName === undefined ? resources.nodes : [findNode(resources.nodes, nodeName, cluster)]
+    const nodes =
+      nodeName === undefined ? withoutSpares(resources.nodes, spares) : [findNode(resources.nodes, nodeName, cluster)]
 
     const filter: TaskFilter = { limit: args.limit }
     if (args.guest !== undefined && !nodeAsGuest) filter.vmid = findTaskVmid(resources, args.guest, cluster)
@@ -149,6 +154,7 @@ export default defineCommand({
       unreadNodes.length > 0 && translate('unread', { nodes: unreadNodes.join(', ') }),
     )
     fields.push(...hiddenFields)
+    if (nodeName === undefined) fields.push(...listSpareFields(spares, strings))
 
     const [newest] = listed
     if (!newest && !isWhole) return answer({ title, fields })

@@ -20,7 +20,7 @@ import { redact } from '../../core/redact.ts'
 import { type Identity, isRoleAtLeast } from '../../core/roles.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import { scanKeys } from '../../engine/store/scan.ts'
-import { describeState, incidentTitle } from '../../features/incidents/cards/incident-card.ts'
+import { describeState, incidentTitle, isOffOnPurpose } from '../../features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../features/incidents/cards/incident-lines.ts'
 import { cardKey } from '../../features/incidents/cards/post-incident.ts'
 import { buildOutageMessage, isSilence } from '../../features/power/planned-outage.ts'
@@ -176,7 +176,7 @@ export class HomeReader {
       for (const incident of await incidents.list({ cluster, live: true, limit: maxIncidents })) {
         const card = channel === undefined ? undefined : await this.#runtime.cards.get(cardKey(incident.id, channel))
         const text = [cluster, describeState(incident, context), timestampMarkup(Date.parse(incident.openedAt), person)]
-        const state = card?.message.state ?? 'warning'
+        const state = card?.message.state ?? (isOffOnPurpose(incident) ? 'info' : 'warning')
         entries.push({
           message: { title: incidentTitle(incident, context), state, text: text.join(' · ') },
           posted: card?.posted,

@@ -5,6 +5,7 @@
  * while the cluster can do without the node: no guest needs it, and quorum would survive one more failure. Whatever
  * cannot be read makes it an ordinary offline node again.
  */
+
 import { withHiddenLists } from '../../core/evidence/hidden-lists.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import type { Field } from '../../core/message.ts'
@@ -13,6 +14,7 @@ import type { Strings } from '../../core/ports.ts'
 import type { Services } from '../../core/services.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Proxmox, Resources } from '../../proxmox/port.ts'
+import { storageLabel } from '../storage/volumes.ts'
 import { computeQuorum, type Voters } from './quorum.ts'
 import { readVoters } from './voters.ts'
 
@@ -62,3 +64,13 @@ export const withoutSpares = <Node extends { name: string }>(
 
 export const listSpareFields = (spares: readonly string[], { hosts }: Strings): Field[] =>
   spares.length === 0 ? [] : [{ name: hosts.spare.label, value: spares.join(', '), tone: 'off' }]
+
+/** Whether these storages, named by `storageLabel`, are all local to spares. A list still names them, but does not warn. */
+export const areOnSpares = (
+  labels: readonly string[],
+  { storages }: Pick<Resources, 'storages'>,
+  spares: readonly string[],
+): boolean =>
+  labels.every((label) =>
+    storages.some((storage) => !storage.shared && spares.includes(storage.node) && storageLabel(storage) === label),
+  )

@@ -1,13 +1,17 @@
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { ClusterOverviews } from '../../../src/app/bot/cluster-overviews.ts'
+import { oncallFeature } from '../../../src/app/features/oncall/feature.ts'
 import { readSpareNodes } from '../../../src/cluster/hosts/spare-nodes.ts'
+import { postBrief } from '../../../src/features/health/brief.ts'
 import { incidentCardState } from '../../../src/features/incidents/cards/incident-card.ts'
 import { followWindows } from '../../../src/features/incidents/follow-windows.ts'
 import { findMaintenance, labelMaintenance, listNodeWindows } from '../../../src/features/incidents/maintenance.ts'
+import { isOpenEnded } from '../../../src/features/incidents/oncall/oncall.ts'
 import { requireHealthy } from '../../../src/features/updates/cluster-checks.ts'
 import { powerOn, shutDown } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { publishUpdates } from '../../../src/simulator/model/packages.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { until } from '../../until.ts'
 import { sixNodes } from './six-nodes.ts'
 
 let harness: CommandHarness
@@ -24,6 +28,7 @@ const overviewLines = [
   'impact',
   'recap',
   'storage list',
+  'storage contents',
   'storage show Storage',
 ]
 
@@ -59,6 +64,10 @@ test('no card warns of nodes that are off on purpose', async () => {
   expect(await listCalmLines()).toEqual(overviewLines)
   expect((await say('status')).fields).toContainEqual({ name: 'Off on purpose', value: 'pve5, pve6', tone: 'off' })
   expect(JSON.stringify(await say('node check'))).not.toContain('OFFLINE')
+  for (const line of ['task list', 'backup list', 'top'])
+    expect(JSON.stringify(await say(line)), line).not.toMatch(/Warning|offline|could not/)
+  for (const line of ['oncall who', 'oncall maintenance'])
+    expect(JSON.stringify(await say(line))).toContain('the node is back')
 
   const checks = await harness.services.doctor.examine({ language: 'en', signal: new AbortController().signal })
   expect(checks.filter(({ found }) => found.includes('off on purpose')).map(({ verdict }) => verdict)).toEqual([
@@ -94,6 +103,16 @@ test('without a margin every card warns, and an update is refused', async () => 
 // Its other findings make `status` warn from here on.
 test('health misses no check of such a node', async () => {
   expect(JSON.stringify(await say('health'))).not.toMatch(/pve[56]/)
+
+  const cardCount = harness.outbox.keys.length
+  await postBrief(
+    harness.services,
+    { cluster: 'main', target: 'web:general', language: 'en', tz: 'UTC' } as never,
+    'run',
+  )
+  const { title } = harness.outbox.findCardAfter(cardCount)!.message
+  expect(title).toContain('finding')
+  expect(title).not.toMatch(/node|incident/)
 })
 
 test('an update skips the offline nodes, and stops if another one fails', async () => {
@@ -122,6 +141,10 @@ test('a window covers a lost margin only if it has an end, and never a problem o
   expect(listMuted(endless.until)).toEqual([])
   expect(incidentCardState(labelMaintenance(incident, [endless], now))).toBe('info')
   expect(listNodeWindows([endless], 'main', now)).toEqual([])
+
+  const list = vi.spyOn(harness.incidents, 'list').mockResolvedValue([labelMaintenance(incident, [endless], now)])
+  onTestFinished(() => list.mockRestore())
+  expect((await say('incident list')).state).toBe('info')
 })
 
 test('a window that was opened before the shutdown lasts until the node is back', async () => {
@@ -135,6 +158,11 @@ test('a window that was opened before the shutdown lasts until the node is back'
   await say('oncall maintenance pve4 for:until-back')
   expect(await readEnd()).toMatch(/\d/)
   shutDown(cluster, cluster.nodes[3]!, 'shutdown')
+  await cluster.clock.advance(300)
+  const loop = oncallFeature.startInWorker({ services: harness.services } as never)
+  await until(() => isOpenEnded(harness.oncall.kept.windows.at(-1)!), 'the worker to see the node off').finally(
+    loop.abort,
+  )
   expect(await readEnd()).toBe('the node is back')
   powerOn(cluster, cluster.nodes[3]!)
   expect(await readEnd()).toBeUndefined()

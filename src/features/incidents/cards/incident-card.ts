@@ -327,7 +327,7 @@ function listFields(incident: Incident, outlook: IncidentOutlook | undefined, co
 }
 
 /** A window without an end no longer explains an incident once the margin of quorum is gone. */
-function isOffOnPurpose(incident: Incident): boolean {
+export function isOffOnPurpose(incident: Incident): boolean {
   const { announced, node, staleSince } = incident
   if (!announced || node === undefined || staleSince !== undefined) return false
   return isOpenEnded(announced) && isOnlyAboutNodes(incident, [node])
