@@ -148,12 +148,12 @@ export const incidentsEn = {
     },
     'cluster.unseen': {
       next: 'Quorum keeps trying. What the cluster does meanwhile is unknown.',
-      action: 'Check that the nodes have power, then the network between Quorum and them: `doctor`',
+      action: 'Check the power, then the network between Quorum and Proxmox: `doctor`',
     },
     'task.failed': { next: 'HA tries again by itself.', action: 'If it fails again, look at the reason: `why {vmid}`' },
     'storage.lost': {
       next: 'Guests with disks on it wait until it is back.',
-      action: 'Check the storage server and the network to it.',
+      action: 'Check its disks, or its server and the network to it.',
     },
     'qdevice-ended': {
       next: 'Without that vote, the failure of another node can cost quorum on {nodes}.',
@@ -329,8 +329,8 @@ export const incidentsEn = {
   /** `{guests}`: `web1 (downtime 2 min)`. */
   withDowntime: '{guest} (downtime {down})',
   startsAtBoot: [
-    '{guests} is not managed by HA. It starts now only if it is set to start at boot.',
-    '{guests} are not managed by HA. They start now only if they are set to start at boot.',
+    '{guests} starts now only if it is set to start at boot.',
+    '{guests} start now only if they are set to start at boot.',
   ],
   failingBack: 'HA may move guests back to {node} within 2 minutes.',
   stillBooting: '{node} is still booting.',
@@ -525,7 +525,7 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     },
     'cluster.unseen': {
       next: 'Quorum sigue intentando. No se sabe qué hace el clúster mientras tanto.',
-      action: 'Revisa que los nodos tengan energía, y luego la red entre Quorum y ellos: `doctor`',
+      action: 'Revisa la energía, y luego la red entre Quorum y Proxmox: `doctor`',
     },
     'task.failed': {
       next: 'HA vuelve a intentarlo por sí sola.',
@@ -533,7 +533,7 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     },
     'storage.lost': {
       next: 'Los guests con discos ahí esperan hasta que vuelva.',
-      action: 'Revisa el servidor de almacenamiento y la red hacia él.',
+      action: 'Revisa sus discos, o su servidor y la red hacia él.',
     },
     'qdevice-ended': {
       next: 'Sin ese voto, la falla de otro nodo puede costar el quórum en {nodes}.',
@@ -706,8 +706,8 @@ export const incidentsEs = defineTranslation(incidentsEn, {
   },
   withDowntime: '{guest} (caída de {down})',
   startsAtBoot: [
-    '{guests} no tiene HA. Inicia ahora solo si tiene activado el inicio con el nodo.',
-    '{guests} no tienen HA. Inician ahora solo si tienen activado el inicio con el nodo.',
+    '{guests} inicia ahora solo si tiene activado el inicio con el nodo.',
+    '{guests} inician ahora solo si tienen activado el inicio con el nodo.',
   ],
   failingBack: 'HA puede devolver guests a {node} en menos de 2 minutos.',
   stillBooting: '{node} todavía está arrancando.',

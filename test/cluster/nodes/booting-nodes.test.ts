@@ -27,7 +27,7 @@ test('the cards name the stage of a booting node, and call nothing broken', asyn
     for (const line of lines) {
       const card = JSON.stringify(await harness.say(line))
       expect(card, line).toContain(`pve3 is still booting: ${stage}`)
-      expect(card, line).not.toMatch(/nothing starts|pve-ha-lrm|has failed|Check its power/)
+      expect(card, line).not.toMatch(/[Nn]othing starts|pve-ha-lrm|has failed|Check its power/)
     }
   }
 

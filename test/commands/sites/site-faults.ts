@@ -22,8 +22,11 @@ const unfitTopics = {
 /** These cards are the same on every site, or repeat earlier lines. */
 const referenceLine = /^(?:help |glossary|learn|doctor|audit)/
 
-/** These do not depend on the site: the harness's new host has no mail address, and `spare` on `pair` has no backup. */
-const refusalOnAnySite = /: install-missing$|^backup test screen (spare|104) → backup verify/
+/**
+ * These do not depend on the site: the harness's new host has no mail address, and `spare` on `pair` has no backup.
+ * The walk still reports them unless the refusal leads on to a change that is accepted.
+ */
+const refusalOnAnySite = /→ node prepare .*: install-missing$|^backup test screen (spare|104) → backup verify/
 
 /** @param choose takes a sample of the lines */
 export async function findSiteFaults(

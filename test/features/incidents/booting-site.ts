@@ -41,7 +41,7 @@ export async function expectPowerCutToPageOnce(seed: number): Promise<void> {
 
   await cutAndAcknowledge(lab, name)
   lab.afterPoll = () => {
-    expect(JSON.stringify(lab.card())).not.toMatch(/nothing starts|Start lin|does not work/)
+    expect(JSON.stringify(lab.card())).not.toMatch(/[Nn]othing starts|Start lin|does not work/)
     if (node.bootAwaits) expect(lab.incidents[0]!.state).toBe('acknowledged')
   }
   await lab.pass(random.int(2) * random.int(400))

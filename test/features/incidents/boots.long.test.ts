@@ -12,7 +12,7 @@ test.each(seeds.slice(0, 5))('a power cut of all nodes pages once (seed %i)', as
   await cutAndAcknowledge(lab, 'pve1', 'pve2', 'pve3')
   lab.afterPoll = () => {
     expect(lab.incidents.filter(({ state }) => state === 'open').map(({ subject }) => subject)).toEqual([])
-    expect(JSON.stringify(lab.card())).not.toMatch(/nothing starts|Start lin/)
+    expect(JSON.stringify(lab.card())).not.toMatch(/[Nn]othing starts|Start lin/)
   }
 
   lab.apply('powerOn', 'pve1', 'pve2', 'pve3')
@@ -57,7 +57,7 @@ test('a boot that loses power while it starts the guests does not count as the e
   const lab = await openSite('pve3')
   lab.configOf(101).keys.startup = 'order=1,up=60'
   await cutAndAcknowledge(lab, 'pve3')
-  lab.afterPoll = () => expect(JSON.stringify(lab.card())).not.toMatch(/nothing starts|Start lin/)
+  lab.afterPoll = () => expect(JSON.stringify(lab.card())).not.toMatch(/[Nn]othing starts|Start lin/)
   lab.apply('powerOn', 'pve3')
   await lab.pass(70)
 

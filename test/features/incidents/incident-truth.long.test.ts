@@ -47,7 +47,7 @@ test('the incident of a failed node stays open until every guest runs again, als
   await cluster.pass(200, 10)
   const waiting = await card()
   expect(waiting.title).toBe('Node pve1 is online again: 1 VM still stopped')
-  expect(field(waiting, 'What happens next')).toBe('db1 is not managed by HA, so nothing starts it.')
+  expect(field(waiting, 'What happens next')).toBe('Nothing starts db1 automatically.')
   expect(waiting.actions).toContainEqual({ id: 'run.vm.start.102', label: 'Start db1' })
 
   await cluster.run('POST', '/nodes/pve1/qemu/102/status/start')

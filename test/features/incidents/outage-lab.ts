@@ -276,7 +276,7 @@ function createCluster(nodeCount: number): SimCluster {
     makeHost(sim, { ...common, name: `pve${i + 1}`, ip: `192.0.2.${i + 1}` }),
   )
   writeHostsFiles(sim.nodes)
-  formCluster(sim.nodes, 'pvecluster')
+  if (nodeCount > 1) formCluster(sim.nodes, 'pvecluster')
   sim.ha = runHa(sim)
   return sim
 }

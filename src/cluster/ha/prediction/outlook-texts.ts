@@ -49,7 +49,7 @@ export const outlookEn = {
     startsAfterBoot: 'HA starts {guests} after the boot of {node}.',
     startsAfterFailure: 'HA starts {guests} within 3 minutes.',
     needsNode: '{guests} is not managed by HA, so no other node takes it over.',
-    needsStart: '{guests} is not managed by HA, so nothing starts it.',
+    needsStart: 'Nothing starts {guests} automatically.',
     error: '{guests} is in the HA state "error": HA does nothing for it, not even if its node fails.',
     disarmed: 'HA is disarmed and does not restart {guests}.',
     noTarget: 'HA finds no node that may run {guests}. It keeps trying.',
@@ -70,7 +70,6 @@ export const outlookEn = {
   /** The same for several guests, where that reads differently. */
   forecastsMany: {
     needsNode: '{guests} are not managed by HA, so no other node takes them over.',
-    needsStart: '{guests} are not managed by HA, so nothing starts them.',
     error: '{guests} are in the HA state "error": HA does nothing for them, not even if their node fails.',
     frozen: '{guests} start when {node} is back from its reboot. No other node takes them over.',
   },
@@ -160,7 +159,7 @@ export const outlookEs = defineTranslation(outlookEn, {
     startsAfterBoot: 'HA inicia {guests} tras el arranque de {node}.',
     startsAfterFailure: 'HA inicia {guests} en menos de 3 minutos.',
     needsNode: '{guests} no tiene HA, así que ningún otro nodo toma su lugar.',
-    needsStart: '{guests} no tiene HA, así que nada lo inicia.',
+    needsStart: 'Nada inicia {guests} automáticamente.',
     error: '{guests} está en el estado «error» de HA: HA no hace nada, ni siquiera si falla su nodo.',
     disarmed: 'HA está desarmada y no reinicia {guests}.',
     noTarget: 'HA no encuentra un nodo que pueda ejecutar {guests}. Sigue intentando.',
@@ -180,7 +179,6 @@ export const outlookEs = defineTranslation(outlookEn, {
   },
   forecastsMany: {
     needsNode: '{guests} no tienen HA, así que ningún otro nodo toma su lugar.',
-    needsStart: '{guests} no tienen HA, así que nada los inicia.',
     error: '{guests} están en el estado «error» de HA: HA no hace nada, ni siquiera si falla su nodo.',
     frozen: '{guests} se iniciarán cuando {node} vuelva de su reinicio. Ningún otro nodo toma su lugar.',
   },

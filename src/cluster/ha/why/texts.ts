@@ -67,7 +67,7 @@ export const reasonsEn = {
   'kept-apart': 'Rule {rule} keeps it apart from {sids}, which is on {away}.',
   'on-favourite': 'It is on {node} because rule {rule} prefers that node.',
   'disk-lost':
-    '{key} is on storage {storage}, which {node} cannot reach: programs inside wait for their disk. HA does not notice that and moves nothing. See: storage show {storage}',
+    '{key} is on storage {storage}, which {node} cannot reach: programs inside wait for their disk. Proxmox does nothing about it. See: storage show {storage}',
   'runs-as-wanted': 'HA keeps it running. No rule prefers a node for it.',
   'runs-quorum': 'Quorum itself runs in it: if {node} fails, nobody is alerted.',
   'runs-alone': '{node} is the only node, so it runs only while that is on.',
@@ -171,7 +171,7 @@ export const reasonsEs = defineTranslation(reasonsEn, {
   'kept-apart': 'La regla {rule} la mantiene separada de {sids}, que está en {away}.',
   'on-favourite': 'Está en {node} porque la regla {rule} prefiere ese nodo.',
   'disk-lost':
-    '{key} está en el almacenamiento {storage}, al que {node} no llega: los programas adentro esperan su disco. HA no lo nota y no migra nada. Mira: storage show {storage}',
+    '{key} está en el almacenamiento {storage}, al que {node} no llega: los programas adentro esperan su disco. Proxmox no hace nada al respecto. Mira: storage show {storage}',
   'runs-as-wanted': 'HA la mantiene en ejecución. Ninguna regla prefiere un nodo para ella.',
   'runs-quorum': 'El propio Quorum funciona ahí: si falla {node}, nadie recibe alertas.',
   'runs-alone': '{node} es el único nodo, así que solo funciona mientras ese esté encendido.',

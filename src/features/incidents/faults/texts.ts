@@ -80,14 +80,11 @@ const en = {
     'storages-fine': 'The cause is unknown: the storages of the disks are available and not full.',
     'storages-unread': 'The cause is unknown: the storages of the disks could not be checked.',
   },
-  staysStopped: ['HA does not manage it, so nothing starts it.', 'HA does not manage them, so nothing starts them.'],
-  staysSilent: 'HA does not notice this, and Quorum resets nothing by itself.',
+  staysStopped: ['Nothing starts it automatically.', 'Nothing starts them automatically.'],
+  staysSilent: 'Proxmox does not notice this, and Quorum resets nothing by itself.',
   agentWakesNobody: 'An agent can stop on its own, so nobody is paged.',
-  staysHalted: 'HA does not notice this, and restarts nothing.',
-  staysFrozen: [
-    'It stays frozen until somebody resumes it. HA does not notice this.',
-    'They stay frozen until somebody resumes them. HA does not notice this.',
-  ],
+  staysHalted: 'Proxmox restarts nothing in this state.',
+  staysFrozen: ['It stays frozen until somebody resumes it.', 'They stay frozen until somebody resumes them.'],
   onboot: {
     yes: [
       '{guests} is set to start at boot, so this is urgent.',
@@ -210,16 +207,13 @@ const es = defineTranslation(en, {
     'storages-fine': 'La causa es desconocida: los almacenamientos de los discos están disponibles y no están llenos.',
     'storages-unread': 'La causa es desconocida: no se pudieron comprobar los almacenamientos de los discos.',
   },
-  staysStopped: [
-    'No tiene HA, así que no se iniciará por su cuenta.',
-    'No tienen HA, así que no se iniciarán por su cuenta.',
-  ],
-  staysSilent: 'HA no lo nota, y Quorum no resetea nada por su cuenta.',
+  staysStopped: ['No se iniciará por su cuenta.', 'No se iniciarán por su cuenta.'],
+  staysSilent: 'Proxmox no lo nota, y Quorum no resetea nada por su cuenta.',
   agentWakesNobody: 'Un agente puede detenerse solo, así que no se avisa a la guardia.',
-  staysHalted: 'HA no lo nota y no reinicia nada.',
+  staysHalted: 'Proxmox no reinicia nada en este estado.',
   staysFrozen: [
-    'Seguirá congelada hasta que alguien la reanude. HA no lo nota.',
-    'Seguirán congeladas hasta que alguien las reanude. HA no lo nota.',
+    'Seguirá congelada hasta que alguien la reanude.',
+    'Seguirán congeladas hasta que alguien las reanude.',
   ],
   onboot: {
     yes: [
