@@ -8,6 +8,7 @@
  * `snapshot.rules` exists only in the second case. "Failback" means that HA moves the guest back when a preferred node
  * returns. workers/ha/ha-config.ts writes the changes and, unless HA is disarmed, waits until it has applied them.
  */
+
 import { z } from 'zod'
 import { storagesInUse } from '../../src/cluster/guests/config/parse.ts'
 import { type GuestFacts, guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
@@ -33,6 +34,7 @@ import {
   redundancyRisks,
   type StorageRisk,
 } from '../../src/cluster/ha/storage-risks.ts'
+import { isOwnGuest } from '../../src/cluster/hosts/own-place.ts'
 import { survivesOneFailure } from '../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
@@ -194,6 +196,7 @@ export default defineCommand({
     const isDisarmed = disarmedState(snapshot) !== undefined
 
     const warnings = blockers.map(({ code, values }) => interpolate(strings.errors[code].says, values))
+    if (isOwnGuest(services.power.findOwnPlace(cluster), vmid)) warnings.push(strings.ha.impact.ownGuest)
     if (replicaNodes.length > 0) warnings.push(translate('replica', { nodes: replicaNodes.join(', ') }))
     for (const risk of risks) warnings.push(describeRisk(risk, strings))
     if (args.state === 'started' && facts.state.status === 'stopped') warnings.push(translate('starts'))

@@ -8,6 +8,7 @@
  * Of these consequences only a danger to the data in Ceph is refused. The others are warnings, since an admin may
  * intend them.
  */
+
 import { z } from 'zod'
 import { asDetail } from '../../core/cards/marks.ts'
 import { type Aliases, type Command, defineCommand, type Phrases, planJob } from '../../core/command.ts'
@@ -30,6 +31,7 @@ import { outcomeTones } from '../ha/prediction/impact-card.ts'
 import { describeQuorum } from '../ha/prediction/outlook.ts'
 import { listStoppedParts, locateQuorumIn } from '../ha/prediction/own-loss.ts'
 import { hasLoweredVotes } from '../ha/prediction/quorum-outcome.ts'
+import { warnOfSelfFencing } from '../ha/prediction/self-fencing.ts'
 import { describeQdevice } from '../hosts/describe-qdevice.ts'
 import { hasPowerDevice } from './power-device.ts'
 
@@ -129,6 +131,7 @@ export function nodePowerCommand(
       if (hasOtherNodes && !snapshot.options)
         warnings.push(interpolate(strings.ha.impact.card.unread, { what: 'datacenter.cfg' }))
       if (losesQuorum) warnings.push(power.quorumLost)
+      warnings.push(...warnOfSelfFencing({ impact, objections }, snapshot.ha, own, strings))
       if (objections.includes('quorum-unknown'))
         warnings.push(after.assumedNodes ? power.quorumAssumed : power.quorumUnknown)
       if (qdeviceNote) warnings.push(qdeviceNote.text)

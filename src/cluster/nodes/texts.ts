@@ -96,7 +96,8 @@ export const hostsEn = {
     'second-link':
       'Add a second link, so that quorum survives the failure of a switch: pvecm(1), "Adding Redundant Links".',
     qdevice: 'The QDevice is not connected, so its vote is missing. On each node: corosync-qdevice-tool -s',
-    'third-node': 'Add a third node or a QDevice: with two nodes, the failure of one loses quorum.',
+    'third-node':
+      'Add a third node or a QDevice: with two nodes, the failure of one loses quorum. If it has a QDevice, start corosync-qdevice.',
     chrony: 'Correct its clock: node sync-time {node}',
     'same-version': 'Update all nodes to the same version: node update-check',
     'no-subscription': 'Without a subscription: node set {node} repository:no-subscription',
@@ -304,7 +305,8 @@ export const hostsEs = defineTranslation(hostsEn, {
     'second-link':
       'Agrega un segundo enlace para conservar el quórum si falla un switch: pvecm(1), «Adding Redundant Links».',
     qdevice: 'El QDevice no está conectado, así que falta su voto. En cada nodo: corosync-qdevice-tool -s',
-    'third-node': 'Agrega un tercer nodo o un QDevice: con dos nodos, la falla de uno pierde el quórum.',
+    'third-node':
+      'Agrega un tercer nodo o un QDevice: con dos nodos, la falla de uno pierde el quórum. Si ya tiene un QDevice, inicia corosync-qdevice.',
     chrony: 'Corrige su reloj: node sync-time {node}',
     'same-version': 'Actualiza todos los nodos a la misma versión: node update-check',
     'no-subscription': 'Sin suscripción: node set {node} repository:no-subscription',

@@ -63,6 +63,7 @@ export async function locationChecks(
   if (!locations.network || sites.length === 0) return stated
 
   const byAddress = checkLocation(translate('locationBot'), locations.network.own(), sites, translate)
+  if (byAddress.verdict === 'pass') byAddress.found = translate('locationUnstated')
   const botChecks = stated.length > 0 && byAddress.verdict !== 'warn' ? stated : [byAddress]
   if (await isRedisLocal(locations)) return botChecks
   return [
@@ -78,11 +79,10 @@ function checkStatedPlace({ cluster, stated: own }: ClusterAddresses, translate:
   if (own.kind === 'unknown')
     return [result('unknown', what, translate('locationUnseen', { stated: own.stated, cluster }))]
 
-  const found =
-    own.kind === 'guest'
-      ? translate('locationGuest', { guest: guestTitle(own.guest), node: own.node, cluster })
-      : translate('locationWarn', { address: own.node, cluster })
-  return [result('warn', what, found, translate('locationMove', { cluster }))]
+  const place = own.kind === 'guest' ? `${guestTitle(own.guest)}, ${own.node}` : own.node
+  const found = translate('locationStated', { place, cluster })
+  // The owner has chosen this place. Whether anybody notices its failure is for the check of the heartbeat to say.
+  return [result('pass', what, found)]
 }
 
 /** Warns if Quorum or Redis has the address of a node of a watched cluster. */

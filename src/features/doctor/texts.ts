@@ -56,7 +56,8 @@ const en = {
   locationBot: 'Machine of Quorum',
   locationPass: 'not a node of a watched cluster',
   locationWarn: '{address} is a node of cluster {cluster}: if this node fails, no alert is sent',
-  locationGuest: '{guest} on node {node} of cluster {cluster}: if this node fails, no alert is sent',
+  locationUnstated: 'not a node of a watched cluster; if it is a guest of one, set runsQuorumOn in quorum.yaml',
+  locationStated: '{place} in cluster {cluster}: if this node fails, only a heartbeat can alert you',
   locationUnseen: 'unknown: runsQuorumOn names {stated}, which is not seen running in cluster {cluster}',
   locationUnknown: 'unknown: the node addresses could not be read',
   locationMove:
@@ -244,7 +245,9 @@ export const strings = defineTexts({
     locationBot: 'Máquina de Quorum',
     locationPass: 'no es un nodo de un clúster vigilado',
     locationWarn: '{address} es un nodo del clúster {cluster}: si este nodo falla, no se envía ninguna alerta',
-    locationGuest: '{guest} en el nodo {node} del clúster {cluster}: si este nodo falla, no se envía ninguna alerta',
+    locationUnstated:
+      'no es un nodo de un clúster vigilado; si es un guest de uno, configura runsQuorumOn en quorum.yaml',
+    locationStated: '{place} en el clúster {cluster}: si este nodo falla, solo un heartbeat puede avisarte',
     locationUnseen: 'desconocido: runsQuorumOn indica {stated}, que no se ve en ejecución en el clúster {cluster}',
     locationUnknown: 'desconocido: no se pudieron leer las direcciones de los nodos',
     locationMove:

@@ -45,7 +45,8 @@ const en = {
     'unread-history': 'no forecast, because the statistics cannot be read.',
     'unread-placement': 'the replication job or the resource mapping (Mapping.Audit) cannot be read.',
     'reused-vmid': 'the notes of the backup do not name the guest, so it may be of an earlier guest with that VMID.',
-    'out-of-reach': "a node shows the QDevice's vote only at its own address, which Quorum does not reach.",
+    'out-of-reach':
+      "a node shows the QDevice's vote only at its own address. Run `quorum check` with that one, or `pvecm status` there.",
     booting: '{detail} is not running yet, but the node has only just booted.',
   },
 } as const
@@ -97,7 +98,8 @@ export const texts = defineTexts({
       'unread-history': 'sin pronóstico, porque no se pueden leer las estadísticas.',
       'unread-placement': 'no se puede leer el trabajo de replicación o el mapeo de recursos (Mapping.Audit).',
       'reused-vmid': 'las notas del respaldo no nombran al guest, así que puede ser de un guest anterior con ese VMID.',
-      'out-of-reach': 'un nodo solo muestra el voto del QDevice en su propia dirección, que Quorum no alcanza.',
+      'out-of-reach':
+        'un nodo solo muestra el voto del QDevice en su propia dirección. Ejecuta `quorum check` con ella, o `pvecm status` ahí.',
       booting: '{detail} aún no está en ejecución, pero el nodo acaba de arrancar.',
     },
   },

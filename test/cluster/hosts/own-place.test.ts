@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { type DrillContext, prepareDrill } from '../../../src/features/drills/job/prepare.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
 
@@ -8,6 +8,8 @@ const read = async (line: string): Promise<string> => JSON.stringify(await harne
 beforeAll(async () => {
   harness = await CommandHarness.open({ scenario: 'pair', speed: 0 })
   await harness.sim.cluster.clock.advance(60)
+  const { snapshots, keys } = harness.sim.cluster.nodes[0]!.config.guests.get(103)!
+  snapshots.push({ name: 'clean', snaptime: 1, vmstate: false, keys })
 })
 afterAll(() => harness.close())
 beforeEach(() => {
@@ -38,6 +40,29 @@ test('the job of a drill looks again where Quorum runs, before the fault', async
   await expect(prepareDrill(context as unknown as DrillContext)).rejects.toThrow('Quorum or its Redis runs on pve2')
 })
 
+test('a drill on its node cannot be scheduled', async () => {
+  expect(await read('drill schedule pve2 accept:chatops when:"0 10 * * 2#1"')).toContain(
+    'Quorum or its Redis runs on pve2',
+  )
+})
+
+test('the doctor names the stated place without a warning', async () => {
+  const checks = await harness.services.doctor.examine({ language: 'en', signal: new AbortController().signal })
+  expect(checks.filter(({ found }) => found.includes('chatops'))).toMatchObject([{ verdict: 'pass' }])
+})
+
+test.each(['impact pve1', 'node reboot pve1'])(
+  'without the QDevice, `%s` says that the other node takes Quorum down',
+  async (line) => {
+    const qdevice = harness.sim.cluster.nodes[0]!.config.corosync!.qdevice!
+    qdevice.isConnected = false
+    onTestFinished(() => {
+      qdevice.isConnected = true
+    })
+    expect(await read(line)).toMatch(/reset pve2 too. That stops: db, chatops.*Quorum itself/)
+  },
+)
+
 test('a node is found by the setting, and by its address', async () => {
   harness.power.ownPlace = { kind: 'node', node: 'PVE1' }
   expect(await read('drill run pve1')).toContain('Quorum or its Redis runs on pve1')
@@ -62,6 +87,8 @@ test.each([
   [103, 'vm keep chatops for:7d'],
   [103, 'backup run chatops mode:stop'],
   [103, 'impact tank'],
+  [103, 'ct rollback chatops clean'],
+  [103, 'ha add chatops anyway:true'],
   [100, 'vm suspend web'],
   [100, 'ha set web state:stopped'],
   [100, 'ha relocate web pve2'],

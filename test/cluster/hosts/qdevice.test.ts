@@ -78,6 +78,8 @@ test.each(cases)(
       expect(outcome!.includes(`restarts on ${survivor}`)).toBe(isRecovered)
       expect(/quorum/i.test(impact.title)).toBe(!isRecovered)
       expect(JSON.stringify(drill).includes(`Without ${lost} the cluster has no quorum`)).toBe(!isRecovered)
+      expect(JSON.stringify(impact).includes(`HA would reset ${survivor} too`)).toBe(!isRecovered)
+      expect(impact.text!.includes('drill plan')).toBe(isRecovered)
       expect(drill.error === undefined).toBe(isRecovered)
     }
   },
@@ -125,6 +127,23 @@ test('with one address, the other node is unknown: no alarm, no drill that needs
   expect(await textOf('drill run pve1')).toContain('quorum without pve1 is unknown')
   expect((await say('drill run pve2 accept:chatops')).error).toBeUndefined()
   expect(await textOf('node update pve1 local:yes')).toContain(unknown)
+})
+
+test('one configured address is enough once the cluster has named the other', async () => {
+  const { endpoints, fingerprints } = harness.sim
+  const nodes = new KnownNodes()
+  nodes.learn([{ name: 'pve2', origin: endpoints[1]!, fingerprint: fingerprints[1]! }])
+  startProcess({ endpoints: endpoints.slice(0, 1), nodes })
+
+  for (const line of ['health votes', 'status']) expect((await say(line)).state, line).toBe('ok')
+  expect((await say('drill run pve1')).state).toBe('waiting')
+})
+
+test('a QDevice that was never seen running is not ruled out', async () => {
+  for (const name of ['pve1', 'pve2']) changeQdevice(node(name), 'qdevice-ended')
+  startProcess()
+  for (const line of ['health votes', 'quorum', 'node check'])
+    expect(await textOf(line), line).toContain('start corosync-qdevice')
 })
 
 test('a node is asked at the address that the cluster names, and is out of reach until that has answered', async () => {

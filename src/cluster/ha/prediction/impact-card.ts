@@ -9,6 +9,7 @@
  * A lost storage differs from a lost node: high availability (HA) does not watch disks, so the guests hang where they
  * are.
  */
+
 import { percentOf } from '../../../core/cards/marks.ts'
 import type { Answer } from '../../../core/command.ts'
 import { hasSecondNode } from '../../../core/evidence/second-node.ts'
@@ -31,6 +32,7 @@ import { type Impact, type Prediction, toOutlookGuests } from './impact.ts'
 import { describeOutlook, describeQuorum, type RenderContext } from './outlook.ts'
 import { findOwnPrediction, listStoppedParts, markOwnGuest } from './own-loss.ts'
 import { hasLoweredVotes } from './quorum-outcome.ts'
+import { warnOfSelfFencing } from './self-fencing.ts'
 import { predictStorageLoss, storageImpact } from './storage-cut.ts'
 
 export interface NodeFacts {
@@ -116,7 +118,8 @@ function summarizeNodeStop(
 
   if (objections.includes('only-node')) return context.strings.ha.onlyNode
 
-  const disclaimer = interpolate(labels.prediction, { node, kind })
+  const isDrillRefused = objections.includes('quorum-lost') || listStoppedParts(facts.own, impact).length > 0
+  const disclaimer = isDrillRefused ? labels.untestable : interpolate(labels.prediction, { node, kind })
   if (!isSudden(impact) || objections.includes('quorum-unknown')) return disclaimer
 
   // These are the same forecasts that `why` and the incident card show after the failure.
@@ -138,6 +141,10 @@ function listNodeFields(stop: NodeStop, { placement, own }: NodeFacts, { strings
   const { impact, cephLoss } = stop
   const isOnlyNode = stop.objections.includes('only-node')
   const fields: Field[] = isOnlyNode ? [] : [{ name: labels.quorum, value: describeQuorumAfter(stop, strings) }]
+  for (const value of warnOfSelfFencing(stop, placement.ha, own, strings)) {
+    fields.push({ name: strings.common.warning, value, tone: 'bad' })
+  }
+
   const qdeviceNote = describeQdevice(placement.voters.qdevice, language)
   if (qdeviceNote) fields.push({ name: 'QDevice', value: qdeviceNote.text })
   fields.push(...lossFields(cephLoss, language))

@@ -122,6 +122,7 @@ export const impactEn = {
   },
   card: {
     nobody: 'No guest is running on it.',
+    untestable: 'This is a prediction.',
     prediction: 'This is a prediction. To test it: drill plan {node} kind:{kind}',
     quorum: 'Quorum then',
     votesUnread: 'Unknown: the votes or the QDevice cannot be read.',
@@ -135,6 +136,7 @@ export const impactEn = {
     memoryIs: '{before} → {after} of {max}',
     over: '; more than it has',
     lives: 'Also on this node',
+    selfFencing: 'After 60 s without quorum, HA would reset {nodes} too. That stops: {guests}',
     livesBot: 'Quorum itself: it would stop too, so nobody would be alerted',
     livesRedis: 'the Redis of Quorum: it would stop answering',
     guest: 'Guest',
@@ -269,6 +271,7 @@ export const impactEs = defineTranslation(impactEn, {
   },
   card: {
     nobody: 'Ningún guest está en ejecución en él.',
+    untestable: 'Es lo previsto.',
     prediction: 'Es lo previsto. Para comprobarlo: drill plan {node} kind:{kind}',
     quorum: 'Quórum después',
     votesUnread: 'Desconocido: no se pueden leer los votos o el QDevice.',
@@ -282,6 +285,7 @@ export const impactEs = defineTranslation(impactEn, {
     memoryIs: '{before} → {after} de {max}',
     over: '; más de la que tiene',
     lives: 'También en este nodo',
+    selfFencing: 'Tras 60 s sin quórum, HA también reiniciaría {nodes}. Eso detiene: {guests}',
     livesBot: 'Quorum mismo: también se detendría, así que nadie recibiría alertas',
     livesRedis: 'el Redis de Quorum: dejaría de responder',
     guest: 'Guest',

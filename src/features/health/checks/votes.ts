@@ -16,12 +16,14 @@ const tooFew = defineFindingKind({
   severity: 'warning',
   mayBeIntended: true,
   en: {
-    says: 'The cluster has only two nodes and no QDevice, so the failure of one can cost quorum.',
-    advice: 'Add a third node or a QDevice, or start corosync-qdevice if it has one. Details: `/pve quorum`',
+    says: 'The cluster has only two nodes and no QDevice that votes, so the failure of one can cost quorum.',
+    advice:
+      'If it has one, start corosync-qdevice on both nodes. Otherwise add one, or a third node. Details: `/pve quorum`',
   },
   es: {
-    says: 'El clúster solo tiene dos nodos y ningún QDevice, así que la falla de uno puede costar el quórum.',
-    advice: 'Agrega un tercer nodo o un QDevice, o inicia corosync-qdevice si ya tiene uno. Detalles: `/pve quorum`',
+    says: 'El clúster solo tiene dos nodos y ningún QDevice que vote, así que la falla de uno puede costar el quórum.',
+    advice:
+      'Si ya tiene uno, inicia corosync-qdevice en ambos nodos. Si no, agrega uno o un tercer nodo. Detalles: `/pve quorum`',
   },
 })
 const disconnected = defineFindingKind({
