@@ -47,7 +47,7 @@ test('an ISO on a storage that one node lacks is named, with what empties the dr
     says: expect.stringContaining('NASAccess'),
     hint: 'vm cdrom 104 eject drive:ide2',
   })
-  expect(fieldOf(await harness.say('why cd1'), 'What happens next')).toContain('not managed by HA')
+  expect(fieldOf(await harness.say('why cd1'), 'What happens next')).toContain('Nothing starts cd1 automatically')
   delete nas.nodes
 })
 
