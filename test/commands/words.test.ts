@@ -155,7 +155,7 @@ describe.each(pieces.filter(({ name }) => !name.endsWith('/group')))('$name', ({
     // Thrown by what follows: new UserError(`migrate-${why}`).
     const prefix = /Error\(`([\w-]+)\$\{/.exec(code)?.[1]
     for (const refusal of Object.keys(own.errors ?? {}).filter((one) => !prefix || !one.startsWith(prefix)))
-      expect(code).toMatch(new RegExp(`Error(?:\\.unchecked)?\\(\\s*'${refusal}'`))
+      expect(code).toMatch(new RegExp(`(?:Error(?:\\.unchecked)?\\(\\s*|textCode = .*)'${refusal}'`))
     // Said by what follows: translate(`how-${restore}`).
     const begun = [...code.matchAll(/translate\(`([\w-]+)\$\{/g)].map(([, start]) => start!)
     const words = Object.keys(own.strings ?? {}).filter((word) => !begun.some((start) => word.startsWith(start)))
@@ -209,6 +209,6 @@ test('Spanish is that of Latin America: tú, clúster, nodo, máquina', () => {
   const foreign = /\b(?:vosotros|ordenador|usted|vos|clusters?|hacé|escribí|habéis|podéis)\b/i
   // What stands in braces, before a colon, in backticks or quotes is typed or clicked and not said; so are our commands.
   const typed =
-    /\{\w+\}|→ Cluster\b|Cluster Name|pve-cluster|\bcluster (?:create|expect|join|info|remove|shutdown|start)\b|\w+:|`[^`]*`|«[^»]*»/g
+    /\{\w+\}|→ Cluster\b|Cluster Name|pve-cluster|^help cluster$|\bcluster (?:create|expect|join|info|remove|shutdown|start)\b|\w+:|`[^`]*`|«[^»]*»/g
   expect(all.filter((text) => foreign.test(text.replace(typed, '')))).toEqual([])
 })

@@ -37,7 +37,7 @@ const changingFolders = [
 /** Finds the literal codes of `new UserError(…)` and of factories such as `userError(…)`, also both of `kind === 'vm' ? 'one' : 'other'`. */
 function findCodes(source: string): string[] {
   // The first code in `new UserError('a', …).withCode('b')` only chooses the text.
-  const withOwnCodes = source.replace(/UserError\([^()]*\)\.withCode/g, 'UserError')
+  const withOwnCodes = source.replace(/Error\([^()]*\)\.withCode/g, 'Error')
   const firstArguments = withOwnCodes.match(/(?:new User|\b[a-z]\w*)Error\([^,)]*/g) ?? []
   return firstArguments.flatMap((argument) => argument.match(/(?<=[(?:]\s*')[\w-]+/g) ?? [])
 }

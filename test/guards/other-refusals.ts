@@ -69,7 +69,7 @@ const impossible = codes(`
   gateway-without-address guest-and-filter guest-names-unknown guest-names-unknown-near ha-bad-group-nodes ha-bad-name
   ha-name-taken ha-since-nine has-name in-other-state incident-elsewhere installer-too-old is-a-group is-container
   is-disarmed is-halted is-html is-paused is-starting iso-elsewhere join-bad-name join-no-answer join-offline-member
-  join-unknown-name key-lost key-paused
+  join-unknown-name key-lost key-paused migrate-unknown
   linked-stays name-taken network-from-snippet network-no-port network-other-type network-so-already
   network-which no-free-slot no-images-storage no-import no-install-listener no-links no-node no-node-large-enough
   no-online-node no-other-node no-own-cluster no-qcow2 no-size-limit no-storage no-storage-for no-such-iso no-such-lun

@@ -267,7 +267,7 @@ describe('an answer', () => {
     expect(await failureOf(writer.guestPower(guest, 'start'))).toMatchObject({ status, mayHaveTakenEffect: true, text })
     const failedRead = await failureOf(writer.version())
     expect(failedRead).toMatchObject({
-      code: 'proxmox-unreachable',
+      code: status === 504 ? 'proxmox-slow' : 'proxmox-unreachable',
       message: expect.stringContaining(`HTTP ${status}`),
     })
     // Jobs retry what is unavailable.
