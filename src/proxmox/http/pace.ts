@@ -5,6 +5,8 @@
  * slow. So shortly before a limit ends, a few endpoints are asked for their version, as a control. If one answers at
  * once, or none accepts a connection, the limit stands. Otherwise it waits for the control, whose time is the new pace.
  *
+ * A lone host has no other to compare with, so it gets its control earlier, and less benefit of the doubt.
+ *
  * Each node also has a pace of its own, which stretches only the limits that wait for that node.
  */
 import { bestEffort } from '../../core/observed.ts'
@@ -18,8 +20,13 @@ export const wholeCluster = '*'
 /** The limits already allow for this much in each answer. */
 const quickAnswerMs = 250
 const overdueAfterMs = 500
-/** A quick cluster answers the control within this time, so it delays no limit. */
-const controlLeadMs = 500
+/** A control is sent `leadMs` before a limit ends, and holds the limit open until `doubtMs` at most. */
+const controlTimes = {
+  // A quick node answers within the lead, so the control delays no limit.
+  severalEndpoints: { leadMs: 500, doubtMs: waitLimitsMs.usual },
+  // No poll waits longer for a host that hangs. A slow one has answered its control before a second poll fails.
+  oneEndpoint: { leadMs: 3500, doubtMs: waitLimitsMs.routine },
+} as const
 /** What has not answered a control gets no other for this long. */
 const controlPauseMs = 30_000
 const rememberedAnswers = 5
@@ -44,6 +51,7 @@ export interface OpenRequest {
   subject: string
   /** False for a call that is known to be slow, a login, and one with a fixed limit. */
   isMeasured: boolean
+  endpointCount: number
   sentAtMs: number
   waitedMs(): number
   sendControl(subject: string): Control
@@ -62,6 +70,7 @@ export class Pace {
   readonly #histories = new Map<string, History>()
   readonly #controls = new Map<string, Control>()
   readonly #openRequests = new Set<OpenRequest>()
+  #endpointCount = 0
 
   /** How much longer than a quick cluster this one takes for an answer. */
   get lagMs(): number {
@@ -114,6 +123,7 @@ export class Pace {
 
   /** Sends controls for the request if it is overdue when a limit is about to end. */
   follow<T>(request: OpenRequest, answer: Promise<T>): Promise<T> {
+    this.#endpointCount = request.endpointCount
     this.#openRequests.add(request)
     return answer.finally(() => this.#openRequests.delete(request))
   }
@@ -138,8 +148,9 @@ export class Pace {
     return {
       extraMs: () => answerCount * Math.max(this.lagMs, ...listSubjects().map((subject) => this.#lagOf(subject))),
       mayEnd: ({ waitedMs, remainingMs }) => {
-        if (remainingMs <= controlLeadMs) this.#checkOverdueRequests()
-        return waitedMs >= waitLimitsMs.usual || !this.#isInDoubt()
+        const { leadMs, doubtMs } = controlTimes[this.#endpointCount === 1 ? 'oneEndpoint' : 'severalEndpoints']
+        if (remainingMs <= leadMs) this.#checkOverdueRequests()
+        return waitedMs >= doubtMs || !this.#isInDoubt()
       },
     }
   }

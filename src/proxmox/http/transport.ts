@@ -131,6 +131,7 @@ export function createTransport(settings: TransportOptions): Transport {
     const request: OpenRequest = {
       subject,
       isMeasured,
+      endpointCount: endpoints.origins.length,
       sentAtMs: steadyNow(),
       waitedMs: () => deadline.waitedMs() - earlierMs,
       sendControl: (about) => sendControl(settings, { subject: about, endpoint, headers, signal: closing.signal }),

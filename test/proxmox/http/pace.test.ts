@@ -10,6 +10,7 @@ import { KnownNodes } from '../../../src/proxmox/http/known-nodes.ts'
 import { openPipe } from '../../../src/simulator/pipe.ts'
 
 const neverMs = 3600_000
+const auth = { token: { id: 'quorum@pve!read', secret: 'secret' } }
 const tickMs = 50
 const urgent = { wait: 'urgent' } as const
 
@@ -39,7 +40,6 @@ beforeEach(() => {
   delayOf = () => 0
   status = 200
   requests = []
-  const auth = { token: { id: 'quorum@pve!read', secret: 'secret' } }
   proxmox = createProxmox({ cluster: 'main', endpoints: ['pve1', 'pve2', 'pve3'], nodes: new ToyNodes(), auth })
 })
 afterEach(async () => {
@@ -116,6 +116,16 @@ test('a whole cluster that hangs is waited for only once', async () => {
   expect(await ask()).toEqual({ outcome: 'late', ms: 10_000 })
   await pass(1000)
   expect(await ask()).toEqual(lateAtLimit)
+})
+
+test.each([
+  [neverMs, { outcome: 'late', ms: 5000 }],
+  [8000, { outcome: 'answered', ms: 8000 }],
+])('a lone host that takes %i ms holds up no poll, and fails a second one only if it hangs', async (ms, second) => {
+  proxmox = createProxmox({ cluster: 'main', endpoints: ['pve1'], nodes: new ToyNodes(), auth })
+  const poll = () => run(proxmox.nodeTime('localhost', { wait: 'routine' }))
+  delayOf = () => ms
+  expect([await poll(), await poll()]).toEqual([{ outcome: 'late', ms: 5000 }, second])
 })
 
 test('refusals and calls that are always slow do not make a cluster slow', async () => {
