@@ -42,17 +42,22 @@ function isRefusal(cause: unknown): boolean {
   return cause instanceof Error && 'code' in cause && cause.code === 'ECONNREFUSED'
 }
 
+export interface ProbeOptions extends RequestOptions {
+  /** A battery is running down, and a node that hangs would cost 10 s more for each probe. */
+  isHurried?: boolean
+}
+
 /** With `onlyNode`, silence is taken as a sign that the node is off, so a slow one is waited for. */
 export const sendProbe = <T>(
   read: (options: RequestOptions) => Promise<T>,
-  options: RequestOptions = {},
-): Promise<T> => (options.onlyNode === undefined ? read(options) : askAgainIfSlow(read, options))
+  { isHurried, ...options }: ProbeOptions = {},
+): Promise<T> => (isHurried || options.onlyNode === undefined ? read(options) : askAgainIfSlow(read, options))
 
 /** The uptime, in seconds, is there if the read has succeeded. */
 export async function askNode(
   proxmox: ProxmoxPort,
   node: string,
-  options?: RequestOptions,
+  options?: ProbeOptions,
 ): Promise<Pick<LivenessFacts, 'api'> & { uptime?: number }> {
   try {
     const { uptime } = await sendProbe((request) => proxmox.hostStatus(node, request), options)

@@ -3,6 +3,7 @@ import { createServer } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { askNode } from '../../../src/cluster/hosts/node-probe.ts'
 import { observe } from '../../../src/core/observed.ts'
 import { createProxmox } from '../../../src/proxmox/client.ts'
 import { startDeadline } from '../../../src/proxmox/http/deadline.ts'
@@ -126,6 +127,12 @@ test.each([
   const poll = () => run(proxmox.nodeTime('localhost', { wait: 'routine' }))
   delayOf = () => ms
   expect([await poll(), await poll()]).toEqual([{ outcome: 'late', ms: 5000 }, second])
+})
+
+test('on battery, a probe of a node that hangs is not repeated', async () => {
+  delayOf = (request) => (request.includes('pve1') ? neverMs : 0)
+  const probe = askNode(proxmox, 'pve1', { onlyNode: 'pve1', wait: 'probe', isHurried: true })
+  expect([(await run(probe)).ms, await probe]).toEqual([3000, { api: 'silent' }])
 })
 
 test('refusals and calls that are always slow do not make a cluster slow', async () => {

@@ -11,13 +11,18 @@
  * A reverse proxy hides refused connections, so a node behind one seems off some seconds too early.
  */
 import { mayHaveArrived } from '../../../cluster/hosts/node-presence.ts'
-import { askNode, interpretFailure, sendProbe, waitForPowerOff } from '../../../cluster/hosts/node-probe.ts'
+import {
+  askNode,
+  interpretFailure,
+  type ProbeOptions,
+  sendProbe,
+  waitForPowerOff,
+} from '../../../cluster/hosts/node-probe.ts'
 import { sumVotes } from '../../../cluster/hosts/quorum.ts'
 import { Unavailable } from '../../../core/errors.ts'
 import { isAlive, judgeLiveness, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
-import type { Preference } from '../../../proxmox/http/endpoints.ts'
 import { isLastMinute } from './battery.ts'
 import { type NodePlan, readWatchdogs } from './node-plan.ts'
 import { EndedEarly, isFailedCall, type ShutdownContext, type ShutdownJob } from './shutdown-job.ts'
@@ -61,7 +66,7 @@ const intervalMs = 500
 /** The iteration of the step `nodes` that stores which nodes are still exposed. It is above those of the nodes. */
 const exposedIteration = 1000
 
-async function probeNode({ proxmox }: ShutdownContext, node: SeenNode, route: Preference): Promise<NodeAnswer> {
+async function probeNode({ proxmox }: ShutdownContext, node: SeenNode, route: ProbeOptions): Promise<NodeAnswer> {
   const options = { ...route, wait: 'probe' } as const
   try {
     // In this order, the time between the two reads cannot look like a boot.
@@ -200,7 +205,7 @@ export class NodeStopper {
   /** A node that has only lost corosync still runs its guests. */
   async #readAbsentEnd(name: string): Promise<NodeEnd> {
     const { context } = this.#shutdown
-    const answer = await askNode(context.proxmox, name, { onlyNode: name, wait: 'probe' })
+    const answer = await askNode(context.proxmox, name, this.#aimAt(name))
     if (isAlive(judgeLiveness(answer))) return 'absent-on'
 
     const power = await waitForPowerOff(context, name, 0)
@@ -213,7 +218,11 @@ export class NodeStopper {
   }
 
   #probe(node: SeenNode): Promise<NodeAnswer> {
-    return probeNode(this.#shutdown.context, node, { onlyNode: this.#findGateway(node.name) ?? node.name })
+    return probeNode(this.#shutdown.context, node, this.#aimAt(this.#findGateway(node.name) ?? node.name))
+  }
+
+  #aimAt(onlyNode: string): ProbeOptions {
+    return { onlyNode, wait: 'probe', isHurried: this.#shutdown.battery !== undefined }
   }
 
   /** Each node has two iterations of the step `nodes`: its command, and the result of that. */
