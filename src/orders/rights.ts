@@ -109,7 +109,6 @@ export async function locateOrder(order: Order, services: DispatchServices): Pro
     services.planReaders?.get(order.cluster) ?? services.clusters.get(order.cluster),
     allowedPools,
   )
-  const signal = proxmox.pace.signal('plan')
 
   const guests: PooledGuest[] = []
   const pools: string[] = []
@@ -128,7 +127,9 @@ export async function locateOrder(order: Order, services: DispatchServices): Pro
       requireAllowedPool(given, allowedPools)
       pools.push(given)
     } else {
-      const guest = await findPooledGuest(proxmox, given, order.cluster, signal)
+      const guest = await proxmox.pace.within('plan', (signal) =>
+        findPooledGuest(proxmox, given, order.cluster, signal),
+      )
       guests.push(guest)
       values[arg] = String(guest.vmid)
     }

@@ -72,7 +72,7 @@ export class ClusterOverviews {
     if (cached && now() < cached.expiresAtMs) return cached.snapshot
 
     const snapshot = bestEffort(
-      clusters.get(name).pace.within('patient', () => readSnapshot(clusters.get(name), this.#options.oncall)),
+      clusters.get(name).pace.within('usual', () => readSnapshot(clusters.get(name), this.#options.oncall)),
       'the panel says that the cluster does not answer',
     )
     const read = { snapshot, expiresAtMs: Number.POSITIVE_INFINITY }

@@ -44,7 +44,7 @@ export async function readInventory(inexactLine: InexactLine): Promise<Inventory
     // The plans of the line need the current states too, which are not worth a wait here.
     const planReader = services.planReaders?.get(order.cluster)
     planReader?.memo?.readAhead(planReader.resources())
-    return await readResources(proxmox, proxmox.pace.signal('urgent'))
+    return await proxmox.pace.within('urgent', (signal) => readResources(proxmox, signal))
   } catch {
     // Many lines need no name, and the command of any other reports the cause itself.
     return undefined

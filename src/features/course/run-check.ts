@@ -27,7 +27,7 @@ export const isDisconnected = ({ power, network }: NodeSwitches): boolean => pow
 
 /** What is missing from the goal of a task on the student's cluster. A cluster that does not answer is a finding too. */
 export async function runCheck(task: Task, student: Checked): Promise<Finding[]> {
-  const signal = student.cluster.proxmox().pace.signal('patient')
+  const signal = student.cluster.proxmox().pace.signal('usual')
   try {
     const facts = await readFacts(student, signal)
     const findings: Finding[] = []

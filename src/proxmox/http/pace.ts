@@ -12,7 +12,7 @@
 import { bestEffort } from '../../core/observed.ts'
 import { steadyNow } from '../../core/time.ts'
 import { type Deadline, type Stretch, startDeadline } from './deadline.ts'
-import { type Wait, waitLimitsMs } from './time-limits.ts'
+import { type SeriesWait, seriesLimitsMs, waitLimitsMs } from './time-limits.ts'
 
 /** No node can have this name. */
 export const wholeCluster = '*'
@@ -88,15 +88,15 @@ export class Pace {
     return history !== undefined && history.silentAtMs === undefined && history.lastSentAtMs > sinceMs
   }
 
-  /** A limit over several reads. It aborts with a `TimeoutError`, and does not keep the process alive. */
-  signal(wait: Wait): AbortSignal {
+  /** A limit over several reads. It runs to its end without keeping the process alive, so frequent work uses `within`. */
+  signal(wait: SeriesWait): AbortSignal {
     const deadline = this.startSeries(wait)
     deadline.unref()
     return deadline.signal
   }
 
   /** Rejects with a `TimeoutError` if the reads take longer. */
-  async within<T>(wait: Wait, read: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  async within<T>(wait: SeriesWait, read: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const deadline = this.startSeries(wait)
     try {
       return await deadline.race(read(deadline.signal))
@@ -106,13 +106,13 @@ export class Pace {
   }
 
   /** Gives undefined if the reads fail or take longer. */
-  tryWithin<T>(wait: Wait, read: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> {
+  tryWithin<T>(wait: SeriesWait, read: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> {
     return bestEffort(this.within(wait, read), 'the caller treats it like a timeout')
   }
 
   /** A longer limit covers more reads in a row, so it allows for one more slow answer for each of its seconds. */
-  startSeries(wait: Wait, signal?: AbortSignal): Deadline {
-    const limitMs = waitLimitsMs[wait]
+  startSeries(wait: SeriesWait, signal?: AbortSignal): Deadline {
+    const limitMs = seriesLimitsMs[wait]
     const listSubjects = (): string[] => [...this.#openRequests].map(({ subject }) => subject)
     return startDeadline(limitMs, signal, this.#stretchBy(answersPer.call + limitMs / 1000, listSubjects))
   }

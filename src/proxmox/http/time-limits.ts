@@ -7,30 +7,34 @@ import type { Method } from '../errors/errors.ts'
 import type { Sharing } from './heavy-reads.ts'
 
 export const waitLimitsMs = {
-  /** A detail that the card can do without. */
+  /** For a detail that the card can do without. */
   glance: 800,
-  /** An alert or an answer waits, and the node may be the one that has just failed. */
+  /** For a read that an alert or an answer waits for, from a node that may just have failed. */
   urgent: 1500,
-  /** A worker measures hosts, which may be off, while the bot waits for it. */
-  survey: 2200,
-  /** Asks a node that may well be off. */
+  /** For finding out whether a node answers at all. */
   probe: 3000,
-  /** Proxmox gives up on a guest agent after 3 s. */
-  agent: 4500,
-  /** Polls and jobs. It outlasts the 3 s after which Proxmox refuses a token, or gives up on another node. */
+  /** For polls and jobs. It outlasts the 3 s after which Proxmox gives up on a token, a guest agent or another node. */
   routine: 5000,
-  /** Enough to get past two endpoints that are off. */
-  patient: 8000,
+  /** For a read without which there is no answer. It gets past two endpoints that are off. */
   usual: 10_000,
-  /** Proxmox itself waits 10 s for a lock or a dead NFS server, and 5 s for the monitors of Ceph. */
+  /** For a call in which Proxmox itself waits: 10 s for a lock or a dead NFS server, 5 s for the monitors of Ceph. */
   long: 15_000,
-  /** All reads for one line that a person has typed. */
-  plan: 20_000,
-  /** All reads of a run that nobody waits for. */
-  background: 30_000,
 } as const
 
 export type Wait = keyof typeof waitLimitsMs
+
+/** Several reads can share any kind of wait, or one of these. */
+export const seriesLimitsMs = {
+  ...waitLimitsMs,
+  /** For the reads of a worker whose result the bot awaits with `probe`. */
+  survey: 2200,
+  /** For all reads of one line that a person has typed. */
+  plan: 20_000,
+  /** For all reads of a run that nobody waits for. */
+  background: 30_000,
+} as const
+
+export type SeriesWait = keyof typeof seriesLimitsMs
 
 /** What even a healthy node answers slowly. Its endpoint still counts as good, and no other is asked meanwhile. */
 interface SlowCall {
@@ -53,7 +57,7 @@ const slowCalls: readonly SlowCall[] = [
   // Runs journalctl over the whole time window to count its lines, however few are asked for.
   { method: 'GET', path: /^\/nodes\/\*\/syslog$/, limitMs: 30_000, sharing: 'next' },
   // Waits for a program inside a VM. Proxmox gives up on an agent that does not run after 3 s.
-  { method: 'GET', path: /^\/nodes\/\*\/qemu\/\*\/agent\/(?:get-fsinfo|info)$/, limitMs: waitLimitsMs.agent },
+  { method: 'GET', path: /^\/nodes\/\*\/qemu\/\*\/agent\/(?:get-fsinfo|info)$/, limitMs: 4500 },
   // Without quorum of Ceph's monitors, every node waits 5 s for them before it says so.
   { method: 'GET', path: /^\/(?:cluster|nodes\/\*)\/ceph\//, limitMs: 15_000 },
   // Both try every storage of the node, and wait 10 s for each dead NFS share. pveproxy gives up after 30 s.

@@ -29,7 +29,6 @@ import { createProxmox, type ProxmoxOptions } from '../../../proxmox/client.ts'
 import { inspectCertificate } from '../../../proxmox/http/certificate.ts'
 import { endpointOrigin } from '../../../proxmox/http/endpoints.ts'
 import type { KnownNodes } from '../../../proxmox/http/known-nodes.ts'
-import { waitLimitsMs } from '../../../proxmox/http/time-limits.ts'
 import type { Proxmox, ProxmoxWriter } from '../../../proxmox/port.ts'
 import type { Catalogue } from '../../../syntax/catalogue.ts'
 import { describeChannels } from '../../channels.ts'
@@ -45,7 +44,7 @@ import { type TokenTest, testTokensIntervalMs } from './tokens.ts'
 export const connectTimeoutMs = 3000
 
 type Cluster = Config['clusters'][number]
-type Route = Pick<ProxmoxOptions, 'endpoints' | 'nodes' | 'readTimeoutMs'>
+type Route = Pick<ProxmoxOptions, 'endpoints' | 'nodes'>
 type Client = Proxmox & { close(): Promise<void> }
 
 /** The checks of the chat command `doctor`. They use the connections of the running bot. */
@@ -108,12 +107,7 @@ export function openClusterInspector(
   }
 
   const ownClients = { read: open('read', { endpoints, nodes }), act: open('act', { endpoints, nodes }) }
-  const clientsByEndpoint = new Map(
-    endpoints.map((endpoint) => [
-      endpoint,
-      open('read', { endpoints: [endpoint], readTimeoutMs: waitLimitsMs.patient }),
-    ]),
-  )
+  const clientsByEndpoint = new Map(endpoints.map((endpoint) => [endpoint, open('read', { endpoints: [endpoint] })]))
 
   return {
     name,

@@ -55,7 +55,7 @@ export async function inspectExamCluster(
     return { problems: [...listProblemsWithoutNodes(shop), ...listInterruptions(shop, student)], isSettling: false }
   }
 
-  const signal = student.cluster.proxmox().pace.signal('patient')
+  const signal = student.cluster.proxmox().pace.signal('usual')
   try {
     const facts = await readExamFacts(student, services, signal)
     const onlineGuests = facts.guests.filter(({ node }) => facts.onlineNodes.includes(node))

@@ -234,7 +234,7 @@ export class NodeStopper {
 
   async #deliver(node: SeenNode, iteration: number): Promise<Delivery> {
     const { proxmox, applyOnce, job } = this.#shutdown.context
-    const options: CallOptions = { prefer: this.#findGateway(node.name) ?? node.name, wait: 'patient' }
+    const options: CallOptions = { prefer: this.#findGateway(node.name) ?? node.name, wait: 'routine' }
     let isAnswerLost = false
 
     const command = {

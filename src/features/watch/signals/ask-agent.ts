@@ -37,7 +37,7 @@ export class AgentAsker {
   }
 
   async readVersion(node: string, nowMs: number): Promise<void> {
-    const version = await this.#occupy(node, () => observe(this.#proxmox.nodeVersion(node, { wait: 'agent' })))
+    const version = await this.#occupy(node, () => observe(this.#proxmox.nodeVersion(node, { wait: 'routine' })))
     if (!version.isKnown) {
       this.#supportByNode.set(node, { verdict: 'api-error', validUntilMs: nowMs + versionRetryMs })
       return
@@ -51,7 +51,7 @@ export class AgentAsker {
     // The node that takes a request checks the privilege too, by the rules of its own version.
     const avoid = [...this.#supportByNode].flatMap(([node, { verdict }]) => (verdict === 'old-proxmox' ? node : []))
     try {
-      await this.#occupy(vm.node, () => this.#proxmox.pingAgent(vm, { wait: 'agent', avoid }))
+      await this.#occupy(vm.node, () => this.#proxmox.pingAgent(vm, { wait: 'routine', avoid }))
       return 'answer'
     } catch (error) {
       return classifyFailure(error)
