@@ -152,6 +152,7 @@ function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Clien
   })
 
   const client: Client = {
+    pace: endpoints.pace,
     api: (callOptions) => proxmoxApi(engine.with(callOptions)) as unknown as Api,
     openSocket: (endpoint, pathWithQuery, signal) => engine.openSocket(endpoint, pathWithQuery, signal),
     async read(schema, call, select) {

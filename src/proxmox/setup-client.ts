@@ -14,6 +14,7 @@ import { Endpoints } from './http/endpoints.ts'
 import { Engine } from './http/engine.ts'
 import type { TrustedNode } from './http/login.ts'
 import type { Params } from './http/params.ts'
+import { waitLimitsMs } from './http/time-limits.ts'
 import type { Proxmox } from './port.ts'
 import { parseReply } from './replies/parse.ts'
 
@@ -51,17 +52,19 @@ export async function withSetupClient<T>(
   auth: Auth,
   use: (client: SetupClient) => Promise<T>,
 ): Promise<T> {
+  const endpoints = new Endpoints([endpoint], steadyNow)
   const engine = new Engine({
     cluster: endpoint,
-    endpoints: new Endpoints([endpoint], steadyNow),
+    endpoints,
     auth,
     tls,
     now: steadyNow,
-    readTimeoutMs: 15_000,
+    readTimeoutMs: waitLimitsMs.long,
     writeTimeoutMs: 30_000,
     connectTimeoutMs: 5000,
   })
   const client: Client = {
+    pace: endpoints.pace,
     api: () => proxmoxApi(engine.with()) as unknown as Api,
     openSocket: (endpoint, pathWithQuery) => engine.openSocket(endpoint, pathWithQuery),
     read: async (schema, call) => parseReply(schema, await call),

@@ -45,6 +45,8 @@ export async function endpointCheck(ports: EndpointPorts, translate: Translate):
   const certificate = await ports.certificate()
 
   if (certificate.kind === 'silent') {
+    if (certificate.isLate) return result('fail', endpoint, translate('endpointLate'), 'systemctl status pveproxy')
+
     const url = new URL(endpoint)
     const testConnection = `nc -vz ${hostOf(url)} ${url.port || '443'}`
     return {

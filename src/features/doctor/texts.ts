@@ -113,6 +113,7 @@ const en = {
 
   endpointPass: '{node}Proxmox VE {version}; {certificate}',
   spares: 'off on purpose: {nodes}',
+  endpointLate: 'accepts connections, but did not answer in time',
   endpointSilent: 'does not answer: {why}',
   versionOld: '{node}Proxmox VE {version}: too old, 7.2 or newer needed',
   versionUntried: '{node}Proxmox VE {version}: not tested (tested: 7.2, 8.4 and 9.x)',
@@ -306,6 +307,7 @@ export const strings = defineTexts({
 
     endpointPass: '{node}Proxmox VE {version}; {certificate}',
     spares: 'apagado a propósito: {nodes}',
+    endpointLate: 'acepta conexiones, pero no respondió a tiempo',
     endpointSilent: 'no responde: {why}',
     versionOld: '{node}Proxmox VE {version}: muy antiguo, se necesita 7.2 o más nuevo',
     versionUntried: '{node}Proxmox VE {version}: sin probar (probados: 7.2, 8.4 y 9.x)',

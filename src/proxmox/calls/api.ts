@@ -10,6 +10,7 @@ import type { WebSocket } from 'undici'
 import type { z } from 'zod'
 import { OutcomeUnknown } from '../errors/errors.ts'
 import type { RequestOptions } from '../http/engine.ts'
+import type { Pace } from '../http/pace.ts'
 import type { Params } from '../http/params.ts'
 import { parseReply } from '../replies/parse.ts'
 import type { Reply } from '../replies/reply.ts'
@@ -49,6 +50,7 @@ export const guestAt = (api: Api, { node, kind, vmid }: GuestRef): Vm => api.nod
 
 /** What the files in calls/ make their requests with. */
 export interface Client {
+  pace: Pace
   /** The API for one call. */
   api(options?: RequestOptions): Api
   /** `signal` destroys the connection. */

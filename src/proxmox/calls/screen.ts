@@ -31,7 +31,8 @@ export const screenWrites = (client: Client) => ({
 })
 
 async function takePicture(client: Client, guest: GuestRef, options: CallOptions = {}): Promise<Screen> {
-  const deadline = startDeadline(options.timeoutMs ?? screenTimeoutMs, options.signal)
+  const stretch = options.timeoutMs === undefined ? client.pace.stretch('attempt', guest.node) : undefined
+  const deadline = startDeadline(options.timeoutMs ?? screenTimeoutMs, options.signal, stretch)
   const connection = new AbortController()
 
   try {

@@ -6,8 +6,11 @@
  * configured trust would accept it.
  */
 import type { X509Certificate } from 'node:crypto'
+import type { Socket } from 'node:net'
 import { hostOf } from '../../config/address.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../errors/errors.ts'
+import { startDeadline } from './deadline.ts'
+import { type Pace, wholeCluster } from './pace.ts'
 import { NotConnected, type TlsTrust, trustingConnector } from './tls.ts'
 
 export interface Certificate {
@@ -24,28 +27,38 @@ export type CertificateInspection =
   | { kind: 'other-certificate'; got: string | undefined }
   /** Not signed by a trusted authority, for another name, or expired; `code` is Node's. */
   | { kind: 'untrusted'; code: string }
-  | { kind: 'silent'; why: string }
+  /** `isLate`: the machine has accepted the connection, so its port is open. */
+  | { kind: 'silent'; why: string; isLate?: boolean }
 
 /** Connects and verifies the certificate as the client does, and sends nothing. Never rejects. */
 export function inspectCertificate(
   endpoint: string,
   trust: TlsTrust,
   timeoutMs: number,
+  pace?: Pace,
 ): Promise<CertificateInspection> {
   const url = new URL(endpoint)
   const { port, protocol, host } = url
   const hostname = hostOf(url)
 
   let trustedCertificate: X509Certificate | undefined
-  const connect = trustingConnector(trust, timeoutMs, (certificate) => {
+  let opening: Socket | undefined
+  const keepSocket = (socket: Socket): void => {
+    opening = socket
+  }
+  const connect = trustingConnector(trust, keepSocket, (certificate) => {
     trustedCertificate = certificate
   })
 
   return new Promise((resolve) => {
     // The connector's socket does not keep the process alive, so without this timer a command would end before the answer.
-    const timer = setTimeout(() => resolve({ kind: 'silent', why: 'ETIMEDOUT' }), 2 * timeoutMs)
+    const deadline = startDeadline(timeoutMs, undefined, pace?.stretch('attempt', wholeCluster))
+    deadline.signal.addEventListener('abort', () => {
+      resolve({ kind: 'silent', why: 'ETIMEDOUT', isLate: opening?.connecting === false })
+      opening?.destroy()
+    })
     connect({ hostname, port: port || '443', protocol, host }, (error, socket) => {
-      clearTimeout(timer)
+      deadline.end()
       if (error) return resolve(describeFailure(error))
 
       socket.destroy()

@@ -114,7 +114,8 @@ export function openClusterInspector(
     endpoints,
     ownPlace: toOwnPlace(cluster.runsQuorumOn),
     isPinned: (tls.fingerprints?.length ?? 0) > 0,
-    certificate: (endpoint) => inspectCertificate(endpointOrigin(endpoint), readTlsTrust(cluster), connectTimeoutMs),
+    certificate: (endpoint) =>
+      inspectCertificate(endpointOrigin(endpoint), readTlsTrust(cluster), connectTimeoutMs, ownClients.read?.pace),
     read: ownClients.read,
     at: (endpoint) => clientsByEndpoint.get(endpoint),
     async rights(kind, signal) {
