@@ -67,6 +67,7 @@ export default defineCommand({
         resume: 'Resume {name}',
         cause: 'Why',
         unknown: 'State unknown: their node does not answer',
+        late: 'State unknown: their node did not answer in time',
         stopped: 'Stopped, with no sign of a failure',
         incidents: 'Open incidents',
         guest: '{guest} on {node}',
@@ -101,6 +102,7 @@ export default defineCommand({
         resume: 'Reanudar {name}',
         cause: 'Por qué',
         unknown: 'Estado desconocido: su nodo no responde',
+        late: 'Estado desconocido: su nodo no respondió a tiempo',
         stopped: 'Detenidos, sin señales de una falla',
         incidents: 'Incidentes abiertos',
         guest: '{guest} en {node}',
@@ -124,7 +126,7 @@ export default defineCommand({
     const context = createRenderContext(services.strings, services.access, caller)
     const signals = await services.signals?.read(cluster)
     const listing = proxmox.resources({ signal })
-    const [{ nodes, guests, isQuorate }, openIncidents, outage, tasks, spares] = await Promise.all([
+    const [{ nodes, guests, isQuorate, lateNodes = [] }, openIncidents, outage, tasks, spares] = await Promise.all([
       readCluster(proxmox, { isWanted: () => true, signals, listing, wait: 'probe', signal }),
       services.incidents.list({ cluster, live: true, limit: 50 }),
       listing.then((resources) => readStorageOutage(proxmox, resources, caller.language, { signal })),
@@ -151,6 +153,8 @@ export default defineCommand({
     } = groupGuests(guests, incidents)
     const down = [...frozen, ...broken, ...silent, ...failed]
     const unknownCount = unknown.length + unfamiliar.length
+    const isLate = ({ node }: ObservedGuest): boolean => lateNodes.includes(node)
+    const unreached = unknown.filter((guest) => !isLate(guest))
     const downSids = new Set(down.map(({ guest }) => guest))
     const faults = incidents.flatMap(activeFaultsOf).filter(({ fault }) => downSids.has(fault.guest))
 
@@ -191,7 +195,8 @@ export default defineCommand({
         ...tonedField(translate('silent'), listGuests(silent), 'bad'),
         ...optionalField(context.strings.labels.storage, outage && describeOutage(outage)),
         ...optionalField(translate('cause'), describeNamedCauses(faults, context)),
-        ...tonedField(translate('unknown'), listGuests(unknown), 'unknown'),
+        ...tonedField(translate('unknown'), listGuests(unreached), 'unknown'),
+        ...tonedField(translate('late'), listGuests(unknown.filter(isLate)), 'unknown'),
         ...tonedField(translate('unfamiliar'), listGuests(unfamiliar, locateWithStatus), 'unknown'),
         ...tonedField(translate('agentSilent'), listGuests(agentSilent), 'warning'),
         ...tonedField(translate('paused'), listGuests(paused), 'warning'),

@@ -100,6 +100,7 @@ const commandText = defineTexts({
       lrmWaiting: 'its HA service waits for its lock',
       lrmLostLock: 'its HA service has lost its lock',
       lrmDead: 'its HA service does not work',
+      unread: 'unknown: no state from {node} in time',
       unreachable: 'unknown: {node} does not answer',
       differs: '{status}; HA still lists it as started',
       active: 'active on {node}',
@@ -136,6 +137,7 @@ const commandText = defineTexts({
       lrmWaiting: 'su servicio de HA espera su bloqueo',
       lrmLostLock: 'su servicio de HA perdió su bloqueo',
       lrmDead: 'su servicio de HA no funciona',
+      unread: 'desconocido: {node} no dio el estado a tiempo',
       unreachable: 'desconocido: {node} no responde',
       differs: '{status}; en HA todavía figura como started',
       active: 'activo en {node}',
@@ -412,7 +414,8 @@ function describeGuestState(
 
   if (state === 'started') {
     const guest = liveGuests.get(vmid)
-    if (!guest || guest.status === 'unknown') return unreachable
+    if (!guest) return unreachable
+    if (guest.status === 'unknown') return { text: translate('unread', { node }), tone: 'unknown' }
 
     const { text, tone } = guestStateCell(guest, strings)
     if (tone === 'busy') return { text: describeCondition(guest, strings), tone }

@@ -23,7 +23,7 @@ import {
 import { withHiddenLists } from '../../core/evidence/hidden-lists.ts'
 import { hasQuorum, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
-import { bestEffort, type Observed, observe, type Reason } from '../../core/observed.ts'
+import { bestEffort, isTimeout, type Observed, observe, type Reason } from '../../core/observed.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Wait } from '../../proxmox/http/time-limits.ts'
@@ -46,6 +46,8 @@ export interface ClusterReading {
   hiddenGuests?: Reason | undefined
   /** The members to whose API the other nodes cannot connect. */
   nodesWithoutApi?: readonly string[]
+  /** The members whose list of guests did not arrive in time. */
+  lateNodes?: readonly string[]
   /** The nodes that are away or still booting. Only the watcher knows them. */
   awaitedBoots?: readonly string[] | undefined
 }
@@ -137,6 +139,7 @@ export async function readCluster(
     nodes: names.map((name) => ({ name, answers: reachable.has(name) })),
     guests: listed.map(toObservedGuest),
     nodesWithoutApi,
+    lateNodes: lists.filter(({ isLate }) => isLate).map(({ node }) => node),
     deletedGuests: findDeletedGuests(tasks),
     hiddenGuests: resources.hidden?.find(({ list }) => list === 'guests')?.reason,
   }
@@ -209,13 +212,15 @@ async function readNodeGuests(
   node: string,
   wanted: readonly Guest[],
   options: CallOptions,
-): Promise<{ node: string; rows: NodeGuest[]; lacksApi: boolean }> {
+): Promise<{ node: string; rows: NodeGuest[]; lacksApi: boolean; isLate: boolean }> {
   let lacksApi = false
+  let isLate = false
   const kinds = new Set(wanted.map(({ kind }) => kind))
   const readList = async (kind: Guest['kind']): Promise<Omit<NodeGuest, 'node'>[]> => {
     try {
       return await proxmox.nodeGuests(node, kind, options)
     } catch (error) {
+      isLate ||= isTimeout(error)
       lacksApi ||= error instanceof PveError && error.status === connectionFailedStatus
 
       // Behind a gateway that does not pass this call, no incident would ever end without the cluster's list.
@@ -226,7 +231,7 @@ async function readNodeGuests(
 
   const lists = await Promise.all([...kinds].map(readList))
   const rows = lists.flat().filter(({ status }) => status !== 'unknown')
-  return { node, rows: rows.map((row) => ({ ...row, node })), lacksApi }
+  return { node, rows: rows.map((row) => ({ ...row, node })), lacksApi, isLate }
 }
 
 /** By VMID, in milliseconds: when somebody stopped a guest that has not been started since. */

@@ -78,6 +78,8 @@ export interface GuestState {
   openStart?: Guest['openStart']
   /** Its node answers, but not about its status: Proxmox waits 3 s for a QEMU that hangs. */
   isSilent?: boolean
+  /** With `no-answer`: only the time ran out, which is no sign that the node has failed. */
+  isLate?: boolean
   template: boolean
   lock?: string | undefined
   backup?: Guest['backup']
@@ -206,7 +208,7 @@ async function readFromGuestNode(
   if (state.isKnown) facts.guest.status = state.value.status
   else if (state.reason.kind !== 'no-answer' && state.reason.kind !== 'offline') facts.unread = state.reason
   else if (config.isKnown) facts.guest.isSilent = true
-  else facts.guest.status = 'no-answer'
+  else facts.guest = { ...facts.guest, status: 'no-answer', isLate: state.reason.isTimeout === true }
   return facts
 }
 

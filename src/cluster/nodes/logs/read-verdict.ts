@@ -9,6 +9,7 @@
  * The absence is dated by another clock than the log, so its times are first shifted to the node's.
  */
 import type { AuditTrail } from '../../../core/audit.ts'
+import { isTimeout } from '../../../core/observed.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { ClusterMember, Proxmox } from '../../../proxmox/port.ts'
 import { findRequester } from './find-requester.ts'
@@ -38,7 +39,7 @@ export interface Absence {
 /** The clock that dated an absence need not agree with that of the node, so it comes with that clock's present time. */
 type DatedAbsence = Absence & { nowSeconds: number }
 
-type VerdictReading = { outcome: 'judged'; verdict: Verdict; boot: BootTime } | { outcome: 'no-answer' }
+type VerdictReading = { outcome: 'judged'; verdict: Verdict; boot: BootTime } | { outcome: 'no-answer'; isLate?: true }
 
 interface VerdictContext extends VerdictSources {
   node: string
@@ -67,6 +68,7 @@ export async function readVerdict(
     const verdict = absence ? await explainAbsence(context, absence) : await explainReboot(context)
     return { outcome: 'judged', verdict, boot }
   } catch (error) {
+    if (isProxmoxFailure(error) && isTimeout(error)) return { outcome: 'no-answer', isLate: true }
     if (isProxmoxFailure(error)) return { outcome: 'no-answer' }
     throw error
   }

@@ -79,6 +79,7 @@ const en = {
   isTemplate: '{guest} is a template',
   unclear: '{guest}: state unknown',
   noAnswer: 'Its node {node} does not answer.',
+  late: 'Its node {node} did not answer in time. The cluster lists it as online.',
   ifFailed: 'If {node} has failed: {next}',
   askAgain: 'Ask again in 10 seconds.',
   also: 'Also',
@@ -101,6 +102,7 @@ const texts = defineTexts({
     isTemplate: '{guest} es una plantilla',
     unclear: '{guest}: estado desconocido',
     noAnswer: 'Su nodo {node} no responde.',
+    late: 'Su nodo {node} no respondió a tiempo. El clúster lo muestra en línea.',
     ifFailed: 'Si {node} falló: {next}',
     askAgain: 'Pregunta otra vez en 10 segundos.',
     also: 'Además',
@@ -270,6 +272,15 @@ function describeGuest(
       state: 'warning',
       text: describeBoot(node.name, boot, language),
       fields: listBootOutlook(node.name, context),
+    }
+  }
+
+  if (facts.guest.isLate) {
+    return {
+      title: interpolate(guestTexts.unclear, values),
+      state: 'warning',
+      text: interpolate(guestTexts.late, values),
+      fields: [{ name: strings.ha.outlook.labels.action, value: `${guestTexts.askAgain}\n\`/pve why ${vmid}\`` }],
     }
   }
 

@@ -41,6 +41,8 @@ const en = {
   offlineFor: 'Node {node} has been offline for about {time}',
   silent: 'Node {node} does not answer',
   silentText: 'The cluster lists it as online. It may be busy, have failed a moment ago, or still be starting.',
+  late: 'Node {node} did not answer in time',
+  lateText: 'The cluster lists it as online. It may be busy.',
   askAgain: 'Ask again in 10 seconds.',
   inMaintenance: 'It is in maintenance: HA moves its guests to other nodes.',
   nobodyAffected: 'No guest is affected.',
@@ -69,6 +71,8 @@ const texts = defineTexts({
     silent: 'El nodo {node} no responde',
     silentText:
       'El clúster lo muestra en línea. Puede estar ocupado, haber fallado hace un momento, o estar arrancando todavía.',
+    late: 'El nodo {node} no respondió a tiempo',
+    lateText: 'El clúster lo muestra en línea. Puede estar ocupado.',
     askAgain: 'Pregunta otra vez en 10 segundos.',
     inMaintenance: 'Está en mantenimiento: HA migra sus guests a otros nodos.',
     nobodyAffected: 'Ningún guest está afectado.',
@@ -160,7 +164,7 @@ export function explainNode(
     if (offersLog) card.actions = [commandButton(suggestLogCommand(verdict), strings.showLog)]
     return card
   }
-  if (history.state === 'silent') return describeSilent(current, context)
+  if (history.state === 'silent') return describeSilent(current, history, context)
 
   const title =
     node.offlineSeconds === undefined
@@ -214,13 +218,17 @@ function listOutlookFields(outlook: Outlook, advice: string | undefined, { strin
   return fields
 }
 
-function describeSilent({ node, outlook, incidentFields }: CurrentState, context: RenderContext): Answer {
+function describeSilent(
+  { node, outlook, incidentFields }: CurrentState,
+  { isLate }: Extract<NodeHistory, { state: 'silent' }>,
+  context: RenderContext,
+): Answer {
   const strings = texts[context.language]
   const advice = `${strings.askAgain}\n\`/pve why ${node}\``
   return {
-    title: interpolate(strings.silent, { node }),
+    title: interpolate(isLate ? strings.late : strings.silent, { node }),
     state: 'warning',
-    text: [strings.silentText, outlook.broken].join(' ').trim(),
+    text: [isLate ? strings.lateText : strings.silentText, outlook.broken].join(' ').trim(),
     fields: [...listOutlookFields(outlook, advice, context), ...incidentFields],
   }
 }

@@ -26,8 +26,8 @@ export interface RejoinedNode {
 
 export type NodeHistory =
   | RejoinedNode
-  /** It is listed as online, and does not answer. */
-  | { state: 'silent' }
+  /** It is listed as online, and does not answer. `isLate`: only the time ran out. */
+  | { state: 'silent'; isLate?: true | undefined }
   /** `deniedToken` may not read the logs of the other nodes. */
   | { state: 'down'; departure: Departure | undefined; deniedToken: string | undefined }
 
@@ -52,7 +52,7 @@ export async function readNodeHistory(
       'The verdict on the last boot stays true.',
     ),
   ])
-  if (reading.outcome === 'no-answer') return { state: 'silent' }
+  if (reading.outcome === 'no-answer') return { state: 'silent', isLate: reading.isLate }
 
   const { bootedAtSeconds, nowSeconds } = reading.boot
   const uptimeSeconds = nowSeconds - bootedAtSeconds
