@@ -71,6 +71,8 @@ interface HaStatus {
   faults: HaFault[]
   /** A guest may then wait for its disk while it is listed as running. */
   hasStorageOutage: boolean
+  /** Their list of guests did not arrive in time. */
+  lateNodes: ReadonlySet<string>
 }
 
 const commandText = defineTexts({
@@ -100,7 +102,7 @@ const commandText = defineTexts({
       lrmWaiting: 'its HA service waits for its lock',
       lrmLostLock: 'its HA service has lost its lock',
       lrmDead: 'its HA service does not work',
-      unread: 'unknown: no state from {node} in time',
+      late: 'unknown: {node} did not answer in time',
       unreachable: 'unknown: {node} does not answer',
       differs: '{status}; HA still lists it as started',
       active: 'active on {node}',
@@ -137,7 +139,7 @@ const commandText = defineTexts({
       lrmWaiting: 'su servicio de HA espera su bloqueo',
       lrmLostLock: 'su servicio de HA perdió su bloqueo',
       lrmDead: 'su servicio de HA no funciona',
-      unread: 'desconocido: {node} no dio el estado a tiempo',
+      late: 'desconocido: {node} no respondió a tiempo',
       unreachable: 'desconocido: {node} no responde',
       differs: '{status}; en HA todavía figura como started',
       active: 'activo en {node}',
@@ -223,8 +225,9 @@ async function readStatus(
     haGuests.filter(({ state }) => state === 'started').map(({ sid = '' }) => vmidOfSid(sid)),
   )
   const guests = snapshot.guests.filter(({ vmid, node }) => startedVmids.has(vmid) && !offlineNodes.includes(node))
+  const lateNodes = new Set<string>()
   const [liveStates, outage] = await Promise.all([
-    readFromNodes(proxmox, guests),
+    readFromNodes(proxmox, guests, (node) => lateNodes.add(node)),
     readStorageOutage(proxmox, { ...snapshot, guests }, language, { signal }),
   ])
   const liveGuests = new Map(guests.map((guest) => [guest.vmid, withLiveStatus(guest, liveStates.get(guest.vmid))]))
@@ -241,6 +244,7 @@ async function readStatus(
     offlineNodes,
     spares,
     liveGuests,
+    lateNodes,
     quorum,
     master,
     ha,
@@ -402,7 +406,7 @@ function tabulateGuests(status: HaStatus, texts: Texts): Table {
 }
 
 function describeGuestState(
-  { offlineNodes, liveGuests }: HaStatus,
+  { offlineNodes, liveGuests, lateNodes }: HaStatus,
   entry: HaEntry,
   { strings, translate }: Texts,
 ): Cell {
@@ -414,8 +418,8 @@ function describeGuestState(
 
   if (state === 'started') {
     const guest = liveGuests.get(vmid)
-    if (!guest) return unreachable
-    if (guest.status === 'unknown') return { text: translate('unread', { node }), tone: 'unknown' }
+    if (!guest || guest.status === 'unknown')
+      return lateNodes.has(node) ? { ...unreachable, text: translate('late', { node }) } : unreachable
 
     const { text, tone } = guestStateCell(guest, strings)
     if (tone === 'busy') return { text: describeCondition(guest, strings), tone }

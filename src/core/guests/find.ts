@@ -8,7 +8,7 @@
 import { closestMatches } from '../closest-matches.ts'
 import { UserError } from '../errors.ts'
 import { isUp, listUpNodes } from '../evidence/node-liveness.ts'
-import { bestEffort } from '../observed.ts'
+import { observe } from '../observed.ts'
 import { requestEach } from '../parallel.ts'
 import type { ProxmoxPort } from '../ports.ts'
 
@@ -53,11 +53,16 @@ async function nameNewGuests(proxmox: ProxmoxPort, resources: Resources): Promis
 export async function readFromNodes(
   proxmox: ProxmoxPort,
   guests: readonly Guest[],
+  onTimeout?: (node: string) => void,
 ): Promise<Map<number, Pick<Guest, 'name' | 'status' | 'uptime'>>> {
   const lists = new Map(guests.map(({ node, kind }) => [`${node}/${kind}`, { node, kind }]))
-  const answers = await requestEach([...lists.values()], ({ node, kind }) =>
-    bestEffort(proxmox.nodeGuests(node, kind, { wait: 'probe' }), 'its guests stay as the cluster lists them', []),
-  )
+  const answers = await requestEach([...lists.values()], async ({ node, kind }) => {
+    const list = await observe(proxmox.nodeGuests(node, kind, { wait: 'probe' }))
+    if (list.isKnown) return list.value
+
+    if (list.reason.isTimeout) onTimeout?.(node)
+    return []
+  })
   return new Map(answers.flat().map((guest) => [guest.vmid, guest]))
 }
 
