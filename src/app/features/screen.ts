@@ -8,6 +8,7 @@ import {
   visitConsole,
   visitTimeoutMs,
 } from '../../features/screen/console-visit.ts'
+import { startDeadline } from '../../proxmox/http/deadline.ts'
 import type { Runtime } from '../runtime.ts'
 import type { Feature } from './types.ts'
 
@@ -30,7 +31,12 @@ export const screenFeature = {
     onClose(answers.close)
 
     const screens: Screens = {
-      visit: (request) => answers.ask(runtime.recordCrypto.wrap(topic.queue, 'question', request)),
+      visit(request) {
+        const question = runtime.recordCrypto.wrap(topic.queue, 'question', request)
+        const stretch = runtime.nodes.get(request.cluster)?.pace.stretch('call', request.guest.node)
+        const deadline = startDeadline(topic.waitMs, undefined, stretch)
+        return answers.ask(question, undefined, deadline.signal).finally(deadline.end)
+      },
       pictures: runtime.pictures,
     }
     return { screens }

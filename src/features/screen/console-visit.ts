@@ -5,6 +5,7 @@
  * public and its steps are stored. After a crash the same request can arrive again. It then gets a new picture, but its
  * key is not pressed twice: a key leaves no trace on Proxmox, so it is claimed before it is sent.
  */
+
 import { type Unavailable, UserError } from '../../core/errors.ts'
 import { pause } from '../../core/pause.ts'
 import type { Values } from '../../core/placeholders.ts'
@@ -12,6 +13,7 @@ import type { Identity } from '../../core/roles.ts'
 import type { PrivatePictures } from '../../engine/messaging/private-pictures.ts'
 import { OutcomeUnknown, PveError } from '../../proxmox/errors/errors.ts'
 import { explain } from '../../proxmox/explain.ts'
+import { startDeadline } from '../../proxmox/http/deadline.ts'
 import type { GuestRef, ProxmoxWriter } from '../../proxmox/port.ts'
 import { toDataUrl } from '../png/data-url.ts'
 import { screenError } from './errors.ts'
@@ -56,7 +58,7 @@ export interface ConsolePorts {
   takeTurn<T>(subject: string, signal: AbortSignal, work: () => Promise<T>): Promise<T>
 }
 
-/** With the plan before it, a person has an answer within 15 s. */
+/** With the plan before it, a person has an answer within 15 s. A slow cluster gets more time. */
 export const visitTimeoutMs = 10_000
 /** The time that the guest gets to draw its answer to a key. */
 const redrawMs = 500
@@ -66,7 +68,8 @@ export const subjectOf = (cluster: string, { vmid }: Pick<GuestRef, 'vmid'>): st
 export async function visitConsole(request: ConsoleRequest, ports: ConsolePorts): Promise<ConsoleResult> {
   const { proxmox, pictures } = ports
   const { cluster, guest, caller } = request
-  const signal = AbortSignal.timeout(visitTimeoutMs)
+  const deadline = startDeadline(visitTimeoutMs, undefined, proxmox.pace.stretch('attempt', guest.node))
+  const { signal } = deadline
   const subject = subjectOf(cluster, guest)
 
   let key: ConsoleResult['key'] = 'not-sent'
@@ -82,6 +85,8 @@ export async function visitConsole(request: ConsoleRequest, ports: ConsolePorts)
       ? screenError('screen-stalled', { vmid: guest.vmid })
       : (explainConsoleError(error, proxmox, guest) ?? explainOtherError(error, proxmox))
     return { key, picture: { failure: toFailure(explained) } }
+  } finally {
+    deadline.end()
   }
 }
 

@@ -58,6 +58,7 @@ export function directClient(sim: SimCluster, answers: (node: SimNode) => boolea
     throw new Error('no endpoint answered')
   }
   const client: Client = {
+    pace: endpoints.pace,
     api: (o) => proxmoxApi({ doRequest: (_, url, __, params) => request(url, params, o) }) as unknown as Api,
     openSocket: () => Promise.reject(new Error('this client has no sockets')),
     read: (parser, call, select) => call.then((reply) => parseReply(parser, reply, select?.(reply))),
