@@ -23,9 +23,10 @@ import { asDetail, cellToField } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand, type PlanContext } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { isSwitchedOff, isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
+import { findGuest, readResources } from '../../src/core/guests/find.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'
 import { type Field, optionalField } from '../../src/core/message.ts'
-import { observe } from '../../src/core/observed.ts'
+import { bestEffort, observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
@@ -130,6 +131,7 @@ export default defineCommand({
 export async function showGuest(context: Context): Promise<{ card: Answer; guest?: Guest }> {
   const { args, proxmox, cluster, translate, services, caller, signal } = context
   const strings = services.strings[caller.language]
+  const backups = bestEffort(readBackupsEarly(context), '`readGuest` fails in the same way')
   let stored: GuestFacts
   try {
     stored = await readGuest(proxmox, args.guest, cluster, signal)
@@ -140,7 +142,7 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
     return { card: await explainGuest(context, await readGuestContext(context), args.guest) }
   }
   const [details, muteFields, signals] = await Promise.all([
-    readDetails(context, stored),
+    readDetails(context, stored, backups),
     readMuteFields(context, sidOf(stored.guest)),
     services.signals?.read(cluster),
   ])
@@ -172,10 +174,23 @@ const toCurrentGuest = ({ guest, state, config, storages }: GuestFacts): Guest &
   isStorageUnavailable: findUnreachableDisks({ storages }, guest.node, parseConfig(config).disks).length > 0,
 })
 
+/** The backups take two answers in a row, so they do not wait for the guest's configuration. */
+async function readBackupsEarly({ args, proxmox, services, cluster, signal: planSignal }: Context) {
+  const resources = await readResources(proxmox, planSignal)
+  const { vmid } = findGuest(resources.guests, args.guest, cluster)
+  return proxmox.pace.tryWithin('urgent', (signal) =>
+    readGuestBackups({ proxmox, services, cluster, signal }, resources, vmid),
+  )
+}
+
 type Details = Awaited<ReturnType<typeof readDetails>>
 
 /** Reads the optional parts of the card. Each part is undefined if it cannot be read in time. */
-async function readDetails({ proxmox, services, cluster, caller }: Context, facts: GuestFacts) {
+async function readDetails(
+  { proxmox, services, cluster, caller }: Context,
+  facts: GuestFacts,
+  backupReading: ReturnType<typeof readBackupsEarly>,
+) {
   const { guest } = facts
   const isRunning = isWorking(toCurrentGuest(facts))
   const reportsAddresses = isRunning && hasAgent(facts)
@@ -193,9 +208,7 @@ async function readDetails({ proxmox, services, cluster, caller }: Context, fact
 
   const [addresses, backups, snapshots, pending, chart] = await Promise.all([
     reportsAddresses ? observe(proxmox.pace.within('urgent', () => proxmox.guestAddresses(guest))) : undefined,
-    proxmox.pace.tryWithin('urgent', (signal) =>
-      readGuestBackups({ proxmox, services, cluster, signal }, facts, guest.vmid),
-    ),
+    backupReading,
     proxmox.pace.tryWithin('urgent', () => proxmox.snapshots(guest)),
     proxmox.pace.tryWithin('urgent', () => proxmox.pendingChanges(guest)),
     drawChart(),

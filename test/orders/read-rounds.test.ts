@@ -23,6 +23,16 @@ test.each(everydayLines)('$line waits for at most $rounds answers in a row', asy
   expect(waves.flat().filter((path) => path === '/cluster/resources')).toHaveLength(1)
 })
 
+test('vm show waits for at most 4 answers in a row also for a guest with backups', async () => {
+  const pair = await CommandHarness.open({ scenario: 'pair', speed: 0 })
+  onTestFinished(() => pair.close())
+  await pair.sim.cluster.clock.advance(60)
+
+  const waves = await recordRounds(pair, () => pair.say('vm show web'))
+  expect(waves.flat().join()).toContain('/nodes/pve2/tasks')
+  expect(waves.length).toBeLessThanOrEqual(4)
+})
+
 test("the plan in the channel's language uses the answers of the first plan", async () => {
   const languageOf = vi.spyOn(harness.services.channels, 'languageOf').mockReturnValue('es')
   onTestFinished(() => languageOf.mockRestore())
