@@ -6,6 +6,9 @@ import { createHash } from 'node:crypto'
 
 export const isWholeRun = process.env.PROOF_SEED !== undefined
 
+/** Further variants of a story that CI plays once, such as another language or version. */
+export const inWholeRun = <const T>(...variants: T[]): T[] => (isWholeRun ? variants : [])
+
 /** About one in `oneIn` of the inputs. Each is chosen by its own text, so a new input does not change the choice of the others. */
 export function sample(inputs: readonly string[], { oneIn, salt }: { oneIn: number; salt: string }): string[] {
   const isChosen = (input: string) =>

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { CheckResult } from '../../src/app/check/result.ts'
 import { plantCommonFaults } from '../features/health/common-faults.ts'
 import { followGuide } from '../fixtures/guides.ts'
+import { isWholeRun } from '../sample.ts'
 import { until } from '../until.ts'
 import { asRoot, runQuorumCheck, startWatchedSim, trusting } from './check/run-quorum-check.ts'
 import { manualPages } from './manual-pages.ts'
@@ -56,7 +57,7 @@ test.each(versions)('installed from its package, `quorum check` reports the faul
 )
 
 // This installs the last commit, without changes that are not committed.
-test('installed from a git URL, it reports them to an auditor', async () => {
+test.runIf(isWholeRun)('installed from a git URL, it reports them to an auditor', async () => {
   const installed = join(prefix, 'from-git')
   await install(installed, `git+${pathToFileURL(checkout)}`)
   for (const pve of versions) await expectPlantedFaults(installed, pve, 'auditor')

@@ -10,9 +10,10 @@ import { pasteLine } from '../../src/simulator/system/paste.ts'
 import { Channel } from '../cluster/guests/installation.ts'
 import { installOnLoneHost } from '../fixtures/lone-host.ts'
 import { addThesisStorages } from '../fixtures/thesis-site.ts'
+import { inWholeRun } from '../sample.ts'
 import { until } from '../until.ts'
 
-test.concurrent.for(['8.4', '9.2'] as const)(
+test.concurrent.for(['8.4', ...inWholeRun('9.2')] as const)(
   'a lone host becomes an updated cluster whose guests come back after two nodes die, on Proxmox VE %s',
   { timeout: 900_000 },
   async (pve, { expect, onTestFinished }) => {
@@ -107,7 +108,7 @@ test.concurrent.for(['8.4', '9.2'] as const)(
 )
 
 test.concurrent.for([
-  { how: 'at once', files: ['azuay'] },
+  ...inWholeRun({ how: 'at once', files: ['azuay'] }),
   { how: 'in two halves', files: ['until-array', 'azuay'] },
 ])(
   'after quorum setup, the blueprint of the thesis builds its site $how, and the drill passes',

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { Reply } from '../../src/simulator/base/reply.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { fieldOf } from '../cluster/guests/installation.ts'
+import { sample } from '../sample.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
 import { readEachOnce } from './fixtures/read-each-once.ts'
@@ -58,7 +59,7 @@ test('every command finds a node in any case of letters', async () => {
 
 test('every command but top answers the same while a node sends no statistics', async () => {
   const { nodes } = harness.sim.cluster
-  const otherLines = lines.filter((line) => !/^top\b/.test(line))
+  const otherLines = sample(lines, { oneIn: 3, salt: 'statistics' }).filter((line) => !/^top\b/.test(line))
   const expected = await stillOutcomesOf(otherLines)
   nodes[0]!.reporting = false
   onTestFinished(() => {
@@ -173,7 +174,9 @@ describe('five minutes after a node went off', () => {
 
   test('no command fails because it asks that node', async () => {
     expect(
-      (await outcomesOf(lines)).filter((outcome) => /: (?:node-unreachable|internal|proxmox-\w+)$/.test(outcome)),
+      (await outcomesOf(sample(lines, { oneIn: 3, salt: 'off' }))).filter((outcome) =>
+        /: (?:node-unreachable|internal|proxmox-\w+)$/.test(outcome),
+      ),
     ).toEqual([])
   })
 })

@@ -6,12 +6,12 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { expect, onTestFinished, test } from 'vitest'
 import { childEnv } from '../../fixtures/child-env.ts'
-import { until } from '../../fixtures/test-installation.ts'
+import { program, until } from '../../fixtures/test-installation.ts'
 import { Chat } from '../../fixtures/web-chat.ts'
 
 test('after the first line that the scenario azuay suggests, its blueprint can be applied', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorum-lab-'))
-  const lab = spawn(process.execPath, ['dist/src/cli.js', 'lab', '--port', '0', '--scenario', 'azuay'], {
+  const lab = spawn(process.execPath, [`${program}/src/cli.js`, 'lab', '--port', '0', '--scenario', 'azuay'], {
     env: { ...childEnv, PATH: process.env.PATH, QUORUM_DATA: folder },
     stdio: ['ignore', 'pipe', 'inherit'],
   })

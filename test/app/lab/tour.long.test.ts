@@ -4,6 +4,7 @@ import { describe, expect, type TestContext, test } from 'vitest'
 import type { LabState } from '../../../src/simulator/lab-state.ts'
 import { hasBrowser, startBrowser } from '../../chat/web/browser.ts'
 import { startLab } from '../../fixtures/lab-tour.ts'
+import { inWholeRun } from '../../sample.ts'
 
 const texts = {
   en: {
@@ -65,26 +66,26 @@ async function followTour(page: Page, language: Language, lastLabel: string): Pr
 }
 
 describe.skipIf(!hasBrowser)('the tour', () => {
-  test.for([
-    ['cluster', 'en', /^\/pve vm create/],
-    ['empty', 'es', /^\/pve cluster crear/],
-  ] as const)('leads through the main job: %s, %s', async ([scenario, language, firstStep], context) => {
-    const { chat, page, readLab } = await openLab(scenario, language, context)
-    const { passed, powerOn, finished } = texts[language]
+  test.for([['cluster', 'en', /^\/pve vm create/], ...inWholeRun(['empty', 'es', /^\/pve cluster crear/])] as const)(
+    'leads through the main job: %s, %s',
+    async ([scenario, language, firstStep], context) => {
+      const { chat, page, readLab } = await openLab(scenario, language, context)
+      const { passed, powerOn, finished } = texts[language]
 
-    const labels = await followTour(page, language, powerOn)
+      const labels = await followTour(page, language, powerOn)
 
-    expect(labels[0]).toMatch(firstStep)
-    await chat.card(({ state, title }) => state === 'ok' && passed.test(title), 'the passed drill')
-    await chat.card(({ incidentState }) => incidentState === 'acknowledged', 'the acknowledged incident')
-    expect((await chat.messages()).filter(({ message }) => message.state === 'refused')).toEqual([])
-    const { guests, storages } = await readLab()
-    expect(guests.filter(({ template }) => !template).map(({ name }) => name)).toEqual(['web1', 'web2'])
-    expect(storages.find(({ type }) => type === 'nfs')?.shared).toBe(true)
+      expect(labels[0]).toMatch(firstStep)
+      await chat.card(({ state, title }) => state === 'ok' && passed.test(title), 'the passed drill')
+      await chat.card(({ incidentState }) => incidentState === 'acknowledged', 'the acknowledged incident')
+      expect((await chat.messages()).filter(({ message }) => message.state === 'refused')).toEqual([])
+      const { guests, storages } = await readLab()
+      expect(guests.filter(({ template }) => !template).map(({ name }) => name)).toEqual(['web1', 'web2'])
+      expect(storages.find(({ type }) => type === 'nfs')?.shared).toBe(true)
 
-    await tourButton(page).click()
-    await page.getByText(finished).waitFor()
-  })
+      await tourButton(page).click()
+      await page.getByText(finished).waitFor()
+    },
+  )
 
   test('survives a cancelled step and a reload, ends when asked, and begins again after a reset', async (context) => {
     const { chat, page } = await openLab('empty', 'en', context)

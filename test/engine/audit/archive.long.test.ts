@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { TestRedis } from '../../fixtures/test-redis.ts'
+import { isWholeRun } from '../../sample.ts'
 
 import { createTrail, expectChangedBytesToBeFound, move } from './archive-fixture.ts'
 
@@ -11,7 +12,7 @@ beforeAll(async () => {
 
 afterAll(() => testRedis.close())
 
-test('any changed byte of a file is a fault', () => expectChangedBytesToBeFound(testRedis, 1))
+test.runIf(isWholeRun)('any changed byte of a file is a fault', () => expectChangedBytesToBeFound(testRedis, 1))
 
 test('thousands of entries move at once, and exactly the recent ones stay', async () => {
   const { redis, stream, main } = await createTrail(testRedis, { entries: 2050 })

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ListedMessage } from '../../../src/core/message.ts'
+import { isWholeRun } from '../../sample.ts'
 import { solutions } from './challenge-solutions.ts'
 import { type CourseBot, startCourseBot } from './classroom/course-bot.ts'
 import { commandsIn, type Reader, reader } from './reader.ts'
@@ -46,7 +47,7 @@ describe.concurrent('a student who reads only the cards', () => {
 })
 
 describe.concurrent('a student who takes every hint and sends every command that it gives', () => {
-  test.for(solutions.map((_, index) => index + 1))(
+  test.for(solutions.map((_, index) => index + 1).filter((number) => isWholeRun || number % 3 === 0))(
     'meets the goal of challenge %i, for at most 1 point',
     async (number) => {
       const student = await graduate(`copiona-${number}`)

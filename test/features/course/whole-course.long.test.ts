@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ListedMessage } from '../../../src/core/message.ts'
+import { inWholeRun } from '../../sample.ts'
 import { type CourseBot, startCourseBot } from './classroom/course-bot.ts'
 import { buttonOf, commandsIn, reader } from './reader.ts'
 
@@ -18,14 +19,14 @@ const readers = [
     next: 'Siguiente lección',
     end: 'Aprobaste la parte guiada de las 13 lecciones',
   },
-  {
+  ...inWholeRun({
     language: 'en',
     hello: 'hello',
     check: 'Check',
     hint: 'Hint',
     next: 'Next lesson',
     end: 'You have passed the guided part of all 13 lessons',
-  },
+  }),
 ]
 
 describe.each(readers)('a student who knows only what the cards say ($language)', (strings) => {

@@ -4,6 +4,7 @@ import type { Message } from '../../../src/core/message.ts'
 import { PveFault } from '../../../src/simulator/base/fault.ts'
 import type { BootGaps } from '../../../src/simulator/model/boot.ts'
 import { drawBootGaps } from '../../fixtures/boot-gaps.ts'
+import { inWholeRun } from '../../sample.ts'
 import { Caller } from '../../simulator/calls.ts'
 import { until } from '../../until.ts'
 import { textOf } from '../power/shutdown/site.ts'
@@ -39,10 +40,9 @@ async function runDrill(kind: string, gaps: Partial<BootGaps>): Promise<{ end: M
 }
 
 test.each<[string, BootGaps]>([
-  ['shutdown', allGaps(0)],
+  ...inWholeRun<[string, BootGaps]>(['shutdown', allGaps(0)], ['network', drawBootGaps(2)]),
   ['shutdown', allGaps(180)],
   ['power', drawBootGaps(1)],
-  ['network', drawBootGaps(2)],
   ['reboot expect:nothing', drawBootGaps(3)],
 ])('%s with the gaps %o: the drill passes, the guests end as they began, and nobody is paged', async (kind, gaps) => {
   const { end, thread } = await runDrill(kind, gaps)

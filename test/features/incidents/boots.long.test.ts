@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest'
 import { drawBootGaps } from '../../fixtures/boot-gaps.ts'
+import { isWholeRun } from '../../sample.ts'
 import { cutAndAcknowledge, expectPowerCutToPageOnce, listAlerts, openSite } from './booting-site.ts'
 
-const seeds = Array.from({ length: 12 }, (_, index) => index + 3)
+const seeds = Array.from({ length: isWholeRun ? 12 : 3 }, (_, index) => index + 3)
 
 test.each(seeds)('a power cut pages once, and the guests end as they began (seed %i)', expectPowerCutToPageOnce)
 

@@ -1,7 +1,7 @@
 /** A week in which guests stop and start for every ordinary reason. The watcher polls around each piece of work. */
 import { expect, test } from 'vitest'
 import { crashGuest, hangGuest } from '../../../src/simulator/faults/guest-faults.ts'
-import { isWholeRun } from '../../sample.ts'
+import { inWholeRun, isWholeRun } from '../../sample.ts'
 import { OrdinarySite, vmids } from './ordinary-site.ts'
 import { nightlyBackup, ordinaryWork, type Work } from './ordinary-work.ts'
 
@@ -26,7 +26,7 @@ function planDays(dayCount: number, stallSeconds: number): Day[] {
   })
 }
 
-const week = [...planDays(4, 0), ...planDays(3, 45)]
+const week = [...inWholeRun(...planDays(4, 0)), ...planDays(3, 45)]
 
 const listRunning = (site: OrdinarySite): number[] =>
   site.sim.nodes.flatMap(({ processes }) => [...processes.keys()]).sort((a, b) => a - b)
@@ -53,7 +53,7 @@ async function passDay(site: OrdinarySite, day: Day, beginsAt: number): Promise<
   return falseAlarms
 }
 
-test('seven ordinary days open no incident, and a crash and a hang on the eighth do', async () => {
+test('ordinary days open no incident, and a crash and a hang after them do', async () => {
   const site = await OrdinarySite.start()
   const weekBeginsAt = site.sim.clock.now()
   // Nothing is polled in the rest of a day, but HA's rounds in it take much processor time.

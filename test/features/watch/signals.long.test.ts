@@ -9,6 +9,7 @@ import { hangGuest, stopGuestAgent } from '../../../src/simulator/faults/guest-f
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { makeAuthority } from '../../../src/simulator/system/pki.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
+import { inWholeRun } from '../../sample.ts'
 import { until } from '../../until.ts'
 import { OutageLab } from '../incidents/outage-lab.ts'
 
@@ -18,7 +19,7 @@ async function untilWatched(installation: TestInstallation): Promise<void> {
   await until(async () => (await readCounts()).some((count) => count > 0), 'the first answer of a guest')
 }
 
-test.each([0, 10])(
+test.each([...inWholeRun(0), 10])(
   'among 100 VMs on one node, %i with a dead agent, one that hangs just after it answered is reported in five minutes',
   async (deadCount) => {
     const lab = await OutageLab.start({ nodeCount: 3, guests: [], probed: [] })

@@ -12,6 +12,7 @@ import { hasBrowser, startBrowser } from '../../../chat/web/browser.ts'
 import { childEnv } from '../../../fixtures/child-env.ts'
 import { findFreePort } from '../../../fixtures/free-port.ts'
 import { barriers } from '../../../fixtures/readable.ts'
+import { program as programFolder } from '../../../fixtures/test-installation.ts'
 import { until } from '../../../until.ts'
 import { sampleListPath } from '../class-list/lists.ts'
 
@@ -24,7 +25,15 @@ let teacherLink: string
 const hostileName = '<script>alert(1)</script>'
 
 async function startProgram(options = ['--size', '3']) {
-  const args = ['dist/src/cli.js', 'class', '--address', '127.0.0.1', '--port', new URL(url).port, ...options]
+  const args = [
+    `${programFolder}/src/cli.js`,
+    'class',
+    '--address',
+    '127.0.0.1',
+    '--port',
+    new URL(url).port,
+    ...options,
+  ]
   const env = { ...childEnv, PATH: process.env.PATH, QUORUM_DATA: folder }
   program = spawn(process.execPath, args, { env, stdio: ['ignore', 'pipe', 'inherit'] })
   let printed = ''

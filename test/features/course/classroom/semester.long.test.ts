@@ -11,6 +11,7 @@ import { ended } from '../../../bench/installation.ts'
 import { hasBrowser, startBrowser } from '../../../chat/web/browser.ts'
 import { childEnv } from '../../../fixtures/child-env.ts'
 import { findFreePort } from '../../../fixtures/free-port.ts'
+import { program as programFolder } from '../../../fixtures/test-installation.ts'
 import { until } from '../../../until.ts'
 import { sampleListPath } from '../class-list/lists.ts'
 import { type ExamChat, handIn, solveExam } from '../exam/card-reader.ts'
@@ -24,7 +25,16 @@ let teacher: Page
 let ana: Page
 
 async function startProgram(...options: string[]): Promise<string> {
-  const args = ['dist/src/cli.js', 'class', '--address', '127.0.0.1', '--port', new URL(url).port, '--language', 'es']
+  const args = [
+    `${programFolder}/src/cli.js`,
+    'class',
+    '--address',
+    '127.0.0.1',
+    '--port',
+    new URL(url).port,
+    '--language',
+    'es',
+  ]
   const env = { ...childEnv, PATH: process.env.PATH, QUORUM_DATA: folder }
   program = spawn(process.execPath, [...args, ...options], { env, stdio: ['ignore', 'pipe', 'inherit'] })
 

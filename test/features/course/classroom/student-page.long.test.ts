@@ -9,6 +9,7 @@ import { hasBrowser, startBrowser } from '../../../chat/web/browser.ts'
 import { findFreePort } from '../../../fixtures/free-port.ts'
 import { barriers } from '../../../fixtures/readable.ts'
 import { TestRedis } from '../../../fixtures/test-redis.ts'
+import { inWholeRun } from '../../../sample.ts'
 import { solutions } from '../challenge-solutions.ts'
 
 const markup = '<img src=x onerror="document.title=1">'
@@ -17,10 +18,7 @@ let testRedis: TestRedis
 let running: Awaited<ReturnType<typeof startClass>>
 let browser: Browser
 
-const screens = [
-  { name: 'Ana', width: 1366, height: 768 },
-  { name: 'Eva', width: 390, height: 844 },
-]
+const screens = [...inWholeRun({ name: 'Ana', width: 1366, height: 768 }), { name: 'Eva', width: 390, height: 844 }]
 
 async function enter({ name, ...viewport }: (typeof screens)[number], suffix: string) {
   const page = await browser.newPage({ locale: 'es-EC', viewport })
