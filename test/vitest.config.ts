@@ -73,8 +73,14 @@ export default defineConfig({
     expect: { poll: { timeout: 120_000 } },
     server: { deps: { external: [/\/dist\/(?:src|commands|workers)\//] } },
     setupFiles: ['test/fixtures/local-network.ts', 'test/fixtures/node-settings.ts', 'test/setup.ts'],
-    // V8 starts with a young generation of under 1 MB, and collects it hundreds of times while it grows.
-    execArgv: ['--min-semi-space-size=32', '--max-semi-space-size=32'],
+    execArgv: [
+      // V8 starts with a young generation of under 1 MB, and collects it hundreds of times while it grows.
+      '--min-semi-space-size=32',
+      '--max-semi-space-size=32',
+      // It would also go through the whole heap whenever a story waits, or the heap has grown by a tenth.
+      '--no-memory-reducer',
+      '--heap-growing-percent=150',
+    ],
     // `minimal` prints only failures and the summary.
     reporters: [costReporter, 'minimal'],
     pool: 'forks',

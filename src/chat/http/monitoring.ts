@@ -11,6 +11,17 @@ import { bestEffort } from '../../core/observed.ts'
 
 const pingTimeoutMs = 1000
 
+let processRegistry: Registry | undefined
+
+/** The collectors sample the event loop every 10 ms and cannot be stopped, so a process starts them only once. */
+function getProcessRegistry(): Registry {
+  if (!processRegistry) {
+    processRegistry = new Registry()
+    collectDefaultMetrics({ register: processRegistry })
+  }
+  return processRegistry
+}
+
 /**
  * `/readyz` says which parts of the process can work, and `/metrics` is for Prometheus. Both are for operators only, so they
  * have a listener of their own, whatever proxies and `Host` headers lead to the other one.
@@ -24,8 +35,7 @@ export function monitoring(options: {
 }): Hono {
   const { redis, parts, metrics } = options
   const app = new Hono()
-  const registry = new Registry()
-  collectDefaultMetrics({ register: registry })
+  const registry = getProcessRegistry()
 
   app.get('/metrics', async (c) => {
     const processMetrics = await registry.metrics()
