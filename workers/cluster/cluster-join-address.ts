@@ -46,6 +46,7 @@ export default defineWorker({
       steps: { identify: 'Log in on the new host', ...en.steps },
       errors: {
         'root-password': { says: clusterErrorsEn['root-password'].says, hint: 'cluster join {address}' },
+        'entered-root-password': { says: clusterErrorsEn['root-password'].says, hint: 'cluster join {address}' },
       },
     },
     es: {
@@ -53,6 +54,7 @@ export default defineWorker({
       steps: { identify: 'Iniciar sesión en el equipo nuevo', ...es.steps },
       errors: {
         'root-password': { says: clusterErrorsEs['root-password'].says, hint: 'cluster join {address}' },
+        'entered-root-password': { says: clusterErrorsEs['root-password'].says, hint: 'cluster join {address}' },
       },
     },
   },

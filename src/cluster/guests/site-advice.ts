@@ -20,13 +20,14 @@ interface Site {
 }
 
 /** What keeps `ha add` from protecting a guest. */
-export type HaObstacle = 'only-node' | 'no-replica' | 'tied'
+export type HaObstacle = 'only-node' | 'no-replica' | 'tied' | 'unknown'
 
 export function findHaObstacle(nodes: readonly unknown[], blockers: readonly StartBlocker[]): HaObstacle | undefined {
   if (!hasSecondNode(nodes)) return 'only-node'
+  if (blockers.length === 0) return undefined
 
   const certain = blockers.filter(({ code }) => code !== 'ha-start-unknown')
-  if (certain.length === 0) return undefined
+  if (certain.length === 0) return 'unknown'
   return certain.every(({ code, isReplicable }) => isReplicable || code === 'ha-no-replica') ? 'no-replica' : 'tied'
 }
 

@@ -132,7 +132,7 @@ export function explainError(error: UserError | Unavailable, context: ErrorConte
   const { record, catalogue, strings } = context
   const origin: Record<string, string> = { job: record.id, command: record.path, line: record.path }
   if (record.shellLines?.length)
-    origin.shellLines = record.shellLines.map((line) => `\`${line.replace(/ {2,}# /, ' # ')}\``).join('\n')
+    origin.shellLines = record.shellLines.map((line) => `\`${line.replace(/(?<! ) {2,}# /, ' # ')}\``).join('\n')
   return withCommands(toMessageError(strings, collectErrorTexts(context), error, origin), catalogue)
 }
 

@@ -118,7 +118,12 @@ function explainUnmanaged(facts: WhyFacts, { template, status, lock, node }: Gue
   return facts.isOwn ? reason('runs-quorum', { node }) : explainRunning(facts, node)
 }
 
-const reasonByObstacle = { 'only-node': 'runs-alone', 'no-replica': 'runs-unreplicated', tied: 'runs-tied' } as const
+const reasonByObstacle = {
+  'only-node': 'runs-alone',
+  'no-replica': 'runs-unreplicated',
+  tied: 'runs-tied',
+  unknown: 'runs-unmanaged',
+} as const
 
 function explainRunning({ nodes, startBlockers = [] }: WhyFacts, node: string): Reason {
   const obstacle = findHaObstacle(nodes, startBlockers)
