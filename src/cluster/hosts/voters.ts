@@ -151,8 +151,12 @@ export async function sampleQdevice(
   proxmox: QdeviceRequests,
   options: CallOptions,
 ): Promise<QdeviceSample> {
-  const sample = await askFirstInReach(nodes, proxmox, options)
   const memory = proxmox.qdeviceMemory
+  // Asking one certain node can take further requests, which a cluster without a QDevice is spared.
+  const isUnlikely = !isQdeviceLikely(proxmox, status.members.length)
+  if (isUnlikely && toView(await proxmox.qdevice(options)) === 'ended') return {}
+
+  const sample = await askFirstInReach(nodes, proxmox, options)
   if (sample.state !== undefined) {
     memory.noteSeen(nameConfig(status))
     return sample
