@@ -21,7 +21,8 @@ let closeBot: (() => Promise<void>) | undefined
 let botCount = 0
 
 beforeAll(async () => {
-  installation = await TestInstallation.start({ speed: 10 })
+  // `onRequests` knows a node by its port, which a pipe does not have.
+  installation = await TestInstallation.start({ transport: 'tls', speed: 10 })
 })
 afterAll(() => installation.close())
 beforeEach(async () => {
