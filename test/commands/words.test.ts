@@ -116,6 +116,7 @@ const rooms: Record<string, string[]> = {
     'src/dialog/help/requirements',
   ],
   'workers/cluster/cluster-join-address': [
+    'src/cluster/hosts/root-login',
     'workers/cluster/cluster-join',
     'src/cluster/nodes/membership/join-facts',
     'src/cluster/nodes/membership/joined-node',
