@@ -69,7 +69,7 @@ export function withCache(
  * own writes. Callers share the answer's objects and must not change them.
  * @param pauseAfterCrowd starts with each request that many callers share. The next request waits for its end, and so collects more
  * callers. Without it, requests follow each other as fast as Proxmox answers. Once in each pause, a request may also
- * run beside another, so that the second of two people does not wait for two answers.
+ * overlap another, so that the second of two people does not wait for two answers.
  */
 export function withSharedResources<P extends Proxmox>(proxmox: P, pauseAfterCrowd?: Pause): P {
   return {

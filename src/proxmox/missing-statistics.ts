@@ -51,6 +51,7 @@ export class MissingStatistics {
       row.status === 'unknown' && !offline.includes(row.node) && !this.#failedStorages.has(toStorageKey(row))
     if (unreportedNodes.length === 0 && !resources.storages.some(needsDirectRead)) return resources
 
+    // The dead storage that blocks pvestatd often blocks these calls too, and every command waits for them.
     const statusCall = api({ ...callOptions, wait: 'probe' }).cluster.status.$get()
     const status = await bestEffort(read(ClusterStatusReply, statusCall), 'what is missing stays unknown')
     if (!status) return resources

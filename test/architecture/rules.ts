@@ -173,7 +173,7 @@ const nodeStatusComparison = /\bstatus [!=]== '(?:online|offline)'/
 /** A time in a private field or a deadline stays in its process, so it needs no time of day. */
 const wallClockWait = /(?:#\w+|\bdeadline\w*) (?:\?\?)?= Date\.now\(\)|Date\.now\(\) \*/
 
-/** Options of a call or a signal with their own milliseconds. The waits of `pollUntil` have an interval beside them. */
+/** Options of a call or a signal with their own milliseconds. The waits of `pollUntil` also have an interval. */
 const privateLimit =
   /\bproxmox\.\w+\([^()]*(?:\btimeoutMs\b|AbortSignal\.timeout)|\{ signal, timeoutMs[: ]|[oO]ptions = \{ timeoutMs\b|signal = AbortSignal\.timeout\(.*\n.*\bproxmox\b|(?<!\.)tryWithin\(.*\bproxmox\b/
 

@@ -50,7 +50,7 @@ test('the answer to a button replaces its note', async () => {
   expect(result.reply?.title).toContain('web')
 })
 
-test('a question keeps its buttons beside the note, and is as before if the plan fails', async () => {
+test('a question keeps its buttons during the note, and is as before if the plan fails', async () => {
   const { key, ...question } = await harness.say('vm stop web')
   const confirm = () => harness.click(key, 'confirm')
   const { note, result } = await whileHeld(confirm, new PveFault(500, 'broken'))

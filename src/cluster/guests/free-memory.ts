@@ -24,8 +24,10 @@ export async function readZfsCaches(proxmox: Proxmox, { nodes, storages }: Resou
     ({ type, status }) => type === 'zfspool' && status === 'available',
   )
   const nodeNames = nodes.map(({ name }) => name).filter((name) => pools.some(({ node }) => node === name))
-  const signal = proxmox.pace.signal('glance')
+  if (nodeNames.length === 0) return new Map()
 
+  // A slow node must not delay the answer. Its cache is then unknown.
+  const signal = proxmox.pace.signal('glance')
   const caches = await requestEach(nodeNames, async (node): Promise<[string, number | 'unknown']> => {
     const samples = await observe(proxmox.nodeUsage(node, 'hour', { signal }))
     if (!samples.isKnown) return [node, 'unknown']

@@ -76,7 +76,7 @@ export function readPlacementAhead(proxmox: Proxmox, signal: AbortSignal): void 
   proxmox.memo?.readAhead(readHa(proxmox, signal), readVoters(proxmox, { signal }), readSettings())
 }
 
-/** A node has three API workers, so only this many configurations are requested beside the reads about the cluster. */
+/** A node has three API workers, so only this many configurations are requested together with the reads about the cluster. */
 const firstConfigCount = 4
 
 async function readGuestNeeds(

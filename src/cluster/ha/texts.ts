@@ -52,8 +52,8 @@ export const haEn = {
     disarmed: 'DISARMED ({mode}): nothing is fenced, recovered or moved until `ha arm`',
     unsaid: 'armed while HA manages guests',
   },
-  /** What happens to HA guests when their node is shut down or rebooted, by shutdown policy. */
   onlyNode: 'There is only one node, so no other node can take over its guests.',
+  /** What happens to HA guests when their node is shut down or rebooted, by shutdown policy. */
   policies: {
     conditional: {
       shutdown: 'guests stop, then start on other nodes about a minute later',

@@ -52,6 +52,7 @@ async function readSucceededTasks(
   const lists = await requestEach(online, ({ name, status }) => {
     if (name === nodeOfGuest && isUp({ status })) return proxmox.tasks(name, filter)
     return bestEffort(
+      // A node that has just failed is still listed as online, and must not hold up a click.
       proxmox.tasks(name, filter, { wait: 'probe' }),
       'as for an offline node, the creation time of the guest then decides',
       [],

@@ -11,6 +11,7 @@ import { locateBot, type OwnPlace } from '../../cluster/hosts/own-place.ts'
 import { readSpareNodes, type WindowSource } from '../../cluster/hosts/spare-nodes.ts'
 import type { Fault } from '../../config/faults.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
+import { hasSecondNode } from '../../core/evidence/second-node.ts'
 import type { Language } from '../../core/language.ts'
 import { bestEffort, observe, unobserved } from '../../core/observed.ts'
 import type { KeyFit } from '../../engine/store/key-fit.ts'
@@ -158,7 +159,7 @@ async function examineCluster(
   const online = listUpNodes(members)
 
   const clusterChecks = [...excuseSpares(endpoints, members, spares, translate), quorumCheck(status, translate, spares)]
-  if (read && members.length > 1)
+  if (read && hasSecondNode(members))
     clusterChecks.push(...(await qdeviceChecks(read, members.length, { signal, language })))
   if (read && online.length > 1) clusterChecks.push(await clockCheck(read, online, { now, signal }, translate))
   clusterChecks.push(readTokenCheck(readReport, translate), tokenCheck('act', actReport, translate))

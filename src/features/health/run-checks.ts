@@ -42,6 +42,7 @@ const maxConcurrentChecks = 12
 
 /** Checks a cluster while somebody waits for the answer, and stores the report. */
 export async function checkNow(target: Target): Promise<Report> {
+  // This is shorter than the limit of a command, so that a node that hangs costs only its own lines.
   const signal = target.proxmox.pace.signal('long')
   const agents = { maxCount: maxAgentsWhileWaiting, signal: target.proxmox.pace.signal('routine') }
   return runChecks(target, { maxGuests: maxGuestsWhileWaiting, agents, gate: untilAborted(signal), signal })

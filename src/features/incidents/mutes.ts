@@ -23,6 +23,7 @@ const texts = defineTexts({
 
 async function isReplaced(proxmox: ProxmoxPort, { sid, seenAtSeconds }: MutedGuest): Promise<boolean> {
   const seen = { vmids: [vmidOfSid(sid)], atSeconds: seenAtSeconds }
+  // Alerts and cards wait for this. Without an answer the window holds, and the next event asks again.
   const replaced = await proxmox.pace.tryWithin('probe', () => findReplacedGuests(proxmox, seen))
   return replaced !== undefined && replaced.length > 0
 }

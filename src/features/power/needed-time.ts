@@ -79,6 +79,7 @@ function estimateSeconds(guests: readonly StoppableGuest[], rule: UpsRule): numb
 /** Start orders come from a sample of the guests, and for the others from the last shutdown. */
 async function readRunningGuests({ proxmox, record }: ShutdownSources): Promise<StoppableGuest[] | undefined> {
   if (!proxmox) return undefined
+  // The wait is short, because people need the state of the UPS most when the nodes do not answer.
   const resources = await proxmox.pace.tryWithin('probe', (signal) => proxmox.resources({ signal }))
   if (!resources || resources.hidden?.some(({ list }) => list === 'guests')) return undefined
 

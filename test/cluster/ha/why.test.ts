@@ -129,6 +129,14 @@ describe('states that no recording has', () => {
   test.each<[string, Partial<WhyFacts>, string]>([
     ['a VM without HA', { entries: [quorum] }, 'runs-unmanaged'],
     [
+      'a VM without HA whose devices could not be read',
+      {
+        entries: [quorum],
+        startBlockers: [{ code: 'ha-start-unknown', values: { key: 'net0', storage: '', nodes: 'pve2' } }],
+      },
+      'runs-unjudged',
+    ],
+    [
       'a VM without HA, on a node that has just failed',
       { entries: [quorum], nodes: [{ name: 'pve1', online: false }] },
       'node-offline',

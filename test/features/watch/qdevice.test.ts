@@ -39,7 +39,7 @@ test.each([0, 1])(
   },
 )
 
-test('a server that is gone is reported once for six nodes, and the removal of the QDevice ends that', async () => {
+test('a server that is offline is reported once for six nodes, and the removal of the QDevice ends that', async () => {
   const lab = await startWithQdevice(6)
   changeQdevice(lab.sim.nodes[0]!, 'qnetd-ended')
   await lab.pass(60)

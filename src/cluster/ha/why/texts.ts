@@ -75,6 +75,8 @@ export const reasonsEn = {
     'It is not managed by HA: if {node} fails, it stays down. For HA it first needs a replication job in Proxmox.',
   'runs-tied':
     'It is not managed by HA: if {node} fails, it stays down. It uses a disk, device or bridge that another node lacks.',
+  'runs-unjudged':
+    'It is not managed by HA: if {node} fails, it stays down. Whether it could start on another node is unknown.',
   'runs-unmanaged': 'It is not managed by HA: if {node} fails, it stays down. To change that: ha add {vmid}',
   'is-template': 'It is a template. To make a VM from it: vm clone {vmid} name:NAME',
   'rule-ignored': 'Proxmox ignores rule {rule}, which names it, because it cannot be fulfilled:',
@@ -179,6 +181,7 @@ export const reasonsEs = defineTranslation(reasonsEn, {
     'No tiene HA: si falla {node}, deja de funcionar. Para HA necesita antes un trabajo de replicación en Proxmox.',
   'runs-tied':
     'No tiene HA: si falla {node}, deja de funcionar. Usa un disco, dispositivo o bridge que le falta a otro nodo.',
+  'runs-unjudged': 'No tiene HA: si falla {node}, deja de funcionar. No se sabe si podría iniciar en otro nodo.',
   'runs-unmanaged': 'No tiene HA: si falla {node}, deja de funcionar. Para cambiarlo: ha add {vmid}',
   'is-template': 'Es una plantilla. Para crear una VM con ella: vm clone {vmid} name:NAME',
   'rule-ignored': 'Proxmox ignora la regla {rule}, que la nombra, porque no se puede cumplir:',

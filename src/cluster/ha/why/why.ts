@@ -49,6 +49,10 @@ const reasonsReplacedByBackup: readonly Reason['code'][] = [
   'never-started',
   'off-as-wanted',
   'runs-unmanaged',
+  'runs-alone',
+  'runs-unreplicated',
+  'runs-tied',
+  'runs-unjudged',
   'runs-as-wanted',
   'on-favourite',
   'follows',
@@ -122,7 +126,7 @@ const reasonByObstacle = {
   'only-node': 'runs-alone',
   'no-replica': 'runs-unreplicated',
   tied: 'runs-tied',
-  unknown: 'runs-unmanaged',
+  unknown: 'runs-unjudged',
 } as const
 
 function explainRunning({ nodes, startBlockers = [] }: WhyFacts, node: string): Reason {

@@ -9,7 +9,7 @@
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { diskContent, storagesFor } from '../../../cluster/guests/create/choose-storage.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
-import { sidOf } from '../../../cluster/guests/ha-state.ts'
+import { readAffinities, sidOf } from '../../../cluster/guests/ha-state.ts'
 import { receivingNodes } from '../../../cluster/guests/receiving-nodes.ts'
 import { findStartBlockers, type StartBlocker } from '../../../cluster/guests/start-blockers.ts'
 import { readStartFacts } from '../../../cluster/guests/start-facts.ts'
@@ -146,7 +146,7 @@ export const ha: Check = {
       managed.map(({ config }) => config),
       signal,
     )
-    const affinities = await readAffinities(proxmox)
+    const affinities = await readGuestAffinities(proxmox, signal)
     const manager = await proxmox.managerStatus({ signal })
     const receiving = receivingNodes({ nodes: resources.nodes, manager })
 
@@ -185,10 +185,10 @@ async function checkMemory({ proxmox, cluster, resources, signal }: CheckContext
   return [findingWithFix(overfills, cluster, { node, target, missing: formatSize(missingBytes) }, `impact ${node}`)]
 }
 
-async function readAffinities(proxmox: Proxmox): Promise<Affinities> {
-  const capabilities = await proxmox.capabilities()
-  if (capabilities.haRules) return toAffinities({ rules: await proxmox.haRules(), managed: [] })
-  return toAffinities({ groups: await proxmox.haGroups(), managed: await proxmox.haResources() })
+/** Before Proxmox VE 9, each guest's resource names its group. */
+async function readGuestAffinities(proxmox: Proxmox, signal: AbortSignal): Promise<Affinities> {
+  const definitions = await readAffinities(proxmox, signal)
+  return toAffinities({ ...definitions, managed: definitions.groups ? await proxmox.haResources({ signal }) : [] })
 }
 
 function describeBlocker(

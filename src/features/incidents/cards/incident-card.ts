@@ -326,7 +326,7 @@ function listFields(incident: Incident, outlook: IncidentOutlook | undefined, co
   return fields.filter(({ value }) => value)
 }
 
-/** A window without an end no longer explains an incident once the margin of quorum is gone. */
+/** A window without an end no longer explains an incident once quorum has no margin. */
 export function isOffOnPurpose(incident: Incident): boolean {
   const { announced, node, staleSince } = incident
   if (!announced || node === undefined || staleSince !== undefined) return false

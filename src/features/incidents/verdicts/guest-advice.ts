@@ -22,6 +22,7 @@ export const normalReasons: readonly ReasonCode[] = [
   'runs-alone',
   'runs-unreplicated',
   'runs-tied',
+  'runs-unjudged',
   'runs-quorum',
   'off-unmanaged',
   'stopped-by',

@@ -234,6 +234,7 @@ export class NodeStopper {
 
   async #deliver(node: SeenNode, iteration: number): Promise<Delivery> {
     const { proxmox, applyOnce, job } = this.#shutdown.context
+    // A node that is left behind without quorum may reset itself after a minute, so one slow call must not hold up the others.
     const options: CallOptions = { prefer: this.#findGateway(node.name) ?? node.name, wait: 'routine' }
     let isAnswerLost = false
 
