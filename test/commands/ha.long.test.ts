@@ -180,7 +180,7 @@ describe('a session', () => {
     cutPower(harness.sim.cluster, node)
     expect(await harness.say('why db')).toMatchObject({
       title: 'VM 101 (db): state unknown',
-      text: `Its node ${node.name} does not answer.`,
+      text: `Its node ${node.name} did not answer in time. The cluster lists it as online.`,
     })
 
     await clock.advance(15)

@@ -79,7 +79,9 @@ test.each([
     await advance(seconds)
     const card = await harness.say('ha status')
     expect(card.state).not.toBe('ok')
-    expect(card.table?.rows[0]?.[2]).toBe('unknown: pve3 does not answer')
+    // While the cluster lists the node as online, nothing tells a dead node from a slow one.
+    const reason = seconds === 0 ? 'did not answer in time' : 'does not answer'
+    expect(card.table?.rows[0]?.[2]).toBe(`unknown: pve3 ${reason}`)
   }
   expect((await harness.say('node status pve3')).table?.rows).toEqual([['100', 'web', 'unknown']])
   expect(fieldOf(await harness.say('status'), 'Guests')).toBe('2 of 3 running, 1 unknown')

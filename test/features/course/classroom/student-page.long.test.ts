@@ -18,7 +18,8 @@ let testRedis: TestRedis
 let running: Awaited<ReturnType<typeof startClass>>
 let browser: Browser
 
-const screens = [...inWholeRun({ name: 'Ana', width: 1366, height: 768 }), { name: 'Eva', width: 390, height: 844 }]
+const laptop = { name: 'Ana', width: 1366, height: 768 }
+const screens = [...inWholeRun(laptop), { name: 'Eva', width: 390, height: 844 }]
 
 async function enter({ name, ...viewport }: (typeof screens)[number], suffix: string) {
   const page = await browser.newPage({ locale: 'es-EC', viewport })
@@ -187,7 +188,7 @@ describe.skipIf(!hasBrowser)("a student's page", () => {
   )
 
   test("shows the Markdown of a teacher's lesson, and its HTML as text", async () => {
-    const page = await enter(screens[0]!, 'Propia')
+    const page = await enter(laptop, 'Propia')
     await type(page, 'aprender empezar 14', 'Lección 14: Un camino de vuelta')
     await page.locator('.panel strong', { hasText: 'snapshot' }).waitFor()
     expect(await page.locator('.panel').innerText()).toContain(markup)
