@@ -225,7 +225,9 @@ function checkGuests({ kind, model: cluster, impact, accepted }: NodeFaultFacts)
   const { node, predictions } = impact
 
   const withoutHa = predictions.filter(({ code }) => code === 'not-ha' || code === 'not-ha-boots')
-  const checks = [failUnlessAccepted('not-ha', withoutHa, accepted)]
+  // Quorum's own guest fails the check `lives`, and no `accept:` helps until it has moved.
+  const includesOwnGuest = withoutHa.some(({ isOwnWithoutHa }) => isOwnWithoutHa)
+  const checks = includesOwnGuest ? [] : [failUnlessAccepted('not-ha', withoutHa, accepted)]
 
   if (kind === 'shutdown' || kind === 'reboot') {
     const running = cluster.guests.filter((guest) => guest.node === node && guest.running)

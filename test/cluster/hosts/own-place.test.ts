@@ -26,6 +26,12 @@ test("a drill on the node of Quorum's guest is refused, with a migration that wo
   expect((await harness.say('drill run pve1', 'admin')).state).toBe('waiting')
 })
 
+test("nobody is asked to accept the loss of Quorum's guest", async () => {
+  const card = await read('drill run pve2')
+  expect(card).toContain('Quorum or its Redis runs on pve2')
+  expect(card).not.toContain('accept:')
+})
+
 test('the job of a drill looks again where Quorum runs, before the fault', async () => {
   const context = {
     payload: { node: 'pve2', kind: 'shutdown', accept: ['chatops'], expectsNothing: false },
