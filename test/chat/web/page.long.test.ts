@@ -300,6 +300,18 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await expect.poll(() => entry(page).inputValue()).toBe('help')
   })
 
+  test('a refusal of several lines has only the first as its title', async () => {
+    const page = await open()
+    await entry(page).fill('drill run pve2')
+    await entry(page).press('Enter')
+    await page.locator('.said').waitFor()
+    const error = { code: 'checks-failed', says: 'It cannot run yet:\nA backup runs.', hint: '' }
+    const id = fixture.say({ title: 'drill run pve2', state: 'refused', error })
+
+    expect(await card(page, id).locator('h2').textContent()).toBe('It cannot run yet:')
+    expect(await card(page, id).locator('.error').textContent()).toBe('A backup runs.')
+  })
+
   test('replies stand under their card; a long thread has a page of its own, and Back returns to the channel', async () => {
     const page = await open()
     const thread = fixture.say(samples.spanish)

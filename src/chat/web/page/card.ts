@@ -87,7 +87,14 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
   </article>`
 }
 
-const withFaultAsTitle = (message: Message): Message => ({ ...message, title: message.error?.says ?? message.title })
+/** A title shows neither line breaks nor commands, so further lines stay below it. */
+function withFaultAsTitle(message: Message): Message {
+  const { error } = message
+  if (!error) return message
+
+  const [title = '', ...details] = error.says.split('\n')
+  return { ...message, title, error: details.length > 0 ? { ...error, says: details.join('\n') } : error }
+}
 
 /** Longer fields follow after the table. */
 const maxShortFieldLength = 200
