@@ -1,8 +1,7 @@
 import { z } from 'zod'
-import { readOwnNodes } from '../../src/cluster/hosts/own-place.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import { overdueCard, readProvenGroups } from '../../src/features/drills/overdue.ts'
+import { overdueCard, readObstacles, readProvenGroups } from '../../src/features/drills/overdue.ts'
 
 /** The HA groups and rules that no drill has tested for longer than configured, or ever. */
 export default defineCommand({
@@ -22,10 +21,12 @@ export default defineCommand({
   examples: [{ input: 'drill overdue', answers: true }],
   async plan({ proxmox, cluster, services, caller, signal }) {
     const { drills, strings } = services
-    const [groups, ownNodes] = await Promise.all([
+    const [groups, obstacles] = await Promise.all([
       readProvenGroups(proxmox, drills, { cluster, signal }),
-      readOwnNodes(proxmox, services.power, { cluster, signal }),
+      readObstacles(proxmox, services.power, { cluster, signal }),
     ])
-    return answer(overdueCard(groups, drills.proofMaxAgeMs, { ...caller, strings: strings[caller.language] }, ownNodes))
+    return answer(
+      overdueCard(groups, drills.proofMaxAgeMs, { ...caller, strings: strings[caller.language] }, obstacles),
+    )
   },
 })

@@ -4,10 +4,12 @@
  */
 import { z } from 'zod'
 import { vmidOf } from '../../../src/cluster/backups/backups.ts'
+import { readGuestBackups } from '../../../src/cluster/backups/ownership.ts'
 import { guestTitle } from '../../../src/cluster/guests/guest.ts'
 import { cellToField } from '../../../src/core/cards/marks.ts'
 import { defineCommand, planAction } from '../../../src/core/command.ts'
 import { readResources } from '../../../src/core/guests/find.ts'
+import { bestEffort } from '../../../src/core/observed.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { timestampMarkup } from '../../../src/core/time.ts'
 import { arg } from '../../../src/core/values/args.ts'
@@ -32,7 +34,7 @@ export default defineCommand({
       errors: {
         'no-test-screen': {
           says: 'No restore test of {guest} has left a screen in the last {days} days.',
-          hint: 'backup verify {guest}',
+          hint: '{nextStep}',
         },
       },
     },
@@ -43,7 +45,7 @@ export default defineCommand({
       errors: {
         'no-test-screen': {
           says: 'Ninguna prueba de restauración de {guest} dejó una pantalla en los últimos {days} días.',
-          hint: 'backup verify {guest}',
+          hint: '{nextStep}',
         },
       },
     },
@@ -53,7 +55,8 @@ export default defineCommand({
     es: ['pantalla de la prueba de restauración de {guest}'],
   },
   examples: [{ input: 'backup test screen app1', refuses: 'no-test-screen' }],
-  async plan({ args, proxmox, cluster, services, caller, translate, userError, signal }) {
+  async plan(context) {
+    const { args, proxmox, cluster, services, caller, translate, userError, signal } = context
     const { store } = services.restoreTests
     const resources = await readResources(proxmox, signal)
     const vmid = vmidOf(resources, args.guest, cluster)
@@ -62,7 +65,11 @@ export default defineCommand({
     // An earlier guest with this VMID may have been in another pool.
     const visibleTests = caller.pools ? (await readOwnTests(proxmox, resources, [history])).get(vmid) : history.tests
     const test = visibleTests?.find(({ id }) => id === screen?.testId)
-    if (!screen || !test) throw userError('no-test-screen', { guest: args.guest, days: screenRetentionDays })
+    if (!screen || !test) {
+      const list = await bestEffort(readGuestBackups(context, resources, vmid), 'it only chooses the next step')
+      const nextStep = list?.backups.length ? `backup verify ${args.guest}` : `backup list ${args.guest}`
+      throw userError('no-test-screen', { guest: args.guest, days: screenRetentionDays, nextStep })
+    }
 
     const title = translate('title', { guest: guestTitle(test) })
     const fields = [

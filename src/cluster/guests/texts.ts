@@ -274,7 +274,7 @@ export const guestErrorsEn = {
     hint: 'storage update NAME content:TYPES   # with {content} among them',
   },
   'storages-unread': {
-    says: 'The contents of {storages} cannot be read: the storage or a worker did not answer in time, or Proxmox refused the request.',
+    says: 'The contents of {storages} cannot be read: the storage is not available, it or a worker did not answer in time, or Proxmox refused the request.',
     hint: 'doctor',
   },
   'which-nic': { says: 'Name one of its network cards: {nics}.', hint: 'vm show {vmid}' },
@@ -421,7 +421,7 @@ export const guestErrorsEs = translateErrors(guestErrorsEn, {
     hint: 'storage update NOMBRE content:TIPOS   # con {content} entre ellos',
   },
   'storages-unread':
-    'No se puede leer el contenido de {storages}: el almacenamiento o un worker no respondió a tiempo, o Proxmox rechazó la solicitud.',
+    'No se puede leer el contenido de {storages}: el almacenamiento no está disponible, este o un worker no respondió a tiempo, o Proxmox rechazó la solicitud.',
   'which-nic': 'Indica una de sus tarjetas de red: {nics}.',
   'unknown-bridge': 'El nodo {node} no tiene el bridge {given}. Tiene: {bridges}.',
   'missing-bridge': 'El nodo no tiene el bridge {bridge}.',

@@ -5,7 +5,7 @@
  * There are two sources. `runsQuorumOn` in quorum.yaml names a node or a guest, and a guest's node is looked up each
  * time, since it may migrate. Addresses show whether the bot or its Redis runs directly on a node, but never a guest.
  */
-import type { Guest, Proxmox } from '../../proxmox/port.ts'
+import type { Guest } from '../../proxmox/port.ts'
 
 /** Where quorum.yaml says that Quorum itself runs. */
 export type OwnPlace = { kind: 'guest'; vmid: number } | { kind: 'node'; node: string } | { kind: 'not-stated' }
@@ -63,20 +63,6 @@ export async function locateQuorum(
 ): Promise<OwnLocation> {
   const redisNodes = listNodesAt(await sources.resolveRedisAddresses(), lists.members)
   return { ...locateBot(sources, cluster, lists), redisNodes }
-}
-
-/** The nodes that have a part of Quorum, for a caller that has not read the cluster. */
-export async function readOwnNodes(
-  proxmox: Proxmox,
-  sources: OwnPlaceSources,
-  { cluster, signal }: { cluster: string; signal: AbortSignal },
-): Promise<string[]> {
-  const [{ members }, { guests }] = await Promise.all([
-    proxmox.clusterStatus({ signal }),
-    proxmox.resources({ signal }),
-  ])
-  const own = await locateQuorum(sources, cluster, { members, guests })
-  return members.map(({ name }) => name).filter((name) => listOwnParts(own, name).length > 0)
 }
 
 const listNodesAt = (addresses: readonly string[], members: ClusterLists['members']): string[] =>

@@ -8,6 +8,9 @@
 import { readHa } from '../../cluster/guests/ha-state.ts'
 import { type HaConfiguration, toAffinities } from '../../cluster/ha/affinity.ts'
 import type { DrillKind } from '../../cluster/ha/prediction/impact.ts'
+import { predictQuorum } from '../../cluster/ha/prediction/quorum-outcome.ts'
+import { listOwnParts, locateQuorum, type OwnPlaceSources } from '../../cluster/hosts/own-place.ts'
+import { readVotersOf } from '../../cluster/hosts/voters.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
@@ -95,14 +98,37 @@ function findProofs(reports: readonly DrillReport[]): ReadonlyMap<string, Proof>
   return proofs
 }
 
+/** Why a drill on a node would be refused. */
+type Obstacle = 'losesQuorum' | 'hostsQuorum'
+
+/** Reads the nodes on which no drill should be suggested. */
+export async function readObstacles(
+  proxmox: ProxmoxPort,
+  sources: OwnPlaceSources,
+  { cluster, signal }: { cluster: string; signal: AbortSignal },
+): Promise<ReadonlyMap<string, Obstacle>> {
+  const [status, { guests }] = await Promise.all([proxmox.clusterStatus({ signal }), proxmox.resources({ signal })])
+  const [voters, own] = await Promise.all([
+    readVotersOf(status, proxmox, { signal }),
+    locateQuorum(sources, cluster, { members: status.members, guests }),
+  ])
+
+  const obstacles = new Map<string, Obstacle>()
+  for (const { name } of status.members) {
+    if (predictQuorum(name, voters) === 'lost') obstacles.set(name, 'losesQuorum')
+    else if (listOwnParts(own, name).length > 0) obstacles.set(name, 'hostsQuorum')
+  }
+  return obstacles
+}
+
 const maxRows = 20
 
-/** The groups that no drill has tested for `maxAgeMs`, as a chat message. It suggests none of Quorum's `ownNodes`. */
+/** The groups that no drill has tested for `maxAgeMs`, as a chat message. */
 export function overdueCard(
   groups: readonly ProvenGroup[],
   maxAgeMs: number,
   context: ReportContext,
-  ownNodes: readonly string[] = [],
+  obstacles: ReadonlyMap<string, Obstacle> = new Map(),
 ): Message {
   const days = maxAgeMs / (24 * 3600_000)
   const { labels, overdue: texts } = context.strings.ha.drill
@@ -111,11 +137,12 @@ export function overdueCard(
   if (groups.length === 0) return { title: texts.nothingToTest, state: 'ok' }
   if (!first) return { title: interpolate(texts.none, { days }), state: 'ok' }
 
-  const testable = overdue.flatMap(({ guests }) => guests).find(({ node }) => !ownNodes.includes(node))
+  const testable = overdue.flatMap(({ guests }) => guests).find(({ node }) => !obstacles.has(node))
+  const { node } = testable ?? first.guests[0]!
   return {
     title: interpolate(overdue.length === 1 ? texts.one : texts.many, { count: overdue.length, days }),
     state: 'warning',
-    text: interpolate(testable ? texts.next : texts.besideQuorum, { node: (testable ?? first.guests[0]!).node }),
+    text: interpolate(texts[obstacles.get(node) ?? 'next'], { node }),
     table: {
       columns: [texts.group, labels.guests, texts.tested],
       rows: overdue

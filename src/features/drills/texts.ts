@@ -238,7 +238,8 @@ export const drillEn = {
     tested: 'Last tested',
     never: 'never: {guests}',
     nothingToTest: 'HA runs no guests, so no drill is due',
-    besideQuorum:
+    losesQuorum: 'The cluster cannot do without {node} now, so a drill there is refused. To see why: impact {node}',
+    hostsQuorum:
       'Quorum itself runs on {node}, so a drill there is refused. To see what to do first: drill plan {node}',
     noGroup: 'in no group',
   },
@@ -522,7 +523,9 @@ export const drillEs = defineTranslation(drillEn, {
     tested: 'Última prueba',
     never: 'nunca: {guests}',
     nothingToTest: 'HA no ejecuta ningún guest, así que no hay simulacros pendientes',
-    besideQuorum:
+    losesQuorum:
+      'Ahora el clúster no puede quedarse sin {node}, así que ahí se rechaza un simulacro. Para ver por qué: impact {node}',
+    hostsQuorum:
       'El propio Quorum funciona en {node}, así que ahí se rechaza un simulacro. Para ver qué hacer antes: drill plan {node}',
     noGroup: 'en ningún grupo',
   },

@@ -98,6 +98,19 @@ test('without shared storage, a rescue is offered only for a guest with a replic
   expect((await harness.say('node recover pve2', 'admin')).actions).toMatchObject([{ line: 'node rescue pve2' }])
 })
 
+test('the last node of two is offered no drill, and a guest without a backup no restore test', async () => {
+  const harness = await openSite({ scenario: 'pair' })
+  const { cluster } = harness.sim
+  expect((await harness.say('backup test screen web', 'admin')).error?.hint).toBe('backup verify web')
+  addGuest(cluster, { vmid: 104, name: 'new', node: 'pve1', state: 'stopped', keys: {} })
+  await cluster.clock.advance(15)
+  expect((await harness.say('backup test screen new', 'admin')).error?.hint).toBe('backup list new')
+
+  cutPower(cluster, cluster.nodes[1]!)
+  await cluster.clock.advance(300)
+  expect((await harness.say('drill overdue', 'admin')).text).toMatch(/^The cluster cannot do without pve1 now/)
+})
+
 test('programs keep the button of Ceph and the fields of an update on a lone host', async () => {
   const harness = await openSite({ scenario: 'single' })
 

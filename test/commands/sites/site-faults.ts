@@ -23,10 +23,10 @@ const unfitTopics = {
 const referenceLine = /^(?:help |glossary|learn|doctor|audit)/
 
 /**
- * These do not depend on the site: the harness's new host has no mail address, and `spare` on `pair` has no backup.
- * The walk still reports them unless the refusal leads on to a change that is accepted.
+ * This does not depend on the site: the harness's new host has no mail address.
+ * The walk still reports it unless the refusal leads on to a change that is accepted.
  */
-const refusalOnAnySite = /→ node prepare .*: install-missing$|^backup test screen (spare|104) → backup verify/
+const refusalOnAnySite = /→ node prepare .*: install-missing$/
 
 /** @param choose takes a sample of the lines */
 export async function findSiteFaults(

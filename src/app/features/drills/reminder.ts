@@ -5,12 +5,11 @@
  * key each time, so it is posted once, even if no worker was running at 9:00.
  */
 
-import { readOwnNodes } from '../../../cluster/hosts/own-place.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { repeat } from '../../../core/repeat.ts'
 import { findNextCronTime } from '../../../engine/store/queues.ts'
 import type { DrillServices } from '../../../features/drills/drills.ts'
-import { overdueCard, readProvenGroups } from '../../../features/drills/overdue.ts'
+import { overdueCard, readObstacles, readProvenGroups } from '../../../features/drills/overdue.ts'
 import { openQuorumCheckedReaders } from '../../clusters.ts'
 import type { Runtime } from '../../runtime.ts'
 import { openIncidents } from '../incidents/incidents.ts'
@@ -35,9 +34,9 @@ export function startDrillReminder(
     if (!groups.some(({ overdue }) => overdue)) return
 
     const sources = openOwnPlaceSources(config, runtime.environment)
-    const ownNodes = await readOwnNodes(views.get(cluster), sources, { cluster, signal })
+    const obstacles = await readObstacles(views.get(cluster), sources, { cluster, signal })
     for (const { target, renderContext } of posts(cluster)) {
-      const message = overdueCard(groups, drills.proofMaxAgeMs, renderContext, ownNodes)
+      const message = overdueCard(groups, drills.proofMaxAgeMs, renderContext, obstacles)
       const key = `overdue-${recordCrypto.name([cluster, monday, target]).slice(0, 12)}`
       await outbox.put({ key, target, message, language: renderContext.language, order: CardStage.final })
     }
