@@ -99,7 +99,7 @@ function findProofs(reports: readonly DrillReport[]): ReadonlyMap<string, Proof>
 }
 
 /** Why a drill on a node would be refused. */
-type Obstacle = 'losesQuorum' | 'hostsQuorum'
+type Obstacle = 'losesQuorum' | 'votesUnknown' | 'hostsQuorum'
 
 /** Reads the nodes on which no drill should be suggested. */
 export async function readObstacles(
@@ -115,7 +115,8 @@ export async function readObstacles(
 
   const obstacles = new Map<string, Obstacle>()
   for (const { name } of status.members) {
-    if (predictQuorum(name, voters) === 'lost') obstacles.set(name, 'losesQuorum')
+    const outcome = predictQuorum(name, voters)
+    if (outcome !== 'kept') obstacles.set(name, outcome === 'lost' ? 'losesQuorum' : 'votesUnknown')
     else if (listOwnParts(own, name).length > 0) obstacles.set(name, 'hostsQuorum')
   }
   return obstacles

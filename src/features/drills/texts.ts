@@ -239,6 +239,7 @@ export const drillEn = {
     never: 'never: {guests}',
     nothingToTest: 'HA runs no guests, so no drill is due',
     losesQuorum: 'The cluster cannot do without {node} now, so a drill there is refused. To see why: impact {node}',
+    votesUnknown: 'It is unknown whether the cluster can do without {node}. To see why: drill plan {node}',
     hostsQuorum:
       'Quorum itself runs on {node}, so a drill there is refused. To see what to do first: drill plan {node}',
     noGroup: 'in no group',
@@ -525,6 +526,7 @@ export const drillEs = defineTranslation(drillEn, {
     nothingToTest: 'HA no ejecuta ningún guest, así que no hay simulacros pendientes',
     losesQuorum:
       'Ahora el clúster no puede quedarse sin {node}, así que ahí se rechaza un simulacro. Para ver por qué: impact {node}',
+    votesUnknown: 'Se desconoce si el clúster puede quedarse sin {node}. Para ver por qué: drill plan {node}',
     hostsQuorum:
       'El propio Quorum funciona en {node}, así que ahí se rechaza un simulacro. Para ver qué hacer antes: drill plan {node}',
     noGroup: 'en ningún grupo',
