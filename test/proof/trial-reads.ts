@@ -5,6 +5,7 @@
  * spoiled read can have another result than in the first plan. So each call is made once alone, to learn which reads it consists
  * of, and in trials about other reads it is answered from memory.
  */
+import { setImmediate } from 'node:timers/promises'
 import type { Reply } from '../../src/simulator/base/reply.ts'
 import type { InterceptedCall } from '../../src/simulator/model/intercept.ts'
 import type { CommandHarness } from '../commands/fixtures/harness.ts'
@@ -25,6 +26,7 @@ export class TrialReads {
   readonly #readsByCall = new Map<string, string[]>()
   /** Of the last recorded plan only, since an answer may name the node that the client was asking then. */
   readonly #answersByCall = new Map<string, unknown>()
+  readonly #sentCalls: unknown[] = []
 
   constructor(harness: CommandHarness) {
     this.#harness = harness
@@ -35,7 +37,7 @@ export class TrialReads {
     const newCalls = new Map<string, () => unknown>()
     this.#answersByCall.clear()
     wrapClient(this.#harness, (name, call) => (...args) => {
-      const result = call(...args)
+      const result = this.#track(call(...args))
       if (!(result instanceof Promise)) return result
 
       // A call that fails is not remembered, and so is sent in every trial.
@@ -49,7 +51,7 @@ export class TrialReads {
 
     const replies = new Map<string, Reply>()
     const reads = this.#listReads((read, reply) => replies.set(read, reply).get(read)!)
-    const truth = { ...(await plan()), readCount: reads.length }
+    const truth = { ...(await this.#planToEnd(plan)), readCount: reads.length }
 
     for (const [key, repeatCall] of newCalls) {
       const ownReads = this.#listReads((_, reply) => reply)
@@ -65,12 +67,28 @@ export class TrialReads {
     wrapClient(this.#harness, (name, call) => (...args) => {
       const key = nameCall(name, args)
       const ownReads = this.#readsByCall.get(key)
-      if (!ownReads || ownReads.includes(spoiledRead) || !this.#answersByCall.has(key)) return call(...args)
+      if (!ownReads || ownReads.includes(spoiledRead) || !this.#answersByCall.has(key))
+        return this.#track(call(...args))
 
       reads.push(...ownReads)
       return Promise.resolve(structuredClone(this.#answersByCall.get(key)))
     })
-    return { ...(await plan()), readCount: reads.length }
+    return { ...(await this.#planToEnd(plan)), readCount: reads.length }
+  }
+
+  #track(result: unknown): unknown {
+    this.#sentCalls.push(result)
+    return result
+  }
+
+  /** A plan that is refused early leaves reads open, which must not count for the next one. */
+  async #planToEnd<T>(plan: () => Promise<T>): Promise<T> {
+    const planned = await plan()
+    while (this.#sentCalls.length > 0) {
+      await Promise.allSettled(this.#sentCalls.splice(0))
+      await setImmediate()
+    }
+    return planned
   }
 
   /** The list grows with each read that reaches the cluster, until this is called again. */
