@@ -89,6 +89,8 @@ function scriptFor(player: Player): ReplayScript {
     const answer = await player.call('pve3', { auth: 'token recorder@pve!rec', method, path, params })
     if (isUpid(dataOf(answer))) await player.untilTaskEnds(String(dataOf(answer)))
   }
+  const pve1 = sim.cluster.nodes[0]!
+  const { bootedAt } = pve1
   const pve3 = sim.cluster.nodes[2]!
   const { config } = pve3
   const local = pve3.local.get('local')!
@@ -136,6 +138,13 @@ function scriptFor(player: Player): ReplayScript {
       async '2639'() {
         await clock.advance(1)
         thaw()
+      },
+      // The recorded node had booted after the newest weekly row, which ends on Thursday at 00:00 UTC.
+      '2696'() {
+        pve1.bootedAt = clock.now()
+      },
+      '2697'() {
+        pve1.bootedAt = bootedAt
       },
       '2702': () => clock.advance(60),
       '2789': () => delete pve3.processes.get(211)?.shutdownSeconds,
