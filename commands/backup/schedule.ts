@@ -53,7 +53,7 @@ const text = defineTexts({
       disabled: 'disabled',
       unused: 'No guest has VMID {vmids}. The next one that gets it is backed up or excluded in its place.',
       prunesUnchecked:
-        'Not all backups on {storage} could be checked. Those of deleted guests with the same VMIDs would be deleted too.',
+        'Some backups on {storage} could not be checked. Those of deleted guests with the same VMIDs would be deleted too.',
       prunesEarlier: 'It also deletes the backups of deleted guests that had VMID {vmids}.',
       retention: 'Retention',
       keepsAll: 'all backups are kept; keep: sets a limit',

@@ -18,7 +18,7 @@ test('deleting a guest keeps a disk that only has its VMID in the name', async (
 test('a plan that prunes backups says so if it could not list them', async () => {
   const { harness, cluster } = await openSite('cluster')
   const line = 'backup schedule web 02:30 storage:NASAccess keep:3'
-  const warning = 'Not all backups on NASAccess could be checked'
+  const warning = 'Some backups on NASAccess could not be checked'
   expect(JSON.stringify(await harness.say(line, 'admin'))).not.toContain(warning)
 
   cluster.intercept = ({ path }, carryOut) => {

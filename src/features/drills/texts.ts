@@ -77,7 +77,7 @@ export const drillEn = {
     quorum: 'Without {node} the cluster has no quorum. See: quorum',
     margin: 'Without {node} the cluster cannot lose another node: one more failure loses quorum.',
     armed: 'HA is disarmed. First: ha arm',
-    lrm: 'The HA service of {node} is not known to be ready. After a start of the node it needs up to 2 minutes. See: ha status',
+    lrm: 'The HA service of {node} is not ready, or its state is unknown. After a start of the node it needs up to 2 minutes. See: ha status',
     'ha-works': 'HA is not known to work, so it may recover nothing. See: ha status',
     options: 'The options of the datacenter cannot be read, so the shutdown policy is unknown. See: doctor',
     'votes-read': 'The votes cannot be read, so quorum without {node} is unknown. See: quorum',

@@ -33,7 +33,7 @@ const mainQuestions = /^(?:status|down|why|impact|ha status)\b/
 
 const readErrors = [fail('injected failure'), forbidden('/, Sys.Audit')]
 const doubtWords =
-  /unknown|not known|not all .* could be checked|unreadable|(?:cannot|could not|may not|not) (?:be )?(?:read|checked|see)|not (?:answer|deliver)|nodes that answer|no usable answer|token lacks|injected failure|Permission check failed/i
+  /unknown|unreadable|(?:cannot|could not|may not|not) (?:be )?(?:read|checked|see)|not (?:answer|deliver)|nodes that answer|no usable answer|token lacks|injected failure|Permission check failed/i
 
 /** Lines and reads after whose failure a plan makes another choice, and says truly what it will do. */
 const otherTruePlans = [
