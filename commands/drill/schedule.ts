@@ -37,6 +37,7 @@ const transientChecks: readonly CheckCode[] = [
   'jobs',
   'incidents',
   'lrm',
+  'lrm-unknown',
   'in-error',
   'armed',
 ]

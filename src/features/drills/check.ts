@@ -59,7 +59,7 @@ interface CommonFacts extends ClusterActivity {
   model: ClusterModel
   cephLoss: CephLoss
   impact: Impact
-  /** The state of the node's local resource manager, such as `active` or `idle`, if HA knows the node. */
+  /** The state of the node's local resource manager, such as `active` or `idle`, if it was read and HA knows the node. */
   lrm: string | undefined
   haVerdict: HaVerdict
   /** HA runs guests on the node. */
@@ -168,10 +168,8 @@ function checkCeph({ cephLoss, objections }: NodeStop): Check[] {
   return [passed('ceph-degraded'), failIf('ceph-copies', objections.includes('ceph-unsafe'))]
 }
 
-function checkHa({ model: cluster, lrm, hasServices, haVerdict }: CommonFacts): Check[] {
-  // A node in maintenance cannot be told from one that is shutting down.
-  const needsActiveLrm = hasServices || lrm === 'maintenance'
-  const badLrmStates = needsActiveLrm && lrm !== 'active' ? [lrm ?? '?'] : []
+function checkHa(facts: CommonFacts): Check[] {
+  const { model: cluster, haVerdict } = facts
 
   // A disarmed HA freezes all guests, which the check `armed` already reports.
   const isFrozenByDisarming = (resource: ClusterModel['managed'][number]) =>
@@ -179,15 +177,18 @@ function checkHa({ model: cluster, lrm, hasServices, haVerdict }: CommonFacts): 
   const unsettled = cluster.managed.filter((resource) => isUnsettled(resource) && !isFrozenByDisarming(resource))
   const unsettledSids = unsettled.map(({ sid }) => sid)
 
-  const checks = [
-    failIf('armed', cluster.disarmed),
-    failIfAny('lrm', badLrmStates),
-    failIfAny('in-error', unsettledSids),
-  ]
+  const checks = [failIf('armed', cluster.disarmed), checkLrm(facts), failIfAny('in-error', unsettledSids)]
 
   const doubts = listHaDoubts(haVerdict)
   if (doubts.length > 0 && !cluster.disarmed) checks.push(failIfAny('ha-works', doubts))
   return checks
+}
+
+function checkLrm({ lrm, hasServices }: CommonFacts): Check {
+  // A node in maintenance cannot be told from one that is shutting down.
+  const needsActiveLrm = hasServices || lrm === 'maintenance'
+  if (!needsActiveLrm || lrm === 'active') return passed('lrm')
+  return lrm === undefined ? failed('lrm-unknown') : failed('lrm', lrm)
 }
 
 /** The parts of HA that are not known to work, by Proxmox's names. Any node may have to start a guest. */

@@ -82,6 +82,7 @@ test.each<[string, Partial<NodeFaultFacts>, CheckCode[]]>([
   ['migrate without its policy', { kind: 'migrate' }, ['policy']],
   ['disarmed', { model: site({ disarmed: true }) }, ['armed']],
   ['an agent that has no lock', { lrm: 'wait_for_agent_lock' }, ['lrm']],
+  ['an agent whose state was not read', { lrm: undefined }, ['lrm-unknown']],
   ['a backup', { tasks: ['vzdump 100'] }, ['busy']],
   ['another job', { jobs: ['j-1'] }, ['jobs']],
   ['the bot lives there', { own: { kind: 'node', node: 'pve1', redisNodes: [] } }, ['lives']],
