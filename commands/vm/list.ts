@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { guestMemoryCell, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
 import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
-import { filterText, matchesFilters, refuseHiddenPool } from '../../src/cluster/guests/selection.ts'
+import { matchesFilters, refuseHiddenPool } from '../../src/cluster/guests/selection.ts'
 import { isBroken, isTroubled } from '../../src/cluster/guests/troubles.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { type GuestCondition, isSwitchedOff, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
@@ -44,6 +44,8 @@ export default defineCommand({
     tag: arg.tag().optional(),
     pool: arg.pool().optional(),
     running: arg.boolean().optional(),
+    ha: arg.boolean().optional(),
+    template: arg.boolean().optional(),
   }),
   text: {
     en: {
@@ -53,10 +55,15 @@ export default defineCommand({
         tag: 'Only those with this tag',
         pool: 'Only those in this pool',
         running: 'true: only running ones; false: only stopped ones',
+        ha: 'true: only those protected by HA; false: only those that are not',
+        template: 'true: only templates; false: no templates',
       },
       strings: {
-        vms: '{count} VMs in {cluster}',
-        containers: '{count} containers in {cluster}',
+        vms: '{count} VMs{ha} in {cluster}',
+        containers: '{count} containers{ha} in {cluster}',
+        withHa: ' with HA',
+        withoutHa: ' without HA',
+        onlyTemplates: '{count} templates in {cluster}',
         running: '{count} running',
         stoppedVms: '{count} stopped',
         stoppedContainers: '{count} stopped',
@@ -81,10 +88,15 @@ export default defineCommand({
         tag: 'Solo lo que tiene esta etiqueta',
         pool: 'Solo lo que está en este pool',
         running: 'true: solo lo que está en ejecución; false: solo lo detenido',
+        ha: 'true: solo lo que HA protege; false: solo lo que no protege',
+        template: 'true: solo plantillas; false: sin plantillas',
       },
       strings: {
-        vms: '{count} VM en {cluster}',
-        containers: '{count} contenedores en {cluster}',
+        vms: '{count} VM{ha} en {cluster}',
+        containers: '{count} contenedores{ha} en {cluster}',
+        withHa: ' con HA',
+        withoutHa: ' sin HA',
+        onlyTemplates: '{count} plantillas en {cluster}',
         inBackup: '{count} con respaldo en curso',
         running: '{count} en ejecución',
         stoppedVms: '{count} detenidas',
@@ -117,6 +129,8 @@ export default defineCommand({
   examples: [
     { input: 'vm list', answers: true },
     { input: 'vm list node:pve1 running:true', answers: true },
+    { input: 'vm list ha:false', answers: true },
+    { input: 'vm list template:true', answers: true },
     { input: 'ct list', answers: true },
     { input: 'vm list node:pve9', refuses: 'unknown-node' },
   ],
@@ -136,9 +150,14 @@ export default defineCommand({
       .filter((guest) => matchesFilters(guest, { ...args, node }))
       .filter((guest) => args.running !== true || (switchedOn.includes(judgeGuest(guest)) && !isSwitchedOff(guest)))
       .filter((guest) => args.running !== false || isSwitchedOff(guest))
+      .filter((guest) => args.template === undefined || guest.template === args.template)
+      .filter((guest) => args.ha === undefined || (!guest.template && isProtectedByHa(guest) === args.ha))
 
-    const title = translate(kind === 'qemu' ? 'vms' : 'containers', { cluster, count: listed.length })
-    const isFiltered = filterText(args) !== '' || args.running !== undefined
+    const ha = args.ha === undefined ? '' : translate(args.ha ? 'withHa' : 'withoutHa')
+    const title = args.template
+      ? translate('onlyTemplates', { cluster, count: listed.length })
+      : translate(kind === 'qemu' ? 'vms' : 'containers', { cluster, ha, count: listed.length })
+    const isFiltered = Object.values(args).some((value) => value !== undefined)
     if (listed.length === 0) {
       const text = isFiltered ? translate('noMatch', { path }) : translate(kind === 'qemu' ? 'noVms' : 'noContainers')
       return answer({ title, text })
@@ -151,7 +170,7 @@ export default defineCommand({
       .map(({ group, count }) => translate(group, { count }))
 
     const card: Answer = {
-      title: `${title}: ${counts.join(', ')}`,
+      title: args.template ? title : `${title}: ${counts.join(', ')}`,
       state: groups.includes('unknown') || listed.some(isTroubled) ? 'warning' : 'info',
     }
     if (listed.length > maxRows) card.text = translate('more', { count: maxRows })
@@ -163,6 +182,10 @@ export default defineCommand({
     return answer(card)
   },
 })
+
+/** HA lists a guest that is `ignored` or `disabled`, but would not restart it. */
+const isProtectedByHa = ({ haState }: Guest): boolean =>
+  haState !== undefined && haState !== 'ignored' && haState !== 'disabled'
 
 function findGroup(guest: Guest): (typeof groupsInTitle)[number] {
   const { kind, template } = guest
