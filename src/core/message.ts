@@ -236,6 +236,12 @@ export function commandButton(line: string, label: string): Action {
   return { id: runAction([...words, checksum.toString(36)].join(' ')), label, line }
 }
 
+/** A button that opens the form of a command with the values of `line`, also if none is missing. It changes nothing by itself. */
+export const formButton = (line: string, label: string): Action => ({ ...commandButton(`form ${line}`, label), line })
+
+/** The id tells it, because Slack and Discord leave no time to look up the card of every click. */
+export const opensForm = (action: ActionId): boolean => action.startsWith('run.form.')
+
 /** Leaves room for the key of the card in `buttonId`. */
 const maxActionIdLength = 60
 

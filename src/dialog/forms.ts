@@ -17,15 +17,16 @@ import type { Order, PendingOrder } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
 import { type Identity, isRoleAtLeast, roleToRequest } from '../core/roles.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
-import type { DispatchServices, TypedLine } from '../orders/events.ts'
+import type { Click, DispatchServices, TypedLine } from '../orders/events.ts'
 import { buildFormFields, describeMissing, formTitle } from '../orders/form.ts'
 import { createPendingOrder, savePending } from '../orders/order-card.ts'
-import { readOrder } from '../orders/read-order.ts'
+import { readLocale, readOrder } from '../orders/read-order.ts'
 import { limitToPools, requesterRights, rightsFor } from '../orders/rights.ts'
 import { findNameFault, nameField } from '../orders/typed-name.ts'
 import { type Choice, choices } from '../syntax/complete.ts'
 import { toMessageError } from '../syntax/error-message.ts'
 import { argumentFaults, listMissingArguments } from '../syntax/parse.ts'
+import { readButtonOrder } from './buttons/command-buttons.ts'
 import { withImpliedGuest } from './conversation/scene.ts'
 import { readLocaleForLine } from './resolver/guess-line.ts'
 
@@ -68,14 +69,12 @@ export class Forms {
     this.#live = live
   }
 
-  /** The form that a line opens. Undefined if no argument is missing, or if the line is refused: its card says why. */
-  async prepare(typed: TypedLine): Promise<OpenForm | undefined> {
+  /** The form that a line or a `formButton` opens. Undefined also if it is refused: its card says why. */
+  async prepare(event: TypedLine | Click): Promise<OpenForm | undefined> {
     const services = this.#services
-    const locale = await readLocaleForLine(typed, services)
-
     try {
-      const order = await withImpliedGuest(await readOrder(typed, locale, services), typed, services)
-      if (listMissingArguments(order, services.catalogue.commandAt(order.path)).length === 0) return undefined
+      const order = await ('action' in event ? readClicked(event, services) : readIncomplete(event, services))
+      if (!order) return undefined
 
       await savePending(createPendingOrder('form', order, services), services)
       return await this.#open(order)
@@ -184,6 +183,18 @@ export class Forms {
       labels: { submit: actions['form.submit'], cancel: actions['form.cancel'] },
     }
   }
+}
+
+async function readIncomplete(typed: TypedLine, services: DispatchServices): Promise<Order | undefined> {
+  const locale = await readLocaleForLine(typed, services)
+  const order = await withImpliedGuest(await readOrder(typed, locale, services), typed, services)
+  return listMissingArguments(order, services.catalogue.commandAt(order.path)).length > 0 ? order : undefined
+}
+
+async function readClicked(click: Click, services: DispatchServices): Promise<Order | undefined> {
+  const card = await services.outbox.find(click.card)
+  const line = card?.message.actions?.find(({ id }) => id === click.action)?.line
+  return card && line ? readButtonOrder(card, line, click, await readLocale(click, services), services) : undefined
 }
 
 const isCompleted = ({ args }: Command, { name }: FormField): boolean =>

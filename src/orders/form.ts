@@ -25,8 +25,15 @@ import { askOnCard, createPendingOrder } from './order-card.ts'
 import { limitToPools, requesterRights } from './rights.ts'
 
 /** Asks for the missing arguments with a form on the card, filled with what was typed and the defaults. */
-export async function askForArguments(order: Order, missing: string[], services: DispatchServices): Promise<void> {
-  const text = describeMissing(order, missing, services)
+export const askForArguments = (order: Order, missing: string[], services: DispatchServices): Promise<void> =>
+  showForm(order, services, describeMissing(order, missing, services))
+
+/** Shows the form of an order on its card, also if no argument is missing. `text` is the sentence above it. */
+export async function showForm(
+  order: Order,
+  services: DispatchServices,
+  text: string = describeMissing(order, [], services),
+): Promise<void> {
   const command = services.catalogue.commandAt(order.path)
 
   // What is missing was not asked for yet, so it is no fault.
@@ -43,12 +50,14 @@ export async function askForArguments(order: Order, missing: string[], services:
 export const formTitle = ({ path, language }: Order, { catalogue }: DispatchServices): string =>
   spellLine(`/pve ${path}`, language, catalogue)
 
-/** The sentence above a form. */
+/** The sentence above a form. If nothing is missing, it says what the command does. */
 export function describeMissing(
   { path, language }: Order,
   names: readonly string[],
   services: DispatchServices,
 ): string {
+  if (names.length === 0) return services.catalogue.commandAt(path).text[language].summary
+
   const command = spellLine(path, language, services.catalogue)
   const missing = names.map((name) => spellKey(name, language)).join(', ')
   return interpolate(services.strings[language].common.formText, { command, missing })

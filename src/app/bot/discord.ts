@@ -17,7 +17,7 @@ import type { Inbox } from '../../engine/messaging/inbox.ts'
 import type { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { createCardStyleGetter, type Readers, withCompletionCache } from '../channels.ts'
-import { type DialogNoteForm, routeArgumentHelp } from '../classroom/dialogs.ts'
+import { type DialogForms, type DialogNoteForm, routeArgumentHelp } from '../classroom/dialogs.ts'
 import type { Router } from '../classroom/router.ts'
 import type { Runtime } from '../runtime.ts'
 import { withUndeliveredReports } from './undelivered.ts'
@@ -53,6 +53,7 @@ interface Parts {
   preferences: RedisPreferences
   services: DispatchServices
   deliver: (sender: ChatSender) => void
+  forms: DialogForms
   note: DialogNoteForm
   lab: boolean
   account: Discord
@@ -134,6 +135,7 @@ async function connect(parts: Parts): Promise<DiscordConnection> {
     card: (key) => cards.get(key),
     findRequester: async (job) => (await runtime.runs.record(job))?.requester,
     note,
+    prepareForm: (click) => parts.forms.prepare(click),
     cardOf: { said: (event) => `c-${recordCrypto.name(event)}`, clicked: (event) => `r-${recordCrypto.name(event)}` },
     now: steadyNow,
     log,

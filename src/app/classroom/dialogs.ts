@@ -6,10 +6,10 @@
  * student's form would offer the guests of a real cluster.
  */
 import { type ArgumentHelp, argumentHelp } from '../../chat/discord/argument-help.ts'
-import { Forms } from '../../dialog/forms.ts'
+import { Forms, type OpenForm } from '../../dialog/forms.ts'
 import { conversationOf, type Speaker } from '../../features/course/classroom/conversation.ts'
 import { type NoteForm, noteForm } from '../../features/incidents/cards/incident-clicks.ts'
-import type { DispatchServices } from '../../orders/events.ts'
+import type { Click, DispatchServices } from '../../orders/events.ts'
 import { findCommandGroup } from './answers.ts'
 import type { Router } from './router.ts'
 
@@ -29,14 +29,22 @@ export function routeForms(forms: Forms, services: DispatchServices, router: Rou
     return student === undefined ? forms : findStudentForms(student)
   }
 
+  async function prepareClick(click: Click): Promise<OpenForm | undefined> {
+    const student = (await services.outbox.find(click.card))?.student
+    if (student === undefined) return forms.prepare(click)
+    return student === click.identity ? (await findStudentForms(student))?.prepare(inConversation(click)) : undefined
+  }
+
   return {
-    async prepare(typedLine) {
-      const group = findCommandGroup(typedLine.text, services)
+    async prepare(event) {
+      if ('action' in event) return prepareClick(event)
+
+      const group = findCommandGroup(event.text, services)
       // The card of such a line has a button that opens the dialog.
       if (group === 'learn' || group === 'class') return undefined
 
-      if (!(await router.isPractice(typedLine))) return forms.prepare(typedLine)
-      return (await findStudentForms(typedLine.identity))?.prepare(inConversation(typedLine))
+      if (!(await router.isPractice(event))) return forms.prepare(event)
+      return (await findStudentForms(event.identity))?.prepare(inConversation(event))
     },
     reopen: async (caller) => (await findCardForms(caller.card))?.reopen(caller),
     check: async (card, sent) => (await findCardForms(card))?.check(card, sent) ?? {},

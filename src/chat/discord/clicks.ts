@@ -7,7 +7,7 @@
  */
 import { type ButtonInteraction, MessageFlags, type ModalSubmitInteraction } from 'discord.js'
 import { pickLanguage } from '../../core/language.ts'
-import { type FormField, readButtonId } from '../../core/message.ts'
+import { buttonId, type FormField, opensForm, readButtonId } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Click } from '../../orders/events.ts'
 import { translate } from '../texts.ts'
@@ -29,12 +29,33 @@ export async function handleButton(interaction: ButtonInteraction, ports: Listen
     return
   }
 
+  if (opensForm(button.action)) return openCommandForm(interaction, ports, button)
+
   const form = await bestEffort(
     withTimeLimit(lookupTimeoutMs, findForm(interaction, ports, button)),
     'the click is then answered by a card',
   )
   if (form) await interaction.showModal(modal(form.title, interaction.customId, form.fields))
   else await storeClick(interaction, ports, button)
+}
+
+/** The click is stored in any case: its card takes the values, and can open the form if it was closed or came too late. */
+async function openCommandForm(
+  interaction: ButtonInteraction,
+  ports: ListenPorts,
+  button: Pick<Click, 'action' | 'card'>,
+): Promise<void> {
+  const click: Click = { event: eventOf(interaction), ...callerOf(interaction), ...button }
+  const form = await bestEffort(
+    withTimeLimit(lookupTimeoutMs, ports.prepareForm(click)),
+    'the click is then answered by a card',
+  )
+  if (!form) return storeClick(interaction, ports, button)
+
+  await Promise.all([
+    interaction.showModal(modal(form.title, buttonId({ id: 'form.submit' }, form.card), form.fields)),
+    ports.inbox.clicked(click),
+  ])
 }
 
 /** Shows a direct message that Discord has refused, to its recipient and nobody else. */

@@ -26,6 +26,8 @@ export interface ListenPorts {
   card(key: string): Promise<{ message: Message; target?: string } | undefined>
   /** The form for a note on the incident of a card. If this person gets none, the answer to the click says why. */
   note(click: Pick<Click, 'card' | 'identity' | 'target' | 'locales'>): Promise<OpenForm | undefined>
+  /** The form that a `formButton` opens. */
+  prepareForm(click: Click): Promise<OpenForm | undefined>
   /** The cards that will answer an event. */
   cardOf: { said(event: string): string; clicked(event: string): string }
   tokens: InteractionTokens

@@ -6,7 +6,7 @@
  * message, the time of the click and the person, so a duplicate counts once.
  */
 import type { App, BlockAction } from '@slack/bolt'
-import { readButtonId } from '../../core/message.ts'
+import { opensForm, readButtonId } from '../../core/message.ts'
 import type { Click } from '../../orders/events.ts'
 import { translate } from '../texts.ts'
 import { openDialog } from './dialogs.ts'
@@ -22,7 +22,7 @@ export function listenToButtons(app: App, ports: ListenPorts): void {
     if (!button || action.value !== button.card || channel === undefined) return ack()
 
     // A dialog must open within 3 s of the click. Every other click is acknowledged once it is stored.
-    const opensDialog = button.action === 'form.submit' || button.action === 'note'
+    const opensDialog = button.action === 'form.submit' || button.action === 'note' || opensForm(button.action)
     if (opensDialog) await ack()
 
     const click: Click = {
@@ -38,7 +38,10 @@ export function listenToButtons(app: App, ports: ListenPorts): void {
       await respond({ text: translate(text, click.locales), response_type: 'ephemeral', replace_original: false })
     }
 
-    if (opensDialog) {
+    if (opensForm(button.action)) {
+      // If this fails, the card that answers the click has a button that opens the same dialog.
+      await openDialog(ports, body.trigger_id, click.target, () => ports.forms.prepare(click))
+    } else if (opensDialog) {
       const findForm = () => (button.action === 'note' ? ports.note(click) : ports.forms.reopen(click))
       const result = await openDialog(ports, body.trigger_id, click.target, findForm)
       if (result === 'opened') return

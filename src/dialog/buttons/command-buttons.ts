@@ -11,11 +11,13 @@
 import type { Card } from '../../core/cards/outbox.ts'
 import { readVmidEvents } from '../../core/guests/guest-history.ts'
 import type { Locale } from '../../core/language.ts'
+import { opensForm } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { CardClicks, Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { executeOrder } from '../../orders/execute.ts'
+import { showForm } from '../../orders/form.ts'
 import { bindToSeenGuests, readNamedVmids } from '../../orders/order-guests.ts'
 import { readOrder } from '../../orders/read-order.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
@@ -25,10 +27,11 @@ export const commandClicks: CardClicks = async (clicked, locale, services) => {
   const buttonLine = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
   if (!card || buttonLine === undefined) return undefined
 
+  const follow = opensForm(clicked.action) ? showForm : executeOrder
   return {
     line: withClusterOf(card, buttonLine, services),
     isRepeatable: true,
-    take: async () => executeOrder(await readButtonOrder(card, buttonLine, clicked, locale, services), services),
+    take: async () => follow(await readButtonOrder(card, buttonLine, clicked, locale, services), services),
   }
 }
 

@@ -113,6 +113,7 @@ export async function connect(
     clusters: ['main'],
     card: async (key) => cards.get(key),
     findRequester: async () => requester && `discord:${discord.users[requester]}`,
+    prepareForm: async () => undefined,
     note: async () => undefined,
     cardOf,
     now,
