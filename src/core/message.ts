@@ -41,6 +41,8 @@ export interface Message {
   lesson?: number
   event?: { kind: string; cluster: string } & Record<string, unknown>
   error?: MessageError
+  /** The id of the card that goes on with this one's act. People see only that one. Programs still find an answer to each line. */
+  replacedBy?: string
   /** On the card of a change: who asked for it. */
   request?: Requested
   /** What people see in place of these parts, where the whole does not fit a phone. Programs go on reading the whole. */
