@@ -56,7 +56,14 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['pvecm (info|links)', 'cluster (fingerprint|links|members)', 'join info'],
+    en: [
+      'pvecm (info|links)',
+      'cluster (fingerprint|links|members)',
+      'join info',
+      'unjoined (|nodes|servers)',
+      'which (nodes|servers) (can|are ready to|are left to|can I) join',
+      ['(|is) {host} (|in the cluster|a member)', 'of:{host}'],
+    ],
     es: ['huella del clúster'],
   },
   examples: [{ input: 'cluster info', answers: true }],

@@ -41,7 +41,7 @@ import clusterJoin from '../../workers/cluster/cluster-join.ts'
 import clusterJoinAddress from '../../workers/cluster/cluster-join-address.ts'
 
 const argsSchema = z.object({
-  host: arg.text({ longest: 255 }),
+  host: arg.text({ longest: 255, names: 'host' }),
   ...forEachLink(() => arg.text().optional()),
   lose: arg.boolean().prefault('no'),
   fingerprint: arg.text({ longest: 95 }).optional(),
@@ -161,11 +161,24 @@ export default defineCommand({
       '(add|join|get|put) {name} to the cluster',
       '(add|join) {address}',
       'join {name}',
+      '(add|join|put|get|attach|make|cluster|I want) {host} (|to the cluster)',
+      '(is|can I) {host} (|ready to) join?',
+      ['(add|join|put|attach) (both|all nodes|all servers) (|to the cluster)', 'host:all'],
       'pvecm add',
       ['(add|join) (|node) {node}', 'host:{node}'],
       '(grow|expand) the cluster',
     ],
     es: ['(agregar|unir) un nodo al clúster'],
+    fillers: { en: '{node}, part, ready, both, become, pending, back, go', es: 'parte, forme, entre, dentro, sea' },
+    // Corosync takes one new member at a time.
+    settle(values, { inventory }) {
+      const waiting = inventory.listed?.host ?? []
+      const meansWaiting = values.host === 'all' || (values.host === undefined && waiting.length === 1)
+      const [host, ...others] = meansWaiting ? waiting : [...new Set(values.host?.split(','))]
+      return host === undefined
+        ? { values: {} }
+        : { values: { ...values, host }, next: others.map((other) => ({ host: other })) }
+    },
   },
   examples: [
     { input: 'cluster join pve2', answers: true },

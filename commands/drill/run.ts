@@ -21,6 +21,9 @@ import { selectApprovedPart } from '../../src/features/drills/predict.ts'
 import { listRiskierStates } from '../../src/features/drills/riskier-plans.ts'
 import drillWorker from '../../workers/drills/drill.ts'
 
+/** A question with more guests that stay down would not be read. */
+const maxGuestsInOffer = 5
+
 export default defineCommand({
   aliases: { es: ['ejecutar'] },
   role: 'operator',
@@ -84,6 +87,8 @@ export default defineCommand({
       '(|run a) test (failover|ha|shutdown|ha failover|node shutdown) {node}',
       '(shut down|kill|stop) {node} to (test|see if ha works)',
       'test {node} (|down|crash|failing)',
+      '(shut down|kill|stop) {node} (as a drill|to make sure ha works|to check failover)',
+      'pretend {node} died',
       'test a node (down|crash)',
       '(fail over|crash test) {node}',
     ],
@@ -93,6 +98,19 @@ export default defineCommand({
       'apagar {node} para ver si (|la) (ha|alta disponibilidad) funciona',
       'apagar {node} para ver si funciona (|la) (ha|alta disponibilidad)',
     ],
+    fillers: {
+      en: '{guest}, see, check, verify, use, working, survive, move, off, back, comes, over, recover, restart, vms, quarterly, practice, exercise, real, loss, power, target, go, launch, dr, kicks, happens',
+      es: 'comprobar, bajar, tirar, levanta, pasa, pérdida',
+    },
+    // An exact line must accept these by name. The offer of a sentence names them, and waits for a clear yes.
+    settle(values, { inventory }) {
+      const running = inventory.guests.filter(({ node, status }) => node === values.node && status === 'running')
+      const withoutHa = running.filter(({ haState }) => haState === undefined)
+      if (withoutHa.length === 0 || withoutHa.length > maxGuestsInOffer || values.kind !== undefined) return { values }
+
+      const accept = withoutHa.map(({ name }) => name).join()
+      return { values: { accept, ...(withoutHa.length === running.length && { expect: 'nothing' }), ...values } }
+    },
   },
   examples: [
     { input: 'drill run pve1 kind:shutdown accept:web1', plans: 'drill' },

@@ -28,6 +28,7 @@ import { applyChanges, type HaChange, type ResourceSettings } from '../../src/cl
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { draftsAfter, type Group, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
+import { settleJoiningGroup } from '../../src/cluster/ha/settle-request.ts'
 import {
   describeRisk,
   listNodesLackingStorage,
@@ -122,22 +123,28 @@ export default defineCommand({
     failback: arg.boolean().optional(),
     comment: arg.text().optional(),
     anyway: arg.boolean().optional(),
-    group: arg.text().optional(),
+    group: arg.text({ names: 'group' }).optional(),
   }),
   positionals: ['guest'],
-  mainArguments: ['prefer', 'failback', 'state', 'comment'],
+  mainArguments: ['group', 'failback', 'state', 'comment'],
   text,
   phrases: {
     en: [
-      '(add|put|make) {guest} (to|in) ha',
-      '(enable|turn on|set up) ha for {guest}',
-      'protect {guest} with ha',
-      'protect {guest}',
-      '(set up|enable) failover for {guest}',
-      '{guest} needs ha',
-      'add a vm to ha',
+      '(add|put|make|get|join) {guest} (to|in) ha',
+      '(enable|turn on|set up|give|set) (ha|failover) for {guest}',
+      'protect {guest} (|with ha)',
+      '{guest} needs (ha|failover|protection)',
+      '(add|put|move|assign|switch|join|protect|I want) {guest} to {group}',
+      '(add|put|move|assign) {guest} to a group',
+      '(|add a vm) {guest} into {group}',
+      '(add|put) a vm to ha',
     ],
     es: ['(agregar|poner) {guest} en alta disponibilidad'],
+    fillers: {
+      en: 'manage, managed, management, resource, back, belong, go, use, part, both, keep',
+      es: 'bajo, dentro, quede',
+    },
+    settle: settleJoiningGroup,
   },
   examples: [
     { input: 'ha add web1 restart:1 relocate:1 anyway:true', plans: 'ha-config' },

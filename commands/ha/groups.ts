@@ -6,7 +6,12 @@ export default {
   ...list,
   aliases: { es: ['grupos'] },
   phrases: {
-    en: ['(|ha) groups', 'ha-manager groupconfig'],
+    en: [
+      '(|ha) groups',
+      'ha-manager groupconfig',
+      ['(|nodes of|vms in|who is in|where is) {group}?', 'of:{group}'],
+      ['group of {guest}', 'of:{guest}'],
+    ],
     es: ['grupos de ha'],
   },
   examples: [{ input: 'ha groups', answers: true }],

@@ -8,6 +8,7 @@
  * group. From 9 on a rule names its guests, and failback is a setting of each guest. workers/ha/ha-config.ts writes the
  * changes.
  */
+
 import { z } from 'zod'
 import {
   disarmedState,
@@ -21,6 +22,7 @@ import { type ResourceSettings, toResourceSettings, withoutUnchanged } from '../
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
+import { settleLeavingGroup } from '../../src/cluster/ha/settle-request.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError, type UserErrorFactory } from '../../src/core/errors.ts'
 import { defineTexts } from '../../src/core/language.ts'
@@ -94,7 +96,7 @@ export default defineCommand({
     failback: arg.boolean().optional(),
     prefer: arg.text().optional(),
     comment: arg.text().optional(),
-    group: arg.text().optional(),
+    group: arg.text({ names: 'group' }).optional(),
   }),
   positionals: ['guest'],
   text,
@@ -103,8 +105,12 @@ export default defineCommand({
       ['(|make) {guest} prefer {node}', 'prefer:{node}'],
       ['keep {guest} on {node}', 'prefer:{node}'],
       ['(clear|fix|reset) the ha error of {guest}', 'state:disabled'],
+      ['(remove|exclude) {guest} from {group}', 'from:{group} group:none'],
+      ['(remove|exclude) {guest} from its group', 'group:none'],
     ],
     es: [['que {guest} prefiera {node}', 'prefer:{node}']],
+    fillers: { en: 'keep, ha', es: 'siga, mantenla' },
+    settle: settleLeavingGroup,
   },
   examples: [
     { input: 'ha set ha1 restart:3', plans: 'ha-config' },

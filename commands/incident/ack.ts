@@ -44,7 +44,11 @@ export default defineCommand({
       '(stop paging|stop spamming|snooze|shut up)',
       'take the incident',
     ],
-    es: ['(enterado|yo me encargo|estoy en eso)', 'silenciar las alertas'],
+    es: ['(enterado|yo me encargo|estoy en eso)', 'silenciar las alertas', 'confirmar la alerta'],
+    fillers: {
+      en: '{node}, mark, assign, looking, checking, down, page, know, awake, up',
+      es: 'marca, dar, despierto',
+    },
   },
   shortcut: ackShortcut,
   examples: [

@@ -102,6 +102,7 @@ export default defineCommand({
   phrases: {
     en: ['(|make a|create a) clone {guest}', 'clone a (vm|template)'],
     es: ['(clonar|hacer una copia de) {guest}'],
+    fillers: { en: 'put, name', es: 'sacar' },
   },
   examples: [
     { input: 'vm clone debian-12-template name:web5', plans: 'vm-clone' },

@@ -226,9 +226,19 @@ export default defineCommand({
       'create {name}',
       '(create|new vm) from {template}',
       '(create|make) a vm from {template}',
-      '(create|set up) from {iso}',
+      '(create|set up|make one|I need one|vm) from {iso}',
+      '(set up|make one|I need one|vm) from {template}',
+      'clone {template} with ({cores}|{memory}|{disk})',
     ],
-    es: ['(crear una|nueva|necesito una) máquina', 'sacar una máquina de {template}'],
+    es: [
+      '(crear una|nueva|necesito una) máquina',
+      'sacar una máquina de {template}',
+      '(levantar|montar) una máquina con ({iso}|{template})',
+    ],
+    fillers: {
+      en: 'give, put, use, off, out, base, os, lts, desktop, running, go, name, attach, mount, test, lab, node, specs, workstation, pc',
+      es: 'usar, tenga, sea, equipo, práctica',
+    },
   },
   examples: [
     { input: 'vm create name:web1 iso:debian-12.iso cores:2 memory:4G disk:32G', plans: 'vm-create' },

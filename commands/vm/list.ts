@@ -117,14 +117,17 @@ export default defineCommand({
   },
   phrases: {
     en: [
-      '(vms|list|list everything|docker ps|kubectl get pods|get all|templates)',
+      '(vms|list|list everything|docker ps|kubectl get pods|get all)',
+      ['(templates|vm templates)', 'template:true'],
+      ['(|vms) unprotected (|by ha)', 'ha:false'],
+      ['vms not (covered by ha|protected|with ha)', 'ha:false'],
       '(vms|list the vms|what is running) on {node}',
       ['(running vms|what is running)', 'running:true'],
       ['(stopped vms|vms that are off|what is stopped)', 'running:false'],
       'vm ips',
       'my vm disappeared',
     ],
-    es: ['(máquinas|plantillas)', ['máquinas apagadas', 'running:false'], 'qué corre en {node}'],
+    es: ['máquinas', ['máquinas apagadas', 'running:false'], 'qué corre en {node}'],
   },
   examples: [
     { input: 'vm list', answers: true },

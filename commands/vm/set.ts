@@ -5,6 +5,7 @@
  * workers/guests/guest-config.ts reports which is which. A confirmation is needed to lift the protection from deletion,
  * and for each warning of `collectWarnings`.
  */
+
 import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { planConfigChanges } from '../../src/cluster/guests/config-change.ts'
@@ -26,6 +27,7 @@ import {
 import { defineCommand } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { arg, MiB } from '../../src/core/values/args.ts'
+import { parseSize, writeSize } from '../../src/core/values/size.ts'
 import guestConfig from '../../workers/guests/guest-config.ts'
 
 /** Where the web interface has a setting. Those that are missing here are under "Options". */
@@ -156,6 +158,19 @@ export default defineCommand({
       '(cambiar|poner) el orden de (arranque|inicio) (|de {guest})',
       ['que {guest} arranque primero', 'startup:1'],
     ],
+    // People say "2 more cores", and the arguments are totals.
+    settle(said, { guests: [guest] }) {
+      const values = { ...said }
+      for (const name of ['cores', 'memory']) {
+        const [, sign, amount = ''] = /^([+-])(.*)/.exec(said[name] ?? '') ?? []
+        if (sign === undefined) continue
+
+        if (!guest) delete values[name]
+        else if (name === 'cores') values.cores = String(guest.cpus + Number(said.cores))
+        else values.memory = writeSize(guest.maxMemory + Number(`${sign}${parseSize(amount, 'M') ?? 0}`))
+      }
+      return { values }
+    },
   },
   examples: [
     { input: 'vm set web1 memory:4G cores:2', plans: 'guest-config' },

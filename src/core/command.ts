@@ -3,6 +3,7 @@
  * a job for a worker, or a small change of Quorum's own data. Roles, confirmations and approvals are applied to that plan by
  * src/orders/, the same way for every command. The plan may be made several times, such as again before its job starts.
  */
+
 import type { z } from 'zod'
 import type { ErrorText, UserError, UserErrorFactory } from './errors.ts'
 import type { Bilingual, Language, Locale, Translate, WrittenTexts } from './language.ts'
@@ -10,6 +11,7 @@ import type { Field, Message } from './message.ts'
 import type { Permission } from './permissions.ts'
 import type { ProxmoxPort } from './ports.ts'
 import type { Identity, RequiredRole, Role } from './roles.ts'
+import type { Inventory, NamedGuest } from './values/inventory.ts'
 import type { JobRequest, Worker } from './worker.ts'
 
 /**
@@ -54,7 +56,19 @@ export interface Phrases {
   isChange?: true
   /** Values for required arguments that people leave out of a sentence. An exact line gets a form instead. */
   defaults?(now: { atMs: number; tz: string }): Record<string, string>
+  /** Words that add nothing to a request for this command, separated by commas: "boot" in "create a vm, boot it from debian.iso". */
+  fillers?: Readonly<Record<Language, string>>
+  settle?: Settle
 }
+
+/**
+ * Works out the exact arguments from values as people say them, such as `cores:+2` or `guest:web,db`.
+ * @returns with `path` if another command does that, and with `next` for what must be done afterwards, one at a time
+ */
+export type Settle = (
+  values: Readonly<Record<string, string>>,
+  named: { inventory: Inventory; guests: readonly NamedGuest[] },
+) => { path?: string; values: Readonly<Record<string, string>>; next?: Record<string, string>[] }
 
 /** What a command answers with instead of a job. Without a state it is grey (`info`), and claims nothing. */
 export type Answer = Partial<Message> & {

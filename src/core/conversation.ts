@@ -1,13 +1,23 @@
 /**
  * What is remembered of a person's last lines in a channel, so that "reboot it" or "no, web2" can be understood.
  *
- * A turn holds words and the key of the card (chat message) that answered them. It holds no rights and no decision: names are
+ * A turn holds a command, its words and the key of the card (chat message) that answered them. It holds no rights and no decision: names are
  * looked up again with the person's role, and whether a question is still open is read from its card.
  */
 import type { Speaker } from './direct-messages.ts'
 import type { Language } from './language.ts'
 
 export const conversationLifetimeMs = 15 * 60_000
+
+/** A command with its values as the person said them, such as `cores:+2`. A follow-up changes these. */
+export interface Request {
+  path: string
+  values: Readonly<Record<string, string>>
+  /** The time for which it is ordered. */
+  at?: string | undefined
+  /** The words that no argument has taken, and that Quorum has asked about. */
+  unplaced?: readonly string[] | undefined
+}
 
 /** One typed line or one click. */
 export interface Turn {
@@ -21,6 +31,7 @@ export interface Turn {
   sentence?: string | undefined
   /** The exact command that it was understood as. */
   line?: string | undefined
+  request?: Request | undefined
   cluster?: string | undefined
   language?: Language | undefined
   /** Quorum has asked for a name, which belongs at `blank` in the sentence. These were suggested. */

@@ -13,7 +13,7 @@ import { type Card, CardStage } from '../core/cards/outbox.ts'
 import { Unavailable, UserError } from '../core/errors.ts'
 import { readButtonTimestamp } from '../core/guests/guest-identity.ts'
 import { interpolate, type Locale } from '../core/language.ts'
-import type { ActionId, Target } from '../core/message.ts'
+import { type ActionId, opensForm, type Target } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order } from '../core/order.ts'
 import { redact } from '../core/redact.ts'
@@ -137,16 +137,19 @@ export class Dispatch {
     const answered = await services.outbox.find(first.card)
     if (answered && answered.message.state !== 'running') return
 
-    // A Spanish sentence may begin with an English command: `status de web`.
-    const isSpanish = detectLanguage(typed.text, services.catalogue) === 'es'
+    // A Spanish sentence may begin with an English command: `status de web`. A mere argument has no language.
+    const isWrongName = /^unknown-(?:guest|node)/.test(refusal.code) && refusal.others.length === 0
+    const isSpanish = !isWrongName && detectLanguage(typed.text, services.catalogue) === 'es'
     const locale: Locale = isSpanish ? { ...first.locale, language: 'es' } : first.locale
 
     const resolution = await readingOnce(services, (shared) => converse(typed, locale, refusal, shared)).catch(
       (error): Resolution & { locale: Locale } => ({ kind: 'failed', line: typed.text, error, locale }),
     )
     const attempt = { ...first, locale: resolution.locale }
-    if (resolution.kind === 'unresolved') return this.#answerError(refusal, attempt, resolution)
-    if (resolution.kind === 'failed') return this.#answerError(resolution.error, { ...attempt, line: resolution.line })
+    const isExact = tryReadLine(typed.text, services.catalogue) !== undefined
+    if (resolution.kind === 'unresolved') return this.#answerError(refusal, isExact ? first : attempt, resolution)
+    if (resolution.kind === 'failed')
+      return this.#answerError(resolution.error, { ...attempt, line: resolution.line }, resolution)
     if (resolution.kind === 'answered') return
 
     const { message, cluster, offer } = resolution
@@ -211,6 +214,12 @@ export class Dispatch {
     const services = this.#services
     const onOriginal = { ...clicked, card: originalCard(clicked.card) }
     const pending = await services.pendingOrders.find(onOriginal.card)
+    // A question that has a form keeps its own buttons.
+    const onOffer =
+      clicked.action.startsWith('form.') || pending?.kind !== 'form'
+        ? undefined
+        : await offerClicks(clicked, locale, services)
+    if (onOffer) return onOffer
     if (pending) {
       return {
         line: pending.order.line,
@@ -237,7 +246,7 @@ export class Dispatch {
   async #answerError(
     thrown: unknown,
     attempt: Attempt,
-    { says, remark, buttons = [] }: Partial<Unresolved> = {},
+    { says, remark, buttons = [] }: Omit<Unresolved, 'kind'> = {},
   ): Promise<void> {
     const { catalogue, strings: stringsByLanguage } = this.#services
     const { identity, target, thread, line, action, locale } = attempt
@@ -262,7 +271,10 @@ export class Dispatch {
 
     const conversation = { identity, target, thread }
     const answer: Answer = await withHintButtons(message, { conversation, read, strings, own }, this.#services)
-    if (buttons.length > 0) answer.message.actions = [...buttons, ...(answer.message.actions ?? [])]
+    if (buttons.length > 0)
+      answer.message.actions = [...buttons, ...(answer.message.actions ?? [])].sort(
+        (a, b) => Number(opensForm(a.id)) - Number(opensForm(b.id)),
+      )
     if (error instanceof UserError && error.code !== 'internal') answer.onlyTo = identity
 
     if (read?.entry.command.lead) {

@@ -21,7 +21,7 @@ import { argumentFaults } from '../syntax/parse.ts'
 import { spellKey, spellOption } from '../syntax/spanish-arguments.ts'
 import { spellLine } from '../syntax/spell-line.ts'
 import type { DispatchServices } from './events.ts'
-import { askOnCard, createPendingOrder } from './order-card.ts'
+import { askOnCard, createPendingOrder, savePending } from './order-card.ts'
 import { limitToPools, requesterRights } from './rights.ts'
 
 /** Asks for the missing arguments with a form on the card, filled with what was typed and the defaults. */
@@ -44,6 +44,15 @@ export async function showForm(
     await formCard(order, services, { text, faults }),
     services,
   )
+}
+
+/** Puts an order's form on a question, whose card must have the order's key. Programs still find the question's own buttons. */
+export async function withForm(question: Message, order: Order, services: DispatchServices): Promise<Message> {
+  const { form, actions = [] } = await formCard(order, services, { faults: [] })
+  await savePending(createPendingOrder('form', order, services), services)
+
+  const abridged = question.text === undefined ? { actions } : { text: question.text, actions }
+  return { ...question, form: form!, actions: [...(question.actions ?? []), ...actions], abridged }
 }
 
 /** The title of a form, with the command in the reader's language. */

@@ -26,13 +26,14 @@ const conversation: Context = {
   subject: {
     guests: ['db'],
     nodes: [],
+    said: 'give db 4G of memory. vm set db memory:4G',
     hosts: ['pve2'],
     list: ['web', 'db'],
     isGone: false,
     hasOtherObject: false,
     isReplaced: async () => false,
   },
-  previous: { sentence: 'give db 4G of memory', isOpen: true, choices: undefined },
+  previous: { request: { path: 'vm set', values: { guest: 'db', memory: '4G' } }, isOpen: true },
   offered: [],
 }
 

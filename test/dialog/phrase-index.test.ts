@@ -1,10 +1,8 @@
-import MiniSearch from 'minisearch'
 import { expect, test } from 'vitest'
 import { loadCatalogue } from '../../src/app/runtime.ts'
 import { Lexicon } from '../../src/dialog/resolver/lexicon.ts'
 import { emptyInventory, getPhraseIndex, wordingsOf } from '../../src/dialog/resolver/phrase-index.ts'
 import { PhraseReader } from '../../src/dialog/resolver/phrase-terms.ts'
-import { Documents } from '../../src/dialog/resolver/rank-documents.ts'
 import { readWords } from '../../src/dialog/resolver/words.ts'
 
 const catalogue = await loadCatalogue()
@@ -33,16 +31,4 @@ test('a word that is learned after the first typo is corrected too', () => {
 
   lexicon.learn('frobnicate', 'en')
   expect(lexicon.correct('frobnicaet')).toEqual({ term: 'frobnicate' })
-})
-
-test('documents are ranked as MiniSearch ranks them', () => {
-  const texts = wordings.map(({ text }) => text.toLowerCase())
-  const library = new MiniSearch({ fields: ['text'], tokenize: (text) => text.split(' ') })
-  library.addAll(texts.map((text, id) => ({ id, text })))
-  const documents = new Documents(texts.map((text) => text.split(' ')))
-
-  for (const query of ['restart {guest}', 'show the backups of {guest}', 'move {node} {size} unheard']) {
-    const expected = library.search(query).map(({ id, terms }) => [id, terms.length])
-    expect(documents.rank(query.split(' ')).map(({ id, matchCount }) => [id, matchCount])).toEqual(expected)
-  }
 })

@@ -71,8 +71,12 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['(create|make a|new|add a|set up a) (ha group|ha rule)'],
+    en: [
+      '(create|make a|new|add a|set up a|I need a) (ha group|ha rule|failover group)',
+      '(create|make a|new|set up a|I need a) group',
+    ],
     es: ['crear un grupo de ha'],
+    fillers: { en: 'use, put, nodes, across, spanning, covering, containing, include', es: 'tenga, formado' },
   },
   examples: [
     { input: 'ha group create web nodes:pve1:2,pve2:1 guests:ha1 nofailback:true', plans: 'ha-config' },

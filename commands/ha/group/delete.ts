@@ -17,11 +17,16 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
-  args: z.object({ name: arg.text() }),
+  args: z.object({ name: arg.text({ names: 'group' }) }),
   positionals: ['name'],
   text: {
     en: { summary: 'Delete an HA group; its guests stay in HA', args: { name: 'Name of the group' } },
     es: { summary: 'Eliminar un grupo de HA; sus guests siguen en HA', args: { name: 'Nombre del grupo' } },
+  },
+  phrases: {
+    en: ['(delete|drop|kill) {group}', 'delete an ha group'],
+    es: ['eliminar el grupo {group}'],
+    fillers: { en: 'empty, unused, old', es: 'vacío' },
   },
   examples: [
     { input: 'ha group delete ha-rule', plans: 'ha-config' },

@@ -4,9 +4,11 @@
  * The group says on which nodes high availability (HA) prefers to run its guests. On Proxmox VE 9 it is a node affinity
  * rule, and `nofailback` is stored with each guest. workers/ha/ha-config.ts writes the changes.
  */
+
 import { z } from 'zod'
 import { planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { requireGroup } from '../../../src/cluster/ha/groups.ts'
+import { settleNodes } from '../../../src/cluster/ha/settle-request.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
@@ -18,7 +20,7 @@ export default defineCommand({
   risk: 'changes',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
-    name: arg.text(),
+    name: arg.text({ names: 'group' }),
     nodes: arg.text().optional(),
     guests: arg.text().optional(),
     restricted: arg.boolean().optional(),
@@ -46,6 +48,20 @@ export default defineCommand({
         nofailback: 'true: los guests no regresan cuando vuelve un nodo preferido',
       },
     },
+  },
+  phrases: {
+    en: [
+      '(add|put|join|give|remove|exclude|replace|swap|extend|allow) {node} in {group}',
+      '(|change|make|limit) {group} to {node}',
+      '(add|remove|exclude) {node} from a group',
+      '(change|edit) ({group}|an ha group)',
+    ],
+    es: ['(agregar|quitar|sacar) {node} del grupo {group}'],
+    fillers: {
+      en: 'use, run, nodes, span, cover, contain, part, update, out, able',
+      es: 'tenga, quede, quedar, parte, sea',
+    },
+    settle: settleNodes,
   },
   examples: [
     { input: 'ha group set ha-rule nodes:pve2:2,pve3:1 restricted:true', plans: 'ha-config' },

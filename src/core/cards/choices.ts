@@ -1,13 +1,17 @@
 /**
- * Lists the values that forms and completion offer for an argument, such as the guests, nodes or ISO images of a
- * cluster.
+ * Lists the values that an argument can name, such as the guests, HA groups or ISO images of a cluster. Forms and completion
+ * offer them, and the resolver finds them in sentences.
  *
  * The argument's kind selects the list. These are only suggestions: a command's plan checks whatever value it gets.
  */
+
 import { listUpNodes } from '../evidence/node-liveness.ts'
-import { bestEffort } from '../observed.ts'
+import { readResources } from '../guests/find.ts'
+import { bestEffort, observe } from '../observed.ts'
 import type { ProxmoxPort } from '../ports.ts'
+import type { Services } from '../services.ts'
 import type { ArgFacts } from '../values/args.ts'
+import type { Inventory, NamedGroup } from '../values/inventory.ts'
 
 type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
 
@@ -19,16 +23,25 @@ export interface Choice {
   typed?: string
 }
 
+/** What Quorum itself knows of a cluster. People whose role is limited to pools get none of it. */
+export type OwnNames = Pick<Services, 'hosts' | 'drafts'>
+
 const toChoice = (value: string): Choice => ({ value, label: value })
 
 const toSortedChoices = (values: readonly string[]): Choice[] => [...new Set(values)].sort().map(toChoice)
 
 /** Lists what the cluster offers for an argument. For most kinds, such as a size, it offers nothing. */
-export async function choices(facts: ArgFacts, proxmox: ProxmoxPort | undefined): Promise<Choice[]> {
+export async function choices(facts: ArgFacts, proxmox: ProxmoxPort | undefined, own?: OwnNames): Promise<Choice[]> {
   if (facts.kind === 'boolean' || facts.kind === 'choice') return (facts.options ?? []).map(toChoice)
   if (!proxmox) return []
 
-  switch (facts.kind) {
+  switch (facts.names ?? facts.kind) {
+    case 'group':
+      return own ? toSortedChoices((await listHaGroups(proxmox, own)).map(({ name }) => name)) : []
+    case 'host': {
+      const resources = await bestEffort(proxmox.resources(), 'members are then offered too')
+      return listHostsToJoin(proxmox.cluster, resources?.nodes ?? [], own).map(toChoice)
+    }
     case 'guest':
       return listGuests(await proxmox.resources(), facts.only)
     case 'node':
@@ -36,16 +49,66 @@ export async function choices(facts: ArgFacts, proxmox: ProxmoxPort | undefined)
     case 'storage':
       return toSortedChoices(listStorages(await proxmox.resources(), facts.content ?? []))
     case 'pool':
-      return toSortedChoices((await proxmox.resources()).guests.flatMap(({ pool }) => pool ?? []))
+      return toSortedChoices(listPools(await proxmox.resources()))
     case 'tag':
-      return toSortedChoices((await proxmox.resources()).guests.flatMap(({ tags }) => tags))
+      return toSortedChoices(listTags(await proxmox.resources()))
     case 'template':
       return toSortedChoices(await listContainerTemplates(proxmox))
     case 'iso':
-      return toSortedChoices(await listIsoImages(proxmox))
+      return toSortedChoices((await listIsoImages(proxmox, await proxmox.resources())).names)
     default:
       return []
   }
+}
+
+/** The names that cost no request for each guest or storage. `withIsoImages` adds the rest. */
+export async function readNames(proxmox: ProxmoxPort, own: OwnNames | undefined): Promise<Inventory & Resources> {
+  const [resources, groups] = await Promise.all([
+    proxmox.pace.within('urgent', (signal) => readResources(proxmox, signal)),
+    own && observe(listHaGroups(proxmox, own)),
+  ])
+  const host = listHostsToJoin(proxmox.cluster, resources.nodes, own)
+  return {
+    ...resources,
+    groups: groups?.isKnown ? groups.value : [],
+    listed: { host, pool: listPools(resources), tag: listTags(resources) },
+    unread: groups?.isKnown === false ? ['group'] : [],
+  }
+}
+
+export async function withIsoImages(inventory: Inventory & Resources, proxmox: ProxmoxPort): Promise<Inventory> {
+  const { listed, unread = [] } = inventory
+  const { names, isComplete } = await listIsoImages(proxmox, inventory)
+  return isComplete ? { ...inventory, listed: { ...listed, iso: names } } : { ...inventory, unread: [...unread, 'iso'] }
+}
+
+const listPools = ({ guests }: Resources): string[] =>
+  [...new Set(guests.map(({ pool }) => pool))].flatMap((pool) => pool ?? [])
+
+const listTags = ({ guests }: Resources): string[] => [...new Set(guests.flatMap(({ tags }) => tags))]
+
+const listHostsToJoin = (cluster: string, members: Inventory['nodes'], own: OwnNames | undefined): string[] =>
+  (own?.hosts ?? [])
+    .filter((host) => (host.cluster ?? cluster) === cluster && !members.some(({ name }) => name === host.name))
+    .map(({ name }) => name)
+
+/** From Proxmox VE 9 on a group is a node affinity rule, or a draft in Quorum while it has no guest. */
+async function listHaGroups(proxmox: ProxmoxPort, { drafts }: OwnNames): Promise<NamedGroup[]> {
+  const options = { wait: 'urgent' } as const
+  if (!(await proxmox.capabilities(options)).haRules) {
+    const [groups, managed] = await Promise.all([proxmox.haGroups(options), proxmox.haResources(options)])
+    const listSids = (name: string): string[] => managed.filter(({ group }) => group === name).map(({ sid }) => sid)
+    return groups.map(({ group, nodes }) => ({ name: group, nodes, sids: listSids(group) }))
+  }
+
+  const [rules, kept] = await Promise.all([proxmox.haRules(options), drafts.list(proxmox.cluster)])
+  const empty = kept.filter(({ name }) => !rules.some(({ rule }) => rule === name))
+  return [
+    ...rules
+      .filter(({ type }) => type === 'node-affinity')
+      .map(({ rule, nodes, resources }) => ({ name: rule, nodes, sids: resources })),
+    ...empty.map(({ name, nodes }) => ({ name, nodes, sids: [] })),
+  ]
 }
 
 function listGuests({ guests }: Resources, only: ArgFacts['only']): Choice[] {
@@ -82,8 +145,10 @@ async function listContainerTemplates(proxmox: ProxmoxPort): Promise<string[]> {
   return appliances.filter(({ section }) => section === 'system').map(({ template }) => template.split('_')[0]!)
 }
 
-async function listIsoImages(proxmox: ProxmoxPort): Promise<string[]> {
-  const { storages } = await proxmox.resources()
+async function listIsoImages(
+  proxmox: ProxmoxPort,
+  { storages }: Resources,
+): Promise<{ names: string[]; isComplete: boolean }> {
   const isoStorages = storages.filter(({ content, status }) => content.includes('iso') && status === 'available')
 
   // Every node lists a shared storage, so only the first is asked.
@@ -91,10 +156,10 @@ async function listIsoImages(proxmox: ProxmoxPort): Promise<string[]> {
     (row) => !row.shared || row === isoStorages.find(({ storage }) => storage === row.storage),
   )
   const lists = await Promise.all(
-    distinct.map(({ node, storage }) =>
-      bestEffort(proxmox.storageContents(node, storage, 'iso'), 'these are only suggestions', []),
-    ),
+    distinct.map(({ node, storage }) => observe(proxmox.storageContents(node, storage, 'iso'))),
   )
 
-  return lists.flat().map(({ volid }) => volid.slice(volid.lastIndexOf('/') + 1))
+  const volumes = lists.flatMap((list) => (list.isKnown ? list.value : []))
+  const names = new Set(volumes.map(({ volid }) => volid.slice(volid.lastIndexOf('/') + 1)))
+  return { names: [...names], isComplete: lists.every(({ isKnown }) => isKnown) }
 }

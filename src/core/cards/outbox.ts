@@ -53,6 +53,8 @@ export interface OfferTerms {
   dueAtMs: number | undefined
   /** The node that the plan has chosen. Between nodes of nearly equal load, that changes every few seconds. */
   node: string | undefined
+  /** The lines that are offered once this one is accepted. */
+  next?: string[]
 }
 
 /** The states of a card in their order. */

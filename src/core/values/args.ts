@@ -59,6 +59,8 @@ interface ArgMeta {
   content?: readonly string[]
   /** Only these guests are offered. */
   only?: 'vm-templates' | 'no-templates'
+  /** What a text names: an HA group, or a host that has yet to join. */
+  names?: 'group' | 'host'
 }
 
 const maxTextLength = 2000
@@ -219,10 +221,10 @@ export const arg = {
    * Any text; what is left of the line when it is the last positional. `longest`: characters, where Proxmox takes fewer
    * than 2000.
    */
-  text: ({ longest = maxTextLength }: { longest?: number } = {}) =>
+  text: ({ longest = maxTextLength, ...meta }: Pick<ArgMeta, 'longest' | 'names'> = {}) =>
     withMeta(
       text(longest).transform((value) => value),
-      { kind: 'text', longest },
+      { kind: 'text', longest, ...meta },
     ),
   name,
   /** A guest by VMID, name or `vm:100`; the plan finds it (`findGuest`). */

@@ -10,3 +10,10 @@ export function parseSize(text: string, bare: 'M' | 'G'): number | undefined {
   const bytes = parseDecimal(number) * 1024 ** exponent
   return bytes > 0 && bytes < maxBytes ? Math.round(bytes) : undefined
 }
+
+/** `8G`, in the largest unit that needs no fraction. */
+export function writeSize(bytes: number): string {
+  const megabytes = Math.round(bytes / 1024 ** 2)
+  if (megabytes % 1024 ** 2 === 0 && megabytes > 0) return `${megabytes / 1024 ** 2}T`
+  return megabytes % 1024 === 0 ? `${megabytes / 1024}G` : `${megabytes}M`
+}

@@ -1,14 +1,15 @@
 /**
- * Moves the time of a short line into the sentence before it.
+ * Moves the time of a short line into the request before it.
  *
  * What the new time does not say stays: after "saturday at 10pm", "11pm" keeps the day, and after "a las 10 de la noche",
  * "a las 11" keeps the night.
  */
 
+import type { Request } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import { likeliestOf } from '../resolver/interpret.ts'
+import { takesAt } from '../../syntax/at-argument.ts'
 import { findTimeOfChange } from '../resolver/time-of-change.ts'
-import { append, isAmount, type Reader } from './completion.ts'
+import type { Reader } from './completion.ts'
 
 const dayPattern =
   /\b(?:(?:on|next|this|el|este) )?(?:today|tonight|tomorrow|hoy|esta noche|(?:pasado )?(?<!la )ma[nñ]ana|(?:mon|tues|wednes|thurs|fri|satur|sun)day|sat|sun|lunes|martes|mi[eé]rcoles|jueves|viernes|s[aá]bado|domingo)\b/i
@@ -21,31 +22,26 @@ const lastAmbiguousHour = 12
 /**
  * @param line as it was typed
  * @param rest the line without words such as "sorry"
- * @returns the sentence with its new time, and what else the line says; undefined if the line has no time
+ * @returns the new time, none for now, and what else the line says; undefined if the line has no time
  */
 export function amendTime(
   { line, rest }: { line: string; rest: string },
-  sentence: string,
+  { at: old = '', values, path }: Request,
   reader: Reader,
-): { sentence: string; rest: string } | undefined {
-  if (!likeliestOf(reader.interpret(sentence))?.isChange) return undefined
+): { at: string | undefined; rest: string } | undefined {
+  if (!takesAt(reader.readRequest({ path, values }).entry.command)) return undefined
 
-  const withTime = (text: string, at: string): string => append(text, `at:"${at}"`, reader)
-  const before = reader.read(sentence)
-  const old = findTimeOfChange(before)
   const hour = hourPattern.exec(rest)?.[1]
-  const mayBeAmount = hour === rest && before.words.some(isAmount)
-  if (old && hour !== undefined && /\d/.test(old.at) && !mayBeAmount) {
-    return { sentence: withTime(old.rest, replaceHour(old.at, hour)), rest: '' }
-  }
+  const mayBeAmount = hour === rest && ['cores', 'memory', 'size'].some((name) => name in values)
+  if (hour !== undefined && /\d/.test(old) && !mayBeAmount) return { at: replaceHour(old, hour), rest: '' }
 
   const said = reader.read(rest)
   const time = findTimeOfChange(said)
-  if (time) return { sentence: withTime(old?.rest ?? sentence, joinTime(time.at, old?.at ?? '')), rest: time.rest }
+  if (time) return { at: joinTime(time.at, old), rest: time.rest }
 
   const isOnlyNow =
     nowPattern.test(normalizeWord(line)) && said.words.every(({ term }) => ['filler', 'please'].includes(term))
-  return old && isOnlyNow ? { sentence: old.rest, rest: '' } : undefined
+  return old !== '' && isOnlyNow ? { at: undefined, rest: '' } : undefined
 }
 
 function replaceHour(at: string, hour: string): string {

@@ -1,180 +1,191 @@
 /**
- * Puts names and amounts into a sentence. Each takes the place of the one of its kind, or is added if there is none.
- *
- * The sentence may be an exact line, so `memory:4G` counts as a size too.
+ * Puts the values of a follow-up into a request. The command's arguments take them as they would from a whole sentence, and only
+ * a bare word or number needs the request to find its place.
  */
 
-import type { z } from 'zod'
+import type { Request } from '../../core/conversation.ts'
+import { parseSize } from '../../core/values/size.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
-import { isPastDay, isPeriod } from '../resolver/days.ts'
-import type { Reading } from '../resolver/interpret.ts'
-import { likeliestOf } from '../resolver/interpret.ts'
+import { isPeriod } from '../resolver/days.ts'
+import { findGuestNamed } from '../resolver/entities.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
-import { isAddition } from '../resolver/quantities.ts'
+import { toMemorySize } from '../resolver/quantities.ts'
+import type { Reading } from '../resolver/reading.ts'
+import type { Sentence } from '../resolver/sentence.ts'
 import { isUnknown, type Word } from '../resolver/words.ts'
-import { append, isAmount, isName, type Reader, replaceWords, sizeKinds } from './completion.ts'
+import { isName, type Reader, readComplete } from './completion.ts'
+import type { Relation } from './markers.ts'
 
-/** What the short line says about its values. */
+/** How a follow-up relates to the request. */
 export interface Manner {
-  /** All its words. */
-  words: readonly Word[]
-  /** "And web2" under an open offer. */
-  addsGuest: boolean
+  isOpen: boolean
+  /** It has a word such as "no", "sorry" or "same for". */
+  isMarked: boolean
   isCorrection: boolean
-  isRefusal: boolean
-  /** "Call it app2". */
-  isNewName: boolean
+  relations: ReadonlySet<Relation>
+  /** The value that it takes back: "not web1". */
+  denied: string | undefined
 }
 
-/** Undefined if a value has no place in the sentence. */
-export function putValues(
-  sentence: string,
-  values: readonly Word[],
+type Values = Record<string, string>
+
+/** These link values or say what they are: "4 cores", "the vm web2". */
+const linkingTerms =
+  `filler please to and called name thanks first memory cores disk space vm container node server storage group more`.split(
+    ' ',
+  )
+/** These lead to a value, whatever the command: "put it on pve2", "it needs 8G". */
+const settingTerms = 'make put give set resize add rename run load need be subject what fine'.split(' ')
+const amounts = ['for', 'cores', 'memory', 'disk', 'size']
+/** An argument of one of these sets takes the place of the others. */
+const alternatives = [
+  ['iso', 'template', 'image'],
+  ['guest', 'vmids'],
+  ['for', 'until'],
+]
+
+/** Undefined if a word has no place in the request. */
+export function putValues(before: Reading, sentence: Sentence, manner: Manner, reader: Reader): Request | undefined {
+  const request = widen(before.request, sentence, reader)
+  const { values, left, isOwnWord } = reader.fill(request.path, sentence)
+  const mayHaveVerb = before.isChange && (manner.isOpen || manner.relations.has('repetition'))
+  const isLink = (word: Word): boolean =>
+    (word.term !== 'value' && !isUnknown(word) && linkingTerms.includes(word.term)) ||
+    /^(?:for|para|but|pero)\b/i.test(word.text) ||
+    (mayHaveVerb && (isOwnWord(word) || (settingTerms.includes(word.term) && !(word.form && values.guest))))
+
+  const isLone = sentence.words.length === 1 && listMissingArguments(before, before.entry.command).includes('name')
+  const [loose, second] = isLone ? left : left.filter((word) => !isLink(word))
+  const placed = loose && !second ? placeLoose(loose, before, sentence, manner) : undefined
+  if (loose && !placed) return askOtherCommand(before, sentence, manner, reader)
+
+  const said = { ...placeBareSize(values, request, sentence), ...placed }
+  if (Object.keys(said).length === 0 && manner.denied === undefined) return request
+
+  // A name does not explain the 5 in "create 5 vms", and a guest that has been created is not created again with more memory.
+  const isCountLeft = request.unplaced?.some((word) => /^\d$/.test(word)) && !sentence.words.some(({ thing }) => thing)
+  const isCreated = !manner.isOpen && / (?:create|clone)$/.test(request.path) && said.name === undefined
+  const merged = isCountLeft || isCreated ? undefined : merge(request, said, manner)
+  return merged && { path: request.path, values: merged }
+}
+
+/** A clone has the hardware of its template, so with other hardware or an ISO it is a new VM. */
+function widen(request: Request, sentence: Sentence, reader: Reader): Request {
+  const { source = '', ...values } = request.values
+  if (request.path !== 'vm clone' || !findGuestNamed(source, reader.inventory)?.template) return request
+
+  const isMore = [...amounts, 'iso'].some((name) => name in reader.fill('vm create', sentence).values)
+  return isMore ? { path: 'vm create', values: { ...values, template: source } } : request
+}
+
+function merge({ values: old, unplaced = [] }: Request, said: Values, manner: Manner): Values | undefined {
+  const { relations, denied } = manner
+  // "No, 4 cores" takes back the memory of a guest that exists.
+  const takesBack = relations.has('refusal') && 'guest' in old ? [amounts] : []
+  const replaced = [...alternatives, ...takesBack].filter((names) => names.some((name) => name in said)).flat()
+  const values = Object.fromEntries(Object.entries(old).filter(([name]) => !replaced.includes(name)))
+  const isAdded = manner.isCorrection && (relations.has('addition') || (unplaced.length > 0 && relations.size === 0))
+
+  for (const name of new Set([...Object.keys(said), ...Object.keys(values)])) {
+    const earlier = (name === 'guest' ? (old.guest ?? old.vmids) : old[name])?.split(',') ?? []
+    const kept = earlier.filter((item) => item.replace(/^[+-]/, '').toLowerCase() !== denied)
+    const items = said[name]?.split(',') ?? []
+    const sign = /^[+-]/.exec(earlier.at(-1) ?? '')?.[0] ?? ''
+    const isDifference =
+      name === 'nodes' && /^[+-]/.test(said.nodes ?? '') && earlier.length > 0 && manner.isOpen && sign === ''
+    const isList = ['guest', 'guests', 'host', 'nodes'].includes(name) && (isAdded || kept.length < earlier.length)
+
+    // After "add 10G", "25G" is an addition too.
+    let list = items.map((item) => (/^[+-]/.test(item) || (said.nodes && items.length > 1) ? item : sign + item))
+    if (isDifference)
+      list = [
+        ...kept.filter((item) => !items.includes(`-${item}`)),
+        ...items.filter((item) => item[0] === '+').map((item) => item.slice(1)),
+      ]
+    else if (isList || items.length === 0) list = [...kept, ...list]
+
+    if (list.length === 0) return undefined
+    values[name] = [...new Set(list)].join()
+  }
+  return values
+}
+
+/** Within this factor, a size without a label corrects the one that the request has. */
+const maxCorrectionFactor = 4
+
+function placeBareSize(values: Values, request: Request, { words }: Sentence): Values {
+  const [only, second] = words.filter(({ thing }) => thing)
+  if (only?.thing?.kind !== 'size' || second || !('disk' in values || 'memory' in values) || 'guest' in request.values)
+    return values
+
+  const measure = (name: string): number =>
+    Math.abs(Math.log(parseSize(request.values[name] ?? '', 'G')! / parseSize(only.thing!.value, 'G')!))
+  const [name] = ['memory', 'disk']
+    .filter((each) => measure(each) <= Math.log(maxCorrectionFactor))
+    .sort((a, b) => measure(a) - measure(b))
+  return name === undefined ? values : { [name]: only.thing.value }
+}
+
+const withoutNumber = (name = ''): string => name.replace(/\d/g, '')
+
+/** A number is the last amount again. An unknown word may be small talk or even a password, unless a name is expected or it resembles one. */
+function placeLoose(word: Word, before: Reading, { words }: Sentence, manner: Manner): Values | undefined {
+  const { values, unplaced } = before.request
+  const { command } = before.entry
+  const { text, thing } = word
+  if (thing?.kind === 'number') {
+    const label = words.find(({ term }) => amounts.includes(term) && term in command.args.shape)?.term
+    const name = label ?? amounts.findLast((amount) => /^[+-]?\d/.test(values[amount] ?? ''))
+    if (name === undefined) return undefined
+    return {
+      [name]:
+        name === 'memory'
+          ? toMemorySize(Number(thing.value))
+          : thing.value + (values[name]?.replace(/^[+-]?[\d.]+/, '') ?? 'G'),
+    }
+  }
+
+  const isNamed =
+    words.some(({ term }) => ['called', 'name', 'rename'].includes(term)) || unplaced?.includes(values.name ?? '')
+  const missing = manner.isOpen && !command.phrases?.defaults ? listMissingArguments(before, command) : []
+  const wanted = (isNamed ? ['name'] : missing).find((name) => command.args.shape[name]?.safeParse(text).success)
+  const mayBeName =
+    !isGrammar(word.term) &&
+    !['hello', 'help', 'thanks'].includes(word.term) &&
+    (!word.form || ['test', 'backup'].includes(word.term))
+  if (thing && word.term === 'value') return undefined
+  if (wanted !== undefined && (isUnknown(word) || (wanted === 'name' && mayBeName))) return { [wanted]: text }
+  if (!isUnknown(word)) return undefined
+
+  const similar = Object.keys(values).find((name) => withoutNumber(values[name]) === withoutNumber(text))
+  const isNewName =
+    manner.isCorrection &&
+    command.positionals?.includes('name') &&
+    words.every((other) => other === word || other.term !== 'filler')
+  const guessed = isNewName
+    ? 'name'
+    : ['guest', 'host', 'node'].find((name) => name in values && !(name === 'node' && 'name' in values))
+  const name = similar ?? (manner.isMarked ? guessed : undefined)
+  return name === undefined ? undefined : { [name]: text }
+}
+
+/** "By force", "last month" and a node in place of a guest choose another phrase or command with the same verb. */
+function askOtherCommand(
+  { entry, request }: Reading,
+  { words }: Sentence,
   manner: Manner,
   reader: Reader,
-): string | undefined {
-  const { verdict, unaccounted = [] } = reader.interpret(sentence)
-  const reading = likeliestOf(reader.interpret(sentence))
-  if (!reading) return undefined
+): Request | undefined {
+  const content = words.filter(({ term, text }) => !linkingTerms.includes(term) && !/^(?:for|para)\b/i.test(text))
+  const isManner = (word: Word): boolean => isPeriod(word) || ['force', 'gracefully'].includes(word.term)
+  const isDestination = words.some(({ term }) => term === 'to') && manner.isCorrection
+  if (!content.every((word) => isManner(word) || (isName(word) && !isDestination))) return undefined
 
-  // The card has asked about some words, so the line may be what they should have been.
-  const isCountLeft = unaccounted.some(({ thing }) => thing && !thing.guest) && !values.some(({ thing }) => thing)
-  if (verdict === 'partial' && manner.isCorrection && !isCountLeft) {
-    const answered = replaceWords(sentence, unaccounted, values.map(({ text }) => text).join(' '))
-    if (reader.interpret(answered).verdict === 'sure') return answered
-  }
-
-  const guests = values.filter(({ thing }) => thing?.kind === 'guest')
-  let result: string | undefined = sentence
-  for (const word of values.filter((value) => !guests.slice(1).includes(value))) {
-    const text = word === guests[0] ? guests.map((guest) => guest.text).join(' and ') : word.text
-    result &&= putValue(result, { word, text }, reading, manner, reader)
-  }
-  return result
-}
-
-function putValue(
-  sentence: string,
-  { word, text }: { word: Word; text: string },
-  reading: Reading,
-  manner: Manner,
-  reader: Reader,
-): string | undefined {
-  const { words } = reader.read(sentence)
-  const lastGuest = words.findLast(({ thing }) => thing?.kind === 'guest')
-  if (lastGuest && manner.addsGuest && word.thing?.kind === 'guest') {
-    return replaceWords(sentence, [lastGuest], `${lastGuest.text} and ${text}`)
-  }
-
-  const replaced = findReplaced(words, word, reading, manner)
-  if (replaced.length > 0) return replaceWords(sentence, replaced, rewrite(replaced[0]!, word, text))
-  if (!reading.isChange) return isName(word) || takesPeriod(word, reading) ? append(sentence, text, reader) : undefined
-
-  // "No, 4 cores" takes back the memory, so it is a sentence of its own.
-  const takesBackAmount = manner.isRefusal && isAmount(word) && words.some(isAmount) && 'guest' in reading.values
-  return takesBackAmount ? undefined : append(sentence, introduce(word, text, reading, manner), reader)
-}
-
-/** The words of the sentence whose place a value takes. */
-function findReplaced(words: readonly Word[], word: Word, reading: Reading, manner: Manner): Word[] {
-  const { values, isIncomplete, entry } = reading
-  const ofKind = (...kinds: string[]): Word[] => words.filter((one) => kinds.includes(findKind(one)))
-  const firstOf = (...choices: Word[][]): Word[] => choices.find(({ length }) => length > 0) ?? []
-
-  const newName = words.filter(({ text }) => text === values.name || text === `name:${values.name}`)
-  const wrongName = words.filter(({ text, thing }) => !thing && [values.guest, values.node].includes(text))
-  // In "restart web on pve1" the node is no argument.
-  const node = ofKind('node')
-    .filter(({ thing }) => Object.values(values).some((value) => thing!.value.endsWith(value)))
-    .slice(-1)
-
-  if (manner.isNewName && !word.thing) return newName
-  if (takesPeriod(word, reading)) return words.filter(isPeriod)
-
-  switch (word.thing?.kind) {
-    case undefined: {
-      if (!isUnknown(word) || (isIncomplete && manner.isCorrection)) return []
-      const looksLikeNode = node[0] !== undefined && withoutNumber(node[0].text) === withoutNumber(word.text)
-      // After "roll back web to yesterday", a word that looks like no guest is the snapshot.
-      const looksLikeGuest = withoutNumber(values.guest ?? '') === withoutNumber(word.text)
-      const isFirstName = manner.isCorrection && 'name' in entry.command.args.shape && !values.name && !looksLikeGuest
-      if (isFirstName && entry.command.positionals?.includes('name')) return words.filter(isPastDay)
-      return firstOf(manner.isCorrection ? newName : [], looksLikeNode ? node : [], ofKind('guest'), wrongName, node)
-    }
-    case 'guest':
-      return firstOf(ofKind('guest'), wrongName, isIncomplete ? [] : node)
-    case 'node': {
-      const takesNode = 'node' in entry.command.args.shape && !('vmids' in entry.command.args.shape)
-      const isDestination = manner.words.some(({ term }) => term === 'to') || (manner.isCorrection && takesNode)
-      return firstOf(node, wrongName, isDestination ? [] : ofKind('guest'))
-    }
-    case 'number':
-      return firstOf(ofKind('cores', ...sizeKinds), ofKind('duration'), ofKind('number')).slice(-1)
-    case 'size':
-      return ofKind(...sizeKinds).slice(-1)
-    case 'memory':
-    case 'disk':
-      return firstOf(
-        ofKind(word.thing.kind),
-        word.thing.kind in values || 'size' in values ? ofKind('size') : [],
-      ).slice(-1)
-    default:
-      return ofKind(findKind(word)).slice(-1)
-  }
-}
-
-const takesPeriod = (word: Word, { entry }: Reading): boolean =>
-  isPeriod(word) && ['day', 'period', 'since'].some((name) => name in entry.command.args.shape)
-
-export const withoutNumber = (name: string): string => name.replace(/\d/g, '')
-
-const kindsByKey = new Map([
-  ['vmids', 'guest'],
-  ['size', 'disk'],
-  ['for', 'duration'],
-])
-
-function findKind({ thing }: Word): string {
-  if (thing?.kind !== 'pair') return thing?.kind ?? ''
-
-  const [key = ''] = thing.value.split(/[:=]/)
-  return kindsByKey.get(key) ?? key
-}
-
-/** A bare number takes over the unit, and a value in an exact line keeps its key and its sign. */
-function rewrite(old: Word, { thing }: Word, text: string): string {
-  const [, key = '', sign = ''] = (old.thing?.kind === 'pair' ? /^(\w+[:=])(\+?)/ : /^()(\+?)/).exec(old.text) ?? []
-  if (key.startsWith('vmids') || thing?.kind === 'pair') return text
-  if (thing?.kind === 'number' && /\d/.test(old.text)) return old.text.replace(/[\d.,]+/, thing.value)
-  if (!thing || thing.guest) return key + text
-
-  const unit = thing.kind === 'cores' && /^\d+\D/.test(old.text) ? ' cores' : ''
-  return key + (thing.value.startsWith('+') ? '' : sign) + thing.value + unit
-}
-
-const unitWords = new Map([
-  ['cores', ' cores'],
-  ['memory', ' ram'],
-  ['disk', ' disk'],
-])
-
-/** A value with the words that tell the resolver what it is. */
-function introduce(word: Word, text: string, reading: Reading, { words }: Manner): string {
-  const { command } = reading.entry
-  const { thing } = word
-
-  if (!thing && isUnknown(word)) {
-    const accepts = (name: string): boolean => (command.args.shape[name] as z.ZodType).safeParse(text).success
-    const missing = listMissingArguments(reading, command).find(accepts) ?? 'name'
-    return missing === 'name' ? `called ${text}` : `${missing}:${text}`
-  }
-
-  if (thing && (isAmount(word) || thing.kind === 'number')) {
-    // After "db needs more memory", a bare "6G" is the new total.
-    const total = 'memory' in command.args.shape ? 'to ' : ''
-    return (isAddition(words, word) ? 'by ' : total) + thing.value + (unitWords.get(thing.kind) ?? '')
-  }
-
-  const before = words[words.indexOf(word) - 1]
-  return before && isGrammar(before.term) && thing?.kind !== 'guest' ? `${before.text} ${text}` : text
+  const { guest, node, ...others } = request.values
+  const target = content.some(isName) ? [] : (guest ?? node)?.split(',').join(' and ')
+  const asked = readComplete(
+    [entry.path.replace(/^(?:vm|ct|node) /, ''), target, ...content.map(({ text }) => text)].join(' '),
+    reader,
+  )
+  return asked && { ...asked.request, values: { ...(asked.entry === entry && others), ...asked.request.values } }
 }

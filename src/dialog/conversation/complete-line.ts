@@ -1,34 +1,36 @@
 /**
- * Turns a line that leans on the conversation into a sentence that stands alone. It reads no cluster and changes nothing.
+ * Turns a line that leans on the conversation into a request or a sentence that stands alone. It reads no cluster and changes nothing.
  *
- * The result goes through the resolver like any typed sentence. So a change that comes from memory must account for every word
- * too, names its target on its card, and waits for consent.
+ * A change that comes from memory must account for every word too, names its target on its card, and waits for consent.
  */
 
-import { blank } from '../../core/conversation.ts'
+import { blank, type Request } from '../../core/conversation.ts'
 import type { UserError } from '../../core/errors.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import { likeliestOf } from '../resolver/interpret.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
-import { isTooLong } from '../resolver/words.ts'
+import { isTooLong, type Word } from '../resolver/words.ts'
 import { amend, type Previous } from './amend.ts'
 import { type Completion, isName, type Reader } from './completion.ts'
-import { completeName, findByPlace, nameTemplate } from './descriptions.ts'
+import { completeName, findByPlace } from './descriptions.ts'
 import { stripSentenceMarkers, stripValueMarkers } from './markers.ts'
 import { fillSubject, hasPronoun, maxNamesAtOnce } from './pronouns.ts'
 import type { Subject } from './subjects.ts'
-import { withTopic } from './topics.ts'
+import { fillSubjectAndTopic } from './topics.ts'
 
 export interface Context {
   subject: Subject
-  /** The last line that was understood or asked about. */
-  previous: (Previous & { choices: readonly string[] | undefined }) | undefined
+  /** The last request that was understood. */
+  previous?: Previous | undefined
+  /** Quorum has asked which name belongs at the `blank` of this sentence. */
+  asked?: { sentence: string; choices: readonly string[] } | undefined
   /** The commands that the open question offers. */
   offered: readonly string[]
 }
 
 export interface CompletedLine extends Completion {
-  /** `amendment`: it is the sentence before with other values. */
+  /** The request before, with other values. The sentence is then its exact line. */
+  request?: Request | undefined
+  /** `amendment`: it goes on with the line before. */
   source: 'typed' | 'subject' | 'amendment'
   /** It replaces or refuses what the open question asks. */
   isCorrection: boolean
@@ -54,10 +56,9 @@ export function completeLine(text: string, context: Context, reader: Reader, exa
   const completed = isExact ? fillPronoun(text, context, reader) : fillFromMemory(text, context, reader)
   // The refusal of a wrong name suggests similar ones itself.
   const keepsRefusal = completed.source === 'typed' && /^unknown-(?:guest|node)/.test(exact?.code ?? '')
-  if (completed.asks || keepsRefusal) return completed
-
-  const withTemplate = { ...completed, ...nameTemplate(completed.sentence, reader) }
-  return withTemplate.asks ? withTemplate : { ...withTemplate, ...completeName(withTemplate.sentence, reader) }
+  return completed.asks || completed.request || keepsRefusal
+    ? completed
+    : { ...completed, ...completeName(completed.sentence, reader) }
 }
 
 /** An exact command means the same whatever was said before, unless it has a pronoun: "why is it down". */
@@ -67,44 +68,41 @@ function fillPronoun(text: string, { subject }: Context, reader: Reader): Comple
 }
 
 function fillFromMemory(typed: string, context: Context, reader: Reader): CompletedLine {
-  const { subject, previous, offered } = context
+  const { subject, previous, asked, offered } = context
   const { relations } = stripSentenceMarkers(typed)
   const isRefusal = relations.has('refusal')
   const marks = { isRefusal, isCorrection: isRefusal || relations.has('correction') }
   const replacement = { source: 'amendment', isRefusal, isCorrection: true } as const
 
   const place = findPlace(typed, context, reader)
-  if (place?.entry !== undefined && offered.length > 1) return { ...replacement, sentence: place.entry }
+  if (place?.entry !== undefined && offered.length > 1)
+    return { ...replacement, sentence: place.entry, request: reader.parseRequest(place.entry) }
   if (place && place.entry === undefined) {
     const isAlone = reader.read(stripValueMarkers(place.sentence).rest).words.every(({ term }) => isGrammar(term))
-    const amended = isAlone && previous ? toBlank(previous.sentence, reader) : stripSentenceMarkers(place.sentence).rest
+    const amended =
+      isAlone && previous
+        ? toBlank(reader.readRequest(previous.request).line, reader)
+        : (isAlone && asked?.sentence) || stripSentenceMarkers(place.sentence).rest
     return { ...marks, source: 'subject', sentence: amended, asks: { choices: [...subject.list] } }
   }
 
   const text = place ? place.sentence.replace(blank, () => place.entry!) : nameOnlySnapshot(typed, subject.list)
-  const answer = previous?.isOpen && previous.choices && readNames(text, previous.choices, reader)
-  if (answer) return { ...replacement, sentence: previous.sentence.replaceAll(blank, () => answer) }
+  const answer = asked && readNames(text, asked.choices, reader)
+  if (answer) return { ...replacement, sentence: asked.sentence.replaceAll(blank, () => answer) }
 
-  const amendment = previous && !previous.choices ? amend(text, previous, reader) : undefined
-  const amended = amendment && { ...marks, ...amendment, source: 'amendment' as const }
-  if (amended && reader.interpret(amended.sentence).verdict === 'sure') return amended
+  const amended = previous && amend(text, previous, reader)
+  if (amended) return { ...marks, ...amended, sentence: reader.readRequest(amended.request).line, source: 'amendment' }
 
   // "Give it 8G" after a reboot amends nothing, but has its subject.
-  const own = withTopic(stripSentenceMarkers(text).rest, previous?.sentence ?? '', reader)
-  const filled = fillSubject(own, subject, reader)
-  const isFilled = filled && (!amended || likeliestOf(reader.interpret(filled.sentence))?.isChange)
-  if (isFilled) return { ...marks, ...filled, source: 'subject' }
-  return amended ?? { ...marks, sentence: own, source: place ? 'subject' : 'typed' }
+  const own = stripSentenceMarkers(text).rest
+  const filled = fillSubjectAndTopic(own, subject, reader)
+  return { ...marks, sentence: own, ...filled, source: filled || place ? 'subject' : 'typed' }
 }
 
 /** The offered command or the entry of a list that the line means by its place. Under a question, "2" is a place too. */
-function findPlace(
-  text: string,
-  { subject, previous, offered }: Context,
-  reader: Reader,
-): ReturnType<typeof findByPlace> {
+function findPlace(text: string, { subject, asked, offered }: Context, reader: Reader): ReturnType<typeof findByPlace> {
   const list = offered.length > 1 ? offered : subject.list
-  const isAsked = previous?.isOpen && (previous.choices !== undefined || offered.length > 1)
+  const isAsked = asked !== undefined || offered.length > 1
   const number = isAsked ? /^#?(\d\d?)\W*$/.exec(text)?.[1] : undefined
 
   if (number !== undefined) return { sentence: blank, entry: list[Number(number) - 1] }
@@ -132,9 +130,11 @@ function readNames(text: string, choices: readonly string[], reader: Reader): st
   if (areAll) return choices.join(' and ')
 
   const { words } = reader.read(rest)
+  const isAnswer = (word: Word): boolean => isName(word) || choices.includes(normalizeWord(word.text))
   const isOnlyNames = words.every(
-    (word) => isName(word) || ['filler', 'please', 'and', 'to', 'vm', 'container', 'node'].includes(word.term),
+    (word) =>
+      isAnswer(word) || ['filler', 'please', 'and', 'to', 'vm', 'container', 'node', 'group'].includes(word.term),
   )
-  const names = words.filter(isName).map((word) => word.text)
+  const names = words.filter(isAnswer).map((word) => word.text)
   return isOnlyNames && names.length > 0 ? names.join(' and ') : undefined
 }

@@ -1,9 +1,12 @@
-/** What the steps that complete a line have in common. They only rewrite text: the resolver then reads it like any sentence. */
+/** What the steps that complete a line have in common. */
 
+import type { Request } from '../../core/conversation.ts'
+import type { Inventory } from '../../core/values/inventory.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
-import type { Inventory } from '../resolver/entities.ts'
-import { type Interpretation, interpret, type Reading } from '../resolver/interpret.ts'
+import { type Interpretation, interpret } from '../resolver/interpret.ts'
+import { fillArguments } from '../resolver/match.ts'
 import { emptyInventory, getPhraseIndex } from '../resolver/phrase-index.ts'
+import { parseRequest, type Reading, readRequest } from '../resolver/reading.ts'
 import { readSentence, type Sentence } from '../resolver/sentence.ts'
 import { isTooLong, type Word } from '../resolver/words.ts'
 
@@ -12,6 +15,10 @@ export interface Reader {
   inventory: Inventory
   read(text: string): Sentence
   interpret(text: string): Interpretation
+  readRequest(request: Request): Reading
+  parseRequest(line: string): Request | undefined
+  /** `isOwnWord`: whether a word that is left only says the command again. */
+  fill(path: string, sentence: Sentence): ReturnType<typeof fillArguments> & { isOwnWord(word: Word): boolean }
 }
 
 /** The steps ask about the same few sentences, so each is read once. */
@@ -21,10 +28,26 @@ export function createReader(
   teamNames: readonly string[],
 ): Reader {
   const names = inventory ?? emptyInventory
+  const index = getPhraseIndex(catalogue)
+  const { lexicon } = index
   return {
     inventory: names,
-    read: withCache((text) => readSentence(text, getPhraseIndex(catalogue).lexicon, names, teamNames)),
+    read: withCache((text) => readSentence(text, lexicon, names, teamNames)),
     interpret: withCache((text) => interpret(text, catalogue, inventory, teamNames)),
+    readRequest: (request) => readRequest(request, catalogue, names),
+    parseRequest: (line) => parseRequest(line, catalogue),
+    fill(path, sentence) {
+      const entry = catalogue.get(catalogue.get(path)!.file)!
+      const isOwnWord = (word: Word): boolean =>
+        !word.thing &&
+        !word.isCorrected &&
+        !(word.term in entry.command.args.shape) &&
+        (index.isFillerOf(entry, word) || index.termsOf(entry, '').has(word.term))
+      return {
+        ...fillArguments(entry, { sentence, lexicon, inventory: names, catalogue, index, areNamesKnown: true }),
+        isOwnWord,
+      }
+    },
   }
 }
 
@@ -39,10 +62,11 @@ function withCache<T>(compute: (text: string) => T): (text: string) => T {
 export interface Completion {
   /** It stands alone, unless Quorum must ask. Then it has a `blank` for the answer. */
   sentence: string
-  asks?: { choices: string[]; cause?: 'subject-gone' | 'no-template' }
+  asks?: { choices: string[]; cause?: 'subject-gone' }
 }
 
-export const isName = ({ thing }: Word): boolean => thing?.guest !== undefined || thing?.kind === 'node'
+export const isName = ({ thing }: Word): boolean =>
+  thing?.guest !== undefined || thing?.kind === 'node' || thing?.kind === 'host'
 
 export const listNames = (sentence: string, reader: Reader): string[] =>
   isTooLong(sentence)
@@ -52,9 +76,11 @@ export const listNames = (sentence: string, reader: Reader): string[] =>
         .words.filter(isName)
         .map(({ thing }) => thing!.value)
 
-export const sizeKinds = ['size', 'memory', 'disk']
-
-export const isAmount = ({ thing }: Word): boolean => [...sizeKinds, 'cores'].includes(thing?.kind ?? '')
+/** The command that a sentence surely means, if nothing is missing. */
+export function readComplete(text: string, reader: Reader): Reading | undefined {
+  const { verdict, readings } = reader.interpret(text)
+  return verdict === 'sure' && !readings[0]!.isIncomplete ? readings[0] : undefined
+}
 
 /** Replaces words in the text that they were read from. The first gets the replacement, and the others are removed. */
 export function replaceWords(text: string, words: readonly Word[], replacement: string): string {
@@ -83,7 +109,12 @@ export function readWithName(sentence: string, name: string, reader: Reader): Re
   const first = verdict === 'sure' ? readings[0] : blocked
   if (!first) return undefined
 
-  const { name: _newName, text: _freeText, ...values } = first.values
-  const isTarget = Object.values(values).some((value) => value.toLowerCase().split(',').includes(name.toLowerCase()))
-  return isTarget || 'vmids' in values ? first : undefined
+  const { name: _newName, text: _freeText, ...values } = first.request.values
+  const isTarget = Object.values(values).some((value) =>
+    value
+      .toLowerCase()
+      .split(/(?:^|,)[+-]?/)
+      .includes(name.toLowerCase()),
+  )
+  return isTarget ? first : undefined
 }

@@ -13,7 +13,8 @@ import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
 import { questionCard } from '../resolver/cards.ts'
 import { languageOfLine } from '../resolver/guess-line.ts'
-import type { Interpretation, Reading } from '../resolver/interpret.ts'
+import type { Interpretation } from '../resolver/interpret.ts'
+import type { Reading } from '../resolver/reading.ts'
 import { type Resolution, resolveLine, splitOptions } from '../resolver/resolve-line.ts'
 import { questionTerms } from '../resolver/sentence.ts'
 import { resolverTexts } from '../resolver/texts.ts'
@@ -80,8 +81,13 @@ export async function converse(
   await remember(typed, { ...describeTurn(understood), language, isAside }, services)
   if (completed.asks) return { kind: 'card', locale, message: askWhich(completed.asks, language) }
 
-  const typedCommand = completed.sentence === text ? exactCommand : undefined
-  const line = { interpretation, inventory: scene.inventory, typedCommand, refusal, isExplained }
+  const typedCommand = completed.sentence === text && !completed.request ? exactCommand : undefined
+  const isAcknowledgement =
+    scene.isUnderAlert &&
+    !question &&
+    !isTooLong(text) &&
+    scene.reader.read(text).words.some(({ term, isCorrected }) => term === 'ack' && !isCorrected)
+  const line = { interpretation, inventory: scene.inventory, typedCommand, refusal, isExplained, isAcknowledgement }
   const resolution = await resolveLine(line, { ...scene.inexactLine, locale })
   if (resolution.kind === 'unresolved' && question && !isWithdrawn) {
     const { title } = question.card.message
@@ -101,7 +107,8 @@ function describeTurn({
   if (asks) return { cluster, sentence, choices: asks.choices.slice(0, maxChoices) }
 
   const reading = findMeantReading(interpretation)
-  if (reading) return { cluster, sentence, line: reading.line }
+  const unplaced = interpretation.unaccounted?.map(({ text }) => text)
+  if (reading) return { cluster, sentence, line: reading.line, request: { ...reading.request, unplaced } }
 
   // A line that was not understood may be anything, such as a password, so only its names are kept.
   return { cluster, sentence: listNames(sentence, reader).join(' ') || undefined }
@@ -153,9 +160,7 @@ const remindOf = ({ card }: OpenQuestion, language: Language): string =>
 
 function askWhich({ choices, cause }: NonNullable<CompletedLine['asks']>, language: Language): Message {
   const texts = resolverTexts[language]
-  const says = { 'subject-gone': texts.subjectGone, 'no-template': texts.noTemplate, none: texts.unchanged }[
-    cause ?? 'none'
-  ]
+  const says = cause === 'subject-gone' ? texts.subjectGone : texts.unchanged
   if (choices.length === 0) return questionCard(texts.whichSubject, says, texts.typeName)
 
   const shown = choices.slice(0, maxChoices)

@@ -1,17 +1,18 @@
 /**
- * Replaces the description of a guest by its name: "the second one", "the template", or "web" for web1.
+ * Replaces the description of a guest by its name: "the second one", or "web" for web1.
  *
  * Where a description fits several guests, Quorum asks which one is meant.
  */
 
 import { blank } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import { type Inventory, listGuestsWithInitial } from '../resolver/entities.ts'
+import type { Inventory } from '../../core/values/inventory.ts'
+import { findNamed, listGuestsWithInitial } from '../resolver/entities.ts'
 import { likeliestOf } from '../resolver/interpret.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { isVague } from '../resolver/weights.ts'
 import { isUnknown } from '../resolver/words.ts'
-import { type Completion, type Reader, readWithName, replaceWords } from './completion.ts'
+import { type Completion, type Reader, readComplete, readWithName, replaceWords } from './completion.ts'
 
 const ordinals = [
   'first|1st|former|primer[oa]?',
@@ -57,7 +58,7 @@ export function findByPlace(
   if (isAmong(other, ordinal) && others.length === 1) entry = others[0]
 
   // "The second node" does not count in a list of guests.
-  const isNode = reader.inventory.nodes.some(({ name }) => name === entry)
+  const isNode = ['node', 'host'].includes(findNamed(entry ?? '', reader.inventory)?.kind ?? '')
   if (noun !== undefined && !/one|op/.test(noun) && /nod/.test(noun) !== isNode) entry = undefined
 
   const preposition = { 'al ': 'a ', 'del ': 'de ' }[article ?? ''] ?? ''
@@ -66,36 +67,25 @@ export function findByPlace(
 
 const isAmong = (spellings: string, word: string): boolean => new RegExp(`^(?:${spellings})$`).test(word)
 
-const templatePattern =
-  /(?<=\b(?:from|of|off|basad[oa] en|using|with|on|clone|copy|desde|de|con|usando|clona|clonar|copia) )(?:(?:the|a|our|my|la|una|mi|nuestra) )?(?:template|plantilla)(?![\w-])/
-
-/** "From the template" means the only one. */
-export function nameTemplate(text: string, reader: Reader): Completion | undefined {
-  const match = templatePattern.exec(normalizeWord(text))
-  const namesSource = reader
-    .read(text)
-    .words.some(({ thing, term }) => ['template', 'system'].includes(thing?.kind ?? '') || term === 'container')
-  if (!match || namesSource || reader.read(text).isHowTo) return undefined
-
-  const sentence = text.slice(0, match.index) + blank + text.slice(match.index + match[0].length)
-  const choices = reader.inventory.guests.filter(({ template }) => template).map(({ name }) => name)
-  if (choices.length === 1) return { sentence: sentence.replace(blank, () => choices[0]!) }
-  if (!likeliestOf(reader.interpret(text))?.isChange) return undefined
-  return { sentence, asks: choices.length === 0 ? { choices, cause: 'no-template' } : { choices } }
-}
-
 /** Each word searches all names, and a request has its target early. */
 const maxCompletedWords = 12
 
 /** Completes a word that is the beginning of names: "web" for web1 and web2. */
 export function completeName(text: string, reader: Reader): Completion | undefined {
-  const { verdict, readings } = reader.interpret(text)
-  const understood = verdict === 'sure' && !readings[0]!.isIncomplete ? readings[0] : undefined
+  const understood = readComplete(text, reader)
   const { guest: _guest, node: _node, ...otherValues } = understood?.values ?? {}
 
   for (const word of reader.read(text).words.slice(0, maxCompletedWords)) {
     const isInUse = isUnknown(word) ? Object.values(otherValues).some((value) => value.includes(word.text)) : understood
-    if (word.thing || isInUse || isGrammar(word.term) || isVague(word.term) || !/^[a-z]{2,}$/i.test(word.text)) continue
+    if (
+      (word.thing && word.thing.kind !== 'group') ||
+      word.isNewName ||
+      isInUse ||
+      isGrammar(word.term) ||
+      isVague(word.term) ||
+      !/^[a-z]{2,}$/i.test(word.text)
+    )
+      continue
 
     const choices = listNamesBeginningWith(word.text.toLowerCase(), reader.inventory)
     if (choices.length === 0) continue

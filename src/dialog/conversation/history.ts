@@ -40,8 +40,10 @@ export async function beginTurn(event: ChatEvent, details: Details, services: Di
 
 /** Adds to what is known of a turn. A text with a secret is left out, and so is a very long one. */
 export async function remember(event: ChatEvent, details: Details, services: DispatchServices): Promise<void> {
-  const { sentence = '', line = '', ...withoutTexts } = details
-  const isFit = [sentence, line].every((text) => text.length <= maxRememberedLength && redact(text) === text)
+  const { sentence = '', line = '', request, ...withoutTexts } = details
+  const isFit = [sentence, line, ...(request?.unplaced ?? [])].every(
+    (text) => text.length <= maxRememberedLength && redact(text) === text,
+  )
   const { identity, target } = event
   await services.conversations.add({ identity, target }, toTurn(event, isFit ? details : withoutTexts, services))
 }

@@ -14,19 +14,20 @@ export const anyOf = (expressions: string): string => expressions.split(/,\s+/).
 const refusals = anyOf(`no, nope, nah, wait, hold on, hang on, espera, esperate`)
 const corrections = anyOf(`sorry, sry, oops, whoops, my bad, my mistake, actually, but, i mea?nt(?: to say)?,
   i mean, meant, typo, rather, better, scratch that, cancel that, never ?mind, on second thoughts?,
-  wrong (?:one|vm|node), perdon(?:a|ame)?, disculp[ae], pensandolo bien, uy, pero, mejor, mas bien, en realidad,
+  wrong (?:one|vm|node|box|server|group|name), correction, change of plans?, correccion, cambio de planes, perdon(?:a|ame)?, disculp[ae], pensandolo bien, uy, pero, mejor, mas bien, en realidad,
   me (?:equivoque|confundi), (?:quise|queria) decir, me referia a, digo`)
-const agreements = anyOf(`ok then, yes, yeah, yep, si, ok(?:ay)?, vale, dale, bueno, listo, hmm+, oh, ah,
+const agreements =
+  anyOf(`ok then, yes, yeah, yep, si, ok(?:ay)?, vale, dale, bueno, listo, hm+, mm+, oh, ah, um+, ugh, oops, alright, right, fine, sure, excellent, excelente, va, ya, bien, sweet,
   entonces, thanks, gracias, great, awesome, perfect, cool, nice, good, genial, perfecto, please, por favor,
   can you, could you, puedes`)
 
 /** These stand before a value only. */
 const beforeValue: Readonly<Record<Exclude<Relation, 'refusal'>, string>> = {
   correction: anyOf(`(?:lets )?(?:make|change|set|give|do|put) (?:it|that)(?: to)?, (?:it )?should be,
-  (?:it|that) was, its, try, use, not now, just, only, era, es, que sean?, ponle, dale, hazl[oa],
+  (?:it|that) was, its, try, use, not now, (?:lets )?(?:do|go with|start with), (?:the one )?i want(?:ed)?(?: (?:is|was))?, (?:la|el) que (?:quiero|queria) (?:es|era), just, only, era, es, que sean?, ponle, dale, hazl[oa],
   (?:cambial[oa]|dejal[oa]|subel[oa]|bajal[oa]) (?:a|en), ahora no, usa, solo, nada mas, cierto`),
   repetition: anyOf(`(?:(?:do|now) )?(?:the )?same(?: thing)?(?: (?:for|with|on|to))?,
-  do (?:it|that) (?:for|on|to), (?:what|how) about, ditto, likewise, now, then, next, after that,
+  do (?:it|that) (?:for|on|to), (?:what|how) about, ditto, likewise, another(?: one)?(?: (?:just )?like (?:that|it|this))?, one more, a second one, otr[oa](?: igual(?:ita)?| mas)?, now, then, next, after that,
   (?:haz |haga )?lo mismo(?: (?:para|con|en|a))?, igual(?: (?:para|con|en|a))?, que (?:tal|hay de), ahora,
   (?:despues|luego)(?= (?:el|la|a|con) | \\S+$)`),
   addition: anyOf(`and, n, also, plus, y, tambien`),
@@ -58,7 +59,10 @@ const valueMarkers: readonly Marker[] = [
   [undefined, atStart(agreements)],
   ['addition', /,? (?:too|also|as well|tambien|tmb)(?=(?: please| por favor| porfa)?[\s.!?]*$)/],
   ['repetition', /,? (?:the )?(?:same|igual|lo mismo)(?=[\s.!?]*$)/],
-  ['correction', /,? (?:sorry|rather|i meant?|perdon|mejor|digo)(?=[\s.!?]*$)/],
+  [
+    'correction',
+    /,? (?:sorry|rather|i meant?|perdon|mejor|digo|(?:is|should be) (?:enough|plenty|fine)|basta|alcanza|es suficiente)(?=[\s.!?]*$)/,
+  ],
 ]
 
 export interface Unmarked {

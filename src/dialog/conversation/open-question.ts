@@ -44,7 +44,7 @@ export async function findOpenQuestion(
     const waitsForRequester = pending !== undefined && pending.kind !== 'approve'
     const isAnswered = isLeftBehind && card?.message.error?.code === questionCode
     if (card && !isAnswered && (waitsForRequester || asksBack(card.message)))
-      return { turn, card, pending, isLeftBehind }
+      return { turn, card, pending: asksBack(card.message) ? undefined : pending, isLeftBehind }
 
     isLeftBehind = true
   }
@@ -79,8 +79,10 @@ export async function findTypedAnswer(typed: TypedLine, services: DispatchServic
     reply ?? (opening && repeats(opening.rest, question, services) ? opening.reply : undefined)
   const button = findAgreeButton(question)
   if (!agreement || !button) return undefined
+  // "Ok, join it" says the request again, so it is not about anything else.
   if (
     agreement === 'ok' &&
+    (reply !== undefined || button.style === 'danger') &&
     !(takesOk(question, button, services) && (await isLatestOfAll(question.turn, typed, services)))
   ) {
     return undefined
@@ -168,10 +170,19 @@ function repeats(rest: string, { turn }: OpenQuestion, { catalogue }: DispatchSe
       term === 'unknown' || term === 'value' ? word.toLowerCase() : term,
     )
 
-  const asked = read(`${turn.sentence ?? ''} ${turn.line ?? ''}`).filter((term) => !isGrammar(term))
+  const index = getPhraseIndex(catalogue)
+  const entry = tryReadLine(turn.line ?? '', catalogue)?.entry
+  // A verb of another phrase says the same, unless the verb decides a value: "add pve3" is no yes to "remove pve3".
+  const synonyms =
+    entry?.command.phrases?.fillers && !turn.request?.values.nodes
+      ? [...index.termsOf(entry, '')].filter((term) => index.lexicon.find(term)?.form)
+      : []
+  const asked = [...synonyms, ...read(`${turn.sentence ?? ''} ${turn.line ?? ''}`)].filter((term) => !isGrammar(term))
   const said = rest.includes('?') || isTooLong(rest) ? [] : read(rest).filter((term) => !politeTerms.includes(term))
 
   // "Yes, web1" may leave out the other guests.
-  const isForSeveral = turn.line?.includes('vmids:') === true
-  return said.length > 0 && !isForSeveral && said.every((term) => asked.includes(term))
+  const isForSeveral = /,/.test(Object.values(turn.request?.values ?? {}).join(' ')) || turn.line?.includes('vmids:')
+  return (
+    said.length > 0 && said.every((term) => asked.includes(term) && (!isForSeveral || index.lexicon.find(term)?.form))
+  )
 }

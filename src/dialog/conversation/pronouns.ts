@@ -7,13 +7,13 @@
 
 import { blank } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import type { Reading } from '../resolver/interpret.ts'
 import { likeliestOf } from '../resolver/interpret.ts'
+import type { Reading } from '../resolver/reading.ts'
 import type { Sentence } from '../resolver/sentence.ts'
 import { isPlural } from '../resolver/unaccounted.ts'
 import { isSilent } from '../resolver/weights.ts'
 import { isUnknown, looksLikeName, type Word } from '../resolver/words.ts'
-import { append, type Completion, isName, type Reader, readWithName, replaceWords } from './completion.ts'
+import { append, type Completion, isName, type Reader, readComplete, readWithName, replaceWords } from './completion.ts'
 import { anyOf } from './markers.ts'
 import type { Subject } from './subjects.ts'
 
@@ -63,13 +63,15 @@ export function fillSubject(text: string, subject: Subject, reader: Reader): Com
   const sentence = reader.read(text)
   const gap = findGap(sentence, reader)
   const alone = readAlone(sentence, reader)
-  if (!gap || !mayHaveSubject(sentence, gap, alone, reader)) return undefined
+  if (!gap || sentence.words.some(({ term }) => term === 'ack') || !mayHaveSubject(sentence, gap, alone, reader))
+    return undefined
 
   const fill = (names: readonly string[]): string => gap.sentence.replaceAll(blank, () => names.join(' and '))
   const fits = (names: readonly string[]): boolean => {
     const reading = names[0] === undefined ? undefined : readWithName(fill(names), names[0], reader)
     if (!reading || !alone) return reading !== undefined
-    // "Got it" acknowledges an incident, although "got web1" would show web1.
+    // In "create a vm and give it 8G", the pronoun is not the subject.
+    if (alone.entry.path === 'vm create') return false
     return reading.score >= alone.score - scoreMargin && (reading.isChange || !alone.isChange || alone.score < 1)
   }
 
@@ -109,12 +111,14 @@ function listCandidates(subject: Subject, { words }: Sentence, gap: Gap): string
 const mayDeleteOtherObject = ({ words }: Sentence, { kind }: Gap): boolean =>
   kind === 'any' &&
   words.some(({ term }) => term === 'delete') &&
-  !words.some(({ term }) => ['vm', 'container', 'snapshot', 'ha', 'disk'].includes(term))
+  !words.some(
+    ({ term, thing }) =>
+      ['vm', 'container', 'snapshot', 'ha', 'group', 'disk'].includes(term) || thing?.kind === 'group',
+  )
 
 /** What the line means without a subject, if it is complete so. */
 function readAlone({ text, words }: Sentence, reader: Reader): Reading | undefined {
-  const { verdict, readings } = reader.interpret(text)
-  const reading = verdict === 'sure' && !readings[0]!.isIncomplete ? readings[0] : undefined
+  const reading = readComplete(text, reader)
 
   // "Back it up" fits the list of backups, but an order is not answered by a list.
   const isOrder = words[0]?.form === 'imperative' && /\bit\b|l[ao]$/i.test(text)
@@ -179,7 +183,7 @@ function findGap({ text, words }: Sentence, reader: Reader): Gap | undefined {
 
 /** The pronoun that Spanish writes onto an order: "la" in "apágala". */
 function findEnding({ text, form, language, term }: Word, reader: Reader): string | undefined {
-  const [, verb, ending] = /^(\w+?)(?:me)?(l[aoe]s?)$/.exec(normalizeWord(text)) ?? []
+  const [, verb, ending] = /^(\w+?)(?:me|se)?(l[aoe]s?)$/.exec(normalizeWord(text)) ?? []
   const isOrder = verb !== undefined && form === 'imperative' && language === 'es'
   return isOrder && reader.read(verb).words[0]?.term === term ? ending : undefined
 }

@@ -7,11 +7,15 @@ import { anyOf } from './markers.ts'
 /** People also say `ok` about other things, so it counts for less than `yes`. */
 export type Reply = 'yes' | 'ok' | 'no'
 
-const yes = anyOf(`yes+, yep, yeah, yea, yup, si+, sip, confirm(?:ed|ar|ado|a|o)?`)
+const yes = anyOf(
+  `yes+, yep, yeah, yea, yup, si+, sip, confirm(?:ed|ar|ado|a|o)?, affirmative, afirmativo, approved?, aprobado`,
+)
 const ok = anyOf(`ok(?:ay|ey|is?)?, kk?, y, sure(?: thing)?, absolutely, definitely, of course,
-  please do, right, exactly, great, good, (?:run|ship|schedule|send) it, fine, alright, all right, correct,
-  perfect, proceed, lgtm, do (?:it|that), go(?: ahead| for it| on)?, (?:sounds|looks) good,
-  thats (?:it|right|fine), that one, lets (?:go|do it), vale, dale, claro(?: que si)?, listo, bueno, va, sale,
+  please do, right, exactly, great, good, (?:run|ship|schedule|send) it, (?:apply|save)(?: it)?, cool, ya, yah,
+  (?:im |i am )sure, (?:estoy )?segur[oa], (?:that )?works(?: for me)?, all good, good to go, make it so, orale, andale, excelente, genial, joya,
+  bien, asi mismo, me parece(?: bien)?, vamos, aplica(?:lo)?, hacelo, de una vez, ✅, 👌, \\+1, fine, alright, all right, correct,
+  perfect, proceed, lgtm, do (?:it|that), go(?: ahead| for it| on)?, (?:that )?(?:sounds|looks) (?:good|right|fine|great)(?: to me)?,
+  thats (?:it|right|fine|correct|good|better|the one), that one, lets (?:go|do it), vale, dale, claro(?: que si)?, listo, bueno, va, sale,
   adelante, hazlo, hagale, proced[ae], correcto, exacto, perfecto, de acuerdo, de una, esta bien,
   asi(?: es| esta bien)?, es[aeo](?: mism[oa])?, simon, va que va, por supuesto, obvio, ejecutal[oa],
   programal[oa], hagalo, metele, mandale, 👍`)
@@ -51,7 +55,7 @@ export function readReply(text: string): Reply | undefined {
   return patterns.find(([, pattern]) => pattern.test(line))?.[0]
 }
 
-const openingYesPattern = new RegExp(`^(?:(${yes})|${ok})[\\s¡!.,;]+`, 'u')
+const openingYesPattern = new RegExp(`^(?:(${yes})|(?!y )(?:${ok}))[\\s¡!.,;]+(?:(?:${ok})[\\s,]+){0,2}`, 'u')
 
 /** The agreement that a longer line begins with, and the words after it: "yes, reboot it". */
 export function splitOpeningYes(text: string): { reply: Reply; rest: string } | undefined {

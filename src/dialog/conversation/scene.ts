@@ -5,13 +5,15 @@ import { isDirectMessage } from '../../core/direct-messages.ts'
 import type { Locale } from '../../core/language.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
+import type { Inventory } from '../../core/values/inventory.ts'
 import type { AlertSubject } from '../../orders/alerts.ts'
 import { chooseCluster } from '../../orders/choose-cluster.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
-import { findNamed, type Inventory } from '../resolver/entities.ts'
+import { findNamed } from '../resolver/entities.ts'
 import { type InexactLine, readInventory } from '../resolver/preview.ts'
 import { splitOptions } from '../resolver/resolve-line.ts'
+import { isTooLong } from '../resolver/words.ts'
 import { createReader, type Reader } from './completion.ts'
 import { recall } from './history.ts'
 import { findAlertsAbove, findSubject, isNewer, type Subject } from './subjects.ts'
@@ -25,9 +27,12 @@ export interface Scene {
   inventory: Inventory | undefined
   subject: Subject | undefined
   reader: Reader
+  isUnderAlert: boolean
   /** The person's turns in this cluster, the newest first. */
   turns: Turn[]
 }
+
+const isoHints = ['iso', 'system', 'create', 'clone', 'new', 'setup', 'mount', 'called', 'make', 'need']
 
 export async function openScene(
   { typed, locale, history }: { typed: TypedLine; locale: Locale; history: readonly Turn[] },
@@ -49,7 +54,12 @@ export async function openScene(
     clusterArgument: argument === undefined ? '' : ` cluster:${argument}`,
   }
 
-  const inventory = await readInventory(inexactLine)
+  // ISO images cost a request for each storage, so they are read only for talk that may be about one.
+  const unnamed = createReader(undefined, services.catalogue, [])
+  const { sentence = '', line = '' } = history.find((turn) => turn.line) ?? {}
+  const words = [typed.text, sentence, line].flatMap((text) => (isTooLong(text) ? [] : unnamed.read(text).words))
+  const mayNameIso = words.some(({ term, thing }) => isoHints.includes(thing?.kind ?? term))
+  const inventory = await readInventory(inexactLine, { mayNameIso })
   const turns = history.filter((turn) => (turn.cluster ?? cluster) === cluster)
   const subject =
     inventory && cluster !== undefined
@@ -62,6 +72,7 @@ export async function openScene(
     inventory,
     subject,
     turns,
+    isUnderAlert: alerts.length > 0,
     reader: createReader(
       inventory,
       services.catalogue,

@@ -10,17 +10,21 @@ import { conversationLifetimeMs, type Turn } from '../../core/conversation.ts'
 import { isDirectMessage } from '../../core/direct-messages.ts'
 import { findReplacedGuests } from '../../core/guests/guest-identity.ts'
 import { describeArg } from '../../core/values/args.ts'
+import type { Inventory } from '../../core/values/inventory.ts'
 import type { AlertSubject } from '../../orders/alerts.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { readArguments } from '../../syntax/parse.ts'
-import { type Entity, findNamed, type Inventory, listGuestsWithInitial } from '../resolver/entities.ts'
+import { type Entity, findNamed, listGuestsWithInitial } from '../resolver/entities.ts'
 
 export interface Subject {
   /** As a sentence would name them. */
   guests: string[]
+  /** Also hosts that have yet to join. */
   nodes: string[]
+  /** The last line and its command, which give the topic. */
+  said: string
   /** The node of the guest, if there is one guest. */
   hosts: string[]
   /** What "the second one" counts in. */
@@ -81,7 +85,8 @@ export async function findSubject(
   return {
     hosts: guests.length === 1 ? [guests[0]!.guest!.node] : [],
     guests: guests.map((thing) => nameOf(thing, inventory)),
-    nodes: things.filter(({ kind }) => kind === 'node').map(({ value }) => value),
+    nodes: things.filter(({ kind }) => kind === 'node' || kind === 'host').map(({ value }) => value),
+    said: `${turns[0]?.sentence ?? ''}. ${turns[0]?.line ?? ''}`,
     list: listed?.list ?? [],
     isGone: newest?.isGone ?? false,
     hasOtherObject: newest !== mentions[0] || partsPattern.test(newest?.path ?? ''),
@@ -130,7 +135,8 @@ async function readMention(
   const card = await outbox.find(turn.card)
   const { path, guests, nodes, created } = listReferences(turn.line ?? '', catalogue)
   const rows = turn.choices?.length ? [...turn.choices] : listRows(card, path, inventory, catalogue)
-  const rowThings = findThings(rows ?? [], inventory).filter(({ kind }) => kind !== 'template')
+  const listed = findThings(rows ?? [], inventory)
+  const rowThings = listed.filter(({ kind }) => kind !== 'template' || listed.every((row) => row.kind === kind))
 
   // A sentence may name more than its command has taken: "are web1 and db1 running?"
   const inSentence = findThings(turn.sentence?.split(/[^\w.-]+/) ?? [], inventory).filter(
@@ -141,7 +147,9 @@ async function readMention(
       ? [...findThings([...guests, ...nodes], inventory), ...inSentence]
       : findThings([created], inventory)
   const isAboutRows =
-    turn.choices !== undefined || named.length === 0 || (path.endsWith(' list') && !named.some(({ guest }) => guest))
+    turn.choices !== undefined ||
+    named.length === 0 ||
+    (path.endsWith(' list') && !named.some(({ guest, kind }) => guest || kind === 'host'))
   const things = withoutRepeats([...(isAboutRows ? rowThings : []), ...named])
 
   return {
@@ -173,7 +181,7 @@ function listReferences(
       .flatMap(([, value]) => (value === 'all' ? [] : value.split(/[,; ]+/)))
 
   const created = 'vmid' in command.args.shape ? values.name : undefined
-  return { path, guests: listValues('guest', ['vmids', 'guests']), nodes: listValues('node', []), created }
+  return { path, guests: listValues('guest', ['vmids', 'guests']), nodes: listValues('node', ['host']), created }
 }
 
 /** What a card lists: the rows of its table, or what its buttons are about, as under `down`. */
@@ -186,6 +194,7 @@ function listRows(
   const { table, actions = [], error } = card?.message ?? {}
   const firstCells = table?.rows.map(([cell = '']) => cell)
 
+  if (/^cluster (?:info|join)$/.test(path) && inventory.listed?.host?.length) return [...inventory.listed.host]
   if (path.endsWith(' snapshots')) return firstCells?.map((name) => `snapshot ${name}`)
   if (partsPattern.test(path) && path !== 'ha status') return firstCells?.filter((cell) => /^[ij]-/.test(cell))
 
@@ -197,7 +206,7 @@ function listRows(
 function findThings(references: readonly string[], inventory: Inventory): Entity[] {
   const names = references.map((reference) => reference.toLowerCase().replace(/^(?:vm|ct):/, '')).filter(Boolean)
   const things = [...new Set(names)].flatMap((name) => findNamed(name, inventory) ?? [])
-  return things.filter(({ kind }) => kind !== 'storage')
+  return things.filter(({ kind }) => kind !== 'storage' && kind !== 'group')
 }
 
 const withoutRepeats = (things: readonly Entity[]): Entity[] => [

@@ -1,47 +1,131 @@
-/** Names what the sentence before was about, where a line only says "one" or has a bare amount. */
+/**
+ * Gives a line the topic of the last answer, if it is no clear request without it. After "is web1 in HA?", "remove it" is about HA.
+ * After "when was the last backup?", "take one" is a backup.
+ *
+ * A topic is a word, such as `ha`, or the name of an HA group, ISO image or template. It never leads to a command that destroys.
+ */
+import { blank } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import { append, type Reader } from './completion.ts'
-import { anyOf } from './markers.ts'
+import { findDescribed } from '../resolver/described.ts'
+import { findGuestNamed } from '../resolver/entities.ts'
+import { likeliestOf } from '../resolver/interpret.ts'
+import type { Reading } from '../resolver/reading.ts'
+import { append, type Completion, type Reader } from './completion.ts'
+import { fillSubject } from './pronouns.ts'
+import type { Subject } from './subjects.ts'
 
-/** The word for each term that a line can leave out. */
-const countedTopics = new Map(
-  Object.entries({ backup: 'backup', backups: 'backup', snapshot: 'snapshot', snapshots: 'snapshot' }),
-)
-const measuredTopics = new Map(Object.entries({ memory: 'ram', cores: 'cores', disk: 'disk', space: 'disk' }))
+/** The terms that set each topic. */
+const termsByTopic = {
+  drill: ['drill', 'impact', 'failover'],
+  group: ['group'],
+  ha: ['ha', 'protect', 'unprotected', 'failover'],
+  iso: ['iso'],
+  template: ['template'],
+  backup: ['backup', 'backups'],
+  snapshot: ['snapshot', 'snapshots'],
+  ram: ['memory'],
+  cores: ['cores'],
+  disk: ['disk', 'space'],
+}
 
-const makingVerbs = anyOf('take, make, do, run, create, start, haz, hacer, saca, toma, crea, lanza, genera')
-const one = anyOf('(?:a new|a fresh|another) one, one, another, un[oa](?: nuev[oa])?, otr[oa]')
-/** Before any other word, "one" and "una" count or begin something else: "haz una copia". */
-const afterOne =
-  anyOf(`now, right, please, on, at, this, and, called, named, before, just, first, so, for, of, then, tonight, tomorrow,
-  ahora, ahorita, ya, el, y, que, llamad[oa], antes, de, a, para, por, porfa, entonces, manana, esta`)
-
-const onePattern = new RegExp(`(?<=\\b(?:${makingVerbs})(?:me|le)? )(?:${one})(?= ?(?:$|[?!.,]| (?:${afterOne})\\b))`)
-
-/** After "when was the last backup", "take one" is "take a backup". After "how many cores", "make it 4" is "make it 4 cores". */
-export function withTopic(text: string, previous: string, reader: Reader): string {
-  const findTopic = (topics: ReadonlyMap<string, string>): string | undefined =>
-    reader.read(previous).words.flatMap(({ term }) => topics.get(term) ?? [])[0]
-
-  const match = onePattern.exec(normalizeWord(text))
-  const counted = findTopic(countedTopics)
-  if (match && counted) return `${text.slice(0, match.index)}a ${counted}${text.slice(match.index + match[0].length)}`
-
-  const measured = findTopic(measuredTopics)
-  const { verdict, readings } = reader.interpret(text)
-  // "Create a vm with 8G" means the same after any question.
-  const standsAlone =
-    verdict === 'sure' && (!readings[0]!.isIncomplete || !('guest' in readings[0]!.entry.command.args.shape))
-  if (measured === undefined || standsAlone) return text
-
-  const { words } = reader.read(text)
-  const bareKinds = { ram: ['size', 'number'], cores: ['number'] }[measured] ?? ['size']
-  const hasBareAmount = words.some(({ thing }) => bareKinds.includes(thing?.kind ?? ''))
-  const isChange = words.some(({ form, term }) => form === 'imperative' || term === 'more')
-
-  // In a reason, "full" and "filled" have the term `space` too.
-  const hasOwnTopic = words.some(
-    ({ term, thing, clause }) => thing?.guest || (measuredTopics.has(term) && (term !== 'space' || clause === 0)),
+/** @param said the last line and the command that it was understood as */
+function listTopics(said: string, reader: Reader): string[] {
+  const { words } = reader.read(said)
+  const { groups = [], guests, listed } = reader.inventory
+  const topics = Object.entries(termsByTopic).flatMap(([topic, terms]) =>
+    words.some(({ term }) => terms.includes(term)) ? topic : [],
   )
-  return hasBareAmount && isChange && !hasOwnTopic ? append(text, measured, reader) : text
+
+  const named = words.flatMap(({ thing }) =>
+    thing && ['group', 'iso', 'template'].includes(thing.kind) ? thing.value : [],
+  )
+  if (topics.includes('group') && groups.length === 1) named.push(groups[0]!.name)
+  const templates = topics.includes('template') ? guests.filter(({ template }) => template).map(({ name }) => name) : []
+  const described = findDescribed(words, topics.includes('iso') ? (listed?.iso ?? []) : templates).names
+  const names = [...new Set([...named, ...described])]
+  return [...(names.length === 1 ? names : []), ...topics]
+}
+
+/** These may take a thing out of something. "Delete" and "destroy" leave no doubt. */
+const mildVerbPattern = /\b(?:remove|take|drop|pull|kick|quit|sac|retir|remov|remuev)/
+const pointerPattern = /\b(?:it|that|this|one|es[aeo]|ella|(?:la|el) de|\w+[aer]l[ao])\b/
+
+/** The line with its subject and, where that helps, its topic. Undefined if it needs neither. */
+export function fillSubjectAndTopic(text: string, subject: Subject, reader: Reader): Completion | undefined {
+  const plain = fillSubject(text, subject, reader)
+  const { words, requested, isHowTo } = reader.read(text)
+  const isRequest = words.some(
+    (word) =>
+      requested.has(word) &&
+      (word.form || ['please', 'need', 'more'].includes(word.term) || /^(?:use|usa)/i.test(word.text)),
+  )
+  if (!isRequest || isHowTo) return plain
+
+  const interpretation = reader.interpret(plain?.sentence ?? text)
+  const meant = plain?.asks ? undefined : likeliestOf(interpretation)
+  const isClear = meant?.isChange && !meant.isIncomplete && interpretation.verdict !== 'partial'
+  const namesKind = words.some(({ term }) => ['vm', 'container', 'cluster'].includes(term))
+  const mayBeMilder =
+    meant?.entry.command.risk === 'destroys' &&
+    !namesKind &&
+    (plain !== undefined || mildVerbPattern.test(normalizeWord(text)))
+  const isManaged = mayBeMilder && findGuestNamed(meant.values.guest ?? '', reader.inventory)?.haState !== undefined
+
+  for (const topic of [
+    ...listTopics(subject.said, reader),
+    ...(isManaged && mildVerbPattern.test(normalizeWord(text)) ? ['ha'] : []),
+  ]) {
+    if (isClear && !mayBeMilder && !outweighs(topic, meant, text, subject, reader)) continue
+
+    const sentence = append(text, topic, reader)
+    const filled = fillSubject(sentence, subject, reader) ?? { sentence }
+    const {
+      verdict,
+      readings: [reading],
+    } = reader.interpret(filled.sentence)
+    if (filled.asks?.choices.length && (mayBeMilder || plain?.asks)) return filled
+
+    const isOther =
+      reading?.isChange &&
+      reading.line !== meant?.line &&
+      !Object.values(reading.values).includes(topic in termsByTopic ? topic : '')
+    if (verdict === 'sure' && isOther && !filled.asks && reading.entry.command.risk !== 'destroys') return filled
+  }
+
+  // A node that is taken "out of it" leaves one of its groups rather than the cluster.
+  const groups =
+    reader.inventory.groups?.filter(
+      ({ nodes }) => mayBeMilder && nodes.some(({ node }) => node === meant.values.node),
+    ) ?? []
+  if (groups.length === 0) return plain
+  return {
+    sentence: append(plain?.sentence ?? text, blank, reader),
+    asks: { choices: [...groups.map(({ name }) => name), 'cluster'] },
+  }
+}
+
+/** Whether a topic changes a line that is a clear request without it. */
+function outweighs(
+  topic: string,
+  { entry, values }: Reading,
+  text: string,
+  { said }: Subject,
+  reader: Reader,
+): boolean {
+  const { words } = reader.read(text)
+  if (entry.path === 'vm create')
+    return (
+      !['ram', 'cores', 'disk'].includes(topic) &&
+      (pointerPattern.test(normalizeWord(text).replace(/(?:call|name|give) it/g, '')) ||
+        'image' in values ||
+        'template' in values)
+    )
+  if (entry.path === 'cluster join') return reader.inventory.nodes.some(({ name }) => name === values.host)
+  if (topic === 'drill') return entry.path === 'node shutdown' && /\bdrill\b/.test(said)
+  if (topic === 'ha') return /\b(?:turn|switch) (?:it|that) o(?:n|ff)\b/i.test(text)
+  return (
+    ['ram', 'disk'].includes(topic) &&
+    words.some(({ thing }) => thing?.kind === 'size') &&
+    !words.some(({ thing }) => thing?.guest)
+  )
 }

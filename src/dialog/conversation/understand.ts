@@ -3,9 +3,9 @@
 import { blank, type Turn } from '../../core/conversation.ts'
 import type { UserError } from '../../core/errors.ts'
 import type { Locale } from '../../core/language.ts'
-import { questionCode } from '../../core/message.ts'
+import { opensForm, questionCode } from '../../core/message.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
-import { type Interpretation, interpretExactLine } from '../resolver/interpret.ts'
+import type { Interpretation } from '../resolver/interpret.ts'
 import { splitOptions } from '../resolver/resolve-line.ts'
 import { asTyped, type CompletedLine, type Context, completeLine } from './complete-line.ts'
 import { listNames, replaceWords } from './completion.ts'
@@ -39,66 +39,67 @@ export async function understand(talk: Talk, services: DispatchServices): Promis
     scene = await openScene({ ...talk, history: [] }, [], services)
     completed = await complete(talk, scene, services)
   }
-  return { scene, completed, interpretation: interpretCompleted(completed, scene, services) }
+  const { request, sentence } = completed
+  if (!request) return { scene, completed, interpretation: scene.reader.interpret(sentence) }
+  return {
+    scene,
+    completed,
+    interpretation: { verdict: 'sure', readings: [scene.reader.readRequest(request)], hasUnknownWords: false },
+  }
 }
 
 async function complete(
   { typed, question, exact }: Talk,
-  { subject, reader, turns }: Scene,
+  scene: Scene,
   services: DispatchServices,
 ): Promise<CompletedLine> {
+  const { subject, reader } = scene
   const { sentence: text } = splitOptions(typed.text)
   const reply = readReply(text)
   const { actions = [], error } = question?.card.message ?? {}
-  const offered = question && !findAgreeButton(question) ? actions.flatMap(({ line }) => line ?? []) : []
+  const offered =
+    question && !findAgreeButton(question) ? actions.flatMap(({ id, line }) => (!opensForm(id) && line) || []) : []
 
   // The card has asked whether some words may be left out, and now shows the plan without them.
   const isYesToRest = reply !== undefined && error?.code === questionCode && offered.length === 1
-  if (isYesToRest) return { ...asTyped(offered[0]!), source: 'amendment', isCorrection: true }
+  if (isYesToRest)
+    return {
+      ...asTyped(offered[0]!),
+      request: reader.parseRequest(offered[0]!),
+      source: 'amendment',
+      isCorrection: true,
+    }
   if (reply || !subject) return asTyped(text)
 
-  const previous = await findPrevious(turns, question, services)
-  const completed = completeLine(text, { subject, previous, offered }, reader, exact)
+  const previous = await findPrevious(scene, question, services)
+  const completed = completeLine(text, { subject, ...previous, offered }, reader, exact)
   if (completed.source === 'typed' || completed.asks) return completed
 
   const typedNames = listNames(text, reader)
-  const { words } = reader.read(completed.sentence)
+  const listed = completed.sentence.replace(/\b(?:vmids|guests?):(\S+)/, (_, names) => names.replaceAll(',', ' '))
+  const { words } = reader.read(listed)
   const remembered = words.filter(({ thing }) => thing?.guest && !typedNames.includes(thing.value))
   if (!(await subject.isReplaced(remembered.map(({ thing }) => thing!.guest!.vmid)))) return completed
 
-  const sentence = replaceWords(completed.sentence, remembered, blank)
+  const sentence = replaceWords(listed, remembered, blank)
   return { ...completed, sentence, asks: { choices: [], cause: 'subject-gone' } }
 }
 
 async function findPrevious(
-  turns: readonly Turn[],
+  { turns, reader }: Scene,
   question: OpenQuestion | undefined,
   { outbox }: DispatchServices,
-): Promise<Context['previous']> {
+): Promise<Pick<Context, 'previous' | 'asked'>> {
   const turn = turns.find(
-    ({ sentence, line, choices }) =>
-      sentence !== undefined && (line !== undefined || choices !== undefined) && !line?.startsWith('hello'),
+    ({ line, choices, isAside }) => (line ?? choices) && !line?.startsWith('hello') && !(question && isAside),
   )
-  if (!turn) return undefined
+  if (turn?.sentence === undefined) return {}
 
   // The question may be a form or a confirmation that has followed the yes to this turn.
   const isAsked = question !== undefined && (question.turn === turn || question.turn.sentence === undefined)
-  const isRefused = turn === turns[0] && (await outbox.find(turn.card))?.message.state === 'refused'
-  return { sentence: turn.sentence!, choices: turn.choices, isOpen: isAsked || isRefused }
-}
+  const isOpen = isAsked || (turn === turns[0] && (await outbox.find(turn.card))?.message.state === 'refused')
+  if (turn.choices) return isOpen ? { asked: { sentence: turn.sentence, choices: turn.choices } } : {}
 
-/** An exact line whose values were replaced stays exact, so that none of its arguments is lost. */
-function interpretCompleted(
-  { sentence, source }: CompletedLine,
-  { reader }: Scene,
-  { catalogue }: DispatchServices,
-): Interpretation {
-  const interpretation = reader.interpret(sentence)
-  const hasWords = /\bcalled\b/.test(sentence)
-  const exact = source === 'amendment' && !hasWords ? interpretExactLine(sentence, catalogue) : undefined
-  if (!exact) return interpretation
-
-  // `vm reboot pve2` is the reboot of a node.
-  const isSameCommand = interpretation.readings.some(({ entry }) => entry.file === exact.readings[0]!.entry.file)
-  return isSameCommand || interpretation.verdict !== 'sure' ? exact : interpretation
+  const request = turn.request ?? reader.parseRequest(turn.sentence)
+  return { previous: request && { request, isOpen } }
 }

@@ -14,13 +14,14 @@ const context: Context = {
   subject: {
     guests: [guest.name],
     nodes: [],
+    said: 'ram',
     hosts: [],
     list: [],
     isGone: false,
     hasOtherObject: false,
     isReplaced: async () => false,
   },
-  previous: { sentence: 'give web1 4G of memory', isOpen: true, choices: undefined },
+  previous: { request: { path: 'vm set', values: { guest: 'web1', memory: '4G' } }, isOpen: true },
   offered: [],
 }
 

@@ -12,6 +12,7 @@ import {
   type Abridged,
   type Action,
   commandButton,
+  formButton,
   type Message,
   offerCode,
   optionalField,
@@ -19,21 +20,26 @@ import {
 } from '../../core/message.ts'
 import type { Template } from '../../core/placeholders.ts'
 import { redact } from '../../core/redact.ts'
+import type { Inventory } from '../../core/values/inventory.ts'
 import { confirmButton } from '../../orders/approvals.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { describeMissing } from '../../orders/form.ts'
 import { planFields, shortTitle } from '../../orders/order-card.ts'
 import { formatDueTime } from '../../orders/schedule.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
-import type { Inventory } from './entities.ts'
 import type { Interpretation } from './interpret.ts'
 import type { InexactLine, Preview } from './preview.ts'
+import type { Reading } from './reading.ts'
 import { resolverTexts } from './texts.ts'
 import { looksLikeName } from './words.ts'
 
 export type Offer = Exclude<Preview, { kind: 'refused' }>
 
 export const buttonOf = ({ reading: { line } }: Offer): Action => commandButton(line, line)
+
+/** A command without arguments has no form. */
+export const editButtons = ({ line, entry }: Reading, language: Language): Action[] =>
+  Object.keys(entry.command.args.shape).length === 0 ? [] : [formButton(line, resolverTexts[language].edit)]
 
 /** An answer with the line that asks for it exactly, and with buttons for the other readings. */
 export function withExactLine(answer: Answer, line: string, others: readonly Offer[], language: Language): Answer {
@@ -81,6 +87,7 @@ export function offerCard(offers: readonly Offer[], { clusterArgument, locale, s
 
     const missing = listMissingArguments(only.order, only.reading.entry.command)
     if (missing.length > 0) card.text = `${describeMissing(only.order, missing, services)} ${texts.typeMissing}`
+    if (only.kind === 'ready') card.actions!.push(...editButtons(only.reading, language))
     return only.kind === 'planned' ? withPlan(card, only, services) : card
   }
 
@@ -106,9 +113,18 @@ function withPlan(
   // Only a risky change is confirmed. Any other is run or scheduled.
   if (approvalClasses(reading.entry.command, plan).length === 0)
     confirm.label = phraseOffer({ order }, order.language).label
-  const actions: Action[] = [confirm, { id: 'cancel', label: strings.actions.cancel }]
+  const actions: Action[] = [
+    confirm,
+    { id: 'cancel', label: strings.actions.cancel },
+    ...editButtons(reading, order.language),
+  ]
 
-  const fields = [...planFields(plan, strings), ...optionalField(resolverTexts[order.language].reason, reading.reason)]
+  const texts = resolverTexts[order.language]
+  const fields = [
+    ...planFields(plan, strings),
+    ...optionalField(texts.reason, reading.reason),
+    ...optionalField(texts.next, reading.next.join(', ')),
+  ]
   return {
     ...card,
     fields,

@@ -5,9 +5,11 @@
  * Other values, such as a URL or `scsi0`, are recognized by their shape. Each value is written as an exact command
  * would have it.
  */
+
 import { editDistance } from '../../core/closest-matches.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
-import { parseSize } from '../../core/values/size.ts'
+import type { Inventory, NamedGuest } from '../../core/values/inventory.ts'
+import { parseSize, writeSize } from '../../core/values/size.ts'
 import { normalizeTimes, weekdays } from '../../core/values/times.ts'
 
 export type EntityKind =
@@ -15,7 +17,8 @@ export type EntityKind =
   | 'template'
   | 'node'
   | 'storage'
-  | 'iso'
+  | 'group'
+  | keyof NonNullable<Inventory['listed']>
   | 'url'
   | 'address'
   /** An operating system, such as `debian`. */
@@ -36,28 +39,13 @@ export type EntityKind =
   /** `key:value`, as in an exact line. */
   | 'pair'
 
-export interface NamedGuest {
-  vmid: number
-  name: string
-  kind: 'qemu' | 'lxc'
-  node: string
-  template: boolean
-  maxMemory: number
-  cpus: number
-}
-
 export interface Entity {
   kind: EntityKind
   /** As it stands in an exact line. */
   value: string
   guest?: NamedGuest
-}
-
-/** What a person may see of a cluster. */
-export interface Inventory {
-  guests: readonly NamedGuest[]
-  nodes: readonly { name: string }[]
-  storages: readonly { storage: string }[]
+  /** A thing of another kind with the same name. */
+  namesake?: Entity | undefined
 }
 
 const guestsByInitial = new WeakMap<Inventory['guests'], Map<number, NamedGuest[]>>()
@@ -79,25 +67,40 @@ export function listGuestsWithInitial(word: string, { guests }: Inventory): read
   return groups.get(word.charCodeAt(0) | lowerCaseBit) ?? []
 }
 
-/**
- * The guest, node or storage with this name.
- * @param word in lower case
- */
-export function findNamed(word: string, inventory: Inventory): Entity | undefined {
-  const { guests, nodes, storages } = inventory
-  const isCalled = (name: string): boolean => name.length === word.length && name.toLowerCase() === word
-
-  const node = nodes.find(({ name }) => isCalled(name))
-  if (node) return { kind: 'node', value: node.name }
-
+export function findGuestNamed(word: string, inventory: Inventory): NamedGuest | undefined {
   const number = Number(word)
-  const candidates = Number.isNaN(number) ? listGuestsWithInitial(word, inventory) : guests
-  const guest = candidates.find(({ name, vmid }) => vmid === number || isCalled(name))
-  if (guest) return toGuestEntity(guest, isCalled(guest.name) ? guest.name : word)
-
-  const storage = storages.find((one) => isCalled(one.storage))
-  return storage && { kind: 'storage', value: storage.storage }
+  const candidates = Number.isNaN(number) ? listGuestsWithInitial(word, inventory) : inventory.guests
+  return candidates.find(({ name, vmid }) => vmid === number || isSameName(name, word))
 }
+
+export const isSameName = (a: string, b: string): boolean =>
+  a.length === b.length && a.toLowerCase() === b.toLowerCase()
+
+/** The guest, node, host, HA group or storage with this name. Pools and tags are often everyday words, so they need their label. */
+export function findNamed(word: string, inventory: Inventory): Entity | undefined {
+  const { nodes, storages, groups = [], listed } = inventory
+  const among = (kind: EntityKind, names: readonly string[] = []): Entity[] =>
+    [...new Set(names)]
+      .filter((name) => isSameName(name.replace(upgradePrefix, ''), word) || name === word)
+      .map((value) => ({ kind, value }))
+  const toName = ({ name }: { name: string }): string => name
+
+  const guest = findGuestNamed(word, inventory)
+  const [first, namesake] = [
+    ...among('node', nodes.map(toName)),
+    ...(guest ? [toGuestEntity(guest, isSameName(guest.name, word) ? guest.name : word)] : []),
+    ...among('host', listed?.host),
+    ...among('group', groups.map(toName)),
+    ...among(
+      'storage',
+      storages.map(({ storage }) => storage),
+    ),
+  ]
+  return first && { ...first, namesake }
+}
+
+/** The upgrade to Proxmox VE 9 puts this before the name of each HA group. */
+const upgradePrefix = 'ha-group-'
 
 const toGuestEntity = (guest: NamedGuest, value: string): Entity => ({
   kind: guest.template ? 'template' : 'guest',
@@ -108,7 +111,7 @@ const toGuestEntity = (guest: NamedGuest, value: string): Entity => ({
 /** In a shorter name, only swapped letters count as a typo: `file` is a word, not a mistyped `files`. */
 const minNameLengthForAnyTypo = 5
 
-/** The only guest or node whose name is one typo away. Digits must be right, since `web1` is not `web2`. */
+/** The only guest, node or group whose name is one typo away. Digits must be right, since `web1` is not `web2`. */
 export function findMistypedName(word: string, inventory: Inventory): Entity | undefined {
   const extractDigits = (text: string): string => text.replace(/\D/g, '')
   const sorted = (text: string): string => [...text].sort().join('')
@@ -127,7 +130,7 @@ export function findMistypedName(word: string, inventory: Inventory): Entity | u
   }
 
   const [only, second] = [
-    ...inventory.nodes.filter(isOneTypoAway),
+    ...[...inventory.nodes, ...(inventory.groups ?? [])].filter(isOneTypoAway),
     ...listGuestsWithInitial(word, inventory).filter(isOneTypoAway),
   ]
   return only && !second ? findNamed(only.name.toLowerCase(), inventory) : undefined
@@ -220,7 +223,7 @@ const clockPattern = /\d(?:[:.]| ?(?:[ap]\.? ?m|h))/
 function parseQuantity(text: string): Entity | undefined {
   if (/^\d{1,9}$/.test(text)) return { kind: 'number', value: text }
 
-  const cores = /^(\d{1,3})(?:v?cpus?|cores?|c)$/.exec(text)
+  const cores = /^(\d{1,3})(?:v?cpus?|cores?|nucleos?|c)$/.exec(text)
   if (cores) return { kind: 'cores', value: cores[1]! }
 
   // `30m` is a time in a sentence, and `512m` a size.
@@ -235,13 +238,6 @@ function parseQuantity(text: string): Entity | undefined {
 
   const time = normalizeTimes(text)
   return /^\d\d:\d\d$/.test(time) || weekdays.includes(time) ? { kind: 'time', value: time } : undefined
-}
-
-/** `8G`, in the largest unit that needs no fraction. */
-export function writeSize(bytes: number): string {
-  const megabytes = Math.round(bytes / 1024 ** 2)
-  if (megabytes % 1024 ** 2 === 0 && megabytes > 0) return `${megabytes / 1024 ** 2}T`
-  return megabytes % 1024 === 0 ? `${megabytes / 1024}G` : `${megabytes}M`
 }
 
 function writeDuration(durationMs: number): string {

@@ -13,15 +13,17 @@ import type { z } from 'zod'
 import type { Command } from '../../core/command.ts'
 import { type ArgKind, describeArg } from '../../core/values/args.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
+import type { Inventory } from '../../core/values/inventory.ts'
 import { parseLaterTime } from '../../core/values/later-time.ts'
 import { findPeriodWord } from '../../core/values/period-words.ts'
 import { parseSize } from '../../core/values/size.ts'
 import { findPastDay } from './days.ts'
-import type { EntityKind, Inventory, NamedGuest } from './entities.ts'
+import { findDescribed } from './described.ts'
+import type { EntityKind } from './entities.ts'
 import { isGrammar, type Lexicon } from './lexicon.ts'
 import { followsUsedWord } from './new-name.ts'
 import type { Pattern } from './phrase-index.ts'
-import { computeNewTotal, isAddition, smallestLikelyDiskBytes } from './quantities.ts'
+import { smallestLikelyDiskBytes, withSign } from './quantities.ts'
 import type { Sentence } from './sentence.ts'
 import { takePlace } from './take-place.ts'
 import type { WordPool } from './word-pool.ts'
@@ -29,7 +31,7 @@ import type { Word } from './words.ts'
 
 /** An argument has the same name in every command, so its name says what it takes. Its kind decides for the other names. */
 const entityKindsByName: Readonly<Record<string, readonly EntityKind[]>> = {
-  host: ['address'],
+  host: ['host', 'address'],
   volume: ['iso'],
   url: ['url'],
   osd: ['osd', 'number'],
@@ -54,6 +56,8 @@ const entityKindsByArgKind: Partial<Record<ArgKind, readonly EntityKind[]>> = {
   node: ['node'],
   storage: ['storage'],
   iso: ['iso'],
+  pool: ['pool'],
+  tag: ['tag'],
   job: ['job'],
   incident: ['incident'],
   disk: ['disk', 'size'],
@@ -61,11 +65,13 @@ const entityKindsByArgKind: Partial<Record<ArgKind, readonly EntityKind[]>> = {
 }
 
 /** The arguments that take all things of their kind, and what separates them. */
-const listSeparators: Readonly<Record<string, string>> = { guests: ',', nodes: ',', at: ' ', when: ' ' }
+const listSeparators: Readonly<Record<string, string>> = { host: ',', guests: ',', nodes: ',', at: ' ', when: ' ' }
 
 /** The systemd units of a node that people name without `.service`. */
 const unitPattern =
   /^(?:kernel|corosync|pve(?:daemon|proxy|statd|scheduler)|pve-[a-z-]+|ceph-[\w@.-]+|watchdog-mux|qmeventd|chrony|cron|ssh|[\w@.-]+\.service)$/
+
+const originPattern = /^(?:from|off|of|del?|desde)$/i
 
 const periodLengths = [
   ['day', '1d'],
@@ -97,6 +103,7 @@ export class ArgumentFiller {
   fill(): void {
     this.#fillEndTime()
     for (const pair of this.#pattern.args.split(' ').filter(Boolean)) this.#fillImplied(pair)
+    this.#fillSource()
 
     // Guests come first, since sizes and nodes are read in the light of the guest.
     const schemas = Object.entries(this.#command.args.shape) as [string, z.ZodType][]
@@ -108,7 +115,6 @@ export class ArgumentFiller {
       if (value !== undefined) this.values[name] = value
     }
 
-    this.#fillNewName()
     this.#widenPeriod()
   }
 
@@ -149,7 +155,12 @@ export class ArgumentFiller {
   }
 
   #findValue(name: string, schema: z.ZodType): string | undefined {
-    const { kind, options } = describeArg(schema)
+    const { kind, options, names } = describeArg(schema)
+    if (names === 'group') return this.#findGroup()
+    if (name === 'nodes' && this.#pattern.entry.group === 'ha') return this.#findNodesOfGroup()
+    // Who asks for an ISO or a template must not get a download.
+    if (name === 'image' && this.#pool.words.some(({ text, term }) => /^iso/i.test(text) || term === 'template'))
+      return undefined
     if (kind === 'boolean') return this.#findFlag(name)
     if (name === 'since' && kind === 'text') return this.#findSince()
     if (name === 'for' || name === 'since') return this.#findDuration(options)
@@ -161,7 +172,7 @@ export class ArgumentFiller {
     if (kind === 'vmid') return this.#findNewVmid()
     if (kind === 'guest') return this.#findGuest(name)
     if (kind === 'node') return this.#findNode()
-    if (name === 'vmids') return this.#findMoreGuests()
+    if (name === 'vmids' || (name === 'guests' && 'guest' in this.#command.args.shape)) return undefined
 
     const kinds =
       name === 'disk' && kind === 'word' ? ['device'] : (entityKindsByName[name] ?? entityKindsByArgKind[kind])
@@ -193,13 +204,12 @@ export class ArgumentFiller {
     const value = this.#pool.take(word)
     this.#pool.emptyPlaces.delete(name === 'disk' ? 'size' : name)
 
-    const isOfExistingGuest = 'guest' in this.values
-    const mayBeRelative = name === 'memory' || name === 'cores'
-    if (this.#pool.guest && isOfExistingGuest && mayBeRelative) return computeNewTotal(words, word, this.#pool.guest)
-
-    const takesAddition = describeArg(this.#command.args.shape[name] as z.ZodType).kind === 'newSize'
-    const amount = value.replace(/^\+/, '')
-    return takesAddition && isAddition(words, word) ? `+${amount}` : amount
+    const { shape } = this.#command.args
+    const signed = withSign(words, word)
+    if ('guest' in shape && (name === 'memory' || name === 'cores')) return signed
+    return describeArg(shape[name] as z.ZodType).kind === 'newSize' && signed.startsWith('+')
+      ? signed
+      : value.replace(/^\+/, '')
   }
 
   /** A filter of a list is named by its word: "failed tasks". A flag of a change is too important to be guessed. */
@@ -293,34 +303,114 @@ export class ArgumentFiller {
     return word && this.#pool.take(word)
   }
 
+  /** "Restart web and db" is one command on both. */
   #findGuest(name: string): string | undefined {
-    const [word] = this.#pool.listEntities(name === 'template' ? ['template'] : ['guest', 'template'])
-    if (word) {
-      this.#pool.emptyPlaces.delete('guest')
-      return this.#pool.take(word)
+    const [first, ...others] = this.#pool.listEntities(name === 'template' ? ['template'] : ['guest', 'template'])
+    if (!first) return undefined
+
+    const isListed = (word: Word): boolean => {
+      const { words } = this.#pool
+      const before = words.slice(0, words.indexOf(word)).findLast(({ term }) => term !== 'to' && term !== 'filler')
+      return word.term === 'value' && (before?.term === 'and' || !!this.#pool.wordBefore(word)?.thing?.guest)
     }
-    return name === 'guest' ? undefined : this.#findTemplateOfSystem()
+    const { shape } = this.#command.args
+    const words = 'vmids' in shape || 'guests' in shape ? [first, ...others.filter(isListed)] : [first]
+    this.#pool.emptyPlaces.delete('guest')
+    return [...new Map(words.map((word) => [word.thing!.guest, this.#pool.take(word)])).values()].join()
   }
 
-  /** "the debian template" is the only template whose name begins so. */
-  #findTemplateOfSystem(): string | undefined {
-    const [word] = this.#pool.listEntities(['system'])
-    if (!word || this.#pool.words.some(({ term }) => term === 'iso')) return undefined
+  /** "The debian iso" and "the template" are the only ones that fit. A template comes before an ISO image that fits no better. */
+  #fillSource(): void {
+    const { shape } = this.#command.args
+    const { guests, listed } = this.#context.inventory
+    const pool = this.#pool
+    const says = (kind: string): boolean => pool.words.some(({ term, thing }) => term === kind || thing?.kind === kind)
+    const template = ['template', 'source'].find((name) => name in shape && describeArg(shape[name]).kind === 'guest')
 
-    const isOfSystem = ({ template, name }: NamedGuest): boolean =>
-      template && name.toLowerCase().startsWith(word.text.toLowerCase())
-    const [only, second] = this.#context.inventory.guests.filter(isOfSystem)
-    if (!only || second) return undefined
+    const sources = [
+      { name: 'iso', kind: 'iso', names: 'iso' in shape && !says('template') ? (listed?.iso ?? []) : [] },
+    ]
+    if (
+      template &&
+      !says('iso') &&
+      pool.listEntities(template === 'source' ? ['guest', 'template'] : ['template']).length === 0
+    )
+      sources.unshift({
+        name: template,
+        kind: 'template',
+        names: guests.filter((guest) => guest.template).map(({ name }) => name),
+      })
 
-    this.#pool.used.add(word)
-    this.#pool.emptyPlaces.delete('guest')
-    return only.name
+    const unused = pool.listUnused(() => true)
+    const [best] = sources
+      .map((source) => ({ ...source, found: findDescribed(unused, source.names) }))
+      .filter(
+        ({ name, kind, found }) =>
+          !(name in this.values) &&
+          (found.names.length > 0 || (says(kind) && !says('system') && pool.listEntities([kind]).length === 0)),
+      )
+      .sort((a, b) => b.found.words.length - a.found.words.length)
+    const [only, second] = best?.found.names.length ? best.found.names : (best?.names ?? [])
+    if (!best || only === undefined || second !== undefined) return
+
+    this.values[best.name] = only
+    for (const word of [...best.found.words, ...pool.listUnused(({ term }) => term === best.kind)]) pool.used.add(word)
+    for (const place of [best.kind, 'system', best.name === 'source' ? 'guest' : '']) pool.emptyPlaces.delete(place)
+  }
+
+  /** In "move web from prod to office", the first group only says where the guest is. */
+  #findGroup(): string | undefined {
+    const groups = this.#pool.listEntities(['group'])
+    const isOrigin = (word: Word): boolean => {
+      const before = this.#pool.words.findLast(
+        ({ endIndex, term, text }) => endIndex < word.endIndex && !['group', 'ha'].includes(term) && text !== 'the',
+      )
+      return groups.length > 1 && originPattern.test(before?.text ?? '')
+    }
+    for (const word of groups.filter(isOrigin)) this.#pool.used.add(word)
+
+    const word = groups.find((group) => !isOrigin(group))
+    const [none] = this.#pool.listUnused(({ term }) => term === 'nogroup')
+    if (!word && none) this.#pool.used.add(none)
+    return word ? this.#pool.take(word) : none && 'none'
+  }
+
+  /** Each node has the sign of the verb before it: `-pve3,+pve1` for "drop pve3 and add pve1". Without a sign, they are all its nodes. */
+  #findNodesOfGroup(): string | undefined {
+    const { words } = this.#context.sentence
+    const nodes = this.#pool.listEntities(['node'])
+    const all = this.#pool.listUnused(
+      ({ term, thing }) => term === 'all' || thing?.value === String(this.#context.inventory.nodes.length),
+    )
+    if (nodes.length === 0) {
+      for (const word of all) this.#pool.take(word, 'node')
+      return all.length === 0 ? undefined : this.#context.inventory.nodes.map(({ name }) => name).join()
+    }
+
+    const isWholeList = this.#pattern.entry.path.endsWith(' create') && this.#pattern.terms.length > 0
+    const findSign = (node: Word, index: number): string => {
+      const verb = words.findLast(({ form, endIndex }) => form && endIndex < node.endIndex)
+      const isSwap =
+        nodes.length === 2 &&
+        (['replace', 'swap'].includes(verb?.term ?? '') || this.#pool.wordBefore(nodes[1]!)?.text === 'por')
+      if (isSwap) return index === 0 ? '-' : '+'
+      if (['delete', 'takeout'].includes(verb?.term ?? '')) return '-'
+      if (isWholeList || words.some(({ text }) => /^(?:only|just|s[oó]lo|solamente)$/i.test(text))) return ''
+      const isAdded =
+        ['add', 'put', 'join', 'give', 'resize'].includes(verb?.term ?? '') ||
+        words.some(({ text }) => /^(?:too|also|as well|tambi[eé]n)$/i.test(text))
+      return isAdded ||
+        (nodes.length === 1 && verb?.term !== 'set' && this.#pattern.terms.length + this.#pattern.places.length > 0)
+        ? '+'
+        : ''
+    }
+    return nodes.map((node, index) => findSign(node, index) + this.#pool.take(node)).join()
   }
 
   #findNode(): string | undefined {
     // In "restart web on pve1" and "move web from pve1", the node only says where the guest is.
     const isOrigin = (word: Word): boolean =>
-      'guest' in this.values && /^(?:from|off|of|del?|desde)$/i.test(this.#pool.wordBefore(word)?.text ?? '')
+      'guest' in this.values && originPattern.test(this.#pool.wordBefore(word)?.text ?? '')
     for (const word of this.#pool.listEntities(['node'])) {
       const isLocation = 'guest' in this.values && this.#pool.wordBefore(word)?.term === 'filler'
       if ((isOrigin(word) || isLocation) && word.thing?.value === this.#pool.guest?.node) this.#pool.used.add(word)
@@ -334,27 +424,10 @@ export class ArgumentFiller {
     return word && this.#pool.take(word)
   }
 
-  /** "restart web and db" is one command on both. */
-  #findMoreGuests(): string | undefined {
-    const first = this.#pool.guest
-    const isListed = (word: Word): boolean => {
-      const { words } = this.#pool
-      const before = words.slice(0, words.indexOf(word)).findLast(({ term }) => term !== 'to' && term !== 'filler')
-      return before?.term === 'and' || !!this.#pool.wordBefore(word)?.thing?.guest
-    }
-    const others = this.#pool.listEntities(['guest']).filter((word) => word.term === 'value' && isListed(word))
-    if (!first) return undefined
-
-    for (const word of others) this.#pool.used.add(word)
-    const vmids = new Set([first, ...others.map(({ thing }) => thing!.guest!)].map(({ vmid }) => vmid))
-    if (vmids.size === 1) return undefined
-
-    delete this.values.guest
-    return [...vmids].join(',')
-  }
-
   /** The name of a new guest, snapshot or host. A name that can be given by position is the subject of its command. */
-  #fillNewName(): void {
+  fillNewName(): void {
+    if (this.#pattern.places.includes('group') || this.#pattern.places.includes('host')) return
+
     const isCalled = 'vmid' in this.#command.args.shape && this.#pool.words.some(({ term }) => term === 'called')
     const name = (isCalled ? ['name'] : this.#command.positionals)?.find(
       (candidate) => ['name', 'host'].includes(candidate) && !(candidate in this.values),

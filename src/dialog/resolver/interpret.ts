@@ -13,17 +13,16 @@
 import type { Risk } from '../../core/command.ts'
 import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import { tryReadLine } from '../../orders/read-order.ts'
+import type { Inventory } from '../../core/values/inventory.ts'
 import { readsAt, takesAt } from '../../syntax/at-argument.ts'
-import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
+import type { Catalogue } from '../../syntax/catalogue.ts'
 import { byFrequencyOfUse } from '../../syntax/everyday.ts'
-import { listMissingArguments, readArguments } from '../../syntax/parse.ts'
-import { quote, writeLine } from '../../syntax/write-line.ts'
+import { quote } from '../../syntax/write-line.ts'
 import { isPastDay } from './days.ts'
-import type { Inventory } from './entities.ts'
 import { isGrammar } from './lexicon.ts'
 import { listUnmatchedWords, type Match, type MatchContext, matchPattern } from './match.ts'
 import { emptyInventory, getPhraseIndex } from './phrase-index.ts'
+import { isChange, type Reading, readRequest } from './reading.ts'
 import { listReasonWords } from './reasons.ts'
 import { isLoneVerb, isRequested } from './requested.ts'
 import { detectSentenceLanguage, readSentence, type Sentence } from './sentence.ts'
@@ -31,24 +30,6 @@ import { findTimeOfChange, type TimeOfChange } from './time-of-change.ts'
 import { isQuestion, isRounded, listUnaccountedWords, mayBeSmallTalk } from './unaccounted.ts'
 import { isVague } from './weights.ts'
 import { isTooLong, isUnknown, looksLikeName, type Word } from './words.ts'
-
-/** One thing that a sentence may mean. */
-export interface Reading {
-  entry: Entry
-  /** The exact command, in English. */
-  line: string
-  isChange: boolean
-  /** It names an address, which its plan might contact. */
-  hasAddress: boolean
-  /** The arguments of `line`, without its `at:`. */
-  values: Readonly<Record<string, string>>
-  /** The sentence has no value for a place of the phrase, or for an argument that the command requires. */
-  isIncomplete: boolean
-  /** The words that were taken as the reason for a change, and so have no effect on it. */
-  reason: string
-  /** From 0 to 1. */
-  score: number
-}
 
 type Verdict =
   /** The first reading is meant. */
@@ -59,6 +40,8 @@ type Verdict =
   | 'refrain'
   /** The sentence asks for a change, but with words that this change would drop. */
   | 'partial'
+  /** Things of two kinds have a name in the sentence, and each reading is about one of them. */
+  | 'ambiguous'
   | 'nothing'
 
 export interface Interpretation {
@@ -113,13 +96,13 @@ export function interpret(
   const context = { sentence, lexicon, inventory: names, catalogue, index, areNamesKnown }
 
   const isUnexplained = (word: Word): boolean => isUnknown(word) || ['number', 'pair'].includes(word.thing?.kind ?? '')
-  const result = { ...decide(context), hasUnknownWords: sentence.words.some(isUnexplained) }
+  const result = { ...decideForNamesakes(context), hasUnknownWords: sentence.words.some(isUnexplained) }
 
   const time = findTimeOfChange(sentence)
   if (!time || (isTimeTaken(result) && !mayHappenOnce(result, sentence))) return result
 
   const rest = readSentence(time.rest, lexicon, names, teamNames)
-  const scheduled = orderForTime(decide({ ...context, sentence: rest }), time)
+  const scheduled = orderForTime(decideForNamesakes({ ...context, sentence: rest }), time)
   if (scheduled) return { ...scheduled, hasUnknownWords: rest.words.some(isUnexplained) }
   if (isTimeTaken(result)) return result
 
@@ -127,29 +110,6 @@ export function interpret(
   const reads = result.readings.filter(({ isChange }) => !isChange)
   if (reads.length === result.readings.length) return { ...result, isSmallTalkLeft: false }
   return { verdict: 'refrain', readings: reads, hasUnknownWords: result.hasUnknownWords }
-}
-
-/** The one reading of a line that is an exact command without faults. */
-export function interpretExactLine(line: string, catalogue: Catalogue): Interpretation | undefined {
-  const read = tryReadLine(line, catalogue)
-  if (!read || read.isGroupAlone) return undefined
-
-  const { entry } = read
-  const { given, faults } = readArguments(read.rest, entry.command)
-  if (faults.length > 0) return undefined
-
-  const { values, at } = given
-  const reading: Reading = {
-    entry,
-    line: writeLine(entry, values) + (at === undefined ? '' : ` at:${quote(at)}`),
-    isChange: isChange({ entry }),
-    hasAddress: hasAddress(values),
-    values,
-    isIncomplete: listMissingArguments(given, entry.command).length > 0,
-    reason: '',
-    score: 1,
-  }
-  return { verdict: 'sure', readings: [reading], hasUnknownWords: false }
 }
 
 /** Whether the time is an argument of the likeliest change, as in "back up db daily at 3am", or a part of its note. */
@@ -169,18 +129,37 @@ const mayHappenOnce = ({ readings: [first] }: Decision, { words }: Sentence): bo
 /** The changes that the sentence asks for without its time, each ordered for that time. */
 function orderForTime(decision: Decision, { at, isInOtherClause }: TimeOfChange): Decision | undefined {
   const canWait = ({ entry }: Reading): boolean => takesAt(entry.command)
-  const withTime = (reading: Reading): Reading => ({ ...reading, line: `${reading.line} at:${quote(at)}` })
+  const withTime = (reading: Reading): Reading => ({
+    ...reading,
+    request: { ...reading.request, at },
+    line: `${reading.line} at:${quote(at)}`,
+    next: reading.next.map((line) => `${line} at:${quote(at)}`),
+  })
 
   const first = likeliestOf(decision)
   if (isInOtherClause || !first || !canWait(first)) return undefined
   if (decision.blocked) return { ...decision, blocked: withTime(first) }
-  return { verdict: 'sure', readings: decision.readings.filter(canWait).map(withTime) }
+  return { verdict: decision.verdict, readings: decision.readings.filter(canWait).map(withTime) }
+}
+
+/** "Delete web" is asked about if a guest and an HA group have that name. In "add pve3 to web" only the group fits. */
+function decideForNamesakes(context: MatchContext): Decision {
+  const first = decide(context)
+  const word = context.sentence.words.findLast(({ thing }) => thing?.namesake)
+  if (!word) return first
+
+  word.thing = word.thing!.namesake!
+  const fitting = [first, decide(context)].filter(
+    ({ verdict, readings }) => verdict === 'sure' && readings[0]!.isChange && !readings[0]!.isIncomplete,
+  )
+  const readings = fitting.map((decision) => decision.readings[0]!)
+  return new Set(readings.map(({ line }) => line)).size > 1 ? { verdict: 'ambiguous', readings } : (fitting[0] ?? first)
 }
 
 function decide(context: MatchContext): Decision {
   const { sentence, index } = context
   const matches = index
-    .search(sentence.words.flatMap(toSearchTerms))
+    .search(new Set(sentence.words.flatMap(toSearchTerms)))
     .flatMap((pattern) => matchPattern(pattern, context) ?? [])
     .filter((match) => isPlausible(match, context))
     .sort(byLikelihood)
@@ -220,6 +199,12 @@ function judge(first: Reading | undefined, matches: Match[], allowed: Match[], s
   const isDoubtful = sentence.doubts.length > 0
   const asksWhatIf = allowed[0]?.pattern.terms.includes('if')
   const minScore = isDoubtful && !asksWhatIf ? minScores.sureDespiteDoubt : minScores.sure
+  // "Which vms are not …" must not be answered with those that are.
+  const asksWhich = ['what', 'howmany', 'list', 'show'].includes(sentence.words[0]?.term ?? '')
+  const dropsNot = sentence.doubts.some(
+    (word) => word.term === 'not' && word.clause === 0 && !allowed[0]?.used.has(word),
+  )
+  if (first && asksWhich && dropsNot) return 'unsure'
   if (first && (first.isChange || first.score >= minScore)) return 'sure'
 
   // "Do not stop db" is understood well enough, so it is not answered with "which one do you mean?"
@@ -240,14 +225,12 @@ function toSearchTerms({ term, form, thing }: Word): string[] {
   if (form === 'past') query.push('past')
   if (thing) query.push(`{${thing.kind}}`)
   if (thing?.kind === 'template') query.push('{guest}')
+  if (thing?.kind === 'system' || term === 'iso' || term === 'template') query.push('{iso}', '{template}')
   if (thing?.kind === 'size') query.push('{memory}')
   if (thing?.kind === 'disk') query.push('{size}')
   if (thing?.kind === 'pair') query.push(`{${thing.value.split(/[:=]/)[0]}}`)
   return query
 }
-
-const isChange = ({ entry: { command } }: Pick<Match, 'entry'>): boolean =>
-  command.risk !== 'reads' || command.phrases?.isChange === true
 
 function isPlausible(match: Match, { sentence }: MatchContext): boolean {
   const { score, entry, used } = match
@@ -292,19 +275,10 @@ function toReading(match: Match, context: MatchContext): Reading {
   const reasonWords = listReasonWords(match, context)
   const isReasonWorthQuoting = reasonWords.some(({ term }) => !isGrammar(term) && !isVague(term))
 
-  return {
-    entry,
-    line: writeLine(entry, values),
-    isChange: isChange(match),
-    hasAddress: hasAddress(values),
-    values,
-    isIncomplete: emptyPlaces.length > 0 || listMissingArguments(match, entry.command).length > 0,
-    reason: isReasonWorthQuoting ? reasonWords.map(({ text }) => text).join(' ') : '',
-    score,
-  }
+  const reading = readRequest({ path: entry.path, values }, context.catalogue, context.inventory)
+  const reason = isReasonWorthQuoting ? reasonWords.map(({ text }) => text).join(' ') : ''
+  return { ...reading, isIncomplete: reading.isIncomplete || emptyPlaces.length > 0, reason, score }
 }
-
-const hasAddress = ({ host, url }: Reading['values']): boolean => [host, url].some((value) => /[.:]/.test(value ?? ''))
 
 /** The first match and those that are nearly as good, each command once. */
 function selectMatches(matches: readonly Match[]): Match[] {

@@ -15,7 +15,8 @@ import { assignArguments, listMissingArguments, tokenize } from '../../syntax/pa
 import { isPastDay } from './days.ts'
 import { ArgumentFiller, type FillContext } from './fill-arguments.ts'
 import { isGrammar } from './lexicon.ts'
-import type { Pattern, PhraseIndex } from './phrase-index.ts'
+import { isOptional, type Pattern, type PhraseIndex } from './phrase-index.ts'
+import { chooseEntry } from './reading.ts'
 import type { Sentence } from './sentence.ts'
 import { isVague, weightWhenLeft, weightWhenUsed } from './weights.ts'
 import { WordPool } from './word-pool.ts'
@@ -47,9 +48,6 @@ export interface Match {
   score: number
 }
 
-/** People leave out these words of a command's name: "nodes" is "node list". In a phrase, only `show` may be left out. */
-const optionalTerms = ['list', 'show', 'status']
-
 /** Each circumstance multiplies the score of a match, or the weight of a word that is left over. */
 const factors = {
   missingOptionalTerm: 0.96,
@@ -74,10 +72,14 @@ const kindTerms: Readonly<Record<string, readonly string[]>> = {
   system: ['template', 'iso'],
   node: ['node', 'server'],
   address: ['node', 'server', 'ip'],
+  host: ['node', 'server'],
+  group: ['group', 'ha', 'rule'],
+  pool: ['pool'],
+  tag: ['tag'],
   storage: ['storage'],
   iso: ['iso'],
   memory: ['memory'],
-  disk: ['disk', 'space'],
+  disk: ['disk', 'space', 'storage'],
   device: ['disk'],
   cores: ['cores'],
   number: ['line'],
@@ -88,11 +90,10 @@ export function matchPattern(pattern: Pattern, context: MatchContext): Match | u
   const { sentence } = context
   const keywords = pattern.terms.flatMap((term) => sentence.words.find((word) => standsFor(word, term, pattern)) ?? [])
   const missingTerms = pattern.terms.filter((term) => !keywords.some((word) => standsFor(word, term, pattern)))
-  const optional = pattern.text === pattern.entry.path ? optionalTerms : ['show']
-  if (!missingTerms.every((term) => optional.includes(term))) return undefined
+  if (!missingTerms.every((term) => isOptional(term, pattern))) return undefined
 
   const used = new Set(keywords)
-  const asides = findAsides(sentence, keywords)
+  const asides = findAsides(sentence, keywords, pattern.entry)
   const hasTargetOutsideAsides = sentence.words.some((word) => isTarget(word) && !asides.has(word) && !used.has(word))
   const available = sentence.words.filter(
     (word) => !asides.has(word) || (word.thing && !(hasTargetOutsideAsides && isTarget(word))),
@@ -102,8 +103,14 @@ export function matchPattern(pattern: Pattern, context: MatchContext): Match | u
   const filler = new ArgumentFiller(pattern, context, pool)
   fillPairs(pattern.entry, filler, pool, context)
   filler.fill()
+  filler.fillNewName()
   // Such a phrase is everyday language without the name: "I need ana".
-  if (pool.emptyPlaces.has('colleague')) return undefined
+  if (
+    pool.emptyPlaces.has('colleague') ||
+    pool.emptyPlaces.has('host') ||
+    (pool.emptyPlaces.has('group') && !pattern.terms.includes('group'))
+  )
+    return undefined
 
   const hasGuessedName = keywords.length > 0 && guessName(filler, pool, context)
 
@@ -116,10 +123,20 @@ export function matchPattern(pattern: Pattern, context: MatchContext): Match | u
   const hasOnlyVagueWords = keywords.every(({ term }) => isVague(term))
   if (used.size === 0 || (hasOnlyVagueWords && isIncomplete)) return undefined
 
-  const entry = chooseEntry(pattern, pool, context)
+  const kind = pool.guest?.kind ?? (sentence.words.some(({ term }) => term === 'container') ? 'lxc' : undefined)
+  const entry = chooseEntry(pattern.entry, kind, context.catalogue)
   const match = { pattern, entry, values: filler.values, keywords, used, asides, hasGuessedName, emptyPlaces }
   const score = scoreCoverage(match, context) * scoreCompleteness(match, sentence)
   return { ...match, score: score * factors.missingOptionalTerm ** missingTerms.length }
+}
+
+/** What the arguments of a command take from a line that has none of its phrases, such as "with 4 cores". */
+export function fillArguments(entry: Entry, context: MatchContext): { values: Record<string, string>; left: Word[] } {
+  const pool = new WordPool(context.sentence.words, new Set(), [])
+  const filler = new ArgumentFiller({ entry, language: 'en', text: '', args: '', terms: [], places: [] }, context, pool)
+  fillPairs(entry, filler, pool, context)
+  filler.fill()
+  return { values: filler.values, left: pool.listUnused(({ term }) => !(term in filler.values)) }
 }
 
 function standsFor(word: Word, term: string, { entry }: Pattern): boolean {
@@ -131,12 +148,23 @@ function standsFor(word: Word, term: string, { entry }: Pattern): boolean {
 const isTarget = ({ thing, term }: Word): boolean => term === 'value' && (thing?.kind === 'node' || !!thing?.guest)
 
 /** The words of the clauses that have no keyword and say something of their own. A clause that gives an order is no aside. */
-function findAsides({ words, requested }: Sentence, keywords: readonly Word[]): Set<Word> {
+function findAsides({ words, requested }: Sentence, keywords: readonly Word[], { path }: Entry): Set<Word> {
+  const makesSomething = / (?:create|clone|add)$/.test(path)
   const isAside = (clause: number): boolean => {
     const clauseWords = words.filter((word) => word.clause === clause)
     const [first] = clauseWords.filter(({ term }) => !['filler', 'please', 'and'].includes(term))
     const isAboutOtherThings = clauseWords.some(isUnknown) && !clauseWords.some(({ thing }) => thing)
     if (first?.form === 'imperative' && requested.has(first) && !isAboutOtherThings) return false
+
+    // "New vm, wiki, ubuntu iso" and ", call it wiki" go on with the request.
+    const hasLabel = clauseWords.some(
+      ({ term, thing }) => ['name', 'iso', 'template', 'nogroup', 'all'].includes(term) || thing?.kind === 'system',
+    )
+    const isDetail =
+      (hasLabel || clauseWords.length === 1) &&
+      clause > keywords[0]!.clause &&
+      !clauseWords.some(({ term }) => ['be', 'because', 'subject'].includes(term))
+    if (clauseWords.some(({ isNewName }) => isNewName) || (isDetail && makesSomething)) return false
     return (
       clauseWords.some(({ term }) => term !== 'value' && !isGrammar(term)) &&
       !clauseWords.some((word) => keywords.includes(word))
@@ -194,12 +222,6 @@ function guessName(filler: ArgumentFiller, { words, used, emptyPlaces }: WordPoo
   return true
 }
 
-function chooseEntry({ entry }: Pattern, { guest }: WordPool, { sentence, catalogue }: MatchContext): Entry {
-  const isContainer = guest ? guest.kind === 'lxc' : sentence.words.some(({ term }) => term === 'container')
-  const forContainers = isContainer && entry.group === 'vm' ? catalogue.get(entry.path.replace('vm', 'ct')) : undefined
-  return forContainers?.file === entry.file ? forContainers : entry
-}
-
 type UnscoredMatch = Omit<Match, 'score'>
 
 /** The words that neither the phrase nor its arguments account for. */
@@ -218,7 +240,7 @@ function scoreCoverage(match: UnscoredMatch, { sentence, index }: MatchContext):
 
   let leftWeight = 0
   for (const word of listUnmatchedWords(match, sentence)) {
-    const isRelated = related.has(word.term) && !isUnknown(word)
+    const isRelated = (related.has(word.term) && !isUnknown(word)) || index.isFillerOf(match.entry, word)
     leftWeight +=
       weightWhenLeft(word) * (match.asides.has(word) ? factors.aside : 1) * (isRelated ? factors.relatedWord : 1)
   }

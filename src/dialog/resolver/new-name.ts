@@ -20,14 +20,24 @@ export function findNewName(words: readonly Word[], used: ReadonlySet<Word>): Wo
   const follows = (word: Word, ...terms: string[]): boolean =>
     terms.includes(words[words.indexOf(word) - 1]?.term ?? '')
   const isNoun = ({ term, thing }: Word): boolean => !thing && !isGrammar(term) && !isVague(term)
+  const endsName = (word: Word): boolean => {
+    const next = words[words.indexOf(word) + 1]
+    return (
+      word.term !== 'ha' &&
+      word.term !== 'vm' &&
+      (next?.clause !== word.clause || /^(?:from|with|using|desde|con)$/i.test(next.text))
+    )
+  }
+  const isAlone = (word: Word): boolean => words.every((other) => other === word || other.clause !== word.clause)
 
   const signsByStrength: ((word: Word) => boolean)[] = [
     (word) => follows(word, 'called', 'name') && !isGrammar(word.term),
-    (word) => isUnknown(word) && /[\d-]/.test(word.text),
+    (word) => isUnknown(word) && /^[a-z].*[\d-]/i.test(word.text),
     (word) => isUnknown(word) && followsUsedWord(word, words, used),
     (word) => isUnknown(word) && follows(word, 'to'),
     // These have a meaning elsewhere: "create vm test", "delete snapshot test of web".
-    (word) => isNoun(word) && follows(word, 'vm') && word === words.at(-1),
+    (word) => isNoun(word) && follows(word, 'vm', 'group', 'create') && endsName(word),
+    (word) => isUnknown(word) && (words[words.indexOf(word) + 1]?.term === 'group' || isAlone(word)),
     (word) => (isNoun(word) || ['fine', 'new'].includes(word.term)) && follows(word, 'snapshot'),
   ]
 
@@ -37,6 +47,6 @@ export function findNewName(words: readonly Word[], used: ReadonlySet<Word>): Wo
     return before?.term === 'and' || (before?.thing?.guest !== undefined && before.clause !== word.clause)
   }
 
-  const unused = words.filter((word) => !used.has(word) && !isListed(word))
+  const unused = words.filter((word) => !used.has(word) && (word.isNewName || !isListed(word)))
   return signsByStrength.flatMap((hasSign) => unused.filter(hasSign))[0]
 }

@@ -1,18 +1,18 @@
 /**
- * A full-text index of the phrases with which people ask for each command, such as `(restart|bounce) {guest}`.
+ * An index of the phrases with which people ask for each command, such as `(restart|bounce) {guest}`.
  *
  * Each alternative is written out and reduced to a pattern: its terms (the meanings of its words) and its places for
- * values. Comparing a sentence with every pattern would be slow, so candidates are first picked by BM25, a
- * ranking by shared rare words. match.ts then scores those.
+ * values. match.ts scores the patterns whose terms a sentence has.
  */
+
 import type { Phrase } from '../../core/command.ts'
 import { type Language, languages } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { Lexicon } from './lexicon.ts'
 import { PhraseReader } from './phrase-terms.ts'
-import { Documents } from './rank-documents.ts'
 import { isSilent } from './weights.ts'
+import type { Word } from './words.ts'
 
 export { emptyInventory } from './phrase-terms.ts'
 
@@ -32,7 +32,13 @@ export interface Pattern extends Wording {
   places: readonly string[]
 }
 
-/** The best matches by BM25 are compared word by word. */
+/** People leave out these words of a command's name: "nodes" is "node list". In a phrase, only `show` may be left out. */
+const optionalTerms = ['list', 'show', 'status']
+
+export const isOptional = (term: string, { text, entry }: Wording): boolean =>
+  term === 'show' || (text === entry.path && optionalTerms.includes(term))
+
+/** It bounds the time that a line of many known words takes. */
 const maxCandidates = 150
 
 const placePattern = /(?<=\{)\w+(?=\})/g
@@ -41,7 +47,7 @@ export class PhraseIndex {
   readonly lexicon = new Lexicon()
   readonly #patterns: Pattern[]
   readonly #termsByKey = new Map<string, Set<string>>()
-  readonly #documents: Documents
+  readonly #fillersByFile = new Map<string, readonly string[]>()
 
   constructor(catalogue: Catalogue) {
     // `ct start` is found as `vm start`, whose file has the phrases of both.
@@ -58,20 +64,35 @@ export class PhraseIndex {
     for (const pattern of patterns) patternsByKey.set(toPatternKey(pattern), pattern)
     this.#patterns = [...patternsByKey.values()]
 
-    this.#documents = new Documents(
-      this.#patterns.map(({ terms, places }) => terms.concat(places.map((place) => `{${place}}`))),
-    )
+    for (const { file, command } of entries) {
+      const read = (language: Language): string[] =>
+        (command.phrases?.fillers?.[language].split(/,\s+/) ?? []).flatMap((word) =>
+          word.startsWith('{') ? word : reader.read(word, language),
+        )
+      this.#fillersByFile.set(file, languages.flatMap(read))
+    }
   }
 
-  /** @param query terms, and kinds of value in braces */
-  search(query: readonly string[]): Pattern[] {
-    const ranked = this.#documents.rank(query.map((term) => term.toLowerCase()))
-
-    // BM25 favours phrases with many words of the query, but only one that the query has nearly whole can be meant.
-    return ranked
-      .filter(({ id, matchCount }) => this.#patterns[id]!.terms.length - matchCount <= 1)
+  /**
+   * The patterns that have the most in common with a sentence come first.
+   * @param query terms, and kinds of value in braces
+   */
+  search(query: ReadonlySet<string>): Pattern[] {
+    return this.#patterns
+      .filter((pattern) => pattern.terms.every((term) => query.has(term) || isOptional(term, pattern)))
+      .map((pattern) => {
+        const parts = [...pattern.terms, ...pattern.places.map((place) => `{${place}}`)]
+        return { pattern, size: parts.length, shared: parts.filter((part) => query.has(part)).length }
+      })
+      .filter(({ shared }) => shared > 0)
+      .sort((a, b) => b.shared - a.shared || a.size - b.size)
       .slice(0, maxCandidates)
-      .map(({ id }) => this.#patterns[id]!)
+      .map(({ pattern }) => pattern)
+  }
+
+  /** Whether a word adds nothing to a request for this command. */
+  isFillerOf({ file }: Entry, { term, thing, isCorrected }: Word): boolean {
+    return !isCorrected && this.#fillersByFile.get(file)!.includes(thing ? `{${thing.kind}}` : term)
   }
 
   /**

@@ -6,7 +6,8 @@
  */
 import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import { findByShape, findQuantity, type Inventory, mayBeginQuantity } from './entities.ts'
+import type { Inventory } from '../../core/values/inventory.ts'
+import { findByShape, findQuantity, mayBeginQuantity } from './entities.ts'
 import type { Lexicon } from './lexicon.ts'
 import { readWords, type Word } from './words.ts'
 

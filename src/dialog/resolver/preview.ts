@@ -6,19 +6,19 @@
  * be refused. A reading that lacks arguments, or whose plan could have an effect, is offered without a plan.
  */
 
+import { readNames, withIsoImages } from '../../core/cards/choices.ts'
 import type { Answer, ChangePlan } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
-import { readResources } from '../../core/guests/find.ts'
 import type { Locale } from '../../core/language.ts'
 import type { Order } from '../../core/order.ts'
+import type { Inventory } from '../../core/values/inventory.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { planOrder } from '../../orders/planning.ts'
 import { readOrder } from '../../orders/read-order.ts'
 import { limitToPools, locateOrder, requesterRights } from '../../orders/rights.ts'
 import { convertArguments, listMissingArguments } from '../../syntax/parse.ts'
 import { quote } from '../../syntax/write-line.ts'
-import type { Inventory } from './entities.ts'
-import type { Reading } from './interpret.ts'
+import type { Reading } from './reading.ts'
 
 /** An inexact line, and where it was typed. */
 export interface InexactLine {
@@ -34,7 +34,10 @@ export const orderOf = (line: string, { said, locale, clusterArgument, services 
   readOrder({ ...said, text: line + clusterArgument }, locale, services)
 
 /** The names that the person could list themselves. Undefined without a role, and while the cluster does not answer. */
-export async function readInventory(inexactLine: InexactLine): Promise<Inventory | undefined> {
+export async function readInventory(
+  inexactLine: InexactLine,
+  { mayNameIso }: { mayNameIso: boolean },
+): Promise<Inventory | undefined> {
   const { services } = inexactLine
   try {
     const order = await orderOf('vm list', inexactLine)
@@ -44,7 +47,8 @@ export async function readInventory(inexactLine: InexactLine): Promise<Inventory
     // The plans of the line need the current states too, which are not worth a wait here.
     const planReader = services.planReaders?.get(order.cluster)
     planReader?.memo?.readAhead(planReader.resources())
-    return await proxmox.pace.within('urgent', (signal) => readResources(proxmox, signal))
+    const names = await readNames(proxmox, pools ? undefined : services)
+    return mayNameIso ? await withIsoImages(names, proxmox) : names
   } catch {
     // Many lines need no name, and the command of any other reports the cause itself.
     return undefined
@@ -98,7 +102,8 @@ function withDefaults(reading: Reading, { said, locale, services }: InexactLine)
  * A plan only reads, with two exceptions. It may contact an address that the line names, and a command such as `language` or
  * `learn next` does its work there.
  */
-function isSafeToPlan({ entry: { command }, hasAddress }: Reading): boolean {
+function isSafeToPlan({ entry: { command }, values: { host, url } }: Reading): boolean {
+  const hasAddress = [host, url].some((value) => /[.:]/.test(value ?? ''))
   const actsWhilePlanning = command.risk === 'reads' && command.cluster === false
   return !hasAddress && !actsWhilePlanning
 }

@@ -1,12 +1,11 @@
 /**
  * Finds what the sizes and numbers of a sentence measure, and whether they are totals or additions.
  *
- * In "4G ram 40G disk", the first size becomes memory and the second a disk. In "add 4G to web", the size is added to
- * the memory that the guest has, because the command takes the total. The functions that label words change them in
- * place.
+ * In "4G ram 40G disk", the first size becomes memory and the second a disk. In "add 4G to web", the size is `+4G`.
+ * The functions that label words change them in place.
  */
-import { parseSize } from '../../core/values/size.ts'
-import { type Entity, type NamedGuest, writeSize } from './entities.ts'
+import { parseSize, writeSize } from '../../core/values/size.ts'
+import type { Entity } from './entities.ts'
 import type { Word } from './words.ts'
 
 /** Without a unit, a number up to this one counts gigabytes of memory, and a larger one megabytes. */
@@ -18,13 +17,17 @@ export function labelQuantities(words: readonly Word[]): void {
 
   for (const label of words.filter(({ term }) => term === 'cores')) {
     const count = findNearest(words, label, (word) => isKind(word, 'number'))
-    if (count?.thing) count.thing = { kind: 'cores', value: count.thing.value }
+    const one = words[words.indexOf(label) - 1]
+    if (one && /^(?:one|single|un)$/i.test(one.text))
+      Object.assign(one, { term: 'value', thing: { kind: 'cores', value: '1' } })
+    else if (count?.thing) count.thing = { kind: 'cores', value: count.thing.value }
   }
 
-  // In "the last 100 lines", the number is no VMID.
+  // In "the last 100 lines" and "100 de disco", the number is no VMID.
   for (const [index, word] of words.entries()) {
-    const isLineCount = words[index + 1]?.term === 'line' && /^\d+$/.test(word.text)
-    if (isLineCount) word.thing = { kind: 'number', value: word.text }
+    const isCount =
+      words[index + 1]?.term === 'line' || (words[index + 1]?.text === 'de' && words[index + 2]?.term === 'disk')
+    if (isCount && /^\d+$/.test(word.text)) word.thing = { kind: 'number', value: word.text }
   }
 
   const labels = words.filter(({ term }) => term === 'memory' || term === 'disk')
@@ -32,9 +35,13 @@ export function labelQuantities(words: readonly Word[]): void {
 
   for (const [index, label] of labels.entries()) {
     // With a word for each size, their order decides, whether the words stand before the sizes or after them.
-    const size =
-      labels.length === sizes.length ? sizes[index] : findNearest(words, label, (word) => isKind(word, 'size'))
-    const amount = size ?? findNearest(words, label, (word) => isKind(word, 'number') && label.term === 'memory')
+    const isBare = (word: Word): boolean =>
+      isKind(word, 'number') &&
+      (label.term === 'memory' || (word.clause === label.clause && word.endIndex < label.endIndex))
+    const amount =
+      labels.length === sizes.length
+        ? sizes[index]
+        : findNearest(words, label, (word) => isKind(word, 'size') || isBare(word))
     if (!amount?.thing) continue
 
     // "Add 10G to the disk" asks for more space, and "add a 10G disk" for another disk.
@@ -42,7 +49,9 @@ export function labelQuantities(words: readonly Word[]): void {
     const kind = label.term === 'memory' ? 'memory' : 'disk'
     if (kind === 'disk' && between.some(({ term }) => term === 'to')) label.term = 'space'
 
-    amount.thing = { kind, value: size ? amount.thing.value : toMemorySize(Number(amount.thing.value)) }
+    const { value } = amount.thing
+    const bareSize = kind === 'disk' ? `${value}G` : toMemorySize(Number(value))
+    amount.thing = { kind, value: isKind(amount, 'size') ? value : bareSize }
   }
 
   labelLargeAddition(words)
@@ -60,16 +69,18 @@ function labelLargeAddition(words: readonly Word[]): void {
   }
 }
 
-const toMemorySize = (count: number): string => writeSize(count * (count <= maxBareGigabytes ? 1024 ** 3 : 1024 ** 2))
+export const toMemorySize = (count: number): string =>
+  writeSize(count * (count <= maxBareGigabytes ? 1024 ** 3 : 1024 ** 2))
 
 /** Of two words at the same distance, the one before the label: "4 cores 8". */
 function findNearest(words: readonly Word[], label: Word, fits: (word: Word) => boolean): Word | undefined {
-  const measureDistance = (word: Word): number => Math.abs(words.indexOf(word) - words.indexOf(label))
+  const content = words.filter(({ term }) => term !== 'filler')
+  const measureDistance = (word: Word): number => Math.abs(content.indexOf(word) - content.indexOf(label))
   return words.filter(fits).sort((a, b) => measureDistance(a) - measureDistance(b))[0]
 }
 
 /** Whether a quantity is to be added: "4 more cores", "grow it by 10G", but not "add memory up to 8G". */
-export function isAddition(words: readonly Word[], quantity: Word): boolean {
+function isAddition(words: readonly Word[], quantity: Word): boolean {
   const before = words[words.indexOf(quantity) - 1]
   if (quantity.thing?.value.startsWith('+') || /^(?:by|en)$/i.test(before?.text ?? '')) return !isReduction(words)
 
@@ -83,16 +94,12 @@ export function isAddition(words: readonly Word[], quantity: Word): boolean {
 const isReduction = (words: readonly Word[]): boolean =>
   words.some(({ text }) => /^(?:lower|reduc|decreas|drop|baj|less|menos)/i.test(text))
 
-/** The memory or cores that a guest has after the sentence's change. Commands take the total, so "add 4G" must not set 4G. */
-export function computeNewTotal(words: readonly Word[], quantity: Word, guest: NamedGuest): string {
-  const { kind, value } = quantity.thing!
+/** `+4G` for "add 4G", `-4G` for "4G less", and `4G` for a total. */
+export function withSign(words: readonly Word[], quantity: Word): string {
+  const amount = quantity.thing!.value.replace(/^\+/, '')
   const before = words[words.indexOf(quantity) - 1]?.text ?? ''
-  const isSubtraction = isReduction(words) && (/^(?:by|en)$/i.test(before) || words.some(isLess))
-  if (!isSubtraction && !isAddition(words, quantity)) return value
-
-  const sign = isSubtraction ? -1 : 1
-  if (kind === 'cores') return String(guest.cpus + sign * Number(value))
-  return writeSize(guest.maxMemory + sign * (parseSize(value.replace(/^\+/, ''), 'M') ?? 0))
+  if (isReduction(words) && (/^(?:by|en)$/i.test(before) || words.some(isLess))) return `-${amount}`
+  return isAddition(words, quantity) ? `+${amount}` : amount
 }
 
 const isLess = ({ text }: Word): boolean => /^(?:less|menos)$/i.test(text)

@@ -16,24 +16,36 @@ import { type Action, commandButton, type Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
 import { redact } from '../../core/redact.ts'
+import type { Inventory } from '../../core/values/inventory.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { executeOrder, followPlan } from '../../orders/execute.ts'
+import { withForm } from '../../orders/form.ts'
 import { planOrder, withProgress } from '../../orders/planning.ts'
 import { locateOrder } from '../../orders/rights.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
-import { buttonOf, type Offer, offerCard, unaccountedCard, withButtons, withExactLine } from './cards.ts'
-import type { Inventory } from './entities.ts'
-import { type Interpretation, interpret, type Reading } from './interpret.ts'
+import {
+  buttonOf,
+  editButtons,
+  type Offer,
+  offerCard,
+  questionCard,
+  unaccountedCard,
+  withButtons,
+  withExactLine,
+} from './cards.ts'
+import { type Interpretation, interpret } from './interpret.ts'
 import { type InexactLine, orderOf, type Preview, preview } from './preview.ts'
+import type { Reading } from './reading.ts'
 import { resolverTexts } from './texts.ts'
+import { speaksOfTime } from './time-of-change.ts'
 
 export type Resolution =
   | { kind: 'answered' }
   /** Nothing was done. If the card offers commands, they mean the guests of this cluster. */
   | { kind: 'card'; message: Message; cluster?: string | undefined; offer?: OfferTerms | undefined }
   /** The line was understood as `line`, which failed. */
-  | { kind: 'failed'; line: string; error: unknown }
+  | { kind: 'failed'; line: string; error: unknown; buttons?: Action[] }
   | Unresolved
 
 /** The refusal of the typed line stands, with these changes to its card. */
@@ -75,6 +87,8 @@ interface InterpretedLine {
   /** Why the line could not be taken as it was typed. */
   refusal: UserError
   isExplained: boolean
+  /** It says "I'm on it" under an alert, which needs no further question. */
+  isAcknowledgement: boolean
 }
 
 export async function resolveLine(line: InterpretedLine, inexactLine: InexactLine): Promise<Resolution> {
@@ -82,23 +96,33 @@ export async function resolveLine(line: InterpretedLine, inexactLine: InexactLin
   const readings = selectReadings(interpretation, typedCommand, line.refusal)
 
   const [first] = readings
+  const texts = resolverTexts[inexactLine.locale.language]
+  const unread = typedCommand ? undefined : findUnreadList(line, first)
+  if (unread)
+    return {
+      kind: 'card',
+      message: questionCard(interpolate(texts.unread, { list: texts[unread] }), texts.unchanged, texts.askAgain),
+    }
   if (!first) return typedCommand ? { kind: 'unresolved' } : explainUnresolved(interpretation, inexactLine)
 
   try {
-    if (interpretation.verdict === 'partial') {
-      // Somebody who may not make the change learns that first.
-      const { cluster } = await orderOf(first.entry.path, inexactLine)
-      return {
-        kind: 'card',
-        message: unaccountedCard(interpretation, line.inventory, inexactLine),
-        cluster: cluster || undefined,
-      }
+    if (interpretation.verdict === 'partial') return await askAboutWords(first, line, inexactLine)
+    if (interpretation.verdict === 'ambiguous') {
+      const toOffer = async (reading: Reading): Promise<Offer> => ({
+        reading,
+        kind: 'ready',
+        order: await orderOf(reading.line, inexactLine),
+        title: '',
+      })
+      return await offer(await Promise.all(readings.map(toOffer)), interpretation, inexactLine)
     }
 
     const isSure = interpretation.verdict === 'sure'
     // Explaining changes nothing, except for the commands that do their work while they plan.
     const isExplained = line.isExplained && !first.entry.command.phrases?.isChange
-    if (isSure && first.isChange && isExplained) return await explain(first, inexactLine)
+    if (isSure && first.isChange && isExplained) return await execute(`${first.line} --explain`, inexactLine)
+    if (isSure && line.isAcknowledgement && first.entry.path === 'incident ack')
+      return await execute(first.line, inexactLine)
     if (isSure && !first.isChange) return await answerRead(first, readings.slice(1), inexactLine)
 
     const previews = await Promise.all(readings.map((reading) => preview(reading, inexactLine)))
@@ -106,7 +130,9 @@ export async function resolveLine(line: InterpretedLine, inexactLine: InexactLin
   } catch (error) {
     // The typed command knows best what is wrong with its own arguments.
     if (first.entry === typedCommand && mayBeSentence(error)) return { kind: 'unresolved' }
-    return { kind: 'failed', line: first.line + inexactLine.clusterArgument, error }
+    const isAboutValue = first.isChange && error instanceof UserError && /^(?:unknown|bad|no|ha-no)-/.test(error.code)
+    const buttons = isAboutValue ? editButtons(first, inexactLine.locale.language) : []
+    return { kind: 'failed', line: first.line + inexactLine.clusterArgument, error, buttons }
   }
 }
 
@@ -133,9 +159,45 @@ function selectReadings(
   return verdict === 'sure' && !dropsWords ? harmless : []
 }
 
-async function explain({ line }: Reading, inexactLine: InexactLine): Promise<Resolution> {
-  const order = await orderOf(`${line} --explain`, inexactLine)
-  await executeOrder(order, inexactLine.services)
+/** The list that could not be read, if the sentence may name something on it. */
+function findUnreadList(
+  { inventory, interpretation }: InterpretedLine,
+  first: Reading | undefined,
+): 'group' | 'iso' | undefined {
+  if (!first?.isChange) return undefined
+  const isInDoubt = interpretation.verdict === 'partial'
+  const mayName = {
+    group:
+      /^(?:ha|cluster) /.test(first.line) &&
+      (isInDoubt || first.isIncomplete || first.entry.command.risk === 'destroys'),
+    iso: 'iso' in first.entry.command.args.shape && (isInDoubt || 'image' in first.values),
+  }
+  return inventory?.unread?.find((list) => mayName[list])
+}
+
+/** Names the words that a change would drop. If only a value is in doubt, the card is the command's form. */
+async function askAboutWords(
+  reading: Reading,
+  { interpretation, inventory }: InterpretedLine,
+  inexactLine: InexactLine,
+): Promise<Resolution> {
+  // Somebody who may not make the change learns that first.
+  const order = await orderOf(reading.line, inexactLine)
+  const question = unaccountedCard(interpretation, inventory, inexactLine)
+  const isAboutTime = interpretation.unaccounted!.some(
+    (word) => speaksOfTime(word) || ['because', 'when'].includes(word.term),
+  )
+  const hasForm =
+    !isAboutTime && reading.entry.command.risk !== 'destroys' && editButtons(reading, order.language).length > 0
+  return {
+    kind: 'card',
+    message: hasForm ? await withForm(question, order, inexactLine.services) : question,
+    cluster: order.cluster || undefined,
+  }
+}
+
+async function execute(line: string, inexactLine: InexactLine): Promise<Resolution> {
+  await executeOrder(await orderOf(line, inexactLine), inexactLine.services)
   return { kind: 'answered' }
 }
 
@@ -200,7 +262,13 @@ async function offer(
 
   if (offers.length === 0) return explainUnresolved(interpretation, inexactLine)
   const cluster = offers.find(({ order }) => order.cluster !== '')?.order.cluster
-  return { kind: 'card', message: offerCard(offers, inexactLine), cluster, offer: findTerms(offers[0]!, inexactLine) }
+  const card = offerCard(offers, inexactLine)
+  const lacksValue =
+    offers[0]!.kind === 'form' &&
+    card.actions?.[0]?.style === 'primary' &&
+    offers[0]!.reading.entry.command.risk !== 'destroys'
+  const message = lacksValue ? await withForm(card, offers[0]!.order, inexactLine.services) : card
+  return { kind: 'card', message, cluster, offer: findTerms(offers[0]!, inexactLine) }
 }
 
 function findTerms(first: Offer, { services }: InexactLine): OfferTerms | undefined {
@@ -208,7 +276,12 @@ function findTerms(first: Offer, { services }: InexactLine): OfferTerms | undefi
 
   const { order, plan } = first
   const node = plan.kind === 'run' ? plan.chosenNode : undefined
-  return { expiresAtMs: services.now() + services.decisionTimeoutMs, dueAtMs: order.dueAtMs, node }
+  return {
+    expiresAtMs: services.now() + services.decisionTimeoutMs,
+    dueAtMs: order.dueAtMs,
+    node,
+    next: first.reading.next,
+  }
 }
 
 /** An unknown line during an outage is most likely about it. */

@@ -7,7 +7,8 @@
  */
 import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import type { Inventory } from './entities.ts'
+import type { Inventory } from '../../core/values/inventory.ts'
+import { findNamed, isSameName } from './entities.ts'
 import { isGrammar, type Lexicon } from './lexicon.ts'
 import { labelQuantities } from './quantities.ts'
 import { isUnknown, readWords, type Word } from './words.ts'
@@ -33,6 +34,7 @@ export function readSentence(
 ): Sentence {
   const words = readWords(text, lexicon, inventory)
   labelNodeNumbers(words, inventory)
+  labelByNeighbors(words, inventory)
   labelQuantities(words)
   labelColleagues(words, teamNames)
   labelExceptions(words)
@@ -51,23 +53,48 @@ export function readSentence(
 
   const requested = findRequested(words)
   labelStates(words, requested)
+  // The condition in "so it restarts if pve1 dies" is none of the request's.
+  const isInPurpose = (clause: number): boolean =>
+    clause > 0 && /^(?:so |para|to )/i.test(words.find((word) => word.clause === clause)!.text)
 
   return {
     text,
     words,
     isHowTo: words.some(({ term }) => term === 'howto'),
-    doubts: words.filter(({ term }) => term === 'not' || term === 'if'),
+    doubts: words.filter(({ term, clause }) => term === 'not' || (term === 'if' && !isInPurpose(clause))),
     requested,
   }
 }
 
 /** "node 2" is the only node whose name ends with that number. */
-function labelNodeNumbers(words: readonly Word[], { nodes }: Inventory): void {
+function labelNodeNumbers(words: readonly Word[], inventory: Inventory): void {
+  const names = [...inventory.nodes.map(({ name }) => name), ...(inventory.listed?.host ?? [])]
   for (const [index, word] of words.entries()) {
     if (word.thing?.kind !== 'number' || words[index - 1]?.term !== 'node') continue
 
-    const [only, second] = nodes.filter(({ name }) => Number(/\d{1,9}$/.exec(name)?.[0]) === Number(word.thing?.value))
-    if (only && !second) word.thing = { kind: 'node', value: only.name }
+    const [only, second] = names.filter((name) => Number(/\d{1,9}$/.exec(name)?.[0]) === Number(word.thing?.value))
+    if (only && !second) word.thing = findNamed(only, inventory)!
+  }
+}
+
+/** The word next to a name tells its kind: "the group web", "pool lab". "Prod" describes a name that follows, and is one otherwise. */
+function labelByNeighbors(words: readonly Word[], { listed }: Inventory): void {
+  for (const [index, word] of words.entries()) {
+    const next = words[index + 1]
+    const isLabeled = (kind = ''): boolean =>
+      [words[index - 1]?.term, next?.term].includes(kind === 'guest' ? 'vm' : kind)
+    const labeled = [word.thing?.namesake, word.thing].find((thing) => isLabeled(thing?.kind))
+    if (labeled) word.thing = { ...labeled, namesake: undefined }
+
+    for (const kind of (['pool', 'tag'] as const).filter(isLabeled)) {
+      const value = listed?.[kind]?.find((name) => isSameName(name, word.text))
+      if (value !== undefined && !word.thing?.guest) Object.assign(word, { term: 'value', thing: { kind, value } })
+    }
+
+    if (word.term !== 'adjective') continue
+    const describes = next?.clause === word.clause && !isGrammar(next.term) && !['group', 'ha'].includes(next.term)
+    word.term = word.thing ? 'value' : 'unknown'
+    if (describes && !isLabeled('group') && next.thing?.kind !== 'node') word.term = 'filler'
   }
 }
 

@@ -46,7 +46,7 @@ const schedulingPattern = /(?<=^|\s)(?:schedule|programa|programe|programar|agen
 /** It begins only at the first mark of a run, so that a long run is read once. */
 const finalPunctuationPattern = /(?<![,.;!?])[,.;!?]*$/
 
-const speaksOfTime = (word: Word): boolean =>
+export const speaksOfTime = (word: Word): boolean =>
   word.term === 'later' || word.thing?.kind === 'time' || word.thing?.kind === 'duration' || isLooseTimeWord(word)
 
 /** A name in the cluster is no time, whatever it looks like. */

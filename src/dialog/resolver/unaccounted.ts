@@ -62,8 +62,15 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
   const hasTarget = used.some((one) => one.thing?.guest || one.thing?.kind === 'node')
   const isBeneficiary = !hasTarget || /^(?:for|para|por)$/.test(before)
 
+  if (index.isFillerOf(match.entry, word) && !isPastDay(word)) return true
   if (thing?.kind === 'person') return isBeneficiary && !('person' in command.args.shape)
-  if (thing?.kind === 'system') return !('template' in command.args.shape) || 'template' in match.values
+  if (thing?.kind === 'system')
+    return (
+      !('template' in command.args.shape || 'source' in command.args.shape) ||
+      (match.values.template ?? match.values.iso ?? match.values.source ?? '')
+        .toLowerCase()
+        .includes(word.text.slice(0, 3).toLowerCase())
+    )
   if (term === 'value' || isUnknown(word) || isPastDay(word)) return false
   if (term === 'later' || term === 'when' || isLooseTimeWord(word)) return isRelated
   if (term === 'because')

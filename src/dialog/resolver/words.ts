@@ -6,9 +6,10 @@
  * still unknown is corrected if a name or a known word is a typo away.
  */
 import { normalizeWord } from '../../core/normalize-word.ts'
+import type { Inventory } from '../../core/values/inventory.ts'
 import { cleanName } from '../../syntax/pasted.ts'
-import { type Entity, findByShape, findMistypedName, findNamed, findQuantity, type Inventory } from './entities.ts'
-import type { Lexicon, Meaning } from './lexicon.ts'
+import { type Entity, findByShape, findMistypedName, findNamed, findQuantity } from './entities.ts'
+import { isGrammar, type Lexicon, type Meaning } from './lexicon.ts'
 
 /**
  * A word or an expression of a sentence. Its term is `unknown` if it has no meaning, and `value` if it is only a thing. A guest
@@ -20,6 +21,8 @@ export interface Word extends Meaning {
   thing?: Entity
   /** Its term or its thing was found by correcting a typo, so it may be something else. */
   isCorrected?: true
+  /** It follows "called", so it is a name whatever it means elsewhere. */
+  isNewName?: true
   /** Punctuation and words such as "because" begin the next clause. */
   clause: number
   /** Where the rest of the sentence begins, in characters. */
@@ -51,7 +54,9 @@ const maxParticleGap = 3
 
 const closingPunctuation = "?!.,;:…)`'”’»"
 
-const matchPieces = (sentence: string): RegExpExecArray[] => [...sentence.matchAll(/[^\s"]{0,300}"[^"]*"|\S+/g)]
+const matchPieces = (sentence: string): RegExpExecArray[] => [
+  ...sentence.matchAll(/[^\s"]{0,300}"[^"]*"|[a-z]{0,20}\d{1,3}[a-z]{0,5}[,/+](?=[a-z]|(?<=[a-z].)\d)|\S+/gi),
+]
 
 export function isTooLong(sentence: string): boolean {
   const pieces = sentence.split(/\s+/).filter(Boolean)
@@ -64,8 +69,9 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
   let clause = 0
 
   while (unread.length > 0) {
-    const { length, ...read } = readNext(unread, lexicon, inventory)
-    const mayBeTypo = read.term === 'unknown' && words.filter(isUnknown).length < maxCorrectedWords
+    const { length, ...read } =
+      readNewName(words, unread[0]!, lexicon, inventory) ?? readNext(unread, lexicon, inventory)
+    const mayBeTypo = read.term === 'unknown' && !read.isNewName && words.filter(isUnknown).length < maxCorrectedWords
     const found = mayBeTypo ? correctTypo(unread[0]!.key, lexicon, inventory) : read
 
     const pieces = unread.splice(0, length)
@@ -75,14 +81,34 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
     if (last.key === 'que' && length === 1 && endsRequest(words)) found.term = 'because'
     // At the start, "porque" is "por qué" without its space.
     if (last.key === 'porque' && words.length === 0) found.term = 'why'
+    // One drops the memory to 4G, or a node from a group.
+    if (last.key === 'drop' && !unread.some(({ key }) => key === 'to' || key === 'by')) found.term = 'takeout'
     if (last.key === 'para' && words.length === 0) Object.assign(found, lexicon.find('parar'))
 
-    if (found.term === 'because') clause += 1
+    // In "a vm for my class called lab1", the request goes on after its reason.
+    const endsReason = found.term === 'called' && words.find((word) => word.clause === clause)?.term === 'because'
+    if (found.term === 'because' || endsReason) clause += 1
     words.push({ ...found, text: pieces.map(({ text }) => text).join(' '), clause, endIndex: last.endIndex })
     if (last.endsClause) clause += 1
   }
 
   return words
+}
+
+function readNewName(
+  words: readonly Word[],
+  piece: Piece,
+  lexicon: Lexicon,
+  inventory: Inventory,
+): WordReading | undefined {
+  const { term, text = '' } = words.at(-1) ?? {}
+  // "As a test" and "the vm called web" name nothing new.
+  const isAnnounced = term === 'called' && !/^as$/i.test(text) && /^[a-z][\w.-]+$/.test(piece.key)
+  const isOther =
+    isAnnounced &&
+    (['guest', 'template', 'group', 'host', 'node'].includes(findName(piece, inventory)?.kind ?? '') ||
+      isGrammar(lexicon.find(piece.key)?.term ?? ''))
+  return isAnnounced && !isOther ? { term: 'unknown', isNewName: true, length: 1 } : undefined
 }
 
 const endsRequest = (words: readonly Word[]): boolean =>
@@ -91,14 +117,14 @@ const endsRequest = (words: readonly Word[]): boolean =>
 
 function splitIntoPieces(sentence: string): Piece[] {
   return matchPieces(sentence).flatMap(({ 0: typed, index }) => {
-    const clean = cleanName(typed).replace(/^[¿¡(`'“‘«]+/, '')
+    const clean = cleanName(typed).replace(/^[¿¡(`'“‘«]+|(?<=^\w+)[/+]$/g, '')
     const bareLength = clean.split('').findLastIndex((character) => !closingPunctuation.includes(character)) + 1
     const bare = clean.slice(0, bareLength)
     const punctuation = clean.slice(bareLength)
 
     const text = bare.replace(/^"(.*)"$/s, '$1')
     const piece = { text, key: normalizeWord(text).replace(/['’]/g, ''), endIndex: index + typed.length }
-    return /[\p{L}\d&]/u.test(text) ? { ...piece, endsClause: /[?!.,;:…]/.test(punctuation) } : []
+    return /[\p{L}\d&+]/u.test(text) ? { ...piece, endsClause: /[?!.,;:…]/.test(punctuation) } : []
   })
 }
 

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { blank } from '../../../src/core/conversation.ts'
 import { completeLine } from '../../../src/dialog/conversation/complete-line.ts'
 import { createReader } from '../../../src/dialog/conversation/completion.ts'
+import { likeliestOf } from '../../../src/dialog/resolver/interpret.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 import { inventory } from '../resolver/inventory.ts'
 
@@ -28,6 +29,7 @@ const previous = fc.constantFrom(
 const subject = {
   guests: ['web'],
   nodes: [],
+  said: 'is web in ha?',
   hosts: ['pve1'],
   list: ['web', 'db'],
   isGone: false,
@@ -49,8 +51,9 @@ test.each([
 test('any line after any other is completed or asked about, and names no guest that was never mentioned', () => {
   fc.assert(
     fc.property(line, previous, fc.boolean(), (parts, sentence, isOpen) => {
-      const context = { subject, previous: { sentence, isOpen, choices: undefined }, offered: [] }
-      const completed = completeLine(parts.join(' '), context, createReader(inventory, catalogue, []))
+      const reader = createReader(inventory, catalogue, [])
+      const { request } = likeliestOf(reader.interpret(sentence))!
+      const completed = completeLine(parts.join(' '), { subject, previous: { request, isOpen }, offered: [] }, reader)
 
       if (!completed.asks) expect(completed.sentence).not.toContain(blank)
       expect(completed.sentence).not.toMatch(/\b(?:files|dns)\b/)

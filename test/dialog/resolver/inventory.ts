@@ -1,4 +1,4 @@
-import type { Inventory, NamedGuest } from '../../../src/dialog/resolver/entities.ts'
+import type { Inventory, NamedGuest } from '../../../src/core/values/inventory.ts'
 
 const guest = (vmid: number, name: string, node: string, more: Partial<NamedGuest> = {}): NamedGuest => ({
   vmid,
@@ -21,4 +21,15 @@ export const inventory: Inventory = {
   ],
   nodes: [{ name: 'pve1' }, { name: 'pve2' }, { name: 'pve3' }],
   storages: [{ storage: 'vms' }, { storage: 'local' }, { storage: 'nas1' }],
+  groups: [
+    {
+      name: 'frontline',
+      nodes: [
+        { node: 'pve1', priority: 2 },
+        { node: 'pve2', priority: 1 },
+      ],
+      sids: ['vm:100'],
+    },
+  ],
+  listed: { host: ['zeta4', 'zeta5'], iso: ['debian-12.iso'] },
 }

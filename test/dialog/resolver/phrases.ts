@@ -7,6 +7,8 @@ const samples: Record<string, string> = {
   guest: 'web',
   template: 'debian-12-template',
   node: 'pve2',
+  host: 'zeta4',
+  group: 'frontline',
   storage: 'nas1',
   iso: 'debian-12.iso',
   url: 'https://example.org/alpine.iso',
