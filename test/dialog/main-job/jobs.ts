@@ -1,0 +1,90 @@
+/** Runs the jobs of a conversation by their own workers, with root's login for a join and the lab's switches for a drill. */
+import { openRoot } from '../../../src/app/worker/root.ts'
+import type { Config } from '../../../src/config.ts'
+import { CardStage } from '../../../src/core/cards/outbox.ts'
+import type { Message } from '../../../src/core/message.ts'
+import { Secret } from '../../../src/core/secret.ts'
+import type { RunContext } from '../../../src/core/worker.ts'
+import type { DrillServices } from '../../../src/features/drills/drills.ts'
+import { createClusters } from '../../../src/proxmox/clusters.ts'
+import type { RootAccess } from '../../../src/proxmox/port.ts'
+import { cutNetwork, cutPower, healNetwork, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { nodeByName, type SimEvent } from '../../../src/simulator/model/model.ts'
+import { runJob } from '../../commands/fixtures/ha-harness.ts'
+import type { CommandHarness, Enqueued } from '../../commands/fixtures/harness.ts'
+import { settleSeconds } from './sites.ts'
+
+type Context = RunContext<unknown, never>
+
+/** Long steps keep a drill short, whose measured times do not matter here. */
+const pollSeconds = 15
+const maxWaitSeconds = 3600
+
+/** Runs a job to its end and closes its card. Returns the nodes that went down meanwhile. */
+export async function finishJob(harness: CommandHarness, job: Enqueued): Promise<string[]> {
+  const { clock, listeners } = harness.sim.cluster
+  const downNodes = new Set<string>()
+  const noteDown = ({ node }: SimEvent): void => {
+    if (node.power !== 'on') downNodes.add(node.name)
+  }
+
+  listeners.add(noteDown)
+  const { actions = [] } = await runJob(harness, job, harness.sim.root.password, createServices(harness))
+  listeners.delete(noteDown)
+  await clock.advance(settleSeconds)
+
+  const card = harness.outbox.cards.get(job.card)!
+  const message: Message = { ...card.message, state: 'ok', actions }
+  await harness.outbox.put({ ...card, message, order: CardStage.final })
+  return [...downNodes]
+}
+
+function createServices(harness: CommandHarness): Partial<Context> {
+  return {
+    root: createRoot(harness),
+    drills: createDrills(harness),
+    readStopRequest: async () => undefined,
+    endExpectation: async () => {},
+    postInThread: async () => {},
+    async pollUntil(read, { timeoutMs }) {
+      for (let left = Math.min(timeoutMs / 1000, maxWaitSeconds); left > 0; left -= pollSeconds) {
+        // As in the real engine, only the error of the last read counts.
+        const value = await read().catch(() => undefined)
+        if (value !== undefined) return value
+        await harness.sim.cluster.clock.advance(pollSeconds)
+      }
+      return read()
+    },
+  }
+}
+
+function createRoot({ sim, hosts, reader }: CommandHarness): RootAccess {
+  const password = new Secret(sim.root.password)
+  const tls = { fingerprints: sim.fingerprints }
+  const config = {
+    clusters: [{ name: 'main', endpoints: sim.endpoints.slice(0, 1), tls, root: { password } }],
+    hosts: hosts.map((host) => ({ ...host, password, tls })),
+  }
+  return openRoot(config as unknown as Config, new Map(), createClusters([reader]), 'main')
+}
+
+function createDrills({ sim: { cluster }, drills }: CommandHarness): DrillServices {
+  const forJobs: Partial<DrillServices> = {
+    polling: { intervalMs: 0, hasRealClock: false },
+    tz: 'UTC',
+    power: async (node, to) => void (to === 'on' ? powerOn : cutPower)(cluster, nodeByName(cluster, node)!),
+    network: async (node, to) => void (to === 'up' ? healNetwork : cutNetwork)(cluster, nodeByName(cluster, node)!),
+    saveReport: async (report) => void drills.reports.unshift(report),
+    nameOf: (identity) => identity,
+    probe: async () => ({}),
+    incidentsOf: async () => [],
+    watcherSnapshot: async () => undefined,
+    handledBy: async () => undefined,
+    testPower: async () => {},
+    postEvent: async () => {},
+    reportEvents: async () => {},
+    noteHelpAsked: async () => {},
+    restoreWithoutRedis: () => {},
+  }
+  return Object.assign(Object.create(drills), forJobs)
+}
