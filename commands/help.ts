@@ -7,11 +7,40 @@ import { arg } from '../src/core/values/args.ts'
 import { parseChoice } from '../src/core/values/choice.ts'
 import { aboutAt, aboutCommand } from '../src/dialog/help/about-command.ts'
 import type { HelpContext, HelpLength } from '../src/dialog/help/context.ts'
-import { aboutGroup, allCommands, firstPage } from '../src/dialog/help/lists.ts'
+import { aboutGroup, allCommands, type FirstStep, firstPage } from '../src/dialog/help/lists.ts'
 import { withInvitation } from '../src/features/course/invitation.ts'
 import { tokenize } from '../src/syntax/parse.ts'
 
 const atTopicPattern = /^(?:at|later|hora|a-las|m[aá]s tarde):?$/
+
+const newVmSteps: FirstStep[] = [
+  { label: 'fromIso', line: 'storage contents content:iso', leadsTo: 'vm create' },
+  { label: 'fromTemplate', line: 'vm list template:true', leadsTo: 'vm create' },
+]
+const readingSteps: FirstStep[] = [
+  { label: 'incidents', line: 'incident list' },
+  { label: 'status', line: 'status' },
+  { label: 'vms', line: 'vm list' },
+  { label: 'whoami', line: 'whoami' },
+  { label: 'glossary', line: 'glossary' },
+  { label: 'language', line: 'language' },
+]
+/** The first page shows the first few that its reader may take. The main job comes first, as in the lab's tour. */
+const clusterSteps: FirstStep[] = [
+  { label: 'join', line: 'cluster info', leadsTo: 'cluster join' },
+  ...newVmSteps,
+  { label: 'haGroups', line: 'ha groups' },
+  { label: 'drill', line: 'drill run' },
+  ...readingSteps,
+]
+/** A lone host gets nothing that needs a second node. */
+const loneHostSteps: FirstStep[] = [
+  { label: 'container', line: 'ct create' },
+  ...newVmSteps,
+  { label: 'backup', line: 'backup run' },
+  { label: 'health', line: 'health' },
+  ...readingSteps,
+]
 
 /** Shows the main commands, or explains one command or group. Each card fits a phone, and `all` shows the rest of it. */
 export default defineCommand({
@@ -28,9 +57,22 @@ export default defineCommand({
       strings: {
         title: 'Commands',
         text: 'Details: `/pve help vm create`. Add `--explain` to a command to see its plan without running it.',
-        plainWords: 'Write in plain words, such as “what is down?” or “start web1”, or type a command.',
-        plainWordsInDiscord: 'In `/pve`, write in plain words, such as “what is down?”, or choose a command.',
-        createVm: 'Create a VM from an ISO or a template',
+        plainWords: 'Write in plain words, such as “what is down?” or “start web1”, or press a button.',
+        plainWordsInDiscord: 'In `/pve`, write in plain words, such as “what is down?”, or press a button.',
+        join: 'Join a host',
+        fromIso: 'VM from an ISO',
+        fromTemplate: 'VM from a template',
+        haGroups: 'HA groups',
+        drill: 'Run a drill',
+        container: 'New container',
+        backup: 'Back up',
+        health: 'Health',
+        incidents: 'Incidents',
+        status: 'Status',
+        vms: 'VMs',
+        whoami: 'My role',
+        glossary: 'Glossary',
+        language: 'Language',
         topics: 'More: help and a topic',
         clusterCommands: 'Everything about the cluster',
         allCommands: 'All commands',
@@ -82,9 +124,22 @@ export default defineCommand({
       strings: {
         title: 'Comandos',
         text: 'Detalles: `/pve help vm create`. Agrega `--explain` a un comando para ver su plan sin ejecutarlo.',
-        plainWords: 'Escribe con tus palabras, como «¿qué está caído?» o «inicia web1», o usa un comando.',
-        plainWordsInDiscord: 'En `/pve`, escribe con tus palabras, como «¿qué está caído?», o elige un comando.',
-        createVm: 'Crear una VM desde una ISO o una plantilla',
+        plainWords: 'Escribe con tus palabras, como «¿qué está caído?» o «inicia web1», o presiona un botón.',
+        plainWordsInDiscord: 'En `/pve`, escribe con tus palabras, como «¿qué está caído?», o presiona un botón.',
+        join: 'Unir un equipo',
+        fromIso: 'VM desde una ISO',
+        fromTemplate: 'VM desde una plantilla',
+        haGroups: 'Grupos de HA',
+        drill: 'Hacer un simulacro',
+        container: 'Nuevo contenedor',
+        backup: 'Respaldar',
+        health: 'Salud',
+        incidents: 'Incidentes',
+        status: 'Estado',
+        vms: 'Lista de VM',
+        whoami: 'Mi rol',
+        glossary: 'Glosario',
+        language: 'Idioma',
         topics: 'Más: ayuda y un tema',
         clusterCommands: 'Todo lo del clúster',
         allCommands: 'Todos los comandos',
@@ -164,7 +219,10 @@ export default defineCommand({
       const host = maySeeCluster ? await findLoneHost(proxmox, signal) : undefined
       // A host without guests is probably the first of a cluster.
       const isLoneHost = host !== undefined && host.guests.length > 0
-      return abridge(invite(allCommands(context)), invite(firstPage(context, { isLoneHost })))
+      return abridge(
+        invite(allCommands(context)),
+        invite(firstPage(context, isLoneHost ? loneHostSteps : clusterSteps)),
+      )
     }
 
     const tokens = tokenize(args.command.replace(/^\/?(?:pve\s+)?/i, ''))

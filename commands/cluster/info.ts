@@ -7,10 +7,13 @@
 import { z } from 'zod'
 import { describeQdevice } from '../../src/cluster/hosts/describe-qdevice.ts'
 import { readQdevice } from '../../src/cluster/hosts/voters.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { rowButtons } from '../../src/core/cards/row-buttons.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
+import { formButton } from '../../src/core/message.ts'
 import { describeReason, observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
+import { isRoleAtLeast } from '../../src/core/roles.ts'
 
 export default defineCommand({
   role: 'viewer',
@@ -27,6 +30,9 @@ export default defineCommand({
         title: 'Cluster {name}',
         noQuorum: 'Cluster {name} has no quorum',
         version: 'Configuration version',
+        create: 'Create a cluster',
+        join: 'Join {name}',
+        joinOne: 'Join a host',
         votes: 'Votes',
         links: 'Links',
         joinAt: 'Address to join',
@@ -45,6 +51,9 @@ export default defineCommand({
         title: 'Clúster {name}',
         noQuorum: 'El clúster {name} no tiene quórum',
         version: 'Versión de la configuración',
+        create: 'Crear un clúster',
+        join: 'Unir {name}',
+        joinOne: 'Unir un equipo',
         votes: 'Votos',
         links: 'Enlaces',
         joinAt: 'Dirección para unirse',
@@ -76,9 +85,16 @@ export default defineCommand({
       value: unjoinedHosts.map(({ name }) => name).join(', ') || noHostsText,
     }
 
+    const isAdmin = isRoleAtLeast(caller.role, 'admin')
     if (!cluster || !join) {
       const node = members[0]?.name ?? proxmox.cluster
-      return answer({ title: translate('lone', { node }), text: translate('loneText', { node }), fields: [hostsField] })
+      const lone: Answer = {
+        title: translate('lone', { node }),
+        text: translate('loneText', { node }),
+        fields: [hostsField],
+      }
+      if (isAdmin) lone.actions = [formButton('cluster create', translate('create'))]
+      return answer(lone)
     }
 
     const rows = join.members.map(({ name, nodeid, votes, links, linkNumbers }) => {
@@ -98,7 +114,7 @@ export default defineCommand({
     }
 
     const member = join.members.find(({ name }) => name === join.preferred)
-    return answer({
+    const card: Answer = {
       title: translate(cluster.quorate ? 'title' : 'noQuorum', { name: cluster.name }),
       state: cluster.quorate ? 'info' : 'failed',
       text: translate('secret'),
@@ -109,6 +125,13 @@ export default defineCommand({
         hostsField,
       ],
       table: { columns: [labels.node, 'ID', labels.status, translate('votes'), translate('links')], rows },
-    })
+    }
+    if (isAdmin && cluster.quorate) {
+      card.actions = rowButtons(
+        unjoinedHosts.map(({ name }) => ({ line: `cluster join ${name}`, label: translate('join', { name }) })),
+        { line: 'cluster join', label: translate('joinOne') },
+      )
+    }
+    return answer(card)
   },
 })

@@ -1,13 +1,18 @@
 import { z } from 'zod'
 import { areOnSpares, readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
+import { getFileName, isDriversIso } from '../../src/cluster/storage/iso.ts'
 import { volumeTypes } from '../../src/cluster/storage/storage-params.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
+import { rowButtons } from '../../src/core/cards/row-buttons.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { findNode, markOfflineStorages } from '../../src/core/guests/find.ts'
+import { formButton } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
+import { isRoleAtLeast } from '../../src/core/roles.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Volume } from '../../src/proxmox/port.ts'
+import { quote } from '../../src/syntax/write-line.ts'
 
 const maxRows = 60
 
@@ -34,6 +39,10 @@ export default defineCommand({
       strings: {
         title: '{storage}: {count} volumes',
         all: 'All storages',
+        isos: '{storage}: {count} ISO images',
+        fromIso: 'New VM from {name}',
+        newVm: 'New VM',
+        download: 'Download an ISO',
         volume: 'Volume',
         empty: 'This storage is empty.',
         more: 'Showing {shown} of {count}. To see fewer, add storage: or content:.',
@@ -50,6 +59,10 @@ export default defineCommand({
       strings: {
         title: '{storage}: {count} volúmenes',
         all: 'Todos los almacenamientos',
+        isos: '{storage}: {count} imágenes ISO',
+        fromIso: 'Nueva VM desde {name}',
+        newVm: 'Nueva VM',
+        download: 'Descargar una ISO',
         volume: 'Volumen',
         empty: 'Está vacío.',
         more: 'Se muestran {shown} de {count}. Para ver menos, agrega storage: o content:.',
@@ -107,12 +120,24 @@ export default defineCommand({
     if (unread.size > 0) notes.push(translate('unread', { storages: [...unread.keys()].join(', ') }))
 
     const card: Answer = {
-      title: translate('title', { storage: storageName ?? translate('all'), count: volumes.length }),
+      title: translate(content === 'iso' ? 'isos' : 'title', {
+        storage: storageName ?? translate('all'),
+        count: volumes.length,
+      }),
       state: areOnSpares([...unread.keys()], { storages }, spares) ? 'info' : 'warning',
     }
     if (notes.length > 0) card.text = notes.join('\n')
     if (rows.length > 0)
       card.table = { columns: [translate('volume'), labels.content, labels.size, 'VMID', labels.node], rows }
+
+    if (content === 'iso' && isRoleAtLeast(caller.role, 'operator')) {
+      const installers = volumes.map(({ volume }) => volume).filter(({ volid }) => !isDriversIso(volid))
+      const links = [...new Set(installers.map(getFileName))]
+        .sort()
+        .map((name) => ({ line: `vm create iso:${quote(name)}`, label: translate('fromIso', { name }) }))
+      card.actions = rowButtons(links, { line: 'vm create', label: translate('newVm') })
+      card.actions.push(formButton('storage download', translate('download')))
+    }
     return answer(card)
   },
 })

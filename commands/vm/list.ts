@@ -3,12 +3,15 @@ import { guestMemoryCell, guestStateCell, haTone } from '../../src/cluster/guest
 import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
 import { matchesFilters, refuseHiddenPool } from '../../src/cluster/guests/selection.ts'
 import { isBroken, isTroubled } from '../../src/cluster/guests/troubles.ts'
+import { rowButtons } from '../../src/core/cards/row-buttons.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { type GuestCondition, isSwitchedOff, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
+import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { findAnyNode, readResources } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
+import { isRoleAtLeast } from '../../src/core/roles.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -75,6 +78,10 @@ export default defineCommand({
         starting: '{count} starting',
         unknown: '{count} unknown',
         templates: '{count} templates',
+        fromTemplate: 'New VM from {name}',
+        newVm: 'New VM',
+        protect: 'Add {name} to HA',
+        protectOne: 'Add one to HA',
         noVms: 'There are none. To create one: `vm create NAME`',
         noContainers: 'There are none. To create one: `ct create NAME`',
         more: 'Showing the first {count}. To see fewer, add node:, tag: or pool:.',
@@ -108,6 +115,10 @@ export default defineCommand({
         starting: '{count} iniciando',
         unknown: '{count} en estado desconocido',
         templates: '{count} plantillas',
+        fromTemplate: 'Nueva VM desde {name}',
+        newVm: 'Nueva VM',
+        protect: 'Agregar {name} a HA',
+        protectOne: 'Agregar a HA',
         noVms: 'No hay ninguna. Para crear una: `vm create NAME`',
         noContainers: 'No hay ninguno. Para crear uno: `ct create NAME`',
         more: 'Se muestran las primeras {count} filas. Para ver menos, agrega node:, tag: o pool:.',
@@ -157,10 +168,29 @@ export default defineCommand({
     const title = args.template
       ? translate('onlyTemplates', { cluster, count: listed.length })
       : translate(kind === 'qemu' ? 'vms' : 'containers', { cluster, ha, count: listed.length })
+
+    const card: Answer = { title }
+    const mayChange = isRoleAtLeast(caller.role, 'operator')
+    const unmanaged = listed.filter(({ haState }) => haState === undefined)
+    if (mayChange && args.template && kind === 'qemu') {
+      card.actions = rowButtons(
+        listed.map(({ vmid, name }) => ({
+          line: `vm create template:${vmid}`,
+          label: translate('fromTemplate', { name }),
+        })),
+        { line: 'vm create', label: translate('newVm') },
+      )
+    } else if (mayChange && args.ha === false && unmanaged.length > 0 && hasSecondNode(nodes)) {
+      card.actions = rowButtons(
+        unmanaged.map(({ vmid, name }) => ({ line: `ha add ${vmid}`, label: translate('protect', { name }) })),
+        { line: 'ha add', label: translate('protectOne') },
+      )
+    }
+
     const isFiltered = Object.values(args).some((value) => value !== undefined)
     if (listed.length === 0) {
       const text = isFiltered ? translate('noMatch', { path }) : translate(kind === 'qemu' ? 'noVms' : 'noContainers')
-      return answer({ title, text })
+      return answer({ ...card, text })
     }
 
     const groups = listed.map(findGroup)
@@ -169,10 +199,8 @@ export default defineCommand({
       .filter(({ count }) => count > 0)
       .map(({ group, count }) => translate(group, { count }))
 
-    const card: Answer = {
-      title: args.template ? title : `${title}: ${counts.join(', ')}`,
-      state: groups.includes('unknown') || listed.some(isTroubled) ? 'warning' : 'info',
-    }
+    if (!args.template) card.title = `${title}: ${counts.join(', ')}`
+    card.state = groups.includes('unknown') || listed.some(isTroubled) ? 'warning' : 'info'
     if (listed.length > maxRows) card.text = translate('more', { count: maxRows })
     card.table = tableOf(
       ['VMID', labels.name, labels.node, labels.status, labels.cpu, labels.memory, labels.uptime, 'HA'],

@@ -60,15 +60,19 @@ export function forPeople(message: Message): Message {
 /** For a card that had a `text` in an earlier release, and whose title now says it all. People do not see it twice. */
 export function withTextForPrograms(card: Message): Message {
   if (card.text !== undefined) return card
-  return { ...card, text: card.title, abridged: rewriteParts(card, (text) => text) }
+
+  // The buttons are not copied, so that people also see those that are added later.
+  const { actions: _actions, ...parts } = card
+  return { ...card, text: card.title, abridged: rewriteParts(parts, (text) => text) }
 }
 
-/** Changes the text, the value of each field and each cell of the table. */
-export function rewriteParts({ text, fields, table }: Abridged, rewrite: (text: string) => string): Abridged {
+/** Changes the text, the value of each field and each cell of the table. The buttons stay. */
+export function rewriteParts({ text, fields, table, actions }: Abridged, rewrite: (text: string) => string): Abridged {
   const parts: Abridged = {}
   if (text !== undefined) parts.text = rewrite(text)
   if (fields) parts.fields = fields.map((field) => ({ ...field, value: rewrite(field.value) }))
   if (table) parts.table = { ...table, rows: table.rows.map((row) => row.map((cell) => rewrite(cell))) }
+  if (actions) parts.actions = actions
   return parts
 }
 
@@ -266,10 +270,24 @@ export interface FormField {
   type: 'text' | 'secret' | 'number' | 'boolean' | 'select'
   required: boolean
   options?: { value: string; label: string }[]
+  /** Several options can be chosen. The value has commas between them. */
+  isMultiple?: boolean
   /** What the field shows before anyone types. */
   value?: string
   /** It is not among the few fields that a form begins with. */
   isAdvanced?: boolean
+}
+
+/** The options that are chosen in a field, by their values. */
+export const listChosen = ({ value, isMultiple }: FormField): string[] => {
+  if (!value) return []
+  return isMultiple ? value.split(',') : [value]
+}
+
+/** The value of a field with these options chosen. Of `pve1` and `pve1:2`, which rank one node, the higher counts. */
+export function joinChosen(values: readonly string[]): string {
+  const ascending = values.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+  return [...new Map(ascending.map((value) => [value.split(':')[0], value])).values()].join(',')
 }
 
 /** Where a message goes: `web:general`, `slack:C0123`, `discord:456`. */

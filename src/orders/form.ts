@@ -21,6 +21,7 @@ import { argumentFaults } from '../syntax/parse.ts'
 import { spellKey, spellOption } from '../syntax/spanish-arguments.ts'
 import { spellLine } from '../syntax/spell-line.ts'
 import type { DispatchServices } from './events.ts'
+import { withListOptions } from './list-fields.ts'
 import { askOnCard, createPendingOrder } from './order-card.ts'
 import { limitToPools, requesterRights } from './rights.ts'
 
@@ -78,7 +79,7 @@ export async function formCard(
   const card: Message = {
     title: formTitle(order, services),
     state: 'waiting',
-    form: { id: order.card, fields: await buildFormFields(command, values, language, proxmox) },
+    form: { id: order.card, fields: await buildFormFields({ path, command }, values, language, proxmox) },
     actions: [
       { id: 'form.submit', label: strings.actions['form.submit'], style: 'primary' },
       { id: 'form.cancel', label: strings.actions['form.cancel'] },
@@ -108,7 +109,7 @@ const mainFieldCount = 5
  * first, advanced ones last.
  */
 export async function buildFormFields(
-  command: Command,
+  { path, command }: { path: string; command: Command },
   typedValues: Record<string, string>,
   language: Language,
   proxmox: ProxmoxPort | undefined,
@@ -134,7 +135,8 @@ export async function buildFormFields(
       if (offered.length > 0) field.options = offered.map(({ value, label }) => ({ value, label }))
 
       const initialValue = typedValues[name] ?? facts.default
-      return initialValue === undefined ? field : withValue(field, initialValue, offered, facts)
+      const filled = initialValue === undefined ? field : withValue(field, initialValue, offered, facts)
+      return withListOptions(filled, path, language, proxmox)
     }),
   )
 

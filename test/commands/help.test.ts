@@ -1,4 +1,5 @@
 import { afterAll, describe, expect, test } from 'vitest'
+import { stringsByLanguage } from '../../src/chat/web/page/texts.ts'
 import { forPeople, type Message } from '../../src/core/message.ts'
 import { withHintButtons } from '../../src/dialog/buttons/hint-buttons.ts'
 import { spellMessage } from '../../src/syntax/spell-message.ts'
@@ -18,17 +19,30 @@ describe('help', () => {
     const help = forPeople(await harness.say('help', 'admin'))
 
     expect(help.text).toContain('plain words')
-    expect(help.table?.columns).toEqual(['Command', 'Description'])
-    expect(firstColumn(help)).toEqual([
-      'cluster join',
-      'vm create',
-      'ha group create',
+    expect(linesOf(help)).toEqual([
+      'cluster info',
+      'storage contents content:iso',
+      'vm list template:true',
+      'ha groups',
       'drill run',
-      'incident ack',
+      'incident list',
       'status',
+      'help all',
     ])
-    expect(linesOf(help)).toEqual(['help all'])
   })
+
+  test.each(['en', 'es'] as const)(
+    'the empty web chat suggests words that lead to the main job (%s)',
+    async (language) => {
+      const [join, create, groups, drill] = stringsByLanguage[language].starters.slice(1)
+      const answerTo = async (words = '') => JSON.stringify(await harness.say(words, 'admin', language))
+
+      expect.soft(await answerTo(join)).toMatch(/cluster (?:join|unir)/)
+      expect.soft(await answerTo(create)).toMatch(/vm (?:create|crear)/)
+      expect.soft(await answerTo(groups)).toMatch(/HA groups of|Grupos de HA de/)
+      expect.soft(await answerTo(drill)).toMatch(/drill run|simulacro ejecutar/)
+    },
+  )
 
   test('a program still reads every row', async () => {
     for (const line of ['help', 'help vm', 'help vm create']) {
@@ -48,7 +62,7 @@ describe('help', () => {
   test('tells a person without a role whom to ask', async () => {
     const help = forPeople(await harness.say('help', 'nobody'))
 
-    expect(firstColumn(help)).toEqual(['whoami', 'glossary', 'language'])
+    expect(linesOf(help)).toEqual(['whoami', 'glossary', 'language', 'help all'])
     expect(help.fields?.[0]?.value).toContain('ask: ')
   })
 
@@ -97,15 +111,16 @@ describe('help', () => {
   test('a Spanish reader sees Spanish commands and keys', async () => {
     const help = await sayInSpanish('ayuda')
 
-    expect(firstColumn(help)).toEqual([
-      'vm crear',
-      'ha grupo crear',
+    expect(linesOf(help)).toEqual([
+      'almacenamiento contenido contenido:iso',
+      'vm listar plantilla:sí',
+      'ha grupos',
       'simulacro ejecutar',
-      'incidente reconocer',
+      'incidente listar',
       'estado',
       'vm listar',
+      'ayuda todos',
     ])
-    expect(linesOf(help)).toEqual(['ayuda todos'])
     expect(firstColumn(await sayInSpanish('ayuda vm cambiar todos'))).toContain('memoria')
   })
 })

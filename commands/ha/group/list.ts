@@ -2,9 +2,15 @@ import { z } from 'zod'
 import { formatRankedNodes } from '../../../src/cluster/ha/affinity.ts'
 import { type GroupFacts, nameGuests, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import type { Group } from '../../../src/cluster/ha/groups.ts'
-import { answer, defineCommand } from '../../../src/core/command.ts'
+import { rowButtons } from '../../../src/core/cards/row-buttons.ts'
+import { type Answer, answer, defineCommand } from '../../../src/core/command.ts'
 import { hasSecondNode } from '../../../src/core/evidence/second-node.ts'
+import { formButton } from '../../../src/core/message.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
+import { isRoleAtLeast } from '../../../src/core/roles.ts'
+
+/** Slack and Discord show ten buttons. Each group needs its own, since only its line brings its nodes into the form. */
+const maxGroupButtons = 8
 
 /** Lists the HA groups with the columns of Proxmox's own list, on every version. */
 export default defineCommand({
@@ -20,6 +26,10 @@ export default defineCommand({
       strings: {
         title: 'HA groups of {cluster}: {count}',
         none: 'To create one: ha group create NAME nodes:{nodes}',
+        change: 'Change {name}',
+        addTo: 'Add a guest to {name}',
+        add: 'Add a guest to HA',
+        create: 'New group',
         group: 'Group',
         inactive: 'Proxmox does not apply {group}: its rule is disabled or has a conflict. See: ha rules',
       },
@@ -30,6 +40,10 @@ export default defineCommand({
       strings: {
         title: 'Grupos de HA de {cluster}: {count}',
         none: 'Para crear uno: ha group create NAME nodes:{nodes}',
+        change: 'Cambiar {name}',
+        addTo: 'Agregar un guest a {name}',
+        add: 'Agregar un guest a HA',
+        create: 'Nuevo grupo',
         group: 'Grupo',
         inactive: 'Proxmox no aplica {group}: su regla está desactivada o tiene un conflicto. Mira: ha rules',
       },
@@ -37,14 +51,28 @@ export default defineCommand({
   },
   examples: [{ input: 'ha group list', answers: true }],
   async plan(context) {
-    const { translate, cluster } = context
+    const { translate, cluster, caller } = context
     const facts = await readGroupFacts(context)
     const { snapshot, groups, strings } = facts
 
     const title = translate('title', { cluster, count: groups.length })
+    if (groups.length === 0 && !hasSecondNode(snapshot.nodes)) return answer({ title, text: strings.ha.onlyNode })
+
+    const card: Answer = { title }
+    if (isRoleAtLeast(caller.role, 'operator')) {
+      const changes = groups
+        .slice(0, maxGroupButtons)
+        .map(({ name, nodes }) =>
+          formButton(`ha group set name:${name} nodes:${formatRankedNodes(nodes)}`, translate('change', { name })),
+        )
+      const additions = rowButtons(
+        groups.map(({ name }) => ({ line: `ha add group:${name}`, label: translate('addTo', { name }) })),
+        { line: 'ha add', label: translate('add') },
+      )
+      card.actions = [...changes, ...additions, formButton('ha group create', translate('create'))]
+    }
     if (groups.length === 0) {
-      if (!hasSecondNode(snapshot.nodes)) return answer({ title, text: strings.ha.onlyNode })
-      return answer({ title, text: translate('none', { nodes: snapshot.nodes.map(({ name }) => name).join(',') }) })
+      return answer({ ...card, text: translate('none', { nodes: snapshot.nodes.map(({ name }) => name).join(',') }) })
     }
 
     const inactiveRules = (snapshot.rules ?? []).filter(
@@ -52,7 +80,7 @@ export default defineCommand({
     )
 
     return answer({
-      title,
+      ...card,
       state: inactiveRules.length > 0 ? 'warning' : 'info',
       fields: inactiveRules.map(({ rule }) => ({
         name: strings.common.warning,

@@ -129,12 +129,7 @@ export function argumentHelp(ports: Options): ArgumentHelp {
       if (lacksCluster) return undefined
 
       const language = await ports.languageOf(request.identity, request.locales)
-      const fields = await buildFormFields(
-        allowed.entry.command,
-        { ...request.values },
-        language,
-        findVisibleCluster(allowed),
-      )
+      const fields = await buildFormFields(allowed.entry, { ...request.values }, language, findVisibleCluster(allowed))
       return fields.filter(({ name }) => !(name in request.values))
     },
   }

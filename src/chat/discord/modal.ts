@@ -1,18 +1,19 @@
 /**
  * Shows one of Quorum's forms as a modal dialog of Discord, and reads the submitted values.
  *
- * A modal has at most five fields, and a menu at most 25 options. So a long form is reduced to its main fields, or to
- * the required ones with the empty ones first, and a field with too many options becomes a text input.
+ * A modal has at most five fields, and a menu at most 25 options. So a long form is reduced to its main fields: first the
+ * required ones, then those with a value. A field with too many options becomes a text input.
  */
 import {
   type APILabelComponent,
   type APIModalInteractionResponseCallbackData,
+  type APIStringSelectComponent,
   type APITextInputComponent,
   ComponentType,
   type ModalSubmitInteraction,
   TextInputStyle,
 } from 'discord.js'
-import type { FormField } from '../../core/message.ts'
+import { type FormField, joinChosen, listChosen } from '../../core/message.ts'
 import { cut, plain } from './texts.ts'
 
 const maxFields = 5
@@ -40,11 +41,8 @@ function selectFields(fields: readonly FormField[]): FormField[] {
   const mainFields = all.filter(({ isAdvanced }) => !isAdvanced)
   if (mainFields.length <= maxFields) return mainFields
 
-  const rankEmpty = ({ value }: FormField) => Number(value === undefined || value === '')
-  return mainFields
-    .filter(({ required }) => required)
-    .sort((a, b) => rankEmpty(b) - rankEmpty(a))
-    .slice(0, maxFields)
+  const rank = ({ required, value }: FormField): number => (required ? Number(!!value) : 2 + Number(!value))
+  return mainFields.toSorted((a, b) => rank(a) - rank(b)).slice(0, maxFields)
 }
 
 /** A label that is too long becomes the description, below the name of the field. */
@@ -75,15 +73,17 @@ const isMenu = (field: FormField): boolean => {
 
 function buildMenu(field: FormField): APILabelComponent['component'] {
   const unique = listOptions(field).filter(({ value }, i, all) => all.findIndex((other) => other.value === value) === i)
-  return {
+  const menu: APIStringSelectComponent = {
     type: ComponentType.StringSelect,
     custom_id: field.name,
     required: field.required,
     options: unique.map(({ value, label }) => {
       const option = { value, label: cut(plain(label), limits.option) || value }
-      return value === field.value ? { ...option, default: true } : option
+      return listChosen(field).includes(value) ? { ...option, default: true } : option
     }),
   }
+  if (field.isMultiple) menu.max_values = unique.length
+  return menu
 }
 
 function buildTextInput({ name, required, value }: FormField): APITextInputComponent {
@@ -112,7 +112,7 @@ export function submittedValues({ components }: Pick<ModalSubmitInteraction, 'co
   })
   return Object.fromEntries(
     inputs.flatMap(({ customId, value, values }) =>
-      customId === undefined ? [] : [[customId, String(values?.[0] ?? value ?? '')]],
+      customId === undefined ? [] : [[customId, values ? joinChosen(values) : String(value ?? '')]],
     ),
   )
 }

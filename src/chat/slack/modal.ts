@@ -12,13 +12,14 @@ import type {
   InputBlock,
   KnownBlock,
   ModalView,
+  MultiStaticSelect,
   PlainTextInput,
   PlainTextOption,
   RadioButtons,
   StaticSelect,
 } from '@slack/types'
 import { interpolate } from '../../core/language.ts'
-import type { FormField } from '../../core/message.ts'
+import { type FormField, joinChosen, listChosen } from '../../core/message.ts'
 import type { OpenForm } from '../../dialog/forms.ts'
 import { translate } from '../texts.ts'
 import { section } from './budget.ts'
@@ -134,6 +135,13 @@ function inputElement(field: FormField, form: OpenForm): InputBlock['element'] {
   const options = listChoices(field).map(toOption).filter(isValidOption)
   const selectedOption = options.find(({ value }) => value === field.value)
 
+  if (field.isMultiple) {
+    const select: MultiStaticSelect = { type: 'multi_static_select', action_id, options }
+    const chosen = options.filter(({ value }) => listChosen(field).includes(value))
+    if (chosen.length > 0) select.initial_options = chosen
+    return select
+  }
+
   if (field.type === 'boolean') {
     const buttons: RadioButtons = { type: 'radio_buttons', action_id, options }
     if (selectedOption) buttons.initial_option = selectedOption
@@ -189,7 +197,14 @@ export function selectOptions(
 
 type ViewStateValues = Record<
   string,
-  Record<string, { value?: string | null | undefined; selected_option?: { value: string } | null | undefined }>
+  Record<
+    string,
+    {
+      value?: string | null | undefined
+      selected_option?: { value: string } | null | undefined
+      selected_options?: { value: string }[] | undefined
+    }
+  >
 >
 
 /** The values of a dialog by field; that of an empty field is an empty text. */
@@ -197,6 +212,7 @@ export function submittedValues(values: ViewStateValues): Record<string, string>
   return Object.fromEntries(
     Object.entries(values).map(([name, block]) => {
       const [inputState] = Object.values(block)
+      if (inputState?.selected_options) return [name, joinChosen(inputState.selected_options.map(({ value }) => value))]
       return [name, inputState?.selected_option?.value ?? inputState?.value ?? '']
     }),
   )

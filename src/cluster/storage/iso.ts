@@ -16,7 +16,7 @@ export interface Iso {
   shared: boolean
 }
 
-const getFileName = ({ volid }: Pick<Iso, 'volid'>) => volid.slice(volid.lastIndexOf('/') + 1)
+export const getFileName = ({ volid }: Pick<Iso, 'volid'>): string => volid.slice(volid.lastIndexOf('/') + 1)
 
 /** Whether this is the file name or volume id of an image. */
 export const isIsoNamed = (image: Pick<Iso, 'volid'>, typedName: string): boolean =>

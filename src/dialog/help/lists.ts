@@ -5,7 +5,7 @@
  * run, and the short ones have a button for the rest.
  */
 import type { Answer } from '../../core/command.ts'
-import { commandButton, type Field } from '../../core/message.ts'
+import { commandButton, type Field, formButton } from '../../core/message.ts'
 import { isRoleAtLeast, roles, roleToRequest } from '../../core/roles.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import { byFrequencyOfUse } from '../../syntax/everyday.ts'
@@ -21,42 +21,27 @@ import {
   spellForReader,
 } from './context.ts'
 
-/** The first page shows the first few of these that its reader may run. The main job comes first, as in the lab's tour. */
-const firstCommands = [
-  'cluster join',
-  'vm create',
-  'ha group create',
-  'drill run',
-  'incident ack',
-  'status',
-  'vm list',
-  'incident list',
-  'whoami',
-  'glossary',
-  'language',
-]
-/** A lone host gets these in place of the commands that need a second node. */
-const replacementsOnOneNode: Record<string, string> = {
-  'cluster join': 'ct create',
-  'ha group create': 'backup run',
-  'drill run': 'health',
+/** A button of the first page. `leadsTo` is the change for which its line lists the choices. */
+export interface FirstStep {
+  label: string
+  line: string
+  leadsTo?: string
 }
-const firstPageRows = 6
+
+const firstPageButtons = 7
 const groupRows = 5
 const verbsPerGroupInDiscord = 5
 
-/** The main commands, and the topics under which all others are found. */
-export function firstPage(context: HelpContext, { isLoneHost }: { isLoneHost: boolean }): Answer & { text: string } {
+/** Buttons for the main commands, and the topics under which all others are found. */
+export function firstPage(context: HelpContext, steps: readonly FirstStep[]): Answer & { text: string } {
   const { translate, language, services, role } = context
   const allowed = services.catalogue.entries.filter((entry) => mayRunCommand(entry, context))
-  const rows = firstCommands
-    .map((path) => (isLoneHost ? (replacementsOnOneNode[path] ?? path) : path))
-    .flatMap((path) => allowed.filter((entry) => entry.path === path))
-    .slice(0, firstPageRows)
-    .map(({ path, command }) => [
-      spellForReader(path, context),
-      path === 'vm create' ? translate('createVm') : command.text[language].summary,
-    ])
+  const findAllowed = (line: string) => allowed.find(({ path }) => `${line} `.startsWith(`${path} `))
+  const buttons = steps.flatMap(({ label, line, leadsTo = line }) => {
+    const entry = findAllowed(leadsTo) && findAllowed(line)
+    const button = entry?.command.risk === 'reads' ? commandButton : formButton
+    return entry ? button(line, translate(label)) : []
+  })
 
   const fields = poolFields(context)
   const hasRole = role !== undefined || fields.length > 0
@@ -78,9 +63,8 @@ export function firstPage(context: HelpContext, { isLoneHost }: { isLoneHost: bo
   return {
     title: translate('title'),
     text: translate(isDiscord(context) ? 'plainWordsInDiscord' : 'plainWords'),
-    table: { columns: [translate('command'), translate('about')], rows },
     fields,
-    actions: [commandButton('help all', translate('allCommands'))],
+    actions: [...buttons.slice(0, firstPageButtons), commandButton('help all', translate('allCommands'))],
   }
 }
 

@@ -53,7 +53,7 @@ test('a lone host is told what its guests do, and nothing of quorum or HA', asyn
   const says = 'This needs a second node, and there is only one.'
   expect((await harness.say('drill run pve1', 'admin')).error).toMatchObject({ code: 'checks-failed', says })
   expect((await harness.say('node drain pve1', 'admin')).error).toMatchObject({ code: 'nothing-moves', says })
-  expect(forPeople(await harness.say('help', 'admin')).table?.rows[0]?.[0]).toBe('ct create')
+  expect(forPeople(await harness.say('help', 'admin')).actions?.[0]?.line).toBe('ct create')
 })
 
 test('two nodes with ZFS are led to HA by replication', async () => {

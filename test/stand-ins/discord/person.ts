@@ -53,7 +53,8 @@ function submitted(field: Fields, typed: string | undefined): Fields {
     const chosen =
       typed === undefined
         ? options.filter((option) => option.default === true)
-        : options.filter(({ value }) => value === typed)
+        : options.filter(({ value }) => typed.split(',').includes(string(value)))
+    if (chosen.length > Number(field.max_values ?? 1)) throw new Error(`field ${name} takes fewer options`)
     if (typed && chosen.length === 0) throw new Error(`field ${name} does not offer ${typed}`)
     if (chosen.length === 0 && field.required !== false) throw new Error(`field ${name} must be filled in`)
     return { type, id, custom_id, values: chosen.map(({ value }) => value) }

@@ -32,8 +32,9 @@ export function Thread({ card, replies, isEcho, isOpen }: ThreadOf & { isOpen: b
   const { strings, channel } = usePage()
   const showsAllReplies = isOpen || replies.length <= maxUnfoldedReplies
   const shown = showsAllReplies ? replies : replies.slice(-foldedReplyCount)
+  // A click on a reply is answered in the same thread, which frees its buttons.
   const renderReply = (listed: ChatMessage) =>
-    html`<li key=${listed.id}><${Entry} listed=${listed} replies=${0} /></li>`
+    html`<li key=${listed.id}><${Entry} listed=${listed} replies=${replies.length} /></li>`
   return html`<li class="thread">
     <${Entry} listed=${card} replies=${replies.length} isEcho=${isEcho} />
     ${!showsAllReplies && html`<a class="all-replies" href=${hrefOf(channel, getThreadAddress(card))}>${strings.allReplies(replies.length)}<${Icon} name="chevron" /></a>`}

@@ -5,7 +5,7 @@
  */
 import type { VNode } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
-import type { Action, Form, FormField } from '../../../core/message.ts'
+import { type Action, type Form, type FormField, joinChosen, listChosen } from '../../../core/message.ts'
 import type { Clicks } from './hooks/use-clicks.ts'
 import { html } from './html.ts'
 import { usePage } from './page-context.ts'
@@ -87,11 +87,25 @@ function Field({ field, value, fault, onChange }: FieldProps): VNode {
   const label = html`<label for=${id}><span>${name}${help && html` <span class="help">${help}</span>`}</span>${field.required && field.type !== 'boolean' && html`<span class="required">${strings.required}</span>`}</label>`
   const faultMessage = fault && html`<p class="fault" id=${`${id}-fault`}>${fault}</p>`
   const aria = fault ? { 'aria-invalid': 'true', 'aria-describedby': `${id}-fault` } : {}
+  if (field.isMultiple) {
+    return html`<div class="field" role="group" aria-label=${name} ...${aria}>${label}<${Boxes} field=${field} value=${value} onChange=${onChange} />${faultMessage}</div>`
+  }
   if (isCheckbox(field)) {
     const toggle = (event: Event) => onChange(String((event.currentTarget as HTMLInputElement).checked))
     return html`<div class="field box"><input id=${id} name=${field.name} type="checkbox" checked=${value === 'true'} onChange=${toggle} ...${aria} />${label}${faultMessage}</div>`
   }
   return html`<div class="field">${label}<${Control} field=${field} value=${value} onChange=${onChange} aria=${{ id, ...aria }} />${faultMessage}</div>`
+}
+
+function Boxes({ field, value, onChange }: Omit<FieldProps, 'fault'>): VNode {
+  const chosen = listChosen({ ...field, value })
+  const toggle = (option: string) =>
+    onChange(joinChosen(chosen.includes(option) ? chosen.filter((other) => other !== option) : [...chosen, option]))
+  const boxes = field.options?.map(
+    (option) =>
+      html`<label class="field box"><input type="checkbox" name=${field.name} value=${option.value} checked=${chosen.includes(option.value)} onChange=${() => toggle(option.value)} />${option.label}</label>`,
+  )
+  return html`<div class="boxes">${boxes}</div>`
 }
 
 interface ControlProps extends Omit<FieldProps, 'fault'> {
@@ -127,7 +141,8 @@ function getInitialValues(form: Form): Values {
 }
 
 function getFilledValues(form: Form, values: Values): Values {
-  const sent = form.fields.filter(({ name }) => values[name] !== '')
+  // A field that was emptied goes out, or the server would keep its value.
+  const sent = form.fields.filter(({ name, value }) => values[name] !== '' || value)
   return Object.fromEntries(sent.map(({ name }) => [name, values[name] ?? '']))
 }
 

@@ -1,0 +1,106 @@
+/**
+ * Lets a form offer the items of an argument that is typed as a list, such as `nodes:pve1:2,pve2`, to be ticked.
+ *
+ * What was typed stays chosen, with its priority, also if the cluster does not list it. So a form that is sent
+ * untouched means what its line meant.
+ */
+import { defineTexts, interpolate, type Language } from '../core/language.ts'
+import type { FormField } from '../core/message.ts'
+import { bestEffort } from '../core/observed.ts'
+import type { ProxmoxPort } from '../core/ports.ts'
+import type { Guest } from '../proxmox/port.ts'
+import type { Choice } from '../syntax/complete.ts'
+
+type List = 'rankedNodes' | 'guestsWithHa' | 'guestsWithoutHa'
+
+const listsByCommand: Record<string, Record<string, List>> = {
+  'ha group create': { nodes: 'rankedNodes', guests: 'guestsWithHa' },
+  'ha group set': { nodes: 'rankedNodes', guests: 'guestsWithHa' },
+  'drill plan': { accept: 'guestsWithoutHa' },
+  'drill run': { accept: 'guestsWithoutHa' },
+}
+
+/** The descriptions of the arguments explain a syntax that these fields do not need. */
+const texts = defineTexts({
+  en: {
+    rankedNodes: 'Nodes',
+    guestsWithHa: 'Guests with HA to add',
+    guestsWithoutHa: 'Guests without HA that may go down',
+    priority: '{node}, priority {priority}',
+    prefer: 'Prefer {node}',
+  },
+  es: {
+    rankedNodes: 'Nodos',
+    guestsWithHa: 'Guests con HA que se agregan',
+    guestsWithoutHa: 'Guests sin HA que pueden apagarse',
+    priority: '{node}, prioridad {priority}',
+    prefer: 'Preferir {node}',
+  },
+})
+
+/** Slack shows no longer list, and no longer option. */
+const maxOptions = 100
+const maxOptionLength = 75
+
+/** The field with its items to tick. It stays as it is if it is no list, or if the items are unread or too many. */
+export async function withListOptions(
+  field: FormField,
+  path: string,
+  language: Language,
+  proxmox: ProxmoxPort | undefined,
+): Promise<FormField> {
+  const list = listsByCommand[path]?.[field.name]
+  const resources = list && proxmox && (await bestEffort(proxmox.resources(), 'the list can still be typed'))
+  if (!list || !resources) return field
+
+  const typed = (field.value ?? '').split(/[\s,;]+/).filter(Boolean)
+  const offered =
+    list === 'rankedNodes'
+      ? offerNodes(
+          resources.nodes.map(({ name }) => name),
+          typed,
+          language,
+        )
+      : offerGuests(resources.guests, list)
+
+  const chosen = typed.map((item) => findValue(item, offered))
+  const options = offered.map(({ value, label }) => ({ value, label }))
+  for (const value of chosen) {
+    if (!options.some((option) => option.value === value)) options.push({ value, label: value })
+  }
+  const isTooLong = options.length > maxOptions || options.some(({ value }) => value.length > maxOptionLength)
+  if (options.length === 0 || isTooLong) return field
+
+  const listed: FormField = { ...field, label: texts[language][list], type: 'select', isMultiple: true, options }
+  if (chosen.length > 0) listed.value = chosen.join(',')
+  return listed
+}
+
+/** A name that several guests share is left for the plan to refuse. */
+function findValue(item: string, offered: readonly Choice[]): string {
+  const [match, other] = offered.filter(({ typed }) => typed === item)
+  return match && !other ? match.value : item.replace(/^(?:vm|ct):(?=\d{3})/i, '')
+}
+
+/** Each node is offered with its present priority, and with one above all others. */
+function offerNodes(nodes: readonly string[], typed: readonly string[], language: Language): Choice[] {
+  const readPriority = (item: string): number => Number(item.split(':')[1]) || 0
+  const highest = Math.max(0, ...typed.map(readPriority))
+
+  return nodes.toSorted().flatMap((node) => {
+    const value = typed.find((item) => item.startsWith(`${node}:`)) ?? node
+    const priority = readPriority(value)
+    return [
+      { value, label: priority === 0 ? value : interpolate(texts[language].priority, { node, priority }) },
+      { value: `${node}:${highest + 1}`, label: interpolate(texts[language].prefer, { node }) },
+    ]
+  })
+}
+
+const offerGuests = (guests: readonly Guest[], list: List): Choice[] =>
+  guests
+    .filter(({ template }) => !template)
+    .filter(({ haState }) =>
+      list === 'guestsWithHa' ? haState !== undefined : haState === undefined || haState === 'ignored',
+    )
+    .map(({ vmid, name, node }) => ({ value: String(vmid), label: `${name} (${vmid}, ${node})`, typed: name }))

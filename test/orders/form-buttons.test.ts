@@ -1,0 +1,61 @@
+import { afterAll, expect, test } from 'vitest'
+import { forPeople, joinChosen, type Message } from '../../src/core/message.ts'
+import { wordForStudent } from '../../src/features/course/classroom/student-wording.ts'
+import { CommandHarness } from '../commands/fixtures/harness.ts'
+
+const harness = await CommandHarness.open()
+await harness.machine(100, 'web1')
+await harness.drafts.keep('main', {
+  name: 'prod',
+  nodes: [
+    { node: 'pve1', priority: 2 },
+    { node: 'pve2', priority: 0 },
+  ],
+  strict: false,
+  nofailback: false,
+})
+afterAll(() => harness.close())
+
+async function press(line: string, label: string, who = 'admin'): Promise<Message> {
+  const { key, actions } = await harness.say(line, 'admin')
+  const count = harness.outbox.keys.length
+  await harness.click(key, actions!.find((action) => action.label === label)!.id, who)
+  return harness.outbox.findCardAfter(count)!.message
+}
+const findField = ({ form }: Message, wanted: string) => form?.fields.find(({ name }) => name === wanted)
+
+test.each([
+  ['vm list template:yes', 'New VM from debian-12-template', 'template', '9000'],
+  ['vm list ha:no', 'Add web1 to HA', 'guest', '100'],
+  ['storage contents content:iso', 'New VM from debian-12.iso', 'iso', 'debian-12.iso'],
+  ['ha groups', 'Change prod', 'nodes', 'pve1:2,pve2'],
+  ['ha groups', 'Add a guest to prod', 'group', 'prod'],
+])('under %s, "%s" opens a form with its %s and changes nothing', async (line, label, field, value) => {
+  expect(findField(await press(line, label), field)?.value).toBe(value)
+  expect(harness.enqueued).toEqual([])
+})
+
+test('a viewer is offered no change, and gets no form from the button of a colleague', async () => {
+  for (const line of ['ha groups', 'cluster info', 'vm list template:yes', 'storage contents content:iso']) {
+    expect((await harness.say(line, 'viewer')).actions, line).toBeUndefined()
+  }
+  expect((await press('ha groups', 'Change prod', 'viewer')).state).toBe('refused')
+})
+
+test('a node of a group keeps its priority unless it is preferred', async () => {
+  const options = findField(await press('ha groups', 'Change prod'), 'nodes')?.options
+  expect(options?.map(({ value }) => value)).toEqual(['pve1:2', 'pve1:3', 'pve2', 'pve2:3', 'pve3', 'pve3:3'])
+  expect(joinChosen(['pve2:10', 'pve1:9', 'pve2:9', 'pve3:10', 'pve3'])).toBe('pve1:9,pve2:10,pve3:10')
+})
+
+test('a typed list stays chosen, also what the cluster does not have', async () => {
+  const field = findField(await harness.say('drill plan accept:web1,vm:777,gone'), 'accept')
+  expect(field).toMatchObject({ isMultiple: true, value: '100,777,gone' })
+  expect(field?.options).toHaveLength(3)
+})
+
+test('a student sees the same buttons under an offer as everybody', async () => {
+  const offer = await harness.say('enciende web1')
+  expect(forPeople(offer).actions).not.toEqual(offer.actions)
+  expect(forPeople(wordForStudent(offer, 'es')).actions).toEqual(forPeople(offer).actions)
+})
