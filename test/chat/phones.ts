@@ -1,0 +1,161 @@
+/** What the admins `admin` and `operator` can do in each chat without a command: ask for help, press buttons, send forms. */
+import { forPeople } from '../../src/core/message.ts'
+import type { OtherChat } from '../fixtures/lone-host.ts'
+import type { Chat } from '../fixtures/web-chat.ts'
+import { flat } from '../stand-ins/discord/components.ts'
+import { buttonsIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
+import { fields, list, string } from '../stand-ins/slack/fields.ts'
+import { elementsOf } from '../stand-ins/slack/index.ts'
+import { until } from '../until.ts'
+import { read, workspace } from './slack/installation.ts'
+import { startBrowser } from './web/browser.ts'
+
+export interface Button {
+  card: string
+  id: string
+  label: string
+  press(user: string): Promise<unknown>
+}
+
+export interface Phone {
+  config?: OtherChat
+  connect?(chat: Chat): Promise<void>
+  askForHelp(): Promise<unknown>
+  buttons(): Promise<Button[]>
+  /** Sends the open form. Where several options can be ticked, these are added to those that are. */
+  submit(values: Record<string, string>): Promise<unknown>
+  read(): Promise<string>
+  violations: readonly string[]
+  close(): Promise<void>
+}
+
+const user = 'admin'
+const channel = 'ops'
+const people = { users: [user, 'operator'].map((name) => ({ name, locale: 'en-US' })), channels: [{ name: channel }] }
+
+export async function openSlackPhone(): Promise<Phone> {
+  const slack = await workspace(people)
+  const { botToken, appToken, apiUrl } = slack
+  const messages = () => slack.messages(channel).flatMap((message) => [message, ...message.replies])
+
+  return {
+    config: {
+      platform: 'slack',
+      settings: { botToken, appToken, apiUrl },
+      admins: people.users.map(({ name }) => slack.users[name]!),
+    },
+    askForHelp: () => slack.slash('/pve', 'help', { user, channel }),
+    buttons: async () =>
+      messages().flatMap((target) =>
+        elementsOf(target).map(({ element, actionId }) => ({
+          card: target.ts,
+          id: actionId.split(':')[0]!,
+          label: string(fields(element.text).text),
+          press: (who: string) => slack.click({ user: who, target, actionId }),
+        })),
+      ),
+    async submit(values) {
+      const { blocks } = await until(() => slack.view(user), 'the form')
+      const entries = Object.entries(values).map(([name, value]) => {
+        const element = fields(blocks.find(({ block_id }) => block_id === name)?.element)
+        const ticked = list(element.initial_options).map((option) => fields(option).value)
+        return [name, element.type === 'multi_static_select' ? [...ticked, ...value.split(',')] : value]
+      })
+      await slack.submit({ user, values: Object.fromEntries(entries) })
+    },
+    read: async () => [...messages(), ...slack.ephemerals(user)].map(read).join('\n'),
+    violations: slack.violations,
+    close: slack.close,
+  }
+}
+
+export async function openDiscordPhone(): Promise<Phone> {
+  const discord = await startDiscord(people)
+  const { token, guildId, apiUrl } = discord
+  function messages() {
+    const threads = discord.calls('create_thread_from_message').filter(({ outcome }) => outcome === 'ok')
+    return [channel, ...threads.map(({ params }) => string(params.message_id))].flatMap((id) => discord.messages(id))
+  }
+
+  return {
+    config: {
+      platform: 'discord',
+      settings: { token, guilds: [guildId], apiUrl },
+      admins: people.users.map(({ name }) => discord.users[name]!),
+    },
+    askForHelp: () => discord.slash('pve', { line: 'help' }, { user, channel }),
+    buttons: async () =>
+      messages().flatMap((message) =>
+        buttonsIn(message.components).map(({ customId, label }) => ({
+          card: message.id,
+          id: customId.split(':')[0]!,
+          label,
+          press: (who: string) => discord.click({ user: who, message, button: customId }),
+        })),
+      ),
+    async submit(values) {
+      const { components } = await until(() => discord.modal(user), 'the form')
+      const entries = Object.entries(values).map(([name, value]) => {
+        const menu = flat(components).find(({ custom_id, max_values }) => custom_id === name && max_values)
+        const ticked = list(menu?.options)
+          .map(fields)
+          .filter((option) => option.default)
+        return [name, [...ticked.map((option) => option.value), value].join()]
+      })
+      await discord.submitModal({ user, values: Object.fromEntries(entries) })
+    },
+    read: async () => [...messages(), ...discord.ephemerals(user)].map(textOf).join('\n'),
+    violations: discord.violations,
+    close: discord.close,
+  }
+}
+
+/** The admin uses the page in a browser, and the colleague its API. */
+export async function openWebPhone(): Promise<Phone> {
+  const browser = await startBrowser()
+  const page = await browser.newPage({
+    viewport: { width: 390, height: 844 },
+    locale: 'en-US',
+    reducedMotion: 'reduce',
+  })
+  const violations: string[] = []
+  page.on('pageerror', ({ message }) => violations.push(message))
+  let chat: Chat
+
+  return {
+    async connect(started) {
+      chat = started
+      await page.goto(chat.url)
+    },
+    async askForHelp() {
+      await page.locator('.entry').fill('help')
+      await page.locator('.entry').press('Enter')
+    },
+    buttons: async () =>
+      (await chat.messages()).flatMap(({ id: card, message }) =>
+        (forPeople(message).actions ?? []).map(({ id, label }) => {
+          const button = page.locator(`[data-id="${card}"]`).getByRole('button', { name: label, exact: true })
+          return {
+            card,
+            id,
+            label,
+            press: (who: string) => (who === user ? button.click() : chat.click(who, card, id)),
+          }
+        }),
+      ),
+    async submit(values) {
+      const form = page.locator('.card form')
+      for (const [name, value] of Object.entries(values)) {
+        const input = form.locator(`[name="${name}"]`).first()
+        const type = await input.getAttribute('type')
+        if (type === 'checkbox') for (const item of value.split(',')) await form.locator(`[value="${item}"]`).check()
+        else if (type === null) await input.selectOption(value)
+        else await input.fill(value)
+      }
+      await form.locator('[type=submit]').click()
+    },
+    read: async () => JSON.stringify((await chat.messages()).map(({ message }) => message)),
+    violations,
+    close: () => browser.close(),
+  }
+}
