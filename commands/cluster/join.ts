@@ -28,6 +28,7 @@ import {
 } from '../../src/cluster/nodes/membership/join-rules.ts'
 import { describeLinks, forEachLink, linkNames, linkOptions } from '../../src/cluster/nodes/membership/links.ts'
 import type { NodeFacts } from '../../src/cluster/nodes/node-check.ts'
+import { asDetail } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
@@ -218,7 +219,7 @@ async function planJoinByName(context: Context, host: string): Promise<Plan> {
   const plan = describeJoin(context, { host, target, info, addresses })
   return planJob(clusterJoin.job({ ...joinOptions, host }), {
     ...plan,
-    fields: [{ name: translate('endpoint'), value: configuredHost.endpoint }, ...plan.fields],
+    fields: [asDetail({ name: translate('endpoint'), value: configuredHost.endpoint }), ...plan.fields],
     warnings: [translate('looks', { host, member: target.member }), ...plan.warnings, ...qdeviceWarnings],
   })
 }
@@ -301,8 +302,11 @@ function describeJoin({ args, translate }: Context, { host, target, info, addres
     title: translate('title', { host, cluster }),
     node: member,
     fields: [
-      { name: translate('member'), value: `${member} (${memberInfo?.address ?? memberInfo?.links[0] ?? ''})` },
-      { name: translate('fingerprint', { member }), value: fingerprint },
+      asDetail({
+        name: translate('member'),
+        value: `${member} (${memberInfo?.address ?? memberInfo?.links[0] ?? ''})`,
+      }),
+      asDetail({ name: translate('fingerprint', { member }), value: fingerprint }),
       { name: translate('links'), value: describeLinks(nameLinks(target, shownLinks)) },
       { name: translate('nodes'), value: `${members.length} → ${members.length + 1}` },
     ],

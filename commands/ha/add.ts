@@ -2,7 +2,8 @@
  * Puts a guest under high availability (HA), so that Proxmox restarts it on another node if its own node fails.
  *
  * Proxmox also accepts guests that cannot start anywhere else, for example with a disk on local storage, and that shows
- * only when the node fails. So the plan refuses them, unless `anyway:true` is given.
+ * only when the node fails. So the plan refuses them, unless `anyway:true` is given. If one of several guests is
+ * refused, none is added.
  *
  * The nodes that a guest prefers are an HA group before Proxmox VE 9, and a node affinity rule from then on;
  * `snapshot.rules` exists only in the second case. "Failback" means that HA moves the guest back when a preferred node
@@ -19,14 +20,28 @@ import {
   refuseFirst,
   refuseWithoutQuorum,
 } from '../../src/cluster/guests/ha-state.ts'
-import { receivingNodes } from '../../src/cluster/guests/receiving-nodes.ts'
 import { wordBlocker } from '../../src/cluster/guests/site-advice.ts'
 import { findStartBlockers, replicasOf } from '../../src/cluster/guests/start-blockers.ts'
-import { readStartFacts } from '../../src/cluster/guests/start-facts.ts'
-import { type Affinities, allowedNodes, findNodeAffinity, preferredNodes } from '../../src/cluster/ha/affinity.ts'
-import { applyChanges, type HaChange, type ResourceSettings } from '../../src/cluster/ha/changes.ts'
-import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
-import { draftsAfter, type Group, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
+import { readStartFacts, type StartFacts } from '../../src/cluster/guests/start-facts.ts'
+import { allowedNodes } from '../../src/cluster/ha/affinity.ts'
+import { applyChanges, type HaChange, type ResourceSettings, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
+import {
+  isInError,
+  isStartedState,
+  moveWarnings,
+  planChanges,
+  refuseConflicts,
+  summarizeChanges,
+} from '../../src/cluster/ha/config-plan.ts'
+import { listTypedGuests, withoutRepeats } from '../../src/cluster/ha/further-guests.ts'
+import {
+  changeResource,
+  draftsAfter,
+  failbackAfterJoining,
+  type Group,
+  listGroups,
+  readGroupArgument,
+} from '../../src/cluster/ha/groups.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import {
   describeRisk,
@@ -37,20 +52,22 @@ import {
 import { isOwnGuest } from '../../src/cluster/hosts/own-place.ts'
 import { survivesOneFailure } from '../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
-import { defineCommand, planJob } from '../../src/core/command.ts'
-import type { UserErrorFactory } from '../../src/core/errors.ts'
+import { defineCommand, type PlanContext, planJob } from '../../src/core/command.ts'
+import { UserError, type UserErrorFactory } from '../../src/core/errors.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'
+import { requestEach } from '../../src/core/parallel.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { StorageConfig } from '../../src/proxmox/port.ts'
-import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
+import haConfig, { awaitGuests, type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
 const text = defineTexts({
   en: {
     summary: 'Add a VM or container to HA',
     args: {
       guest: 'Name or VMID',
+      guests: 'Up to 10 further guests: db1,mail',
       group: 'Name of an HA group: see ha groups',
       prefer: 'The same as group',
       restart: 'How often HA retries a failed start on the same node',
@@ -65,8 +82,8 @@ const text = defineTexts({
       running: 'Adding {guest} to HA',
       replica: 'If its node fails, it starts from a replica ({nodes}) and loses what was written since the last sync.',
       starts: 'It is stopped: HA starts it.',
-      moves: 'HA migrates it from {node} to {target}, which rule {rule} prefers.',
-      leaves: 'HA may migrate it to {target}, because {node} takes no guests now.',
+      onlyJoins: 'It is already managed by HA, so it only joins the group.',
+      isMember: 'It is already in this group, and stays as it is.',
       tooFewNodes:
         'The cluster has only {count} nodes. HA needs three, or two and a connected QDevice, so that quorum survives the failure of one.',
       noFailback: 'Before Proxmox VE 9 failback is a setting of the HA group, so it is ignored here.',
@@ -79,6 +96,7 @@ const text = defineTexts({
     summary: 'Agregar una VM o un contenedor a HA',
     args: {
       guest: 'Nombre o VMID',
+      guests: 'Hasta 10 guests más: db1,mail',
       group: 'Nombre de un grupo de HA: mira ha groups',
       prefer: 'Lo mismo que group',
       restart: 'Cuántas veces HA reintenta en el mismo nodo un inicio que falló',
@@ -94,8 +112,8 @@ const text = defineTexts({
       replica:
         'Si falla su nodo, inicia desde una réplica ({nodes}) y pierde lo escrito desde la última sincronización.',
       starts: 'No está en ejecución: HA hace el inicio.',
-      moves: 'HA hace la migración de {node} a {target}, que la regla {rule} prefiere.',
-      leaves: 'HA puede hacer la migración a {target}, porque {node} no recibe guests ahora.',
+      onlyJoins: 'Ya tiene HA, así que solo se une al grupo.',
+      isMember: 'Ya está en este grupo, y no cambia.',
       tooFewNodes:
         'El clúster solo tiene {count} nodos. HA necesita tres, o dos y un QDevice conectado, para que el quórum resista la falla de uno.',
       noFailback: 'Antes de Proxmox VE 9 el failback es un ajuste del grupo de HA, así que aquí se ignora.',
@@ -106,6 +124,7 @@ const text = defineTexts({
   },
 })
 
+type Context = PlanContext<{ state: ResourceSettings['state']; anyway?: boolean | undefined }, typeof text.en>
 type CommandError = UserErrorFactory<typeof text.en.errors>
 
 export default defineCommand({
@@ -123,6 +142,7 @@ export default defineCommand({
     comment: arg.text().optional(),
     anyway: arg.boolean().optional(),
     group: arg.text().optional(),
+    guests: arg.text().optional(),
   }),
   positionals: ['guest'],
   mainArguments: ['prefer', 'failback', 'state', 'comment'],
@@ -142,83 +162,180 @@ export default defineCommand({
   examples: [
     { input: 'ha add web1 restart:1 relocate:1 anyway:true', plans: 'ha-config' },
     { input: 'ha add web1 group:ha-rule anyway:true', plans: 'ha-config' },
+    { input: 'ha add web1 guests:db1 anyway:true', plans: 'ha-config' },
+    { input: 'ha add web1 guests:1,2,3,4,5,6,7,8,9,10,11', refuses: 'ha-too-many-guests' },
     { input: 'ha add web1', refuses: 'ha-local-disk' },
     { input: 'ha add ha1', refuses: 'ha-already' },
     { input: 'ha add 9000', refuses: 'ha-template' },
     { input: 'ha add db1 prefer:nothing', refuses: 'ha-no-rule' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
+  async plan(context) {
+    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const strings = services.strings[caller.language]
-    const [snapshot, facts, drafts, voters] = await Promise.all([
+    const typedGuests = listTypedGuests(args)
+    const [snapshot, guests, drafts, voters] = await Promise.all([
       readHa(proxmox, signal),
-      readGuest(proxmox, args.guest, cluster, signal),
+      requestEach(typedGuests, (typed) => readGuest(proxmox, typed, cluster, signal)).then(withoutRepeats),
       services.drafts.list(cluster),
       readVoters(proxmox, { signal }),
     ])
     refuseWithoutQuorum(snapshot, cluster)
 
-    const { guest, sid, config } = facts
-    const { name, vmid, node } = guest
     const groups = listGroups(snapshot, drafts)
     const groupName = readGroupArgument(groups, args)
     const rule = groupName === 'none' ? undefined : groupName
     const group = groups.find((candidate) => candidate.name === rule)
-    refuseIfManaged(snapshot, facts, { state: args.state, group }, userError)
+
+    const areSeveral = guests.length > 1
+    const joins = group && areSeveral ? planJoins(snapshot, guests, groups, group) : []
+    const newGuests = guests.filter(({ sid }) => joins.every((join) => join.sid !== sid))
+    for (const facts of newGuests) refuseIfManaged(snapshot, facts, { state: args.state, group }, userError)
 
     const failback = args.failback ?? !group?.nofailback
     const settings = buildSettings(snapshot, { ...args, group: rule, failback })
-    const ruleChanges = rule === undefined ? [] : joinNodeAffinity(snapshot, drafts, sid, rule)
-    const changes: HaChange[] = [{ what: 'resource', id: sid, was: null, to: settings }, ...ruleChanges]
+    const sids = guests.map(({ sid }) => sid)
+    const title = guests.map(({ guest }) => guestTitle(guest)).join(', ')
+    const changes = withoutUnchanged([
+      ...newGuests.map(({ sid }): HaChange => ({ what: 'resource', id: sid, was: null, to: settings })),
+      ...joins.map(({ change }) => change),
+      ...(rule === undefined ? [] : joinNodeAffinity(snapshot, drafts, sids, rule)),
+    ])
+    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule ?? title })
     if (rule !== undefined) refuseConflicts(snapshot, changes, rule)
 
-    const { affinities } = applyChanges(snapshot, changes)
-    const nodeNames = snapshot.nodes.map((member) => member.name)
-    const targets = allowedNodes(affinities, sid, nodeNames)
+    const startFacts = await readStartFacts(
+      proxmox,
+      newGuests.map(({ config }) => config),
+      signal,
+    )
+    const guestWarnings = await requestEach(guests, async (facts) => {
+      const join = joins.find(({ sid }) => sid === facts.sid)
+      if (join) return warnOfJoin(context, join, snapshot, changes)
+      return checkNewGuest(context, facts, { snapshot, changes, startFacts, failback })
+    })
 
-    const startFacts = await readStartFacts(proxmox, [config], signal)
-    const blockers = findStartBlockers(guest, config, startFacts, targets).map((blocker) => ({
-      code: blocker.code,
-      values: {
-        ...wordBlocker(blocker, facts),
-        ...blocker.values,
-        name,
-        guest: vmid,
-        ...(blocker.isLate && { textCode: 'ha-start-late' }),
-      },
-    }))
-    // A template can start nowhere, so `anyway` does not apply to it.
-    refuseFirst(blockers.filter(({ code }) => code === 'ha-template' || !args.anyway))
-
-    const replicaNodes = replicasOf(vmid, config, startFacts).map((replica) => replica.node)
-    const risks = await readStorageRisks(proxmox, { facts, storages: startFacts.storages, targets }, signal)
-    const move = predictMove(snapshot, facts, { affinities, targets, failback })
-    const hasTooFewNodes = nodeNames.length < 3 && !survivesOneFailure(voters)
+    const warnings = areSeveral ? nameWarnings(guests, guestWarnings) : guestWarnings.flat()
+    const count = snapshot.nodes.length
     const isDisarmed = disarmedState(snapshot) !== undefined
-
-    const warnings = blockers.map(({ code, values }) => interpolate(strings.errors[code].says, values))
-    if (isOwnGuest(services.power.findOwnPlace(cluster), vmid)) warnings.push(strings.ha.impact.ownGuest)
-    if (replicaNodes.length > 0) warnings.push(translate('replica', { nodes: replicaNodes.join(', ') }))
-    for (const risk of risks) warnings.push(describeRisk(risk, strings))
-    if (args.state === 'started' && facts.state.status === 'stopped') warnings.push(translate('starts'))
-    if (move?.rule !== undefined) warnings.push(translate('moves', { node, target: move.target, rule: move.rule }))
-    else if (move) warnings.push(translate('leaves', { node, target: move.target }))
-    if (hasTooFewNodes) warnings.push(translate('tooFewNodes', { count: nodeNames.length }))
+    if (count < 3 && !survivesOneFailure(voters)) warnings.push(translate('tooFewNodes', { count }))
     if (args.failback !== undefined && !snapshot.rules) warnings.push(translate('noFailback'))
     if (isDisarmed) warnings.push(strings.ha.warnings.disarmed)
 
-    const payload: HaConfigPayload = { changes, savedDrafts: draftsAfter(groups, changes) }
-    if (!isDisarmed) payload.awaits = { sid, name, state: args.state }
+    const awaited = isDisarmed ? [] : newGuests.map(({ sid, guest }) => ({ sid, name: guest.name }))
+    const savedDrafts = draftsAfter(groups, changes)
+    const payload: HaConfigPayload = { changes, savedDrafts, ...awaitGuests(awaited, args.state) }
 
     const plan = planChanges(snapshot, changes, strings, warnings)
+    if (areSeveral) plan.fields = summarizeChanges(snapshot, changes, strings)
+
+    const [first, ...further] = guests.map(({ guest, config }) => ({ node: guest.node, config: config.digest }))
     return planJob(haConfig.job(payload), {
-      title: translate('title', { guest: guestTitle(guest) }),
-      running: translate('running', { guest: guestTitle(guest) }),
+      title: translate('title', { guest: title }),
+      running: translate('running', { guest: title }),
       ...plan,
-      node,
-      state: { ha: plan.state, node, config: config.digest },
+      node: first!.node,
+      state: { ha: plan.state, ...first, ...(areSeveral && { further }) },
     })
   },
 })
+
+/** Says each warning once, after the names of the guests that it is about. */
+function nameWarnings(guests: readonly GuestFacts[], warningsOfEach: readonly string[][]): string[] {
+  return [...new Set(warningsOfEach.flat())].map((warning) => {
+    const concerned = guests.filter((_, index) => warningsOfEach[index]?.includes(warning))
+    return `${concerned.map(({ guest }) => guest.name).join(', ')}: ${warning}`
+  })
+}
+
+/** A guest that HA manages already, and that only joins the group. */
+interface Join {
+  sid: string
+  node: string
+  failback: boolean
+  isMember: boolean
+  isStarted: boolean
+  change: HaChange
+}
+
+/** @throws UserError `ha-error-first` */
+function planJoins(
+  snapshot: HaSnapshot,
+  guests: readonly GuestFacts[],
+  groups: readonly Group[],
+  group: Group,
+): Join[] {
+  return guests.flatMap(({ sid, guest: { name, vmid, node } }) => {
+    const resource = snapshot.managed.find((managed) => managed.sid === sid)
+    if (!resource) return []
+    if (isInError(snapshot, sid)) throw new UserError('ha-error-first', { name, guest: vmid })
+
+    const failback = snapshot.rules ? failbackAfterJoining(resource, groups, group) : !group.nofailback
+    const change = changeResource(snapshot, sid, snapshot.rules ? { failback } : { group: group.name })
+    return {
+      sid,
+      node,
+      failback,
+      change,
+      isMember: group.sids.includes(sid),
+      isStarted: isStartedState(resource.state),
+    }
+  })
+}
+
+function warnOfJoin(
+  { translate, services, caller }: Context,
+  join: Join,
+  snapshot: HaSnapshot,
+  changes: readonly HaChange[],
+): string[] {
+  if (join.isMember) return [translate('isMember')]
+
+  const moves = join.isStarted ? moveWarnings(snapshot, changes, join, services.strings[caller.language]) : []
+  return [translate('onlyJoins'), ...moves]
+}
+
+interface Addition {
+  snapshot: HaSnapshot
+  changes: readonly HaChange[]
+  startFacts: StartFacts
+  failback: boolean
+}
+
+/** Returns the warnings about one guest. @throws UserError if it could not start on another node */
+async function checkNewGuest(
+  { args, proxmox, cluster, translate, services, caller, signal }: Context,
+  facts: GuestFacts,
+  { snapshot, changes, startFacts, failback }: Addition,
+): Promise<string[]> {
+  const strings = services.strings[caller.language]
+  const { guest, sid, config } = facts
+  const { name, vmid, node } = guest
+
+  const nodeNames = snapshot.nodes.map((member) => member.name)
+  const targets = allowedNodes(applyChanges(snapshot, changes).affinities, sid, nodeNames)
+  const blockers = findStartBlockers(guest, config, startFacts, targets).map((blocker) => ({
+    code: blocker.code,
+    values: {
+      ...wordBlocker(blocker, facts),
+      ...blocker.values,
+      name,
+      guest: vmid,
+      ...(blocker.isLate && { textCode: 'ha-start-late' }),
+    },
+  }))
+  // A template can start nowhere, so `anyway` does not apply to it.
+  refuseFirst(blockers.filter(({ code }) => code === 'ha-template' || !args.anyway))
+
+  const replicaNodes = replicasOf(vmid, config, startFacts).map((replica) => replica.node)
+  const risks = await readStorageRisks(proxmox, { facts, storages: startFacts.storages, targets }, signal)
+
+  const warnings = blockers.map(({ code, values }) => interpolate(strings.errors[code].says, values))
+  if (isOwnGuest(services.power.findOwnPlace(cluster), vmid)) warnings.push(strings.ha.impact.ownGuest)
+  if (replicaNodes.length > 0) warnings.push(translate('replica', { nodes: replicaNodes.join(', ') }))
+  for (const risk of risks) warnings.push(describeRisk(risk, strings))
+  if (args.state === 'started' && facts.state.status === 'stopped') warnings.push(translate('starts'))
+  return [...warnings, ...moveWarnings(snapshot, changes, { sid, node, failback }, strings)]
+}
 
 /** @throws UserError `ha-already`, which suggests the `ha set` command that does what was asked for */
 function refuseIfManaged(
@@ -253,20 +370,6 @@ function buildSettings(snapshot: HaSnapshot, requested: RequestedSettings): Reso
 
   // Before Proxmox VE 9 the guest itself names its group, and failback is a setting of that group.
   return { state, maxRestart, maxRelocate, group, comment }
-}
-
-/** Finds out whether HA migrates the guest as soon as it manages it, and to which nodes. Without a rule, its node is closed to guests. */
-function predictMove(
-  snapshot: HaSnapshot,
-  { sid, guest }: GuestFacts,
-  { affinities, targets, failback }: { affinities: Affinities; targets: readonly string[]; failback: boolean },
-): { target: string; rule: string | undefined } | undefined {
-  const preferred = preferredNodes(affinities, sid, receivingNodes(snapshot))
-  const hasBetterNode = preferred.length > 0 && !preferred.includes(guest.node)
-  const mayStay = !failback && targets.includes(guest.node)
-  if (!hasBetterNode || mayStay) return undefined
-
-  return { target: preferred.join(', '), rule: findNodeAffinity(affinities, sid)?.name }
 }
 
 /** Finds risks that Proxmox does not mention: nodes that cannot reach a disk now, and storages without redundancy. */

@@ -1,5 +1,5 @@
 /**
- * Removes a guest from HA and from its affinity rules. Its power state does not change.
+ * Removes guests from HA and from their affinity rules. Their power state does not change.
  *
  * If that leaves a rule of high availability (HA) with too few guests, the rule is deleted too. Quorum keeps an emptied
  * node affinity rule as a draft, so that its list of nodes is not lost. workers/ha/ha-config.ts writes the changes.
@@ -7,44 +7,47 @@
 import { z } from 'zod'
 import { disarmedState, findManaged, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { type HaChange, toResourceSettings } from '../../src/cluster/ha/changes.ts'
-import { planChanges } from '../../src/cluster/ha/config-plan.ts'
+import { planChanges, summarizeChanges } from '../../src/cluster/ha/config-plan.ts'
+import { listTypedGuests, withoutRepeats } from '../../src/cluster/ha/further-guests.ts'
 import { draftsAfter, listGroups } from '../../src/cluster/ha/groups.ts'
 import { leaveRules } from '../../src/cluster/ha/rule-members.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
-import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
+import haConfig, { awaitGuests, type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
 export default defineCommand({
   aliases: { es: ['quitar'] },
   role: 'operator',
   risk: 'changes',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
-  args: z.object({ guest: arg.guest() }),
+  args: z.object({ guest: arg.guest(), guests: arg.text().optional() }),
   positionals: ['guest'],
   text: {
     en: {
       summary: 'Remove a VM or container from HA',
-      args: { guest: 'Name or VMID' },
+      args: { guest: 'Name or VMID', guests: 'Up to 10 further guests: db1,mail' },
       strings: {
         title: 'Remove {guest} from HA',
         running: 'Removing {guest} from HA',
         stays: 'If its node fails, it stays down.',
+        allStay: 'If their node fails, they stay down.',
         rule: 'Affinity rule {rule} is deleted too: it would have too few guests left.',
         emptied: 'Proxmox deletes the rule {rule} with its last guest. Quorum keeps it as an empty group.',
-        disarmed: 'HA is disarmed and does not release it until: ha arm',
+        disarmed: 'HA is disarmed and releases no guest until: ha arm',
       },
     },
     es: {
       summary: 'Quitar una VM o un contenedor de HA',
-      args: { guest: 'Nombre o VMID' },
+      args: { guest: 'Nombre o VMID', guests: 'Hasta 10 guests más: db1,mail' },
       strings: {
         title: 'Quitar {guest} de HA',
         running: 'Quitando {guest} de HA',
         stays: 'Si falla su nodo, deja de funcionar.',
+        allStay: 'Si falla su nodo, dejan de funcionar.',
         rule: 'También se elimina la regla de afinidad {rule}: le quedarían muy pocos guests.',
         emptied: 'Proxmox elimina la regla {rule} con su último guest. Quorum la conserva como grupo vacío.',
-        disarmed: 'HA está desarmada y no deja de administrar este guest hasta: ha arm',
+        disarmed: 'HA está desarmada y no deja de administrar ningún guest hasta: ha arm',
       },
     },
   },
@@ -60,27 +63,33 @@ export default defineCommand({
   },
   examples: [
     { input: 'ha remove ha1', plans: 'ha-config' },
+    { input: 'ha remove ha1 guests:ha2', plans: 'ha-config' },
     { input: 'ha remove web1', refuses: 'ha-not-under' },
   ],
   async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
     const strings = services.strings[caller.language]
     const snapshot = await readHa(proxmox, signal)
     refuseWithoutQuorum(snapshot, cluster)
-    const { sid, name, title, resource } = findManaged(snapshot, args.guest, cluster)
+    const guests = withoutRepeats(listTypedGuests(args).map((typed) => findManaged(snapshot, typed, cluster)))
 
     // The rules change first, because Proxmox accepts no rule with a guest that HA does not manage.
-    const ruleChanges = leaveRules(snapshot.rules ?? [], sid)
-    const settings = toResourceSettings(resource, snapshot.rules !== undefined)
-    const changes: HaChange[] = [...ruleChanges, { what: 'resource', id: sid, was: settings, to: null }]
+    const ruleChanges = leaveRules(
+      snapshot.rules ?? [],
+      guests.map(({ sid }) => sid),
+    )
+    const removals = guests.map(({ sid, resource }): HaChange => {
+      const settings = toResourceSettings(resource, snapshot.rules !== undefined)
+      return { what: 'resource', id: sid, was: settings, to: null }
+    })
+    const changes = [...ruleChanges, ...removals]
 
     const groups = listGroups(snapshot, await services.drafts.list(cluster))
     const savedDrafts = draftsAfter(groups, changes)
 
     const isDisarmed = disarmedState(snapshot) !== undefined
-    const payload: HaConfigPayload = { changes, savedDrafts }
-    if (!isDisarmed) payload.awaits = { sid, name, state: 'gone' }
+    const payload: HaConfigPayload = { changes, savedDrafts, ...awaitGuests(isDisarmed ? [] : guests, 'gone') }
 
-    const warnings = [translate('stays')]
+    const warnings = [translate(guests.length > 1 ? 'allStay' : 'stays')]
     const deletedRules = ruleChanges.filter(({ to }) => to === null).map(({ id }) => id)
     for (const rule of deletedRules) {
       const isKeptAsDraft = savedDrafts.some((draft) => draft.name === rule)
@@ -88,10 +97,14 @@ export default defineCommand({
     }
     if (isDisarmed) warnings.push(translate('disarmed'))
 
+    const plan = planChanges(snapshot, changes, strings, warnings)
+    if (guests.length > 1) plan.fields = summarizeChanges(snapshot, changes, strings)
+
+    const title = guests.map((guest) => guest.title).join(', ')
     return planJob(haConfig.job(payload), {
       title: translate('title', { guest: title }),
       running: translate('running', { guest: title }),
-      ...planChanges(snapshot, changes, strings, warnings),
+      ...plan,
     })
   },
 })

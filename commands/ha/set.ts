@@ -18,7 +18,13 @@ import {
 } from '../../src/cluster/guests/ha-state.ts'
 import { formatRankedNodes } from '../../src/cluster/ha/affinity.ts'
 import { type ResourceSettings, toResourceSettings, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
-import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
+import {
+  isInError,
+  isStartedState,
+  moveWarnings,
+  planChanges,
+  refuseConflicts,
+} from '../../src/cluster/ha/config-plan.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
@@ -117,26 +123,25 @@ export default defineCommand({
     const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
     refuseWithoutQuorum(snapshot, cluster)
 
-    const { sid, name, vmid, title, resource } = findManaged(snapshot, args.guest, cluster)
+    const { sid, name, vmid, title, resource, guest } = findManaged(snapshot, args.guest, cluster)
     const hasRules = snapshot.rules !== undefined
     if (args.failback !== undefined && !hasRules)
       refuseFailback(snapshot, resource.group, { failback: args.failback }, userError)
 
     // In the state "error" HA accepts only "disabled".
-    const entry = snapshot.entries.find((candidate) => candidate.sid === sid)
-    const isInError = (entry?.crmState ?? entry?.state) === 'error'
-    if (isInError && args.state !== 'disabled') throw new UserError('ha-error-first', { name, guest: vmid })
+    const hasError = isInError(snapshot, sid)
+    if (hasError && args.state !== 'disabled') throw new UserError('ha-error-first', { name, guest: vmid })
 
     const groups = listGroups(snapshot, drafts)
     const groupArgument = readGroupArgument(groups, args)
     const changesGroup = groupArgument !== undefined
     const rule = isNone(groupArgument) ? undefined : groupArgument
-    const ruleChanges = changesGroup ? joinNodeAffinity(snapshot, drafts, sid, rule) : []
+    const ruleChanges = changesGroup ? joinNodeAffinity(snapshot, drafts, [sid], rule) : []
 
     const oldSettings = toResourceSettings(resource, hasRules)
     const newSettings = changeSettings(oldSettings, { ...args, group: hasRules ? undefined : groupArgument })
+    const newGroup = groups.find((group) => group.name === rule)
     if (hasRules && changesGroup) {
-      const newGroup = groups.find((group) => group.name === rule)
       newSettings.failback = args.failback ?? failbackAfterJoining(resource, groups, newGroup)
     }
 
@@ -149,7 +154,11 @@ export default defineCommand({
     if (args.state !== undefined && !isDisarmed) payload.awaits = { sid, name, state: args.state }
 
     const warnings: string[] = []
-    if (isInError) warnings.push(translate('out', { vmid }))
+    if (guest && newGroup && isStartedState(newSettings.state)) {
+      const failback = newSettings.failback ?? !newGroup.nofailback
+      warnings.push(...moveWarnings(snapshot, changes, { sid, node: guest.node, failback }, strings))
+    }
+    if (hasError) warnings.push(translate('out', { vmid }))
     if (isDisarmed) warnings.push(strings.ha.warnings.disarmed)
 
     return planJob(haConfig.job(payload), {

@@ -1,5 +1,5 @@
 /**
- * Changes the configuration of HA (high availability), and can wait until HA has applied it to a guest.
+ * Changes the configuration of HA (high availability), and can wait until HA has applied it to some guests.
  *
  * The configuration has sections: resources (managed guests, with an id or `sid` such as `vm:100`), and groups or,
  * since Proxmox VE 9, rules that say where they run. Each change has the settings that the plan saw (`was`) and the
@@ -26,6 +26,7 @@ import {
 } from '../../src/cluster/ha/changes.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
+import { optionalField } from '../../src/core/message.ts'
 import { observe } from '../../src/core/observed.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -35,21 +36,34 @@ import { defineWorker } from '../../src/core/worker.ts'
 /** The HA manager works in rounds of 10 s, and a guest may take a minute to stop. */
 const applyTimeoutMs = 180_000
 
+const AwaitedGuest = z.object({
+  sid: z.string(),
+  name: z.string(),
+  state: z.enum(['started', 'stopped', 'enabled', 'disabled', 'ignored', 'gone']),
+})
+type AwaitedGuest = z.infer<typeof AwaitedGuest>
+
 const payloadSchema = z.object({
   changes: z.array(HaChange),
   /** What Quorum stores of HA groups on Proxmox VE 9 once the changes are made. */
   savedDrafts: z.array(GroupSettings.extend({ name: z.string() })).optional(),
   deletedDrafts: z.array(z.string()).optional(),
   /** The job waits until HA has brought this guest into this state. */
-  awaits: z
-    .object({
-      sid: z.string(),
-      name: z.string(),
-      state: z.enum(['started', 'stopped', 'enabled', 'disabled', 'ignored', 'gone']),
-    })
-    .optional(),
+  awaits: AwaitedGuest.optional(),
+  /** Further guests that must reach the same state. */
+  alsoAwaits: z.array(AwaitedGuest.omit({ state: true })).optional(),
 })
 export type HaConfigPayload = z.infer<typeof payloadSchema>
+
+/** A single guest gets no `alsoAwaits`: a job that an earlier release has queued must be planned again with the same payload. */
+export function awaitGuests(
+  guests: readonly Omit<AwaitedGuest, 'state'>[],
+  state: AwaitedGuest['state'],
+): Pick<HaConfigPayload, 'awaits' | 'alsoAwaits'> {
+  const [first, ...alsoAwaits] = guests.map(({ sid, name }) => ({ sid, name }))
+  if (!first) return {}
+  return { awaits: { ...first, state }, ...(alsoAwaits.length > 0 && { alsoAwaits }) }
+}
 
 export default defineWorker({
   payload: payloadSchema,
@@ -95,7 +109,7 @@ export default defineWorker({
         stopped: 'sin ejecutar, con HA',
         disabled: 'HA desactivada',
         ignored: 'HA no hace nada',
-        gone: 'ya no tiene HA',
+        gone: 'ya sin HA',
         node: 'Nodo',
         notYet: 'HA todavía no lo aplicó (estado: {state}). Mira: why {guest}',
         left: '{what} {id} cambió',
@@ -110,7 +124,7 @@ export default defineWorker({
     },
   },
   async run({ payload, job, proxmox, drafts, applyOnce, runStep, pollUntil, translate, strings, userError }) {
-    const { changes, awaits, savedDrafts = [], deletedDrafts = [] } = payload
+    const { changes, awaits, alsoAwaits = [], savedDrafts = [], deletedDrafts = [] } = payload
 
     for (const [index, haChange] of changes.entries()) {
       const request = {
@@ -141,29 +155,43 @@ export default defineWorker({
     if (!awaits || !verified.isKnown) return { verified, values: writtenValues }
 
     return runStep('taken', async () => {
-      const { sid, name, state: requestedState } = awaits
-      const wasInError = (await readService(proxmox, sid))?.state === 'error'
+      const guests = [awaits, ...alsoAwaits]
+      const before = await readServices(proxmox, guests)
+      // To Proxmox, "enabled" is an alias of "started".
+      const isApplied = ({ state }: Service): boolean =>
+        state === (awaits.state === 'enabled' ? 'started' : awaits.state)
+      const hasFailed = ({ state }: Service, index: number): boolean =>
+        state === 'error' && before[index]?.state !== 'error'
 
-      const findOutcome = () => readOutcome(proxmox, { sid, requestedState, wasInError })
+      async function findOutcome(): Promise<Service[] | undefined> {
+        const services = await readServices(proxmox, guests)
+        return services.every((service, index) => isApplied(service) || hasFailed(service, index))
+          ? services
+          : undefined
+      }
       const applied = await observe(pollUntil(findOutcome, { intervalMs: 1000, timeoutMs: applyTimeoutMs }))
       if (!applied.isKnown) return { verified: applied }
 
-      const outcome = applied.value
-      if (!outcome) {
-        const service = await readService(proxmox, sid)
-        const warning = translate('notYet', { state: service?.state ?? '?', guest: vmidOfSid(sid) })
-        return { verified, values: writtenValues, warnings: [warning] }
-      }
-      if (outcome.state === 'error') throw userError('in-error', { name, guest: vmidOfSid(sid) })
+      const services = applied.value ?? (await readServices(proxmox, guests))
+      const failed = services.find(hasFailed)
+      if (failed) throw userError('in-error', { name: failed.name, guest: failed.vmid })
 
       // HA reports `started` for every guest that has a process, even if it does not work.
-      const startedGuests = outcome.state === 'started' ? [{ name, vmid: vmidOfSid(sid) }] : []
+      const startedGuests = services.filter((service) => isApplied(service) && service.state === 'started')
       const warnings = await warnUnlessWorking({ proxmox, job, pollUntil, strings }, startedGuests)
+      for (const { state, vmid } of services.filter((service) => !isApplied(service)))
+        warnings.push(translate('notYet', { state: state === 'gone' ? '?' : state, guest: vmid }))
+
+      const what = guests.map(({ sid, name }) => titleOfSid(sid, name)).join(', ')
+      const places = services.filter(isApplied).flatMap(({ name, node }) => {
+        if (!node) return []
+        return guests.length > 1 ? `${node} (${name})` : node
+      })
       return {
-        verified: applied,
-        values: { what: titleOfSid(sid, name), now: translate(warnings.length > 0 ? 'written' : requestedState) },
+        verified: applied.value ? applied : verified,
+        values: { what, now: translate(warnings.length > 0 ? 'written' : awaits.state) },
         warnings,
-        fields: outcome.node ? [{ name: translate('node'), value: outcome.node }] : [],
+        fields: optionalField(translate('node'), places.join(', ')),
       }
     })
   },
@@ -178,23 +206,23 @@ function chooseHttpMethod(change: HaChange): 'POST' | 'PUT' | 'DELETE' {
   return change.was ? 'PUT' : 'POST'
 }
 
-/** Returns the guest's state and node once HA has applied the request, or has failed to. */
-async function readOutcome(
-  proxmox: ProxmoxWriterPort,
-  { sid, requestedState, wasInError }: { sid: string; requestedState: string; wasInError: boolean },
-) {
-  const service = await readService(proxmox, sid)
-
-  const state = service?.state ?? 'gone'
-  // To Proxmox, "enabled" is an alias of "started".
-  const isApplied = state === (requestedState === 'enabled' ? 'started' : requestedState)
-  const hasFailed = state === 'error' && !wasInError
-  return isApplied || hasFailed ? { state, node: service?.node } : undefined
+/** A guest as the status of HA shows it. One that HA does not list has the state `gone`. */
+interface Service {
+  name: string
+  vmid: number
+  state: string
+  node: string | undefined
 }
 
-async function readService(proxmox: ProxmoxWriterPort, sid: string) {
+async function readServices(
+  proxmox: ProxmoxWriterPort,
+  guests: readonly Omit<AwaitedGuest, 'state'>[],
+): Promise<Service[]> {
   const entries = await proxmox.haStatus()
-  return entries.find((entry) => entry.type === 'service' && entry.sid === sid)
+  return guests.map(({ sid, name }) => {
+    const service = entries.find((entry) => entry.type === 'service' && entry.sid === sid)
+    return { name, vmid: vmidOfSid(sid), state: service?.state ?? 'gone', node: service?.node }
+  })
 }
 
 async function isWritten(proxmox: ProxmoxWriterPort, change: HaChange): Promise<boolean> {

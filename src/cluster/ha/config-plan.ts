@@ -9,15 +9,16 @@ import type { RunPlan } from '../../core/command.ts'
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../core/language.ts'
+import type { Field } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { getConfirmedHaState, type HaSnapshot, refuseFirst, sidOf } from '../guests/ha-state.ts'
 import { receivingNodes } from '../guests/receiving-nodes.ts'
 import { wordUnmanaged } from '../guests/site-advice.ts'
-import { type Affinities, toAffinities } from './affinity.ts'
+import { type Affinities, allowedNodes, findNodeAffinity, preferredNodes, toAffinities } from './affinity.ts'
 import { applyChanges, type HaChange } from './changes.ts'
 import { listClicks } from './clicks.ts'
 import { conflictsWith, findConflicts } from './conflicts.ts'
-import { describeChanges, shellCommand } from './describe-changes.ts'
+import { describeChanges, type NameOf, shellCommand } from './describe-changes.ts'
 import { findFailbackTarget } from './selection.ts'
 
 type SharedPlan = Pick<RunPlan, 'node' | 'fields' | 'warnings' | 'explain' | 'state' | 'risk'>
@@ -36,7 +37,7 @@ export function planChanges(
 
   const plan: SharedPlan = {
     node: pickClockNode(snapshot),
-    fields: describeChanges(changes, strings),
+    fields: describeChanges(changes, strings, nameGuestsOf(snapshot)),
     warnings: [...downtimeWarnings, ...warnings],
     explain: { shell: changes.map(shellCommand), clicks: listClicks(changes, strings) },
     state: getConfirmedHaState(snapshot),
@@ -44,6 +45,49 @@ export function planChanges(
   if (downtimeWarnings.length > 0) plan.risk = 'endangers'
   return plan
 }
+
+function nameGuestsOf({ guests }: HaSnapshot): NameOf {
+  const names = new Map(guests.map((guest) => [sidOf(guest), guest.name]))
+  return (id) => names.get(id) || id
+}
+
+/** The fields of a plan for several guests. The details of each would fill the screen, so they are left out. */
+export function summarizeChanges(snapshot: HaSnapshot, changes: readonly HaChange[], strings: Strings): Field[] {
+  const nameOf = nameGuestsOf(snapshot)
+  return changes.flatMap((change) =>
+    describeChanges([change], strings, nameOf)
+      .filter(({ weight }) => weight !== 'detail')
+      .map((field) => (change.what === 'resource' ? { ...field, name: `${nameOf(change.id)}: ${field.name}` } : field)),
+  )
+}
+
+export function isInError({ entries }: HaSnapshot, sid: string): boolean {
+  const entry = entries.find((candidate) => candidate.sid === sid)
+  return (entry?.crmState ?? entry?.state) === 'error'
+}
+
+/** Warns if HA migrates the guest as soon as these changes are made. Without a rule, its node is closed to guests. */
+export function moveWarnings(
+  snapshot: HaSnapshot,
+  changes: readonly HaChange[],
+  { sid, node, failback }: { sid: string; node: string; failback: boolean },
+  { ha }: Strings,
+): string[] {
+  const { affinities } = applyChanges(snapshot, changes)
+  const preferred = preferredNodes(affinities, sid, receivingNodes(snapshot))
+  const hasBetterNode = preferred.length > 0 && !preferred.includes(node)
+  const mayStay = !failback && allowedNodes(affinities, sid, [node]).includes(node)
+  if (!hasBetterNode || mayStay) return []
+
+  const values = { node, target: preferred.join(', ') }
+  const rule = findNodeAffinity(affinities, sid)?.name
+  return [
+    rule === undefined ? interpolate(ha.warnings.leaves, values) : interpolate(ha.warnings.moves, { ...values, rule }),
+  ]
+}
+
+/** HA moves only the guests that it keeps running. */
+export const isStartedState = (state: string): boolean => state === 'started' || state === 'enabled'
 
 /**
  * @param mayBeEmpty whether the rule may have no guests. By default a group may, and a rule of Proxmox VE 9 may not.
@@ -68,7 +112,11 @@ export function refuseConflicts(
 export function stopWarnings(snapshot: HaSnapshot, changes: readonly HaChange[], strings: Strings): string[] {
   const warnings: string[] = []
 
-  if (changes.some((change) => stopsRunningGuest(snapshot, change))) warnings.push(strings.ha.warnings.stops)
+  const stoppedSids = changes.filter((change) => stopsRunningGuest(snapshot, change)).map(({ id }) => id)
+  if (stoppedSids.length > 0) {
+    const guests = stoppedSids.map(nameGuestsOf(snapshot)).join(', ')
+    warnings.push(interpolate(strings.ha.warnings.stops, { guests }))
+  }
 
   const restartedSids = findRestartedContainers(snapshot, changes)
   if (restartedSids.length > 0)

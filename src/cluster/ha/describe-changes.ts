@@ -3,19 +3,32 @@
  * them, and as the commands of Proxmox's CLI `ha-manager` that would do the same. The commands are only shown, never
  * run.
  */
+import { interpolate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { quoteForShell } from '../../core/shell.ts'
 import { formatRankedNodes } from './affinity.ts'
 import type { GroupChange, HaChange, ResourceChange, ResourceSettings, RuleChange } from './changes.ts'
 
-/** Lists each changed setting as `before → after`, or with only the new value if its section is new. */
-export function describeChanges(changes: readonly HaChange[], strings: Strings): Field[] {
+/** Gives the name of the guest with this HA id. Any other id stays as it is. */
+export type NameOf = (id: string) => string
+
+/** What Proxmox gives to a new section. */
+const defaultResource: ResourceSettings = { state: 'started', maxRestart: 1, maxRelocate: 1, failback: true }
+
+/**
+ * Lists each changed setting as `before → after`, or with only the new value if its section is new. Defaults, and the
+ * settings of what is deleted, are details.
+ */
+export function describeChanges(changes: readonly HaChange[], strings: Strings, nameOf: NameOf = (id) => id): Field[] {
+  const { labels } = strings.ha
+  const defaults = { ...describeResourceSettings(defaultResource, strings), [labels.strict]: strings.common.no }
   const fields: Field[] = []
 
   for (const change of changes) {
     const oldValues = describeSettings(change.was, strings)
     const newValues = describeSettings(change.to, strings)
+    const shortValues = wordForPeople(change, strings, nameOf)
     // If only one guest changes, the title of the plan already names it.
     const needsId = changes.length > 1 || change.what !== 'resource'
 
@@ -24,14 +37,53 @@ export function describeChanges(changes: readonly HaChange[], strings: Strings):
 
       const oldValue = oldValues[label] ?? strings.common.none
       const newValue = newValues[label] ?? strings.common.none
-      fields.push({
+      const field: Field = {
         name: needsId ? `${change.id}: ${label}` : label,
         value: change.was ? `${oldValue} → ${newValue}` : newValue,
-      })
+      }
+
+      const short = shortValues[label]
+      if (short && short !== field.value) field.short = short
+      const isDefault = !change.was && newValue === defaults[label]
+      if (isDefault || (!change.to && label !== labels.guests)) field.weight = 'detail'
+      fields.push(field)
     }
   }
 
   return fields
+}
+
+/** Returns what people see in place of some values, by label. */
+function wordForPeople({ what, was, to }: HaChange, strings: Strings, nameOf: NameOf): Record<string, string> {
+  const { labels, wantedInWords } = strings.ha
+  if (what === 'resource') {
+    const newState = to ? wantedInWords[to.state] : strings.common.none
+    return { [labels.wanted]: was ? `${wantedInWords[was.state]} → ${newState}` : newState }
+  }
+
+  const values: Record<string, string> = {}
+  if (what === 'rule') values[labels.guests] = describeMembers(was?.sids ?? [], to?.sids ?? [], strings, nameOf)
+  if (was && to) {
+    const difference = describeMembers(
+      was.nodes.map(({ node }) => node),
+      to.nodes.map(({ node }) => node),
+      strings,
+      (node) => node,
+    )
+    if (difference) values[labels.nodes] = `${difference} → ${formatRankedNodes(to.nodes, ' ')}`
+  }
+  return values
+}
+
+/** `gains pve3; loses pve1`, or an empty text if the members stay the same. */
+function describeMembers(before: readonly string[], after: readonly string[], { ha }: Strings, nameOf: NameOf): string {
+  const gained = after.filter((id) => !before.includes(id)).map(nameOf)
+  const lost = before.filter((id) => !after.includes(id)).map(nameOf)
+
+  const parts: string[] = []
+  if (gained.length > 0) parts.push(interpolate(ha.groups.gains, { names: gained.join(', ') }))
+  if (lost.length > 0) parts.push(interpolate(ha.groups.loses, { names: lost.join(', ') }))
+  return parts.join('; ')
 }
 
 /** Returns the displayed value of each setting by its label. */

@@ -1,5 +1,5 @@
 /**
- * Computes how the HA affinity rules change when one guest joins or leaves them. In Proxmox VE 9 a rule lists its
+ * Computes how the HA affinity rules change when guests join or leave them. In Proxmox VE 9 a rule lists its
  * guests, so moving a guest from one node affinity to another edits both rules, and may delete the first or create the
  * second.
  */
@@ -10,19 +10,19 @@ import { type HaChange, ruleSettings } from './changes.ts'
 type Rule = Omit<HaRule, 'disabled' | 'errors'>
 
 /**
- * Computes the changes that remove a guest from rules, by default from all. A rule with too few guests left is deleted, because
+ * Computes the changes that remove guests from rules, by default from all. A rule with too few guests left is deleted, because
  * Proxmox would refuse it.
  */
 export function leaveRules(
   rules: readonly Rule[],
-  sid: string,
+  sids: readonly string[],
   shouldLeave: (rule: Rule) => boolean = () => true,
 ): HaChange[] {
-  const rulesToLeave = rules.filter((rule) => rule.resources.includes(sid) && shouldLeave(rule))
+  const rulesToLeave = rules.filter((rule) => sids.some((sid) => rule.resources.includes(sid)) && shouldLeave(rule))
 
   return rulesToLeave.map((rule): HaChange => {
     const settings = ruleSettings(rule)
-    const remainingSids = settings.sids.filter((member) => member !== sid)
+    const remainingSids = settings.sids.filter((member) => !sids.includes(member))
     const minGuestCount = settings.kind === 'prefer' ? 1 : 2
 
     const newSettings = remainingSids.length < minGuestCount ? null : { ...settings, sids: remainingSids }
@@ -31,16 +31,16 @@ export function leaveRules(
 }
 
 /**
- * Computes the changes to rules that add a guest to the node affinity `name` and remove it from its present one. Before
+ * Computes the changes to rules that add guests to the node affinity `name` and remove them from their present one. Before
  * Proxmox VE 9 there are none, because the guest itself names its group.
  * @param drafts node affinities without guests, which Proxmox cannot store: they are created with the first guest
- * @param name without one, the guest only leaves its present node affinity
+ * @param name without one, the guests only leave their present node affinity
  * @throws UserError `ha-no-rule` if there is no such rule, draft or group
  */
 export function joinNodeAffinity(
   { rules, groups = [] }: { rules?: readonly Rule[]; groups?: readonly { group: string }[] },
   drafts: readonly { name: string; nodes: RankedNode[]; strict: boolean }[],
-  sid: string,
+  sids: readonly string[],
   name: string | undefined,
 ): HaChange[] {
   if (!rules) {
@@ -49,19 +49,22 @@ export function joinNodeAffinity(
     return []
   }
 
-  const departures = leaveRules(rules, sid, ({ type, rule }) => type === 'node-affinity' && rule !== name)
+  const departures = leaveRules(rules, sids, ({ type, rule }) => type === 'node-affinity' && rule !== name)
   if (name === undefined) return departures
 
   const existingRule = rules.find(({ rule, type }) => rule === name && type === 'node-affinity')
   if (existingRule) {
     const settings = ruleSettings(existingRule)
-    const sids = [...new Set([...settings.sids, sid])].sort()
-    return [...departures, { what: 'rule', id: name, was: settings, to: { ...settings, sids } }]
+    const members = [...new Set([...settings.sids, ...sids])].sort()
+    return [...departures, { what: 'rule', id: name, was: settings, to: { ...settings, sids: members } }]
   }
 
   const draft = drafts.find((candidate) => candidate.name === name)
   if (!draft) throw new UserError('ha-no-rule', { rule: name })
 
   const { nodes, strict } = draft
-  return [...departures, { what: 'rule', id: name, was: null, to: { kind: 'prefer', sids: [sid], nodes, strict } }]
+  return [
+    ...departures,
+    { what: 'rule', id: name, was: null, to: { kind: 'prefer', sids: sids.toSorted(), nodes, strict } },
+  ]
 }

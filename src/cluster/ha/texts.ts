@@ -37,6 +37,14 @@ export const haEn = {
     disabled: 'disabled',
     ignored: 'ignored',
   },
+  /** What people see of it on a plan. */
+  wantedInWords: {
+    started: 'started',
+    enabled: 'started',
+    stopped: 'stopped (recovered but not started)',
+    disabled: 'disabled',
+    ignored: 'ignored',
+  },
   nodes: {
     online: 'online',
     maintenance: 'in maintenance',
@@ -95,11 +103,15 @@ export const haEn = {
     noClicks: 'The web interface has no button for this',
   },
   warnings: {
-    stops: 'HA shuts it down.',
+    stops: 'HA shuts down {guests}.',
+    moves: 'HA migrates it from {node} to {target}, which rule {rule} prefers.',
+    leaves: 'HA may migrate it to {target}, because {node} takes no guests now.',
     restarts: 'Containers do not migrate live: HA stops {guests}, then starts them on another node.',
     disarmed: 'HA is disarmed and does nothing with it until: ha arm',
   },
   groups: {
+    gains: 'gains {names}',
+    loses: 'loses {names}',
     save: 'Save HA group {group}',
     saving: 'Saving HA group {group}',
     saved: 'HA group {group} saved: {nodes}',
@@ -159,6 +171,13 @@ export const haEs = defineTranslation(haEn, {
     'not found': 'ya no existe',
   },
   wanted: { ...haEn.wanted, stopped: 'stopped (se recupera, pero no se inicia)' },
+  wantedInWords: {
+    started: 'en ejecución',
+    enabled: 'en ejecución',
+    stopped: 'sin ejecutar (se recupera, pero no se inicia)',
+    disabled: 'HA desactivada',
+    ignored: 'HA no hace nada',
+  },
   nodes: {
     online: 'en línea',
     maintenance: 'en mantenimiento',
@@ -216,11 +235,15 @@ export const haEs = defineTranslation(haEn, {
     noClicks: 'La interfaz web no tiene un botón para esto',
   },
   warnings: {
-    stops: 'HA hace el apagado.',
+    stops: 'HA apaga {guests}.',
+    moves: 'HA hace la migración de {node} a {target}, que la regla {rule} prefiere.',
+    leaves: 'HA puede hacer la migración a {target}, porque {node} no recibe guests ahora.',
     restarts: 'Los contenedores no migran en caliente: HA detiene {guests} y luego los inicia en otro nodo.',
     disarmed: 'HA está desarmada y no hace nada hasta: ha arm',
   },
   groups: {
+    gains: 'gana {names}',
+    loses: 'pierde {names}',
     save: 'Guardar el grupo de HA {group}',
     saving: 'Guardando el grupo de HA {group}',
     saved: 'Grupo de HA {group} guardado: {nodes}',
@@ -258,6 +281,10 @@ export const haEs = defineTranslation(haEn, {
 
 export const haErrorsEn = {
   'ha-not-under': { says: '{name} is not managed by HA.', hint: 'ha add {guest}' },
+  'ha-too-many-guests': {
+    says: 'At most {limit} further guests fit into one command.',
+    hint: 'Send the others in a second command.',
+  },
   'ha-no-nodes': { says: 'Rule {rule} has no nodes.', hint: 'ha prefer {rule} pve1:3 pve2:2' },
   'ha-unknown-node': {
     says: 'Rule {rule} names {node}, but the cluster has only: {nodes}.',
@@ -399,6 +426,10 @@ export const haErrorsEn = {
 /** Only the text, where the hint is the same command in both languages. */
 export const haErrorsEs = translateErrors(haErrorsEn, {
   'ha-not-under': '{name} no tiene HA.',
+  'ha-too-many-guests': {
+    says: 'En un comando caben como máximo {limit} guests adicionales.',
+    hint: 'Envía los demás en otro comando.',
+  },
   'ha-no-nodes': 'La regla {rule} no tiene nodos.',
   'ha-unknown-node': 'La regla {rule} nombra {node}, pero el clúster solo tiene: {nodes}.',
   'ha-no-guests': 'La regla {rule} quedaría sin guests, y Proxmox VE 9 no lo acepta.',

@@ -223,22 +223,22 @@ describe('changes', () => {
   }
 
   test('rules with too few guests left are deleted', () =>
-    expect(leaveRules([pair, home], 'vm:1', () => true)).toMatchObject([
+    expect(leaveRules([pair, home], ['vm:1'], () => true)).toMatchObject([
       { id: 'pair', to: null },
       { id: 'home', to: null },
     ]))
 
   test('a guest changes to another node affinity, and a draft becomes a rule', () => {
     const drafts = [{ name: 'later', nodes: parseNodes('pve3')!, strict: true }]
-    expect(joinNodeAffinity({ rules: [home] }, drafts, 'vm:1', 'later')).toMatchObject([
+    expect(joinNodeAffinity({ rules: [home] }, drafts, ['vm:1'], 'later')).toMatchObject([
       { id: 'home', to: null },
       { id: 'later', was: null, to: { sids: ['vm:1'], strict: true } },
     ])
-    expect(joinNodeAffinity({ rules: [home] }, drafts, 'vm:2', 'home')).toMatchObject([
+    expect(joinNodeAffinity({ rules: [home] }, drafts, ['vm:2'], 'home')).toMatchObject([
       { id: 'home', to: { sids: ['vm:1', 'vm:2'] } },
     ])
-    expect(() => joinNodeAffinity({ rules: [home] }, drafts, 'vm:1', 'nothing')).toThrow('ha-no-rule')
-    expect(joinNodeAffinity({ rules: [home] }, drafts, 'vm:1', undefined)).toMatchObject([{ id: 'home', to: null }])
+    expect(() => joinNodeAffinity({ rules: [home] }, drafts, ['vm:1'], 'nothing')).toThrow('ha-no-rule')
+    expect(joinNodeAffinity({ rules: [home] }, drafts, ['vm:1'], undefined)).toMatchObject([{ id: 'home', to: null }])
   })
 
   test('changes without effect are left out, and the others are applied to find conflicts', () => {
