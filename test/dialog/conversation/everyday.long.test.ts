@@ -57,7 +57,7 @@ test.each(['tuned.yaml', 'held-out.yaml'])(
 
     // Held-out conversations that fail are not printed, because reading them leads to tuning to them.
     const count = conversations.length
-    console.log(`${file}: ${count - failed.length} of ${count} end as meant`, file === 'tuned.yaml' ? failed : '')
+    process.stdout.write([...(file === 'tuned.yaml' ? failed : []), `${file}: ${count - failed.length} of ${count} end as meant\n`].join('\n'))
     expect(wrongChanges).toEqual([])
     expect(1 - failed.length / count).toBeGreaterThanOrEqual(0.85)
     expect(harness.reported).toEqual([])

@@ -52,7 +52,7 @@ async function play(file: string) {
 
   // Held-out lines that fail are not printed, because reading them leads to tuning to them.
   const servedCount = cases.length - unserved.length
-  console.log(`${file}: ${servedCount} of ${cases.length} served`, file === 'tuned.tsv' ? unserved : '')
+  process.stdout.write([...(file === 'tuned.tsv' ? unserved : []), `${file}: ${servedCount} of ${cases.length} served\n`].join('\n'))
   return { servedShare: 1 - unserved.length / cases.length, wrongChanges }
 }
 
