@@ -127,7 +127,8 @@ export class Dispatch {
     const { confirmed, cancelled } = resolverTexts[attempt.locale.language]
     const title = interpolate(isRefusal ? cancelled : confirmed, { title: describeQuestion(card) })
     await remember(typed, { isAside: false }, this.#services)
-    await this.#answer(attempt, { message: { title, state: 'info' }, onlyTo: typed.identity })
+    const next = question.pending ? { replacedBy: card.key } : {}
+    await this.#answer(attempt, { message: { title, state: 'info', ...next }, onlyTo: typed.identity })
   }
 
   /** Answers a line that is no exact command. */
@@ -172,7 +173,8 @@ export class Dispatch {
       if (!click && (await this.#services.outbox.find(answerKey))) return
       if (!click) throw await this.#explainLateClick(originalCard(clicked.card), locale)
 
-      await rememberClick(clicked, locale, this.#services)
+      attempt.locale = { ...locale, language: click.language ?? locale.language }
+      await rememberClick(clicked, attempt.locale, this.#services)
       attempt.line = click.line
 
       const about = { card, who: identity, target, line: click.line, action }

@@ -54,6 +54,8 @@ export interface Click {
 export interface CardClick {
   /** The command that would do the same, for the answer when it is refused. */
   line: string
+  /** The language of the answer, if the card decides that. */
+  language?: Locale['language']
   /** It only reads, or orders a job, which runs once anyway. */
   isRepeatable?: boolean
   take(): Promise<void>

@@ -9,10 +9,11 @@
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
-import { type Action, asksBack } from '../../core/message.ts'
+import { type Action, asksBack, type Message } from '../../core/message.ts'
 import { decide } from '../../orders/decisions.ts'
 import type { CardClicks, Click, DispatchServices } from '../../orders/events.ts'
 import { executeOrder } from '../../orders/execute.ts'
+import { answerCardKey } from '../../orders/read-order.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
 import { readButtonOrder, withClusterOf } from '../buttons/command-buttons.ts'
 import { resolverTexts } from '../resolver/texts.ts'
@@ -29,28 +30,33 @@ export const offerClicks: CardClicks = async (clicked, locale, services) => {
 
   const buttonLine = button.line ?? actions[0]?.line ?? title
   const line = withClusterOf(card, buttonLine, services)
+  const { access, catalogue } = services
+  const isOwn = card.onlyTo === undefined || access.samePerson(clicked.identity, card.onlyTo)
+  const language = (isOwn && card.language) || locale.language
   return {
     line,
+    language,
     isRepeatable: true,
     async take() {
-      const { access, catalogue } = services
-      if (button.line === undefined && card.onlyTo !== undefined && !access.samePerson(clicked.identity, card.onlyTo)) {
-        throw new UserError('not-yours', { who: access.nameOf(card.onlyTo), line })
-      }
-      if (button.id === 'cancel') return withdrawOffer(card, clicked.event, services)
+      if (!button.line && !isOwn) throw new UserError('not-yours', { who: access.nameOf(card.onlyTo!), line })
 
-      const spelled = spellLine(line, card.language ?? locale.language, catalogue)
-      await closeOffer(card, spelled, clicked.event, services, () =>
-        accept(card, button, buttonLine, clicked, locale, services),
+      // A typed "no" gets an answer of its own, whereas the button only changes the offer.
+      const next = { replacedBy: answerCardKey(clicked, services) }
+      if (button.id === 'cancel') return withdrawOffer(card, clicked.event, services, 'text' in clicked ? next : {})
+
+      await closeOffer(card, { title: spellLine(line, language, catalogue), ...next }, clicked.event, services, () =>
+        accept(card, button, buttonLine, clicked, { ...locale, language }, services),
       )
     },
   }
 }
 
+type Successor = Pick<Message, 'replacedBy'>
+
 /** @throws UserError `nothing-waits` if it was answered meanwhile */
-export function withdrawOffer(card: Card, event: string, services: DispatchServices): Promise<void> {
+export function withdrawOffer(card: Card, event: string, services: DispatchServices, next?: Successor): Promise<void> {
   const title = interpolate(resolverTexts[card.language ?? 'en'].cancelled, { title: describeQuestion(card) })
-  return closeOffer(card, title, event, services)
+  return closeOffer(card, { title, ...next }, event, services)
 }
 
 /** The title of a card that asks, as a statement. */
@@ -58,7 +64,7 @@ export const describeQuestion = ({ message }: Card): string => message.title.rep
 
 async function closeOffer(
   card: Card,
-  title: string,
+  ending: Successor & { title: string },
   event: string,
   { conversations, outbox }: DispatchServices,
   work?: () => Promise<void>,
@@ -73,7 +79,7 @@ async function closeOffer(
     if (!isUncertain) await conversations.release(card.key)
     throw error
   }
-  await outbox.put({ ...card, message: { title, state: 'info' }, order: CardStage.decided })
+  await outbox.put({ ...card, message: { ...ending, state: 'info' }, order: CardStage.decided })
 }
 
 async function accept(

@@ -82,6 +82,41 @@ test.each(['create a vm called app1 with a 1G disk', 'move test1'])(
   },
 )
 
+test('an answered offer names its successor, and the note of a typed decision names the confirmation', async () => {
+  for (const reply of ['yes', 'no']) {
+    const offer = await talk('restart web1')
+    const answer = await talk(reply)
+    expect([harness.outbox.cards.get(offer.key)!.message.replacedBy, answer.replacedBy]).toEqual([
+      answer.key,
+      undefined,
+    ])
+
+    const confirmation = await talk('vm reboot web1')
+    expect((await talk(reply)).replacedBy).toBe(confirmation.key)
+  }
+
+  const { message } = await harness.click((await talk('restart web1')).key, 'cancel', 'admin')
+  expect(message).toEqual({ title: 'Cancelled: Reboot VM 100 (web1)', state: 'info' })
+})
+
+test('a click on a Spanish offer is answered in Spanish, also if it fails', async () => {
+  await harness.click((await talk('reinicia la web1 por favor')).key, 'confirm', 'admin')
+  expect(harness.enqueued).toMatchObject([{ language: 'es', isConfirmed: true }])
+
+  const { key } = await talk('reinicia la web1 en 2 horas')
+  harness.services.now = () => Date.now() + 3 * 3600_000
+  for (const [who, language, code] of [
+    ['operator', 'en', 'not-yours'],
+    ['admin', 'es', 'expired'],
+  ]) {
+    await harness.click(key, 'confirm', who)
+    expect(harness.outbox.cards.get(harness.outbox.keys.at(-1)!)).toMatchObject({
+      language,
+      message: { error: { code } },
+    })
+  }
+})
+
 test('two taps at once order one job', async () => {
   const offer = await talk('restart web1')
   await Promise.all([harness.click(offer.key, 'confirm', 'admin'), harness.click(offer.key, 'confirm', 'admin')])
