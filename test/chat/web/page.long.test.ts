@@ -56,6 +56,26 @@ test('replies find their card whatever the order, and a circle of replies loses 
   ).toEqual(['p1', 'q1'])
 })
 
+// `a>b` is replaced by b, `b/a` is in the thread of a, and `yes` is a typed line.
+test.each([
+  ['a>b x b', 'b x'],
+  ['a>b x yes b', 'x yes b'],
+  ['a>b x', 'a x'],
+  ['a>b x b>c/a c/b r/a', 'c+r x'],
+  ['a>b yes/a b/a', 'b+yes'],
+  ['x a>b/x r/x b/x', 'x+b+r'],
+  ['a x yes note>a', 'a x yes'],
+  ['a>b b>a', 'b'],
+])('of the cards %s people see %s', (posted, shown) => {
+  const entries = posted.split(' ').map((word, seq) => {
+    const [, id = '', replacedBy, thread] = /(\w+)(?:>(\w+))?(?:\/(\w+))?/.exec(word)!
+    const message = { title: id, state: 'info', replacedBy, thread } as Message
+    return { id, seq, channel: 'c', author: id === 'yes' ? 'web:ana' : 'quorum', revision: 1, message }
+  })
+  const threads = groupIntoThreads(merge(new Map(), entries))
+  expect(threads.map(({ card, replies }) => [card, ...replies].map(({ id }) => id).join('+')).join(' ')).toBe(shown)
+})
+
 describe.skipIf(!hasBrowser)('in a browser', () => {
   let browser: Browser
   let fixture: PageFixture
@@ -147,6 +167,26 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await card(page, id).getByRole('button', { name: 'Keep it running' }).isDisabled()).toBe(true)
     fixture.edit(id, samples.confirm)
     await expect.poll(() => danger.isEnabled()).toBe(true)
+  })
+
+  test('the successor of a clicked card gets the focus, and is shown from its beginning', async () => {
+    for (let i = 0; i < 30; i++) fixture.say({ title: `message ${i}`, state: 'info' })
+    const page = await open()
+    // Safari does not keep the position when something above it goes.
+    await page.locator('.messages').evaluate((box) => box.style.setProperty('overflow-anchor', 'none'))
+    const id = fixture.say(samples.confirm)
+    await card(page, id).getByRole('button', { name: 'Shut down pve1' }).press('Enter')
+
+    const replacedBy = fixture.say({ title: 'Tall', state: 'waiting', text: 'line\n'.repeat(80) })
+    const pxFromTop = async () =>
+      Math.abs((await card(page, replacedBy).boundingBox())!.y - (await page.locator('.messages').boundingBox())!.y)
+    await expect.poll(pxFromTop).toBeLessThan(20)
+    fixture.edit(id, { title: 'node shutdown pve1', state: 'info', replacedBy })
+    await card(page, id).waitFor({ state: 'detached' })
+
+    expect(await page.locator(':focus').getAttribute('data-id')).toBe(replacedBy)
+    expect(await pxFromTop()).toBeLessThan(20)
+    expect(await page.locator('#aloud').textContent()).toContain('Tall')
   })
 
   test('looking at the log decides nothing: the other buttons stay on', async () => {

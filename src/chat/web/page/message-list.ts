@@ -35,11 +35,12 @@ interface MessageListProps {
 export function MessageList({ threads, isThread, loaded, firstUnread, starters, summary }: MessageListProps): VNode {
   const { strings } = usePage()
   const [shownCount, setShownCount] = useState(pageSize)
-  const { box, content, pinned, toEnd } = useFollowing(isThread)
+  const { box, content, pinned, toEnd, followAnew } = useFollowing(isThread)
+  const noteClick = useReplacements(threads, followAnew)
   const visible = threads.slice(-shownCount)
   return html`<div class="messages-box">
     <div class="messages" ref=${box} tabindex="0" role="region" aria-label=${strings.messages}>
-      <ol ref=${content}>
+      <ol ref=${content} onClick=${noteClick}>
         ${threads.length > shownCount && html`<li class="earlier"><button type="button" class="button" onClick=${() => setShownCount(shownCount + pageSize)}>${strings.earlier}</button></li>`}
         ${visible.flatMap((thread, index) => [
           html`<${Day} key=${`day ${thread.card.id}`} at=${thread.card.at} before=${visible[index - 1]?.card.at} />`,
@@ -86,6 +87,27 @@ function getFollowPosition(box: HTMLElement, isThread: boolean): number {
   const first = before?.querySelector('.said') ? before : last
   const end = getScrollRange(box)
   return first && !isThread ? Math.min(end, first.offsetTop) : end
+}
+
+/** Passes the focus from a clicked card to the one that replaces it. Returns the handler for clicks in the list. */
+function useReplacements(threads: readonly ThreadOf[], onReplaced: () => void): (event: Event) => void {
+  const clickedId = useRef('')
+  const messages = threads.flatMap(({ card, replies }) => [card, ...replies])
+
+  useLayoutEffect(() => {
+    onReplaced()
+    const successor = messages.find(({ formerIds }) => formerIds?.includes(clickedId.current))
+    const element = successor && document.querySelector<HTMLElement>(`[data-id="${successor.id}"]`)
+    if (!element) return
+
+    clickedId.current = ''
+    element.tabIndex = -1
+    if (document.activeElement === document.body) element.focus({ preventScroll: true })
+  }, [messages.flatMap(({ formerIds }) => formerIds).length])
+
+  return ({ target }) => {
+    clickedId.current = (target as Element).closest('article')?.dataset.id ?? ''
+  }
 }
 
 function useFollowing(isThread: boolean) {
@@ -137,5 +159,12 @@ function useFollowing(isThread: boolean) {
     return () => resizeObserver.disconnect()
   }, [])
 
-  return { box, content, pinned, toEnd }
+  /** When a card above it goes, the beginning of a tall message would move out of view. */
+  const followAnew = () => {
+    if (!isFollowing.current || !box.current) return
+    box.current.scrollTop = 0
+    toEnd()
+  }
+
+  return { box, content, pinned, toEnd, followAnew }
 }

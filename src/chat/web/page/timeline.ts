@@ -13,9 +13,12 @@ const maxHops = 4
 /** The messages of a channel in the order in which they were posted, each in its newest revision. Never mutated. */
 export type Timeline = ReadonlyMap<string, ChatMessage>
 
+/** `formerIds` are those of the cards that it has replaced. */
+type ShownMessage = ChatMessage & { formerIds?: string[] }
+
 export interface Thread {
-  card: ChatMessage
-  replies: ChatMessage[]
+  card: ShownMessage
+  replies: ShownMessage[]
   /** The title of the card repeats the line that a person typed above it. */
   isEcho: boolean
 }
@@ -38,8 +41,43 @@ export function newestOf(entries: Iterable<{ at?: string }>): string {
   return newest
 }
 
+const parentOf = ({ threadId, message }: ChatMessage): string | undefined => threadId ?? message.thread
+
+/**
+ * Drops each card whose successor has arrived, and gives that its replies. After a click the successor takes the card's
+ * place, like an edit. The answer to a typed line stays below that line, unless the card has begun its thread.
+ */
+function withoutReplaced(timeline: Timeline): Timeline {
+  const entries = [...timeline.values()]
+  const slots = new Map(
+    entries.map((entry, index) => [entry.id, { entry, index, parent: parentOf(entry), formerIds: [] as string[] }]),
+  )
+
+  for (const { id, message } of entries) {
+    const old = slots.get(id)!
+    const next = slots.get(message.replacedBy ?? id)
+    if (!next || next === old) continue
+
+    const followsClick = next.index > old.index && entries[next.index - 1]!.author === 'quorum'
+    if (followsClick || slots.get(next.parent ?? '') === old) {
+      next.index = old.index
+      next.parent = old.parent
+    }
+    next.formerIds.push(id, ...old.formerIds)
+    for (const formerId of next.formerIds) slots.set(formerId, next)
+  }
+
+  const shown = new Map<string, ShownMessage>()
+  for (const { entry, index, parent, formerIds } of [...new Set(slots.values())].sort((a, b) => a.index - b.index)) {
+    const threadId = slots.get(parent ?? '')?.entry.id ?? parent
+    shown.set(entry.id, { ...entry, at: entries[index]!.at, threadId, formerIds } as ShownMessage)
+  }
+  return shown
+}
+
 /** Cards with their replies. A reply to a card that is not loaded is a thread of its own. */
-export function groupIntoThreads(timeline: Timeline): Thread[] {
+export function groupIntoThreads(allMessages: Timeline): Thread[] {
+  const timeline = withoutReplaced(allMessages)
   const byCard = new Map<string, Thread>()
   const typedLines = new Set<string>()
   for (const entry of timeline.values()) {
@@ -55,15 +93,16 @@ export function groupIntoThreads(timeline: Timeline): Thread[] {
   return [...byCard.values()]
 }
 
-/** The thread whose first message has this id, or the first that is about this incident. */
+/** The thread whose first message has or has replaced this id, or the first that is about this incident. */
 export const findThread = (allThreads: readonly Thread[], id: string): Thread | undefined =>
-  allThreads.find(({ card }) => card.id === id) ?? allThreads.find(({ card }) => card.message.incident === id)
+  allThreads.find(({ card }) => card.id === id || card.formerIds?.includes(id)) ??
+  allThreads.find(({ card }) => card.message.incident === id)
 
 /** The first card of a thread: a reply can be to a reply. A message that replies to itself, directly or not, is its own card. */
 function findRootCard(entry: ChatMessage, timeline: Timeline): ChatMessage {
   let card = entry
   for (let hops = 0; hops < maxHops; hops++) {
-    const parent = timeline.get(card.threadId ?? card.message.thread ?? card.id)
+    const parent = timeline.get(card.threadId ?? card.id)
     if (!parent || parent === card) return card
     card = parent
   }

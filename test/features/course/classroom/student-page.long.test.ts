@@ -101,7 +101,10 @@ describe.skipIf(!hasBrowser)("a student's page", () => {
       await expectReadable(page)
 
       await type(page, 'aprender velocidad 20', '×20')
-      await order(page, 'vm iniciar db1', 'db1')
+      const offer = await type(page, 'enciende db1', /¿.*db1/)
+      await offer.getByRole('button', { name: 'Ejecutar' }).last().click()
+      await page.locator('.thread > .card.state-ok h2', { hasText: 'db1' }).waitFor()
+      expect(await page.locator('.card h2', { hasText: 'db1' }).count()).toBe(1)
       await order(page, 'vm migrar web1 pve2', 'web1')
       await (await type(page, 'listo', 'Tarea cumplida')).getByRole('button', { name: 'B', exact: true }).click()
       const passed = findCard(page, 'Aprobaste la lección 1')

@@ -77,10 +77,13 @@ export function useChannel(channel: string, readUntil: string | undefined): Chan
 
 /** The first card that Quorum posted in the channel itself after that time. */
 function findFirstPostedAfter(messages: readonly ChatMessage[], after: string): ChatMessage | undefined {
-  const posted = messages.filter(({ at = '', author, threadId }) => author === 'quorum' && !threadId && at > after)
+  const posted = messages.filter(
+    ({ at = '', author, threadId, message }) => author === 'quorum' && !threadId && !message.replacedBy && at > after,
+  )
   return posted.sort((a, b) => (a.at ?? '').localeCompare(b.at ?? ''))[0]
 }
 
 function isNews(message: ChatMessage, timeline: Timeline): boolean {
+  if (message.message.replacedBy) return false
   return message.author === 'quorum' && timeline.get(message.id)?.message.state !== message.message.state
 }
