@@ -117,6 +117,18 @@ export const protectFromEmoji = (text: string): string =>
  */
 export const isAnswer = ({ key }: Pick<ShownCard, 'key'>): boolean => /^[cr]-[^~]*$/.test(key)
 
+/**
+ * The key under which a chat keeps the URL or token of a click on this card, which can change the card's own message.
+ * The one under the card's key belongs to the event that the card answers, and may point to another message.
+ */
+export const clickOn = (card: string): string => `${card}~click`
+
+/** What is left of a replaced card whose message has to stay. */
+export const toStub = (card: ShownCard): ShownCard => ({
+  ...card,
+  message: { title: card.message.title, state: 'info' },
+})
+
 /** The id on this platform of the person who waits for the card of a job, if they have ordered it there. */
 export async function findWaitingPerson(
   card: ShownCard,

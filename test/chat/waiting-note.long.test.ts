@@ -40,7 +40,7 @@ async function whileHeld(act: () => Promise<unknown>): Promise<void> {
 
 test('Slack: an offer stays private and keeps its buttons, and a click and a form get their answers', async () => {
   const luis = { user: 'luis', channel: 'ops' }
-  await whileHeld(() => slack.mention({ ...luis, text: 'please give web 3gb of ram' }))
+  await whileHeld(() => slack.slash('/pve', 'please give web 3gb of ram', luis))
   const offer = await slack.until(() => slack.ephemerals('luis').find((one) => read(one).includes('VM 100')))
   expect(elementsOf(offer).map(({ actionId }) => actionId.split(':')[0])).toEqual(['confirm', 'cancel'])
   expect(slackTexts().join()).not.toContain('VM 100')

@@ -10,6 +10,7 @@ import { pickLanguage } from '../../core/language.ts'
 import { buttonId, type FormField, opensForm, readButtonId } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Click } from '../../orders/events.ts'
+import { clickOn } from '../cards.ts'
 import { translate } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { lineForm } from './commands.ts'
@@ -110,7 +111,7 @@ async function storeClick(
 ): Promise<void> {
   const event = eventOf(interaction)
   // A button that runs a command is answered as if the command had been typed.
-  const cards = [ports.cardOf.clicked(event), ports.cardOf.said(event)]
+  const cards = [ports.cardOf.clicked(event), ports.cardOf.said(event), clickOn(click.card)]
   await acknowledgeAndStore(interaction, cards, ports, () =>
     ports.inbox.clicked({ event, ...callerOf(interaction), ...click }),
   )

@@ -5,6 +5,7 @@
  * Without a usable token the result is `no-token`, and the caller must find another way to reach the person.
  */
 import { MessageFlags, type REST, Routes } from 'discord.js'
+import { clickOn } from '../cards.ts'
 import { asEdit, type Drawing, sendFirstAccepted } from './drawings.ts'
 import { Code, isCode } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
@@ -43,6 +44,33 @@ export class PrivateReplies {
     } catch (error) {
       if (isCode(error, ...invalidTokenCodes)) return { kind: 'no-token' }
       throw error
+    }
+  }
+
+  /** Edits the private message of a card, if a token still reaches it. */
+  edit(cardKey: string, messageId: string, drawings: Drawing[]): Promise<void> {
+    return this.#change(cardKey, messageId, (route) =>
+      sendFirstAccepted(drawings, (drawing) => this.#options.rest.patch(route, { ...asEdit(drawing), auth: false })),
+    )
+  }
+
+  /** Removes the private message of a card, if a token still reaches it. */
+  remove(cardKey: string, messageId: string): Promise<void> {
+    return this.#change(cardKey, messageId, (route) => this.#options.rest.delete(route, { auth: false }))
+  }
+
+  /** A click on the message has a newer token than the interaction that the message answers. */
+  async #change(cardKey: string, messageId: string, request: (route: `/${string}`) => Promise<unknown>): Promise<void> {
+    const click = await this.findInteraction(clickOn(cardKey))
+    const interaction = click ?? (await this.findInteraction(cardKey))
+    if (!interaction) return
+
+    try {
+      await request(
+        Routes.webhookMessage(this.#options.applicationId, interaction.token, click ? undefined : messageId),
+      )
+    } catch (error) {
+      if (!isCode(error, ...invalidTokenCodes)) throw error
     }
   }
 

@@ -21,6 +21,7 @@ import {
 import type { Language } from '../../core/language.ts'
 import {
   type Action,
+  asksBack,
   buttonId,
   type Field,
   iconOf,
@@ -135,7 +136,11 @@ export function renderShort(
   }
 
   if (simulated !== undefined) lines.push(footer(simulated))
-  return asMessage([{ ...textDisplay(lines.join('\n')), id: markerId(card) }])
+
+  // An offer keeps its buttons, unless some of its plan was left out.
+  const isWhole = plainValues(message).join('\n').length <= (to === undefined ? limits.plainValues : 0)
+  const actions = asksBack(message) && isWhole ? message.actions : []
+  return asMessage([{ ...textDisplay(lines.join('\n')), id: markerId(card) }, ...buildButtonRows(actions ?? [], card)])
 }
 
 /**

@@ -7,7 +7,7 @@
  *
  * Most branches concern cards for one person (`onlyTo`). Discord shows a private message only through the token of that
  * person's command or click, which lasts 15 minutes. Without it, an answer goes to their direct messages, and only a
- * refusal may appear in the channel, in a short form.
+ * refusal may appear in the channel, in a short form. The offer of a plan appears there whole, like a confirmation.
  *
  * A card that nobody asked for, such as an incident, is first posted as plain text and then edited into its layout,
  * because push notifications show nothing of that layout.
@@ -23,6 +23,7 @@ import {
   isAnswer,
   isTransientState,
   type ShownCard,
+  toStub,
   withNote,
 } from '../cards.ts'
 import { describeUnsentAnswer, translate } from '../texts.ts'
@@ -37,6 +38,9 @@ import { filesOf, renderNotice, renderPush, renderShort } from './render.ts'
 import type { SlashSyntax } from './syntax.ts'
 
 const maxNonceLength = 25
+
+/** The place of a card without a message. Its replies go to its channel. */
+const nowhere = `${ephemeral}/0`
 
 interface Options extends PosterOptions {
   applicationId: string
@@ -77,6 +81,8 @@ export class DiscordSender {
   async post(card: ShownCard, isRetry: boolean, rootPosted: string | undefined): Promise<string> {
     try {
       const attempt = { isRetry, rootPosted, replacedPosted: card.replaced?.posted }
+      if (card.message.replacedBy !== undefined) return await this.#skip(card, attempt)
+
       const posted = await this.#post(card, attempt).catch((error) => this.#postInstead(card, attempt, error))
       await this.#deleteReplaced(card)
       return posted
@@ -87,16 +93,56 @@ export class DiscordSender {
 
   async edit(card: ShownCard, posted: string, rootPosted: string | undefined): Promise<string> {
     try {
+      if (card.message.replacedBy !== undefined) return await this.#remove(card, posted)
       return await this.#edit(card, posted, rootPosted)
     } catch (error) {
       throw toDeliveryError(error, this.#options.errors)
     }
   }
 
+  /** Leaves nothing of a card that was replaced before its place was stored. */
+  async #skip(card: ShownCard, attempt: PostAttempt): Promise<string> {
+    // Posting finds the message of an earlier try.
+    if (attempt.isRetry && (card.onlyTo === undefined || mayBePublic(card)))
+      return this.#remove(card, await this.#post(card, attempt))
+
+    const interaction = await this.#privateReplies.findInteraction(card.key)
+    if (interaction?.kind === 'reply') this.#privateReplies.removeThinking(card.key, interaction)
+    return nowhere
+  }
+
+  /** Removes the message of a card that another has replaced. The first message of a thread keeps its title. */
+  async #remove(card: ShownCard, posted: string): Promise<string> {
+    if (posted === nowhere) return posted
+
+    const place = parsePlace(posted)
+    if (place.channel === ephemeral) await this.#privateReplies.remove(card.key, place.message)
+    else if (place.isNotice || !(await this.#mayHaveReplies(card, place))) await this.#delete(place)
+    else {
+      await this.#redraw(toStub(card), place)
+      return posted
+    }
+    return nowhere
+  }
+
+  /** A thread has the id of its first message. Where none can be made, the successor quotes that message instead. */
+  async #mayHaveReplies({ key, message }: ShownCard, place: MessageLocation): Promise<boolean> {
+    const successor = await this.#options.card(message.replacedBy!)
+    if (successor?.message.thread === key) return true
+
+    try {
+      await this.#options.rest.get(Routes.channel(place.message))
+      return true
+    } catch (error) {
+      if (!isPlaceClosed(error)) throw error
+      return !isCode(error, Code.unknownChannel)
+    }
+  }
+
   async #post(card: ShownCard, { isRetry, rootPosted, replacedPosted = '' }: PostAttempt): Promise<string> {
     const person = findOnlyReader(card)
     const nonce = computeNonce(card.key + replacedPosted)
-    if (person !== undefined && !isRefusal(card))
+    if (person !== undefined && !mayBePublic(card))
       return this.#postPrivateAnswer({ card, drawings: this.#buildDrawings(card), nonce, isRetry }, person)
 
     const interaction = await this.#privateReplies.findInteraction(card.key)
@@ -121,8 +167,9 @@ export class DiscordSender {
       return pushPosted
     }
 
+    // A typed "yes" agrees to a plan, so its warnings must not be left out.
     const drawings =
-      person === undefined
+      person === undefined || card.offer
         ? this.#buildDrawings(card)
         : [{ body: renderShort(this.#options.syntax.rewrite(card.message), card.key, person, style) }]
     const posted = await postAs(drawings)
@@ -141,11 +188,14 @@ export class DiscordSender {
     }
 
     if (place.channel === ephemeral) {
-      return isForOnePerson ? posted : this.#post(card, { isRetry: false, rootPosted, replacedPosted: posted })
+      if (!isForOnePerson) return this.#post(card, { isRetry: false, rootPosted, replacedPosted: posted })
+
+      await this.#privateReplies.edit(card.key, place.message, this.#buildDrawings(card))
+      return posted
     }
 
     // The interim state was public, but the result is for the requester alone, so the public message is replaced.
-    if (isForOnePerson && !isRefusal(card)) {
+    if (isForOnePerson && !mayBePublic(card)) {
       await this.#delete(place)
       return this.#post(card, { isRetry: false, rootPosted, replacedPosted: posted })
     }
@@ -186,7 +236,7 @@ export class DiscordSender {
         )
       })
 
-    // Such a place is never edited, so the answer cannot replace the notice later.
+    // Such a place is never edited with the bot token, so the answer cannot replace the notice later.
     return `${ephemeral}/${parsePlace(posted).message}`
   }
 
@@ -306,8 +356,8 @@ export class DiscordSender {
 const findOnlyReader = ({ onlyTo }: ShownCard): string | undefined =>
   onlyTo?.startsWith('discord:') ? idOf(onlyTo) : undefined
 
-/** Of the cards for one person, only a refusal may stand in a channel when it cannot be shown in private. */
-const isRefusal = ({ message }: ShownCard): boolean => message.error !== undefined
+/** Of the cards for one person, only a refusal or an offer may stand in a channel when it cannot be shown in private. */
+const mayBePublic = ({ message, offer }: ShownCard): boolean => message.error !== undefined || offer !== undefined
 
 /** Derives the nonce from the card, so that a retry has the same one. */
 const computeNonce = (text: string): string =>

@@ -8,6 +8,7 @@
 import type { App, BlockAction } from '@slack/bolt'
 import { opensForm, readButtonId } from '../../core/message.ts'
 import type { Click } from '../../orders/events.ts'
+import { clickOn } from '../cards.ts'
 import { translate } from '../texts.ts'
 import { openDialog } from './dialogs.ts'
 import type { ListenPorts } from './listen.ts'
@@ -61,7 +62,7 @@ export function listenToButtons(app: App, ports: ListenPorts): void {
 function keepResponseUrl(click: Click, body: BlockAction, { cardOf, responses }: ListenPorts): void {
   const cards = [cardOf.said(click.event), cardOf.clicked(click.event)]
   // A card that only this person sees cannot be edited, so its next state needs a URL too.
-  if (body.container.is_ephemeral) cards.push(click.card)
+  if (body.container.is_ephemeral) cards.push(click.card, clickOn(click.card))
 
   for (const card of cards) responses.keep(card, body.response_url, body.user.id)
 }

@@ -9,6 +9,7 @@ export const targetOf = (channel: string): string => `slack:${channel}`
 /** Where a card is in Slack; stored as text with the card. */
 export interface MessageLocation {
   channel: string
+  /** Empty if the card has been replaced, and has no message. */
   ts: string
   /** The first message of the thread that it is in. */
   root?: string | undefined
@@ -37,5 +38,5 @@ export function threadOf(thread: string | undefined, rootPosted: string | undefi
   if (thread?.startsWith(personThreadPrefix)) return thread.slice(thread.indexOf('/') + 1)
   if (rootPosted === undefined) return undefined
   const { ts, root } = parsePlace(rootPosted)
-  return root ?? ts
+  return root ?? (ts || undefined)
 }

@@ -5,6 +5,7 @@
  * After a restart the URLs are gone, and `send` returns false.
  */
 import { bestEffort } from '../../core/observed.ts'
+import { clickOn } from '../cards.ts'
 import type { Rendered } from './render.ts'
 
 /** Slack's limits: five answers within 30 minutes. */
@@ -41,13 +42,33 @@ export class ResponseUrls {
     return this.#entriesByCard.get(card)?.user
   }
 
+  /** Whether the card answers a message, which others can read, and not a slash command or a click. */
+  answersMessage(card: string): boolean {
+    const entry = this.#entriesByCard.get(card)
+    return entry !== undefined && entry.url === undefined
+  }
+
   /** Whether an earlier state of the card was shown this way. */
   wasUsed(card: string): boolean {
     return (this.#entriesByCard.get(card)?.uses ?? 0) > 0
   }
 
   /** Shows the card to the person who typed the command. False if there is no URL, or it does not work any more. */
-  async send(card: string, { text, blocks }: Rendered): Promise<boolean> {
+  send(card: string, { text, blocks }: Rendered): Promise<boolean> {
+    return this.#post(card, { response_type: 'ephemeral', replace_original: false, text, blocks })
+  }
+
+  /** Edits the ephemeral message of a card. Slack allows that only after a click on it. */
+  edit(card: string, { text, blocks }: Rendered): Promise<boolean> {
+    return this.#post(clickOn(card), { replace_original: true, text, blocks })
+  }
+
+  /** Removes the ephemeral message of a card, which also takes a click on it. */
+  remove(card: string): Promise<boolean> {
+    return this.#post(clickOn(card), { delete_original: true })
+  }
+
+  async #post(card: string, body: object): Promise<boolean> {
     const entry = this.#entriesByCard.get(card)
     if (entry?.url === undefined) return false
 
@@ -58,7 +79,7 @@ export class ResponseUrls {
     const sending = fetch(entry.url, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ response_type: 'ephemeral', replace_original: false, text, blocks }),
+      body: JSON.stringify(body),
       signal: AbortSignal.timeout(requestTimeoutMs),
       redirect: 'error',
     })

@@ -4,13 +4,13 @@
  * The delivery of cards calls `post` once and then `edit`, stores the returned place, and retries after any error but
  * `gone`. A post can succeed although its answer is lost, or the process can crash before the place is stored. So each
  * message carries the card's key as metadata, and a retry searches for it before posting again. Ephemeral messages,
- * which one person sees, cannot be searched or edited.
+ * which one person sees, cannot be searched, and are edited or removed only through a click on them.
  *
  * People can type `/pve` where the bot may not post, such as in a private channel. A short answer then goes through the
  * command's `response_url`, and a job's card to the person's direct messages, whose channel ids begin with `D`.
  */
 import { pushTitleOf } from '../../core/cards/push.ts'
-import { iconOf, type Message } from '../../core/message.ts'
+import { asksBack, iconOf, type Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import {
   type DeliveryErrors,
@@ -19,6 +19,7 @@ import {
   type GetCardStyle,
   isTransientState,
   type ShownCard,
+  toStub,
   withNote,
 } from '../cards.ts'
 import { describeUnsentAnswer, translate } from '../texts.ts'
@@ -74,7 +75,7 @@ export class SlackSender {
   }
 
   async #post(card: ShownCard, rootPosted: string | undefined, { isRetry }: Attempt): Promise<string> {
-    const person = findOnlyReader(card)
+    const person = this.#isOrdinaryOffer(card) ? undefined : findOnlyReader(card)
     const thread = threadOf(card.thread, rootPosted)
     // The card of the thread may have been moved to the asker's direct messages.
     const addressedCard = rootPosted?.startsWith('D')
@@ -82,6 +83,11 @@ export class SlackSender {
       : card
 
     try {
+      if (card.message.replacedBy !== undefined) {
+        const earlier = isRetry ? await this.#findPosted(addressedCard, thread) : undefined
+        return await this.#remove(card, earlier ?? nowhere({ channel: getChannelId(addressedCard), root: thread }))
+      }
+
       const place = await (person === undefined
         ? this.#postPublicly(addressedCard, { thread, isRetry }).catch((error) =>
             this.#postToCaller(card, error, { isRetry }),
@@ -97,11 +103,17 @@ export class SlackSender {
   async edit(card: ShownCard, posted: string, rootPosted: string | undefined): Promise<string> {
     const place = parsePlace(posted)
     const person = findOnlyReader(card)
-    if (place.isPrivate) return person === undefined ? this.#post(card, rootPosted, { isRetry: false }) : posted
+    if (place.isPrivate && person === undefined) return this.#post(card, rootPosted, { isRetry: false })
 
     try {
+      if (card.message.replacedBy !== undefined) return await this.#remove(card, place)
+      if (place.isPrivate) {
+        await this.#options.clients.responses.edit(card.key, this.#render(card))
+        return posted
+      }
+
       const isMovedToCaller = place.channel.startsWith('D') && place.channel !== getChannelId(card)
-      if (person === undefined || isMovedToCaller) {
+      if (person === undefined || isMovedToCaller || this.#isOrdinaryOffer(card) || isClosedOffer(card)) {
         await this.#update(card, place)
         if (!isTransientState(card) && this.#options.clients.responses.wasUsed(card.key))
           await this.#respond(card, 'notInChannel')
@@ -113,6 +125,36 @@ export class SlackSender {
       return formatPlace(await this.#postPrivately(card, person, { isRetry: false }))
     } catch (error) {
       throw this.#toDeliveryError(error)
+    }
+  }
+
+  /**
+   * A typed answer cannot remove an ephemeral message, so an offer is an ordinary one where that reveals nothing new. After a
+   * mention that holds for a plan, which the exact command would show too, but not for a question, which may list other guests.
+   */
+  #isOrdinaryOffer(card: ShownCard): boolean {
+    if (!asksBack(card.message)) return false
+    if (getChannelId(card).startsWith('D')) return true
+    return card.offer !== undefined && this.#options.clients.responses.answersMessage(card.key)
+  }
+
+  /** Removes the message of a card that another has replaced. The first message of a thread keeps its title. */
+  async #remove(card: ShownCard, place: MessageLocation): Promise<string> {
+    if (place.isPrivate) await this.#options.clients.responses.remove(card.key)
+    else if ((await this.#mayHaveReplies(place)) || !(await this.#delete(place))) {
+      await this.#update(toStub(card), place)
+      return formatPlace(place)
+    }
+    return formatPlace(nowhere(place))
+  }
+
+  async #mayHaveReplies({ channel, ts, root }: MessageLocation): Promise<boolean> {
+    if (root !== undefined) return false
+    try {
+      return (await this.#readMessages(channel, ts)).some((message) => message.ts !== ts)
+    } catch (error) {
+      if (['missing-scope', 'gone'].includes(classifyFailure(error).kind)) return true
+      throw error
     }
   }
 
@@ -182,6 +224,7 @@ export class SlackSender {
   async #postToCaller(card: ShownCard, refusal: unknown, { isRetry }: Attempt): Promise<MessageLocation> {
     const { message, key } = card
     if (classifyFailure(refusal).kind !== 'gone') throw refusal
+    if (isClosedOffer(card) && (await this.#options.clients.responses.edit(key, this.#render(card)))) throw refusal
 
     const caller =
       findOnlyReader(card) ??
@@ -265,11 +308,16 @@ export class SlackSender {
     await this.#send(card, 'edit', 'chat.update', (body) => client.chat.update({ channel, ts, ...body }), channel)
   }
 
-  async #delete({ channel, ts }: MessageLocation): Promise<void> {
-    await this.#options.clients.final.chat.delete({ channel, ts }).catch((error: unknown) => {
+  /** False if the workspace does not allow it. */
+  async #delete({ channel, ts }: MessageLocation): Promise<boolean> {
+    try {
+      await this.#options.clients.final.chat.delete({ channel, ts })
+      return true
+    } catch (error) {
       const { code } = classifyFailure(error)
       if (code !== 'message_not_found' && code !== 'cant_delete_message') throw error
-    })
+      return code === 'message_not_found'
+    }
   }
 
   /** The old message would show its last progress for good. It stays where Slack refuses to delete it. */
@@ -369,6 +417,16 @@ export class SlackSender {
 }
 
 const getChannelId = ({ target }: ShownCard): string => target.slice('slack:'.length)
+
+/** The place of a card without a message. Its replies go where it would have been. */
+const nowhere = ({ channel, root }: Pick<MessageLocation, 'channel' | 'root'>): MessageLocation => ({
+  channel,
+  ts: '',
+  root,
+  isPrivate: true,
+})
+
+const isClosedOffer = ({ offer, message }: ShownCard): boolean => offer !== undefined && !asksBack(message)
 
 const isPersonId = (id: string): boolean => /^[UW]/.test(id)
 

@@ -241,6 +241,47 @@ test('files that Discord refuses are left out, and a card that it refuses altoge
   isClean(discord)
 })
 
+describe('an offer', () => {
+  const offer: Message = {
+    title: 'Stop web1?',
+    state: 'refused',
+    error: { code: 'unknown-command-near', says: 'Nothing has run.', hint: 'vm stop web1' },
+    fields: [{ name: 'Warning', value: 'Unsaved data is lost', tone: 'warning' }],
+    actions: [
+      { id: 'confirm', label: 'Confirm' },
+      { id: 'cancel', label: 'Cancel' },
+    ],
+  }
+  const replaced: Message = { title: 'vm stop web1', state: 'info', replacedBy: 'c-2' }
+
+  test.each(['whole', 'short'])('without a token keeps its warnings and buttons in its %s form', async (form) => {
+    const { discord, sender, card } = await adapter()
+    const terms = { expiresAtMs: 0, dueAtMs: undefined, node: undefined }
+    const shown = { ...card(offer, { onlyTo: `discord:${discord.users.ana}` }), offer: terms }
+    if (form === 'short') discord.error('create_message', 50035)
+    await sender.post(shown, false, undefined)
+
+    const [message] = discord.messages('general')
+    expect(textOf(message!)).toContain('Unsaved data is lost')
+    expect(buttonsIn(message!.components).map(({ label }) => label)).toEqual(['Confirm', 'Cancel'])
+
+    // The answer to the post was lost, and the offer has been replaced since.
+    await sender.post({ ...shown, message: replaced }, true, undefined)
+    expect(discord.messages('general')).toEqual([])
+    isClean(discord)
+  })
+
+  test('with a thread keeps its title when it is replaced', async () => {
+    const { discord, sender, card } = await adapter()
+    const posted = await sender.post(card(offer), false, undefined)
+    await sender.post(card(line, { key: 'c-2', thread: 'c-1' }), false, posted)
+    await sender.edit(card(replaced), posted, undefined)
+
+    expect(discord.messages('general').map(textOf)).toEqual(['**ℹ️ vm stop web1**'])
+    isClean(discord)
+  })
+})
+
 test('what Discord refuses after all is said in a few words', async () => {
   const { discord, sender, card } = await adapter()
   discord.error('create_message', 50035)

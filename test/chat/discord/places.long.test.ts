@@ -180,3 +180,22 @@ test('help is uncut and in the syntax of Discord', async () => {
   expect(details).toContain('/vm start guest:db1')
   expect(details).not.toMatch(/vm iniciar|\/pve/)
 })
+
+test.each([
+  ['create a vm called app1 with a 1G disk', 'confirm:', /✅/],
+  ['create a vm called app2 with a 1G disk', 'cancel:', /Cancelled/],
+  ['create a vm called app3 with a 1G disk', 'yes', /✅/],
+  ['create a vm called app4 with a 1G disk', 'no', /Cancelled/],
+  ['vm delete app1', 'no', /Cancelled/],
+])('"%s" and %s leave one card', async (line, answer, end) => {
+  const listAll = () => [...discord.messages('ops'), ...discord.ephemerals('eva')]
+  const earlier = new Set(listAll())
+  const listNew = () => listAll().filter((message) => !earlier.has(message))
+
+  await discord.slash('pve', { line }, inOps)
+  const message = await discord.until(() => listNew().find((one) => /💬|✋/.test(textOf(one))))
+  if (answer.endsWith(':')) await discord.click({ user: 'eva', message, button: answer })
+  else await discord.slash('pve', { line: answer }, inOps)
+
+  await expect.poll(() => listNew().map(textOf), { timeout: 30_000 }).toEqual([expect.stringMatching(end)])
+})

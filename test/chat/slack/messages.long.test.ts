@@ -78,11 +78,9 @@ test.each(['file_share', 'thread_broadcast'])('a direct message with the subtype
 
 test('a conversation goes on after a restart and in the thread of an answer, and one click confirms a sentence', async () => {
   const luis = { user: 'luis', channel: 'still' }
-  const offerOf = (title: string) =>
-    slack.until(() => slack.ephemerals('luis').find((one) => read(one).includes(title)))
 
   await slack.mention({ ...luis, text: 'create a vm called app1 with a 1G disk' })
-  const offer = await offerOf('Create VM app1')
+  const offer = await cardWith(slack, 'still', 'Create VM app1')
   expect(elementsOf(offer).map(({ actionId }) => actionId.split(':')[0])).toEqual(['confirm', 'cancel'])
   await slack.click({ user: 'luis', target: offer, actionId: 'confirm' })
   await cardWith(slack, 'still', '(app1) created')
@@ -94,9 +92,66 @@ test('a conversation goes on after a restart and in the thread of an answer, and
   bot = await startBot()
 
   await slack.mention({ ...luis, threadTs, text: 'make it 1G' })
-  await offerOf('vm set app1 memory:1G')
+  await slack.until(() => answer.replies.some((reply) => read(reply).includes('vm set app1 memory:1G')))
   await slack.mention({ ...luis, threadTs, text: 'ok' })
   await slack.until(() => answer.replies.some((reply) => read(reply).includes('(app1) changed')))
+})
+
+const inOps = { user: 'luis', channel: 'ops' }
+const create = (name: string) => `create a vm called ${name} with a 1G disk`
+
+/** Waits until Luis sees exactly one card with this word, whose title fits. */
+async function onlyCard(word: string, title: RegExp, channel = 'ops') {
+  const list = () => [...cardsIn(channel), ...slack.ephemerals('luis')].filter(({ text }) => text.includes(word))
+  await expect.poll(() => list().map(({ text }) => text), { timeout: 30_000 }).toEqual([expect.stringMatching(title)])
+  return list()[0]!
+}
+
+test.each([
+  ['slash', 'confirm', /✅/],
+  ['slash', 'cancel', /Cancelled/],
+  ['mention', 'confirm', /✅/],
+  ['mention', 'cancel', /Cancelled/],
+])('an offer after a %s leaves one card after a click on %s', async (way, actionId, end) => {
+  const name = `${way}${actionId}1`
+  await (way === 'slash' ? slack.slash('/pve', create(name), inOps) : slack.mention({ ...inOps, text: create(name) }))
+  const target = await onlyCard(name, /💬/)
+  expect(target.kind === 'message').toBe(way === 'mention')
+
+  await slack.click({ user: 'luis', target, actionId })
+  expect((await onlyCard(name, end)) === target).toBe(actionId === 'cancel')
+})
+
+test.each([
+  ['yes', /✅/],
+  ['no', /Cancelled/],
+])('a typed %s leaves one card in direct messages', async (text, end) => {
+  const [name, channel] = [`typed${text}1`, await slack.dm('luis')]
+  await slack.directMessage({ user: 'luis', text: create(name) })
+  await onlyCard(name, /💬/, channel)
+  await slack.directMessage({ user: 'luis', text })
+  await onlyCard(name, end, channel)
+})
+
+test('a typed no only edits a confirmation, and a question after a mention stays private', async () => {
+  const earlierCount = slack.ephemerals('luis').length
+  await slack.mention({ ...inOps, text: 'vm delete once' })
+  const confirmation = await onlyCard('✋', /once/)
+  await slack.mention({ ...inOps, text: 'no' })
+  await slack.until(() => confirmation.text.includes('Cancelled'))
+
+  await slack.mention({ ...inOps, text: 'please reboot app7' })
+  await slack.until(() => slack.ephemerals('luis').some((one) => read(one).includes('app7')))
+  expect(slack.ephemerals('luis')).toHaveLength(earlierCount + 1)
+})
+
+test('an offer with a thread stays, without its buttons', async () => {
+  await slack.mention({ ...inOps, text: create('threaded1') })
+  const offer = await onlyCard('threaded1', /💬/)
+  await slack.mention({ ...inOps, threadTs: offer.ts, text: 'yes' })
+  await cardWith(slack, 'ops', '(threaded1) created')
+  await slack.until(() => elementsOf(offer).length === 0)
+  expect(cardsIn('ops')).toContain(offer)
 })
 
 test('a restarted bot sends the result to the person who ordered the job if its channel was archived', async () => {

@@ -64,6 +64,12 @@ test('what needs only a confirmation works there', async () => {
   await slack.until(() => slack.ephemerals('luis').some(({ text }) => /✅.*db1/.test(text)))
 })
 
+test.each(['confirm', 'cancel'])('an offer ends there with a click on %s', async (actionId) => {
+  await type(`create a vm called ${actionId}app1 with a 1G disk`)
+  await slack.click({ user: 'luis', target: await shownAlone('💬'), actionId })
+  await slack.until(() => !slack.ephemerals('luis').some(({ text }) => text.includes('💬')))
+})
+
 test('the request for a password arrives as a direct message', async () => {
   await type('storage add smb type:cifs server:172.16.1.20 share:backups username:luis')
   await slack.click({ user: 'luis', target: await shownAlone('smb'), actionId: 'confirm:' })
