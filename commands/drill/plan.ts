@@ -66,7 +66,11 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['(plan|preview) a (drill|failover test) {node}', 'what would a drill {node}'],
+    en: [
+      '(plan|preview) a (drill|failover test) {node}',
+      'what would a drill {node}',
+      'is it safe to (|run a) drill {node}',
+    ],
     es: ['planear un simulacro {node}'],
   },
   examples: [

@@ -89,6 +89,9 @@ export default defineCommand({
       'test {node} (|down|crash|failing)',
       '(shut down|kill|stop) {node} (as a drill|to make sure ha works|to check failover)',
       'pretend {node} died',
+      'test failover',
+      ['(drill|test losing|test failover of) the node of {guest}', 'of:{guest}'],
+      ['test the failover of {guest}', 'of:{guest}'],
       'test a node (down|crash)',
       '(fail over|crash test) {node}',
     ],
@@ -103,7 +106,9 @@ export default defineCommand({
       es: 'comprobar, bajar, tirar, levanta, pasa, pérdida',
     },
     // An exact line must accept these by name. The offer of a sentence names them, and waits for a clear yes.
-    settle(values, { inventory }) {
+    settle(said, { inventory }) {
+      const host = inventory.guests.find(({ name }) => name === said.of)?.node
+      const values = host === undefined ? said : { node: host, ...said }
       const running = inventory.guests.filter(({ node, status }) => node === values.node && status === 'running')
       const withoutHa = running.filter(({ haState }) => haState === undefined)
       if (withoutHa.length === 0 || withoutHa.length > maxGuestsInOffer || values.kind !== undefined) return { values }

@@ -233,11 +233,11 @@ export default defineCommand({
     es: [
       '(crear una|nueva|necesito una) máquina',
       'sacar una máquina de {template}',
-      '(levantar|montar) una máquina con ({iso}|{template})',
+      '(levantar|montar) (una máquina|un servidor) con ({iso}|{template})',
     ],
     fillers: {
       en: 'give, put, use, off, out, base, os, lts, desktop, running, go, name, attach, mount, test, lab, node, specs, workstation, pc',
-      es: 'usar, tenga, sea, equipo, práctica',
+      es: 'usar, úsala, úsalo, tenga, sea, equipo, práctica',
     },
   },
   examples: [

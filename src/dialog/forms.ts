@@ -12,7 +12,7 @@ import type { z } from 'zod'
 import type { Command } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
 import { interpolate, type Language } from '../core/language.ts'
-import type { FormField, Target } from '../core/message.ts'
+import { asksBack, type FormField, type Target } from '../core/message.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
 import { type Identity, isRoleAtLeast, roleToRequest } from '../core/roles.ts'
@@ -171,7 +171,7 @@ export class Forms {
 
     const { pools } = await requesterRights(order, this.#services)
     const live = command.cluster === false ? undefined : limitToPools(this.#live(cluster), pools)
-    const fields = await buildFormFields({ path, command }, values, language, live)
+    const fields = await buildFormFields({ path, command }, values, language, live, pools ? undefined : this.#services)
 
     return {
       card,
@@ -194,7 +194,9 @@ async function readIncomplete(typed: TypedLine, services: DispatchServices): Pro
 async function readClicked(click: Click, services: DispatchServices): Promise<Order | undefined> {
   const card = await services.outbox.find(click.card)
   const line = card?.message.actions?.find(({ id }) => id === click.action)?.line
-  return card && line ? readButtonOrder(card, line, click, await readLocale(click, services), services) : undefined
+  const locale = await readLocale(click, services)
+  if (card?.language && asksBack(card.message)) locale.language = card.language
+  return card && line ? readButtonOrder(card, line, click, locale, services) : undefined
 }
 
 const isCompleted = ({ args }: Command, { name }: FormField): boolean =>

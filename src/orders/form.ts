@@ -5,7 +5,9 @@
  * images, the field is a selection; if that read fails, it is a text field instead. What was typed already is filled
  * in, and wrong values are shown at their fields.
  */
+
 import type { z } from 'zod'
+import type { OwnNames } from '../core/cards/choices.ts'
 import type { Command } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
 import { findGuest } from '../core/guests/find.ts'
@@ -88,7 +90,10 @@ export async function formCard(
   const card: Message = {
     title: formTitle(order, services),
     state: 'waiting',
-    form: { id: order.card, fields: await buildFormFields({ path, command }, values, language, proxmox) },
+    form: {
+      id: order.card,
+      fields: await buildFormFields({ path, command }, values, language, proxmox, pools ? undefined : services),
+    },
     actions: [
       { id: 'form.submit', label: strings.actions['form.submit'], style: 'primary' },
       { id: 'form.cancel', label: strings.actions['form.cancel'] },
@@ -122,6 +127,7 @@ export async function buildFormFields(
   typedValues: Record<string, string>,
   language: Language,
   proxmox: ProxmoxPort | undefined,
+  own?: OwnNames,
 ): Promise<FormField[]> {
   const labels = command.text[language].args as Record<string, string>
   const dependent = command.dependentArguments?.(typedValues)
@@ -134,7 +140,8 @@ export async function buildFormFields(
         typedValues.guest ?? typedValues.source,
         proxmox,
       )
-      const offered = await listOptions(facts, language, proxmox)
+      const offered = await listOptions(facts, language, proxmox, own)
+      if (name === 'group' && offered.length > 0) offered.push({ value: 'none', label: spellOption('none', language) })
       const field: FormField = {
         name,
         label: labels[name] ?? name,
@@ -208,9 +215,14 @@ function chooseFieldType({ kind }: ArgFacts, offered: readonly Choice[]): FormFi
 }
 
 /** Lists the options of a selection field. A field without any is typed. */
-async function listOptions(facts: ArgFacts, language: Language, proxmox: ProxmoxPort | undefined): Promise<Choice[]> {
+async function listOptions(
+  facts: ArgFacts,
+  language: Language,
+  proxmox: ProxmoxPort | undefined,
+  own: OwnNames | undefined,
+): Promise<Choice[]> {
   if (facts.kind === 'choice') return facts.options!.map((value) => ({ value, label: spellOption(value, language) }))
 
-  const offered = await bestEffort(choices(facts, proxmox), 'the value can still be typed', [])
+  const offered = await bestEffort(choices(facts, proxmox, own), 'the value can still be typed', [])
   return offered.length < longListLength ? offered : []
 }

@@ -57,6 +57,9 @@ export function withCache(
   return {
     ...proxmox,
     resources: () => readCached('resources', () => proxmox.resources()),
+    haRules: () => readCached('haRules', () => proxmox.haRules()),
+    haGroups: () => readCached('haGroups', () => proxmox.haGroups()),
+    haResources: () => readCached('haResources', () => proxmox.haResources()),
     appliances: (node) => readCached('appliances', () => proxmox.appliances(node)),
     storageContents: (node, storage, content) =>
       readCached(`${node} ${storage} ${content}`, () => proxmox.storageContents(node, storage, content)),

@@ -4,10 +4,10 @@
  *
  * A chat shows only the first few choices, so the order of each list matters.
  */
-import { type Choice, choices } from '../core/cards/choices.ts'
+import { type Choice, choices, type OwnNames } from '../core/cards/choices.ts'
 import type { Language } from '../core/language.ts'
 import { normalizeWord } from '../core/normalize-word.ts'
-import { bestEffort } from '../core/observed.ts'
+
 import type { ProxmoxPort } from '../core/ports.ts'
 import type { Services } from '../core/services.ts'
 import { type ArgFacts, describeArg, findArg } from '../core/values/args.ts'
@@ -16,7 +16,7 @@ import { atStrings } from './at-texts.ts'
 import type { Entry } from './catalogue.ts'
 
 /** What Quorum itself can list. */
-export type OwnLists = Pick<Services, 'hosts'> & {
+export type OwnLists = OwnNames & {
   jobs: Pick<Services['jobs'], 'list'>
   incidents: Pick<Services['incidents'], 'list'>
 }
@@ -41,8 +41,8 @@ const maxListed = 50
 const maxScheduledFirst = 5
 
 /** Whether the values of an argument are looked up while one types. */
-export const isCompleted = (name: string, { kind }: ArgFacts): boolean =>
-  completedKinds.includes(kind) || itemKinds.has(name) || name === 'host'
+export const isCompleted = (name: string, { kind, names }: ArgFacts): boolean =>
+  completedKinds.includes(kind) || itemKinds.has(name) || name === 'host' || names !== undefined
 
 /**
  * The values of an argument that contain what is typed so far. In a list such as `pve1:2,pv` the last item is completed, and each
@@ -86,21 +86,13 @@ function filterByText(typed: string, all: readonly Choice[]): Choice[] {
 }
 
 async function listValues(entry: Entry, name: string, facts: ArgFacts, sources: ValueSources): Promise<Choice[]> {
-  if (name === 'host') return listHosts(sources)
+  if (name === 'host' && sources.lists) {
+    const hosts = sources.lists.hosts.filter(({ cluster }) => cluster === undefined || cluster === sources.cluster)
+    return choices({ ...facts, names: 'host' }, sources.proxmox, { hosts, drafts: sources.lists.drafts })
+  }
   if (facts.kind === 'job') return listJobs(sources)
   if (facts.kind === 'incident') return listIncidents(entry, sources)
-  return choices(facts, sources.proxmox)
-}
-
-/** The hosts of the configuration that are not in the cluster yet. */
-async function listHosts({ lists, proxmox, cluster }: ValueSources): Promise<Choice[]> {
-  if (!lists) return []
-  const resources = proxmox && (await bestEffort(proxmox.resources(), 'completion then offers members too'))
-  const members = resources?.nodes ?? []
-  return lists.hosts
-    .filter((host) => host.cluster === undefined || host.cluster === cluster)
-    .filter((host) => !members.some(({ name }) => name === host.name))
-    .map(({ name }) => ({ value: name, label: name }))
+  return choices(facts, sources.proxmox, sources.lists)
 }
 
 async function listJobs({ lists, cluster }: ValueSources): Promise<Choice[]> {

@@ -24,7 +24,7 @@ export default defineCommand({
     es: { summary: 'Eliminar un grupo de HA; sus guests siguen en HA', args: { name: 'Nombre del grupo' } },
   },
   phrases: {
-    en: ['(delete|drop|kill) {group}', 'delete an ha group'],
+    en: ['(delete|exclude|kill) {group}', 'delete an ha group'],
     es: ['eliminar el grupo {group}'],
     fillers: { en: 'empty, unused, old', es: 'vacío' },
   },

@@ -82,6 +82,7 @@ export function argumentHelp(ports: Options): ArgumentHelp {
     const isVisible = ({ cluster }: { cluster: string }): boolean => clusters.includes(cluster)
     return {
       hosts: ports.hosts,
+      drafts: ports.drafts,
       jobs: { list: async (filter) => (await ports.jobs.list(filter)).filter(isVisible) },
       incidents: { list: async (filter) => (await ports.incidents.list(filter)).filter(isVisible) },
     }
@@ -129,7 +130,13 @@ export function argumentHelp(ports: Options): ArgumentHelp {
       if (lacksCluster) return undefined
 
       const language = await ports.languageOf(request.identity, request.locales)
-      const fields = await buildFormFields(allowed.entry, { ...request.values }, language, findVisibleCluster(allowed))
+      const fields = await buildFormFields(
+        allowed.entry,
+        { ...request.values },
+        language,
+        findVisibleCluster(allowed),
+        allowed.pools ? undefined : ports,
+      )
       return fields.filter(({ name }) => !(name in request.values))
     },
   }

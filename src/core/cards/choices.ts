@@ -33,7 +33,7 @@ const toSortedChoices = (values: readonly string[]): Choice[] => [...new Set(val
 /** Lists what the cluster offers for an argument. For most kinds, such as a size, it offers nothing. */
 export async function choices(facts: ArgFacts, proxmox: ProxmoxPort | undefined, own?: OwnNames): Promise<Choice[]> {
   if (facts.kind === 'boolean' || facts.kind === 'choice') return (facts.options ?? []).map(toChoice)
-  if (!proxmox) return []
+  if (!proxmox) return facts.names === 'host' ? (own?.hosts ?? []).map(({ name }) => toChoice(name)) : []
 
   switch (facts.names ?? facts.kind) {
     case 'group':

@@ -44,6 +44,8 @@ const alternatives = [
   ['for', 'until'],
 ]
 
+const isManner = (word: Word): boolean => isPeriod(word) || ['force', 'gracefully'].includes(word.term)
+
 /** Undefined if a word has no place in the request. */
 export function putValues(before: Reading, sentence: Sentence, manner: Manner, reader: Reader): Request | undefined {
   const request = widen(before.request, sentence, reader)
@@ -52,12 +54,20 @@ export function putValues(before: Reading, sentence: Sentence, manner: Manner, r
   const isLink = (word: Word): boolean =>
     (word.term !== 'value' && !isUnknown(word) && linkingTerms.includes(word.term)) ||
     /^(?:for|para|but|pero)\b/i.test(word.text) ||
-    (mayHaveVerb && (isOwnWord(word) || (settingTerms.includes(word.term) && !(word.form && values.guest))))
+    (mayHaveVerb &&
+      ((isOwnWord(word) && !isManner(word)) || (settingTerms.includes(word.term) && !(word.form && values.guest))))
 
   const isLone = sentence.words.length === 1 && listMissingArguments(before, before.entry.command).includes('name')
   const [loose, second] = isLone ? left : left.filter((word) => !isLink(word))
   const placed = loose && !second ? placeLoose(loose, before, sentence, manner) : undefined
-  if (loose && !placed) return askOtherCommand(before, sentence, manner, reader)
+  const unplaced = placed ? [] : left.filter((word) => !isLink(word))
+  // The values of a long request are worth keeping, so its form asks about the other words.
+  const isPartial =
+    mayHaveVerb &&
+    before.entry.command.phrases?.fillers &&
+    Object.keys(values).length > 0 &&
+    !unplaced.some(({ form, thing }) => form || thing)
+  if (loose && !placed && !isPartial) return askOtherCommand(before, sentence, manner, reader)
 
   const said = { ...placeBareSize(values, request, sentence), ...placed }
   if (Object.keys(said).length === 0 && manner.denied === undefined) return request
@@ -66,7 +76,7 @@ export function putValues(before: Reading, sentence: Sentence, manner: Manner, r
   const isCountLeft = request.unplaced?.some((word) => /^\d$/.test(word)) && !sentence.words.some(({ thing }) => thing)
   const isCreated = !manner.isOpen && / (?:create|clone)$/.test(request.path) && said.name === undefined
   const merged = isCountLeft || isCreated ? undefined : merge(request, said, manner)
-  return merged && { path: request.path, values: merged }
+  return merged && { path: request.path, values: merged, unplaced: unplaced.map(({ text }) => text) }
 }
 
 /** A clone has the hardware of its template, so with other hardware or an ISO it is a new VM. */
@@ -83,10 +93,10 @@ function merge({ values: old, unplaced = [] }: Request, said: Values, manner: Ma
   // "No, 4 cores" takes back the memory of a guest that exists.
   const takesBack = relations.has('refusal') && 'guest' in old ? [amounts] : []
   const replaced = [...alternatives, ...takesBack].filter((names) => names.some((name) => name in said)).flat()
-  const values = Object.fromEntries(Object.entries(old).filter(([name]) => !replaced.includes(name)))
+  const values: Values = {}
   const isAdded = manner.isCorrection && (relations.has('addition') || (unplaced.length > 0 && relations.size === 0))
 
-  for (const name of new Set([...Object.keys(said), ...Object.keys(values)])) {
+  for (const name of new Set([...Object.keys(said), ...Object.keys(old).filter((name) => !replaced.includes(name))])) {
     const earlier = (name === 'guest' ? (old.guest ?? old.vmids) : old[name])?.split(',') ?? []
     const kept = earlier.filter((item) => item.replace(/^[+-]/, '').toLowerCase() !== denied)
     const items = said[name]?.split(',') ?? []
@@ -136,7 +146,8 @@ function placeLoose(word: Word, before: Reading, { words }: Sentence, manner: Ma
   if (thing?.kind === 'number') {
     const label = words.find(({ term }) => amounts.includes(term) && term in command.args.shape)?.term
     const name = label ?? amounts.findLast((amount) => /^[+-]?\d/.test(values[amount] ?? ''))
-    if (name === undefined) return undefined
+    const numbered = ['host', 'node'].find((key) => /^\D+\d+$/.test(values[key] ?? '') && !('name' in values))
+    if (name === undefined) return numbered ? { [numbered]: withoutNumber(values[numbered]) + thing.value } : undefined
     return {
       [name]:
         name === 'memory'
@@ -177,7 +188,7 @@ function askOtherCommand(
   reader: Reader,
 ): Request | undefined {
   const content = words.filter(({ term, text }) => !linkingTerms.includes(term) && !/^(?:for|para)\b/i.test(text))
-  const isManner = (word: Word): boolean => isPeriod(word) || ['force', 'gracefully'].includes(word.term)
+
   const isDestination = words.some(({ term }) => term === 'to') && manner.isCorrection
   if (!content.every((word) => isManner(word) || (isName(word) && !isDestination))) return undefined
 

@@ -41,14 +41,24 @@ export function amend(line: string, { request, isOpen }: Previous, reader: Reade
   const isQuestion = [...questionTerms, 'be'].includes(first?.term ?? '') && !/^(?:can|que)$/i.test(first!.text)
   const own = sentence.words.some(({ form }) => form) ? readComplete(rest, reader) : undefined
   const target = own?.entry.command.positionals?.[0] ?? ''
-  const standsAlone = own?.isChange && (own.entry === before.entry || target === 'guest') && !relations.has('addition')
+  const standsAlone =
+    own?.isChange &&
+    (own.entry === before.entry || (target === 'guest' && sentence.words.some(({ thing }) => thing?.guest))) &&
+    !relations.has('addition')
   if (isQuestion || standsAlone || sentence.doubts.length > 0) return undefined
 
   const isCorrection = !relations.has('repetition') && (isOpen || !relations.has('addition'))
   const manner: Manner = { isOpen, isMarked, isCorrection, relations, denied }
   const amended = putValues(before, sentence, manner, reader)
-  if (!amended || (amended.values === request.values && !timed)) return undefined
-  return { request: { ...amended, at: timed ? timed.at : request.at }, isCorrection }
+  if (!amended || (amended === request && !timed)) return undefined
+  return {
+    request: {
+      ...amended,
+      unplaced: amended === request ? undefined : amended.unplaced,
+      at: timed ? timed.at : request.at,
+    },
+    isCorrection,
+  }
 }
 
 /** Drops "it hangs" from "by force, it hangs", and "db1 is there" from "db1 is there, do pve3 instead". */
@@ -65,7 +75,7 @@ function dropRemarks(text: string, reader: Reader): string {
       words.filter(({ term, thing }) => !thing && !isGrammar(term)).length > 1
     return (
       isStatement &&
-      doubts.length === 0 &&
+      doubts.every(({ text }) => /n['’]?t$/i.test(text)) &&
       !clause.includes('?') &&
       !words.some(bearsOnRequest) &&
       !words.some(({ term }) => ['iso', 'template', 'group', 'nogroup'].includes(term))
@@ -78,7 +88,7 @@ function dropRemarks(text: string, reader: Reader): string {
 /** Drops "not web1" from "web2, not web1", if web1 is a value of the request. */
 function dropDeniedValue(text: string, { values }: Request): { rest: string; denied?: string | undefined } {
   const denial =
-    /\b(?:(?:and |y )?not?|instead of|rather than|without|sin|en (?:vez|lugar) del?) (?:(?:the|to|on|in|el|la|al?|en) )?([\w-]+)(?: (?:gb|gigs|gigas|cores|nucleos))?|\b([\w-]+) no\b(?=,)/g
+    /\b(?:(?:and |y )?not?|instead of|rather than|without|sin|skip|forget|leave(?: out)?|en (?:vez|lugar) del?) (?:(?:the|to|on|in|el|la|al?|en) )?([\w-]+)(?: (?:gb|gigs|gigas|cores|nucleos|out))?|\b([\w-]+) no\b(?=,)/g
   const known = Object.values(values).flatMap((value) => value.toLowerCase().split(/(?:^|,)[+-]?/))
 
   for (const { 0: all, 1: after, 2: before, index } of normalizeWord(text).matchAll(denial)) {

@@ -12,19 +12,21 @@ import type { Message } from '../../core/message.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
 import { questionCard } from '../resolver/cards.ts'
+import type { Entity } from '../resolver/entities.ts'
 import { languageOfLine } from '../resolver/guess-line.ts'
 import type { Interpretation } from '../resolver/interpret.ts'
 import type { Reading } from '../resolver/reading.ts'
 import { type Resolution, resolveLine, splitOptions } from '../resolver/resolve-line.ts'
 import { questionTerms } from '../resolver/sentence.ts'
 import { resolverTexts } from '../resolver/texts.ts'
+import { futureVerbPattern } from '../resolver/time-of-change.ts'
 import { isTooLong, isUnknown, looksLikeName, type Word } from '../resolver/words.ts'
 import type { CompletedLine } from './complete-line.ts'
 import { listNames, type Reader } from './completion.ts'
 import { recall, remember } from './history.ts'
 import { describeQuestion } from './offer-buttons.ts'
-import { findAgreeButton, findOpenQuestion, type OpenQuestion, withdraw } from './open-question.ts'
-import { readReply } from './replies.ts'
+import { findAgreeButton, findOpenQuestion, type OpenQuestion, repeats, withdraw } from './open-question.ts'
+import { readReply, splitOpeningYes } from './replies.ts'
 import { type Understood, understand } from './understand.ts'
 
 /** After "no, …", the rest of the line is answered only if it is understood this well. Otherwise it explains the no. */
@@ -61,7 +63,7 @@ export async function converse(
   const texts = resolverTexts[language]
 
   // A yes that counts has been taken as a click already.
-  if (isReply && question && completed.source === 'typed') {
+  if (question && completed.source !== 'amendment' && (isReply || mayAgree(text, question, scene.reader, services))) {
     await remember(typed, { isAside: true }, services)
     const says = findAgreeButton(question) ? texts.needsYes : texts.needsChoice
     return { kind: 'unresolved', locale, says, remark: remindOf(question, language) }
@@ -74,7 +76,11 @@ export async function converse(
   if (isWithdrawn) await withdraw(question, typed, language, services)
   if (isWithdrawn && onlyExplainsNo(understood)) {
     const title = interpolate(texts.cancelled, { title: describeQuestion(question.card) })
-    return { kind: 'card', locale, message: { title, state: 'info' } }
+    return {
+      kind: 'card',
+      locale,
+      message: { title, state: 'info', ...(question.pending?.kind === 'confirm' && { replacedBy: question.card.key }) },
+    }
   }
 
   const isAside = question !== undefined && !isWithdrawn && leavesOpen(question, text, understood)
@@ -94,6 +100,20 @@ export async function converse(
     resolution.remark = isAside ? remindOf(question, language) : interpolate(texts.stillOpenByButton, { title })
   }
   return { ...resolution, locale }
+}
+
+/** "Start it" and "yes, it is quiet now" most likely agree. They are no clear yes, and no new request either. */
+function mayAgree(text: string, question: OpenQuestion, reader: Reader, services: DispatchServices): boolean {
+  if (isTooLong(text) || text.includes('?') || !findAgreeButton(question)) return false
+
+  const rest = splitOpeningYes(text)?.rest
+  const { words, doubts } = reader.read(rest ?? text)
+  if (words.some((word) => word.thing || looksLikeName(word)) || doubts.length > 0) return false
+  if (words.some(({ form }) => form === 'imperative')) return repeats(rest ?? text, question, services)
+  return (
+    rest !== undefined &&
+    !words.some(({ term }) => ['because', 'later', 'show', 'list', ...questionTerms].includes(term))
+  )
 }
 
 const findMeantReading = ({ verdict, readings, blocked }: Interpretation): Reading | undefined =>
@@ -141,12 +161,19 @@ function leavesOpen(
   text: string,
   { scene: { reader }, completed, interpretation }: Understood,
 ): boolean {
-  if (completed.asks || findMeantReading(interpretation)?.isChange || isTooLong(text)) return false
+  if ((completed.asks && !text.includes('?')) || findMeantReading(interpretation)?.isChange || isTooLong(text))
+    return false
 
   const { words } = reader.read(text)
-  const asked = reader.read(turn.sentence ?? '').words.map(({ thing }) => thing?.value)
+  const asked = reader.read(turn.sentence ?? '').words.flatMap(({ thing }) => thing ?? [])
+  // A question about a guest does not change the node of a drill.
+  const isOther = ({ kind, value }: Entity): boolean =>
+    asked.every((thing) => thing.value !== value) &&
+    (!['guest', 'node'].includes(kind) || asked.some((thing) => thing.kind === kind))
   const isNew = (word: Word): boolean =>
-    word.thing ? !asked.includes(word.thing.value) : looksLikeName(word) || word.term === 'later'
+    word.thing
+      ? isOther(word.thing)
+      : looksLikeName(word) || (word.term === 'later' && !futureVerbPattern.test(word.text.toLowerCase()))
   if (words.some(isNew) || reader.read(completed.sentence).words.some(isNew)) return false
 
   const isQuestion =

@@ -50,7 +50,8 @@ export function findByPlace(
   const standsAlone = reader.read(`${before} ${after}`).words.every(({ term }) => isGrammar(term))
   const isPlace =
     noun === undefined ? endsHere && (article !== undefined || standsAlone) : article !== undefined || noun === ' one'
-  if (!isPlace || (list.length === 0 && noun !== ' one' && isAmong(last, ordinal))) return undefined
+  if (!isPlace || /\ba $/i.test(before) || (list.length === 0 && noun !== ' one' && isAmong(last, ordinal)))
+    return undefined
 
   const others = list.filter((entry) => !current.includes(entry))
   let entry = list[ordinals.findIndex((spellings) => isAmong(spellings, ordinal))]

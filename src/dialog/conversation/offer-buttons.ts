@@ -6,16 +6,21 @@
  *
  * An offer is answered once. A second tap must not add another 10 GB, also when two bot processes get the taps at once.
  */
+
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
-import { type Action, asksBack } from '../../core/message.ts'
+import { type Action, asksBack, type Message, opensForm } from '../../core/message.ts'
 import { decide } from '../../orders/decisions.ts'
 import type { CardClicks, Click, DispatchServices } from '../../orders/events.ts'
 import { executeOrder } from '../../orders/execute.ts'
+import { showForm } from '../../orders/form.ts'
+import { answerCardKey } from '../../orders/read-order.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
 import { readButtonOrder, withClusterOf } from '../buttons/command-buttons.ts'
+import { nextCard } from '../resolver/cards.ts'
 import { resolverTexts } from '../resolver/texts.ts'
+import { beginTurn } from './history.ts'
 
 export const offerClicks: CardClicks = async (clicked, locale, services) => {
   const card = await services.outbox.find(clicked.card)
@@ -29,28 +34,50 @@ export const offerClicks: CardClicks = async (clicked, locale, services) => {
 
   const buttonLine = button.line ?? actions[0]?.line ?? title
   const line = withClusterOf(card, buttonLine, services)
+  const { access, catalogue } = services
+  const isOwn = card.onlyTo === undefined || access.samePerson(clicked.identity, card.onlyTo)
+  const language = (isOwn && card.language) || locale.language
   return {
     line,
+    language,
     isRepeatable: true,
     async take() {
-      const { access, catalogue } = services
-      if (button.line === undefined && card.onlyTo !== undefined && !access.samePerson(clicked.identity, card.onlyTo)) {
-        throw new UserError('not-yours', { who: access.nameOf(card.onlyTo), line })
-      }
-      if (button.id === 'cancel') return withdrawOffer(card, clicked.event, services)
+      if (!button.line && !isOwn) throw new UserError('not-yours', { who: access.nameOf(card.onlyTo!), line })
 
-      const spelled = spellLine(line, card.language ?? locale.language, catalogue)
-      await closeOffer(card, spelled, clicked.event, services, () =>
-        accept(card, button, buttonLine, clicked, locale, services),
+      // A typed "no" gets an answer of its own, whereas the button only changes the offer.
+      const next = { replacedBy: answerCardKey(clicked, services) }
+      if (button.id === 'cancel') return withdrawOffer(card, clicked.event, services, 'text' in clicked ? next : {})
+
+      await closeOffer(card, { title: spellLine(line, language, catalogue), ...next }, clicked.event, services, () =>
+        accept(card, button, buttonLine, clicked, { ...locale, language }, services),
       )
+      await offerNext(card, clicked, services)
     },
   }
 }
 
+/** "Join pve2 and pve3" is two acts. The second is planned at its own yes, when the first has changed the cluster. */
+async function offerNext({ offer, ...card }: Card, clicked: Click, services: DispatchServices): Promise<void> {
+  const [line, ...next] = offer?.next ?? []
+  if (!offer || line === undefined) return
+
+  const { language = 'en', cluster, thread } = card
+  const event = { ...clicked, event: `${clicked.event} next`, at: services.now() }
+  await beginTurn(event, { sentence: line, line, cluster, language, thread }, services)
+  await services.outbox.put({
+    ...card,
+    key: answerCardKey(event, services),
+    message: nextCard(line, language),
+    offer: { ...offer, next },
+  })
+}
+
+type Successor = Pick<Message, 'replacedBy'>
+
 /** @throws UserError `nothing-waits` if it was answered meanwhile */
-export function withdrawOffer(card: Card, event: string, services: DispatchServices): Promise<void> {
+export function withdrawOffer(card: Card, event: string, services: DispatchServices, next?: Successor): Promise<void> {
   const title = interpolate(resolverTexts[card.language ?? 'en'].cancelled, { title: describeQuestion(card) })
-  return closeOffer(card, title, event, services)
+  return closeOffer(card, { title, ...next }, event, services)
 }
 
 /** The title of a card that asks, as a statement. */
@@ -58,9 +85,9 @@ export const describeQuestion = ({ message }: Card): string => message.title.rep
 
 async function closeOffer(
   card: Card,
-  title: string,
+  ending: Successor & { title: string },
   event: string,
-  { conversations, outbox }: DispatchServices,
+  { conversations, outbox, pendingOrders }: DispatchServices,
   work?: () => Promise<void>,
 ): Promise<void> {
   if (!(await conversations.claim(card.key, event))) throw new UserError('nothing-waits')
@@ -73,18 +100,21 @@ async function closeOffer(
     if (!isUncertain) await conversations.release(card.key)
     throw error
   }
-  await outbox.put({ ...card, message: { title, state: 'info' }, order: CardStage.decided })
+  const form = await pendingOrders.find(card.key)
+  if (form) await pendingOrders.remove(form)
+  await outbox.put({ ...card, message: { ...ending, state: 'info' }, order: CardStage.decided })
 }
 
 async function accept(
   card: Card,
-  { plan }: Action,
+  { id, plan }: Action,
   line: string,
   clicked: Click,
   locale: Locale,
   services: DispatchServices,
 ): Promise<void> {
   const order = await readButtonOrder(card, line, clicked, locale, services)
+  if (opensForm(id)) return showForm(order, services)
   if (plan === undefined || !card.offer) return executeOrder(order, services)
 
   const { expiresAtMs, dueAtMs, node } = card.offer

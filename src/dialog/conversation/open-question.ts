@@ -13,11 +13,11 @@ import { type Action, asksBack, offerCode, questionCode } from '../../core/messa
 import type { PendingOrder } from '../../core/order.ts'
 import { decide } from '../../orders/decisions.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
-import { tryReadLine } from '../../orders/read-order.ts'
+import { answerCardKey, tryReadLine } from '../../orders/read-order.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { emptyInventory, getPhraseIndex } from '../resolver/phrase-index.ts'
-import { isTooLong, readWords } from '../resolver/words.ts'
+import { isTooLong, readWords, type Word } from '../resolver/words.ts'
 import { isLatestOfAll, recall } from './history.ts'
 import { withdrawOffer } from './offer-buttons.ts'
 import { type Reply, readReply, splitOpeningYes } from './replies.ts'
@@ -80,9 +80,13 @@ export async function findTypedAnswer(typed: TypedLine, services: DispatchServic
   const button = findAgreeButton(question)
   if (!agreement || !button) return undefined
   // "Ok, join it" says the request again, so it is not about anything else.
+  const hasVerb =
+    !reply &&
+    readWords(opening?.rest ?? '', getPhraseIndex(services.catalogue).lexicon, emptyInventory).some(({ form }) => form)
+  if (agreement === 'ok' && !reply && !hasVerb) return undefined
   if (
     agreement === 'ok' &&
-    (reply !== undefined || button.style === 'danger') &&
+    (!hasVerb || button.style === 'danger') &&
     !(takesOk(question, button, services) && (await isLatestOfAll(question.turn, typed, services)))
   ) {
     return undefined
@@ -121,12 +125,13 @@ export async function withdraw(
   language: Language,
   services: DispatchServices,
 ): Promise<void> {
-  // A card that has only asked for a word has nothing to withdraw.
-  if (!question.card.message.actions?.length) return
+  const next = { replacedBy: answerCardKey(typed, services) }
 
   try {
-    if (question.pending) await decide(toRefusal(question, typed), question.pending, language, services)
-    else await withdrawOffer(question.card, typed.event, services)
+    // The channel has seen a confirmation, so its card says that it was cancelled.
+    if (question.pending?.kind === 'confirm')
+      await decide(toRefusal(question, typed), question.pending, language, services)
+    else await withdrawOffer(question.card, typed.event, services, next)
   } catch (error) {
     // It has been answered or has expired meanwhile, and its card says so.
     if (!(error instanceof UserError)) throw error
@@ -163,26 +168,27 @@ function takesOk({ card, pending }: OpenQuestion, button: Action, { catalogue }:
 /** These add nothing to a yes. Any other word of grammar, such as "but", "if" or "tomorrow", may change the request. */
 const politeTerms = ['filler', 'please', 'thanks']
 
-/** Whether the words after a yes only say the request again: "yes, reboot it". */
-function repeats(rest: string, { turn }: OpenQuestion, { catalogue }: DispatchServices): boolean {
-  const read = (text: string): string[] =>
-    readWords(text, getPhraseIndex(catalogue).lexicon, emptyInventory).map(({ term, text: word }) =>
-      term === 'unknown' || term === 'value' ? word.toLowerCase() : term,
-    )
+/** Whether some words only say the request again: "(yes,) reboot it". */
+export function repeats(rest: string, { turn }: OpenQuestion, { catalogue }: DispatchServices): boolean {
+  if (rest.includes('?') || isTooLong(rest)) return false
 
   const index = getPhraseIndex(catalogue)
-  const entry = tryReadLine(turn.line ?? '', catalogue)?.entry
-  // A verb of another phrase says the same, unless the verb decides a value: "add pve3" is no yes to "remove pve3".
-  const synonyms =
-    entry?.command.phrases?.fillers && !turn.request?.values.nodes
-      ? [...index.termsOf(entry, '')].filter((term) => index.lexicon.find(term)?.form)
-      : []
-  const asked = [...synonyms, ...read(`${turn.sentence ?? ''} ${turn.line ?? ''}`)].filter((term) => !isGrammar(term))
-  const said = rest.includes('?') || isTooLong(rest) ? [] : read(rest).filter((term) => !politeTerms.includes(term))
+  const read = (text: string): Word[] => readWords(text, index.lexicon, emptyInventory)
+  const toKey = ({ term, text }: Word): string => (term === 'unknown' || term === 'value' ? text.toLowerCase() : term)
+  const asked = read(`${turn.sentence ?? ''} ${turn.line ?? ''}`)
+    .filter(({ term }) => !isGrammar(term))
+    .map(toKey)
 
+  // A verb of another phrase says the same, unless it decides a value: "add pve3" is no yes to "remove pve3".
+  const entry = tryReadLine(turn.line ?? '', catalogue)?.entry
+  const synonyms =
+    entry?.command.phrases?.fillers && entry.path !== 'ha group set' ? index.termsOf(entry, '') : undefined
   // "Yes, web1" may leave out the other guests.
-  const isForSeveral = /,/.test(Object.values(turn.request?.values ?? {}).join(' ')) || turn.line?.includes('vmids:')
-  return (
-    said.length > 0 && said.every((term) => asked.includes(term) && (!isForSeveral || index.lexicon.find(term)?.form))
+  const isForSeveral = /vmids:|guests:/.test(turn.line ?? '')
+  return read(rest).every(
+    (word) =>
+      politeTerms.includes(word.term) ||
+      (word.form && synonyms?.has(word.term)) ||
+      (asked.includes(toKey(word)) && (word.form || !isForSeveral)),
   )
 }

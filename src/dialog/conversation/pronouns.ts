@@ -19,7 +19,7 @@ import type { Subject } from './subjects.ts'
 
 const singular = anyOf(`(?<!(?:call|name) )it(?:['’]?s)?, (?:that|this|the same) one,
   (?:that|this)(?= ?(?:$|[?!.,]| (?:to|for|until|now|up|down|off|on|please)\\b)),
-  (?<!(?:are|is) )there(?=[?!.]*$), ella, sus?, (?:para )?(?:ahi|all[ia]),
+  (?<!(?:are|is) )there(?=[?!.]*$|,| (?:called|named|from|with)), ella, sus?, (?:para )?(?:ahi|all[ia]),
   (?:es[aeo]|est[eo])(?= ?(?:$|[?!.,]| (?:a|al|en|por|porfa)\\b))`)
 const severalGuests = anyOf(`(?:(?:all|both) of )?(?:them|those|these)(?: (?:all|both))?, both, their, amb[oa]s,
   (?:las|los) dos, ell[oa]s, es[oa]s(?= ?(?:$|[?!.,]))`)
@@ -63,19 +63,22 @@ export function fillSubject(text: string, subject: Subject, reader: Reader): Com
   const sentence = reader.read(text)
   const gap = findGap(sentence, reader)
   const alone = readAlone(sentence, reader)
-  if (!gap || sentence.words.some(({ term }) => term === 'ack') || !mayHaveSubject(sentence, gap, alone, reader))
-    return undefined
+  // In "I'm on it" and "create a vm and give it 8G", the pronoun is not what was talked about.
+  const hasNoSubject =
+    ['vm create', 'incident ack'].includes(likeliestOf(reader.interpret(text))?.entry.path ?? '') &&
+    gap?.kind !== 'node'
+  if (!gap || hasNoSubject || !mayHaveSubject(sentence, gap, alone, reader)) return undefined
 
   const fill = (names: readonly string[]): string => gap.sentence.replaceAll(blank, () => names.join(' and '))
   const fits = (names: readonly string[]): boolean => {
     const reading = names[0] === undefined ? undefined : readWithName(fill(names), names[0], reader)
     if (!reading || !alone) return reading !== undefined
-    // In "create a vm and give it 8G", the pronoun is not the subject.
-    if (alone.entry.path === 'vm create') return false
+
     return reading.score >= alone.score - scoreMargin && (reading.isChange || !alone.isChange || alone.score < 1)
   }
 
-  const names = listCandidates(subject, sentence, gap).find((group) => fits(group.slice(0, 1)))
+  const fitting = listCandidates(subject, sentence, gap).filter((group) => fits(group.slice(0, 1)))
+  const names = fitting.find((group) => readComplete(fill(group.slice(0, 1)), reader)) ?? fitting[0]
   if (!names) {
     const { guests, nodes } = reader.inventory
     const examples = [guests[0]?.vmid.toString(), nodes[0]?.name].filter((name) => name !== undefined)
@@ -143,7 +146,9 @@ function mayHaveSubject({ text, words }: Sentence, gap: Gap, alone: Reading | un
 
 function findGap({ text, words }: Sentence, reader: Reader): Gap | undefined {
   const normalized = normalizeWord(text)
-  const pronouns = [...normalized.matchAll(pronounPattern)]
+  const all = [...normalized.matchAll(pronounPattern)]
+  // In "enable it for both", only the plural is the subject.
+  const pronouns = all.some(({ groups }) => groups!.plural) ? all.filter(({ groups }) => groups!.plural) : all
   const withEnding = words.find((word) => findEnding(word, reader) !== undefined)
   const position = pronouns[0]?.index ?? withEnding?.endIndex
 
@@ -183,7 +188,7 @@ function findGap({ text, words }: Sentence, reader: Reader): Gap | undefined {
 
 /** The pronoun that Spanish writes onto an order: "la" in "apágala". */
 function findEnding({ text, form, language, term }: Word, reader: Reader): string | undefined {
-  const [, verb, ending] = /^(\w+?)(?:me|se)?(l[aoe]s?)$/.exec(normalizeWord(text)) ?? []
+  const [, verb, ending] = /^(\w{3,}?|da)(?:me|se)?(l[aoe]s?)$/.exec(normalizeWord(text)) ?? []
   const isOrder = verb !== undefined && form === 'imperative' && language === 'es'
   return isOrder && reader.read(verb).words[0]?.term === term ? ending : undefined
 }

@@ -16,7 +16,7 @@ const ok = anyOf(`ok(?:ay|ey|is?)?, kk?, y, sure(?: thing)?, absolutely, definit
   bien, asi mismo, me parece(?: bien)?, vamos, aplica(?:lo)?, hacelo, de una vez, ✅, 👌, \\+1, fine, alright, all right, correct,
   perfect, proceed, lgtm, do (?:it|that), go(?: ahead| for it| on)?, (?:that )?(?:sounds|looks) (?:good|right|fine|great)(?: to me)?,
   thats (?:it|right|fine|correct|good|better|the one), that one, lets (?:go|do it), vale, dale, claro(?: que si)?, listo, bueno, va, sale,
-  adelante, hazlo, hagale, proced[ae], correcto, exacto, perfecto, de acuerdo, de una, esta bien,
+  adelante, hazl[oa], hagale, proced[ae], correcto, exacto, perfecto, de acuerdo, de una, esta bien,
   asi(?: es| esta bien)?, es[aeo](?: mism[oa])?, simon, va que va, por supuesto, obvio, ejecutal[oa],
   programal[oa], hagalo, metele, mandale, 👍`)
 const no = anyOf(`no+, nope, nel, nah, nop, cancel, abort, stop, wait, hold (?:on|off), never ?mind,

@@ -32,7 +32,7 @@ export interface Scene {
   turns: Turn[]
 }
 
-const isoHints = ['iso', 'system', 'create', 'clone', 'new', 'setup', 'mount', 'called', 'make', 'need']
+const isoHints = ['iso', 'system', 'create', 'clone', 'new', 'setup', 'mount', 'called', 'make', 'need', 'vm']
 
 export async function openScene(
   { typed, locale, history }: { typed: TypedLine; locale: Locale; history: readonly Turn[] },

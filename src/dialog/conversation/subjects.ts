@@ -23,7 +23,7 @@ export interface Subject {
   guests: string[]
   /** Also hosts that have yet to join. */
   nodes: string[]
-  /** The last line and its command, which give the topic. */
+  /** The last whole sentence and the last command, which give the topic. */
   said: string
   /** The node of the guest, if there is one guest. */
   hosts: string[]
@@ -86,7 +86,7 @@ export async function findSubject(
     hosts: guests.length === 1 ? [guests[0]!.guest!.node] : [],
     guests: guests.map((thing) => nameOf(thing, inventory)),
     nodes: things.filter(({ kind }) => kind === 'node' || kind === 'host').map(({ value }) => value),
-    said: `${turns[0]?.sentence ?? ''}. ${turns[0]?.line ?? ''}`,
+    said: `${turns.find(({ sentence, line, request }) => !request || sentence !== line)?.sentence ?? ''}. ${turns[0]?.line ?? ''}`,
     list: listed?.list ?? [],
     isGone: newest?.isGone ?? false,
     hasOtherObject: newest !== mentions[0] || partsPattern.test(newest?.path ?? ''),

@@ -10,7 +10,7 @@ import { findDescribed } from '../resolver/described.ts'
 import { findGuestNamed } from '../resolver/entities.ts'
 import { likeliestOf } from '../resolver/interpret.ts'
 import type { Reading } from '../resolver/reading.ts'
-import { append, type Completion, type Reader } from './completion.ts'
+import { append, type Completion, isName, type Reader } from './completion.ts'
 import { fillSubject } from './pronouns.ts'
 import type { Subject } from './subjects.ts'
 
@@ -48,7 +48,6 @@ function listTopics(said: string, reader: Reader): string[] {
 
 /** These may take a thing out of something. "Delete" and "destroy" leave no doubt. */
 const mildVerbPattern = /\b(?:remove|take|drop|pull|kick|quit|sac|retir|remov|remuev)/
-const pointerPattern = /\b(?:it|that|this|one|es[aeo]|ella|(?:la|el) de|\w+[aer]l[ao])\b/
 
 /** The line with its subject and, where that helps, its topic. Undefined if it needs neither. */
 export function fillSubjectAndTopic(text: string, subject: Subject, reader: Reader): Completion | undefined {
@@ -57,7 +56,7 @@ export function fillSubjectAndTopic(text: string, subject: Subject, reader: Read
   const isRequest = words.some(
     (word) =>
       requested.has(word) &&
-      (word.form || ['please', 'need', 'more'].includes(word.term) || /^(?:use|usa)/i.test(word.text)),
+      (word.form || ['please', 'need', 'more', 'run', 'get'].includes(word.term) || /^(?:use|[uú]sa)/i.test(word.text)),
   )
   if (!isRequest || isHowTo) return plain
 
@@ -78,12 +77,17 @@ export function fillSubjectAndTopic(text: string, subject: Subject, reader: Read
     if (isClear && !mayBeMilder && !outweighs(topic, meant, text, subject, reader)) continue
 
     const sentence = append(text, topic, reader)
-    const filled = fillSubject(sentence, subject, reader) ?? { sentence }
+    // In "put db there", the topic is all that is missing.
+    const filled = (!words.some(isName) && fillSubject(sentence, subject, reader)) || { sentence }
     const {
       verdict,
       readings: [reading],
     } = reader.interpret(filled.sentence)
     if (filled.asks?.choices.length && (mayBeMilder || plain?.asks)) return filled
+
+    // After a list of ISO images, a new VM is asked about rather than created without one.
+    const lacksSource = isClear && meant.entry.path === 'vm create' && !/ (?:iso|template|image):/.test(meant.line)
+    if (lacksSource && verdict === 'partial') return filled
 
     const isOther =
       reading?.isChange &&
@@ -113,18 +117,19 @@ function outweighs(
   reader: Reader,
 ): boolean {
   const { words } = reader.read(text)
+  const kind = reader.read(topic).words[0]?.thing?.kind ?? topic
   if (entry.path === 'vm create')
     return (
-      !['ram', 'cores', 'disk'].includes(topic) &&
-      (pointerPattern.test(normalizeWord(text).replace(/(?:call|name|give) it/g, '')) ||
-        'image' in values ||
-        'template' in values)
+      ['iso', 'template'].includes(kind) &&
+      (!/\. vm (?:create|clone)/.test(said) || /\b(?:same|mism[oa]|igual)\b/.test(text))
     )
+  if (entry.file === 'vm migrate') return kind === 'group' && values.node === undefined
   if (entry.path === 'cluster join') return reader.inventory.nodes.some(({ name }) => name === values.host)
   if (topic === 'drill') return entry.path === 'node shutdown' && /\bdrill\b/.test(said)
   if (topic === 'ha') return /\b(?:turn|switch) (?:it|that) o(?:n|ff)\b/i.test(text)
   return (
-    ['ram', 'disk'].includes(topic) &&
+    topic === 'disk' &&
+    entry.file === 'vm set' &&
     words.some(({ thing }) => thing?.kind === 'size') &&
     !words.some(({ thing }) => thing?.guest)
   )

@@ -39,13 +39,16 @@ export async function understand(talk: Talk, services: DispatchServices): Promis
     scene = await openScene({ ...talk, history: [] }, [], services)
     completed = await complete(talk, scene, services)
   }
-  const { request, sentence } = completed
-  if (!request) return { scene, completed, interpretation: scene.reader.interpret(sentence) }
-  return {
-    scene,
-    completed,
-    interpretation: { verdict: 'sure', readings: [scene.reader.readRequest(request)], hasUnknownWords: false },
-  }
+  return { scene, completed, interpretation: interpretCompleted(completed, scene) }
+}
+
+function interpretCompleted({ request, sentence }: CompletedLine, { reader }: Scene): Interpretation {
+  if (!request) return reader.interpret(sentence)
+
+  const reading = reader.readRequest(request)
+  const unaccounted = [...reader.read(request.unplaced?.join(' ') ?? '').words]
+  if (unaccounted.length === 0) return { verdict: 'sure', readings: [reading], hasUnknownWords: false }
+  return { verdict: 'partial', readings: [], blocked: reading, unaccounted, hasUnknownWords: true }
 }
 
 async function complete(
@@ -69,7 +72,8 @@ async function complete(
       source: 'amendment',
       isCorrection: true,
     }
-  if (reply || !subject) return asTyped(text)
+  // After a drill's plan, "run it" answers no question, and is a request.
+  if ((reply && (question || !/\b(?:run|ejec)/i.test(text))) || !subject) return asTyped(text)
 
   const previous = await findPrevious(scene, question, services)
   const completed = completeLine(text, { subject, ...previous, offered }, reader, exact)

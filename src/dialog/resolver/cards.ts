@@ -133,6 +133,16 @@ function withPlan(
   }
 }
 
+export function nextCard(line: string, language: Language): Message {
+  const texts = resolverTexts[language]
+  return {
+    title: interpolate(texts.nextQuestion, { name: line.split(' ')[2]! }),
+    state: 'refused',
+    error: { code: offerCode, says: texts.afterJob, hint: line, commands: [line] },
+    actions: [{ ...commandButton(line, texts.run), style: 'primary' }, formButton(line, texts.edit)],
+  }
+}
+
 /** Asks what a part of the line means. Nothing is planned. */
 export const questionCard = (title: string, says: string, hint: string): Message => ({
   title: shortTitle(title),

@@ -16,7 +16,9 @@ export function findDescribed(words: readonly Word[], names: readonly string[]):
 
   const fits = names.map((name) => {
     const parts = splitIntoParts(name)
-    const fitting = candidates.filter(({ text }) => splitIntoParts(text).every((part) => parts.includes(part)))
+    const fitting = candidates.filter(({ text, thing }) =>
+      splitIntoParts(thing?.kind === 'system' ? thing.value : text).every((part) => parts.includes(part)),
+    )
     return { name, words: fitting.some((word) => isTelling(word) && word.text.length > 2) ? fitting : [] }
   })
   const most = Math.max(1, ...fits.map((fit) => fit.words.length))

@@ -136,6 +136,8 @@ export function findMistypedName(word: string, inventory: Inventory): Entity | u
   return only && !second ? findNamed(only.name.toLowerCase(), inventory) : undefined
 }
 
+export const systems = ['debian', 'ubuntu', 'alpine', 'almalinux', 'rocky', 'fedora', 'centos', 'windows']
+
 const shapes: readonly (readonly [EntityKind, RegExp])[] = [
   ['url', /^https?:\/\/\S+$/i],
   ['iso', /^\S+\.iso$/i],
@@ -145,7 +147,7 @@ const shapes: readonly (readonly [EntityKind, RegExp])[] = [
   ['job', /^j-[\w-]+$/i],
   ['incident', /^i-[a-z\d]+$/i],
   ['person', /^(?:<@[^\s>]+>|@[\w.-]+)$/],
-  ['system', /^(?:debian|ubuntu|alpine|almalinux|rocky|fedora|centos|windows)$/i],
+  ['system', new RegExp(`^(?:${systems.join('|')})$`, 'i')],
   ['pair', /^\p{L}[\p{L}\d-]*[:=]\S/u],
 ]
 

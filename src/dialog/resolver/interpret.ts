@@ -191,6 +191,7 @@ function decide(context: MatchContext): Decision {
 function isBetter(match: Match | undefined, blocked: Match, dropped: readonly Word[]): boolean {
   if (!match) return false
   if (!isChange(match)) return match.score >= blocked.score
+  if (rankRisk(match) > rankRisk(blocked)) return match.score > blocked.score
   return match.score > blocked.score || match.entry === blocked.entry || dropped.some((word) => match.used.has(word))
 }
 
@@ -250,6 +251,7 @@ function isPlausible(match: Match, { sentence }: MatchContext): boolean {
 }
 
 const risks: readonly Risk[] = ['reads', 'changes', 'endangers', 'destroys']
+const rankRisk = ({ entry }: Match): number => risks.indexOf(entry.command.risk)
 
 /** "corosync" and "quorum" are one term, but two entries of the glossary. */
 const countLiteralWords = ({ pattern, keywords }: Match): number =>
@@ -261,7 +263,6 @@ const countNodePlaces = ({ pattern, emptyPlaces }: Match): number =>
 
 /** Of two readings that fit equally, the one with more of the sentence's words wins, and then the one that risks less. */
 function byLikelihood(a: Match, b: Match): number {
-  const rankRisk = ({ entry }: Match): number => risks.indexOf(entry.command.risk)
   const lead =
     b.score - a.score ||
     b.used.size - a.used.size ||
@@ -288,6 +289,8 @@ function selectMatches(matches: readonly Match[]): Match[] {
   const isClose = (match: Match): boolean => {
     // The glossary knows so many words that it would be second to many questions.
     if (match !== first && match.entry.path === 'glossary') return false
+    // A guess never destroys while a milder change fits as well.
+    if (match.entry.command.risk === 'destroys' && isChange(first) && rankRisk(first) < rankRisk(match)) return false
 
     const lag = first.score - match.score
     return isChange(match) ? lag <= margins.change && match.used.size >= first.used.size : lag <= margins.read

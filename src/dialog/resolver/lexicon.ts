@@ -178,7 +178,8 @@ export class Lexicon {
 }
 
 /** The Spanish "dos" is no plural of the English "do". */
-const hasPlural = (meaning: Meaning | undefined): boolean => meaning !== undefined && !isGrammar(meaning.term)
+const hasPlural = (meaning: Meaning | undefined): boolean =>
+  meaning !== undefined && !isGrammar(meaning.term) && meaning.term !== 'adjective'
 
 const grammarTerms = new Set(['filler', ...Object.keys(english.grammar)])
 

@@ -23,9 +23,8 @@ export function findNewName(words: readonly Word[], used: ReadonlySet<Word>): Wo
   const endsName = (word: Word): boolean => {
     const next = words[words.indexOf(word) + 1]
     return (
-      word.term !== 'ha' &&
-      word.term !== 'vm' &&
-      (next?.clause !== word.clause || /^(?:from|with|using|desde|con)$/i.test(next.text))
+      !['ha', 'vm', 'container', 'group'].includes(word.term) &&
+      (next?.clause === word.clause ? /^(?:from|with|using|desde|con)$/i.test(next.text) : !follows(word, 'create'))
     )
   }
   const isAlone = (word: Word): boolean => words.every((other) => other === word || other.clause !== word.clause)
@@ -36,7 +35,10 @@ export function findNewName(words: readonly Word[], used: ReadonlySet<Word>): Wo
     (word) => isUnknown(word) && followsUsedWord(word, words, used),
     (word) => isUnknown(word) && follows(word, 'to'),
     // These have a meaning elsewhere: "create vm test", "delete snapshot test of web".
-    (word) => isNoun(word) && follows(word, 'vm', 'group', 'create') && endsName(word),
+    (word) =>
+      (isNoun(word) || word.term === 'show' || word.term === 'cluster') &&
+      follows(word, 'vm', 'group', 'create') &&
+      endsName(word),
     (word) => isUnknown(word) && (words[words.indexOf(word) + 1]?.term === 'group' || isAlone(word)),
     (word) => (isNoun(word) || ['fine', 'new'].includes(word.term)) && follows(word, 'snapshot'),
   ]

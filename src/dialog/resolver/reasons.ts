@@ -43,6 +43,8 @@ function isReason(words: readonly Word[], { keywords, pattern, used }: Match, { 
   const opening = normalizeWord(first.text)
   const isBeforeOrder = keywords.every(({ clause }) => clause > first.clause)
 
+  // An acknowledgement has no target that other words could change.
+  if (pattern.terms.includes('ack') && words.length > 1) return true
   if (first.term === 'because') {
     if (conditionPattern.test(opening)) return false
     if (objectionPattern.test(opening)) return isBeforeOrder && isStatement(words)
@@ -59,19 +61,16 @@ function isReason(words: readonly Word[], { keywords, pattern, used }: Match, { 
   if (isStatement(words)) return true
 
   // "The update went badly, roll web back" begins with what has happened.
-  const isIntroduction = isBeforeOrder && /^(?:the|my|our|el|la|mi)$/.test(opening)
-  if (isIntroduction && !words.some((word) => word.thing || looksLikeName(word) || isOwnWord(word))) return true
-
   const isTarget = ({ thing }: Word): boolean =>
-    thing?.guest !== undefined && [...used].some((word) => word.thing?.guest === thing.guest)
-  const isAboutOtherThings = words.every((word) =>
-    isUnknown(word) ? !word.thing && !looksLikeName(word) : remarkTerms.includes(word.term) || isTarget(word),
-  )
+    thing !== undefined && [...used].some((word) => word.thing?.value === thing.value)
+  if (words.some((word) => (word.thing && !isTarget(word)) || looksLikeName(word))) return false
+  if (isBeforeOrder) return pattern.entry.command.phrases?.fillers !== undefined || !words.some(isOwnWord)
+
   const isSentence =
     words.length >= minWordsOfRemark &&
     !continuationPattern.test(opening) &&
     words.filter(({ term }) => !isGrammar(term)).length > 1
-  return isAboutOtherThings && (isBeforeOrder || isSentence)
+  return isSentence && words.every((word) => isUnknown(word) || remarkTerms.includes(word.term) || isTarget(word))
 }
 
 const isStatement = (words: readonly Word[]): boolean =>

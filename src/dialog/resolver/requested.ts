@@ -7,7 +7,7 @@
 import type { Match, MatchContext } from './match.ts'
 import type { Sentence } from './sentence.ts'
 import { isPlural, isQuestion } from './unaccounted.ts'
-import { isUnknown } from './words.ts'
+import { isUnknown, type Word } from './words.ts'
 
 const hasMistypedName = ({ used }: Match): boolean => [...used].some((word) => word.thing && word.isCorrected)
 
@@ -15,13 +15,22 @@ export function isRequested(match: Match, { sentence }: MatchContext): boolean {
   const { entry, keywords, used, values } = match
 
   // The text of a note may say anything.
-  if (sentence.doubts.some((word) => !used.has(word))) return false
+  if (sentence.doubts.some((word) => !used.has(word) && !isRemark(word, match, sentence))) return false
   if (!isQuestion(match) && !isOrdered(match, sentence)) return false
   if (hasMistypedName(match) && entry.command.risk === 'destroys') return false
 
   // "vm shutdown pve1" has the wrong word for the node, and does not mean all guests on it.
   const isOnAllGuestsOfNode = 'vmids' in entry.command.args.shape && values.node !== undefined
   return !(isOnAllGuestsOfNode && keywords.some((word) => word.term === 'vm' && !isPlural(word)))
+}
+
+/** The "not" in "put db in HA, it has no protection" belongs to the reason, which the offer quotes. */
+function isRemark(doubt: Word, { entry, asides, pattern }: Match, { words }: Sentence): boolean {
+  if (!asides.has(doubt) || !entry.command.phrases?.fillers || entry.command.risk !== 'changes') return false
+  if (pattern.terms.includes('ack')) return doubt.text !== 'no'
+
+  const before = words.filter(({ clause, endIndex }) => clause === doubt.clause && endIndex < doubt.endIndex)
+  return doubt.term === 'not' && before.some(({ term, text }) => term === 'subject' || /^(?:it['’]?s?|ya)$/i.test(text))
 }
 
 /** Whether the verb, or without one the first keyword or quantity, stands where a request can be. */

@@ -172,7 +172,7 @@ function findRequested(words: readonly Word[]): Set<Word> {
 
 /** "Que web arranque sola" is a wish, and no question. */
 const beginsWish = ({ text }: Word, next: Word | undefined): boolean =>
-  text.toLowerCase() === 'que' && next?.term === 'value' && next.thing?.kind === 'guest'
+  text.toLowerCase() === 'que' && (next?.term === 'value' || /^(?:el|la)$/.test(next?.text ?? ''))
 
 /** "Agregue db" is an order to usted. With its accent, or after "ya", it tells what somebody has done. */
 const isPoliteOrder = ({ form, language, text }: Word, before: Word | undefined): boolean =>
@@ -181,12 +181,12 @@ const isPoliteOrder = ({ form, language, text }: Word, before: Word | undefined)
   /[ea]$/i.test(text) &&
   (before === undefined || ['please', 'hello'].includes(before.term))
 
-function nextStance(stance: Stance, { term, form }: Word): Stance {
+function nextStance(stance: Stance, { term, form, text }: Word): Stance {
   if (stance === 'question') return stance
   if (term === 'please' || term === 'need') return 'request'
   if (stance === 'order' || stance === 'request') return stance
 
-  if (questionTerms.includes(term)) return 'question'
+  if (questionTerms.includes(term) || (stance === 'opening' && /^will$/i.test(text))) return 'question'
   if (term === 'be' || term === 'past') return stance === 'opening' ? 'question' : 'statement'
   if (term === 'subject') return 'statement'
   return form === 'imperative' && stance === 'opening' ? 'order' : stance

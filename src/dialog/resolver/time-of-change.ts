@@ -49,12 +49,14 @@ const finalPunctuationPattern = /(?<![,.;!?])[,.;!?]*$/
 export const speaksOfTime = (word: Word): boolean =>
   word.term === 'later' || word.thing?.kind === 'time' || word.thing?.kind === 'duration' || isLooseTimeWord(word)
 
-/** A name in the cluster is no time, whatever it looks like. */
-export const isLooseTimeWord = ({ text, thing }: Word): boolean =>
-  (thing === undefined || thing.kind === 'pair') && timeWordPattern.test(normalizeWord(text))
+/** A name in the cluster is no time, whatever it looks like. As the first word, "morning" greets. */
+export const isLooseTimeWord = ({ text, thing, term, endIndex }: Word): boolean =>
+  (term !== 'hello' || endIndex > text.length + 1) &&
+  (thing === undefined || thing.kind === 'pair') &&
+  timeWordPattern.test(normalizeWord(text))
 
 /** These have the term `later`, but name no time: "restart web, it will help". */
-const futureVerbPattern = /^(?:will|i'?ll|go|plan|about|voy|van?|pienso)/
+export const futureVerbPattern = /^(?:will|i'?ll|go|plan|about|voy|van?|pienso)/
 
 /** Whether a word outside the clause of the order puts the order off: "restart web, but only after midnight". */
 export function postpones(word: Word, { words, requested }: Sentence): boolean {

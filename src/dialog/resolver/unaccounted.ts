@@ -63,6 +63,9 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
   const isBeneficiary = !hasTarget || /^(?:for|para|por)$/.test(before)
 
   if (index.isFillerOf(match.entry, word) && !isPastDay(word)) return true
+  // In "accounting needs a vm", the first word only says who asks.
+  if (word === sentence.words[0] && sentence.words[1]?.term === 'need' && !thing)
+    return 'vmid' in command.args.shape || isGrammar(term) || isVague(term) || isRelated
   if (thing?.kind === 'person') return isBeneficiary && !('person' in command.args.shape)
   if (thing?.kind === 'system')
     return (
@@ -72,6 +75,7 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
         .includes(word.text.slice(0, 3).toLowerCase())
     )
   if (term === 'value' || isUnknown(word) || isPastDay(word)) return false
+
   if (term === 'later' || term === 'when' || isLooseTimeWord(word)) return isRelated
   if (term === 'because')
     return (

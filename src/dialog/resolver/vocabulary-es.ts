@@ -69,7 +69,7 @@ export const spanish: Vocabulary = {
     please: `por favor, porfa, porfavor, porfis, favor de, puedes, podrias, puede, podria, podemos, me puedes, me podrias,
       hay que, toca, tenemos que, tengo que, vamos a, intenta, dale, puedo ver, me ayuda a, me ayudas a,
       cuando puedas, si puedes, hazme el favor de, hazme el favor, hagame el favor, me colabora con, me colaboras con, me regala, me regalas, xfa, xfavor`,
-    need: 'deseo, necesito, necesita, necesitamos, quiero, queremos, quisiera, me gustaria, ocupo, dame, hace falta, le falta',
+    need: 'deseo, necesito, nesecito, nececito, nesesito, necesita, necesitamos, quiero, queremos, quisiera, me gustaria, ocupo, dame, hace falta, le falta',
     be: 'esta, estan, es, son, hay, tiene, tienen, tenemos, tengo, sigue, siguen, anda, queda, quedan, existe, parece',
     subject: 'yo, se, nosotros, ella, ellos, estoy, estamos, soy',
     because: 'porque, ya que, antes, despues, pero, para, para que, mientras, hasta, asi que, sin que',
@@ -77,7 +77,7 @@ export const spanish: Vocabulary = {
       'llamada, llamado, que se llame, con el nombre, con nombre, de nombre, llamala, llamalo, nombrala, nombralo, se llama, se va a llamar, se llamara, llamale, llamarla, el nombre es, ponle de nombre, ponle nombre, que se llama',
     to: 'al, hacia',
     and: 'y',
-    what: 'que, cual, cuales, dime',
+    what: 'que, cual, cuales, dime, como se llama',
     whatis:
       'que es, que son, que significa, que quiere decir, para que sirve, para que sirven, explica, explicame, como funciona, como funcionan',
     howmany: 'cuanto, cuanta, cuantos, cuantas, que tan',

@@ -5,10 +5,11 @@
  * `4G`), or both. The longest known expression wins, and its parts may be apart, as in "turn web off". A word that is
  * still unknown is corrected if a name or a known word is a typo away.
  */
+import { editDistance } from '../../core/closest-matches.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import type { Inventory } from '../../core/values/inventory.ts'
 import { cleanName } from '../../syntax/pasted.ts'
-import { type Entity, findByShape, findMistypedName, findNamed, findQuantity } from './entities.ts'
+import { type Entity, findByShape, findMistypedName, findNamed, findQuantity, systems } from './entities.ts'
 import { isGrammar, type Lexicon, type Meaning } from './lexicon.ts'
 
 /**
@@ -83,7 +84,14 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
     if (last.key === 'porque' && words.length === 0) found.term = 'why'
     // One drops the memory to 4G, or a node from a group.
     if (last.key === 'drop' && !unread.some(({ key }) => key === 'to' || key === 'by')) found.term = 'takeout'
-    if (last.key === 'para' && words.length === 0) Object.assign(found, lexicon.find('parar'))
+    const isOpening = words.every(
+      (word) => word.clause < clause || /^(?:y|ok|ahora|entonces|bueno|porfa|pues)$/i.test(word.text),
+    )
+    const isOrder =
+      last.key === 'para'
+        ? words.length === 0
+        : isOpening && length === 1 && /^(?:activa|corre)$/.test(last.key) && !sentence.includes('?')
+    if (isOrder) Object.assign(found, lexicon.find(`${last.key}r`))
 
     // In "a vm for my class called lab1", the request goes on after its reason.
     const endsReason = found.term === 'called' && words.find((word) => word.clause === clause)?.term === 'because'
@@ -113,7 +121,7 @@ function readNewName(
 
 const endsRequest = (words: readonly Word[]): boolean =>
   words.at(-1)?.term === 'value' ||
-  (words[0]?.form === 'imperative' && ['cores', 'memory', 'disk'].includes(words.at(-1)!.term))
+  (words[0]?.form === 'imperative' && ['cores', 'memory', 'disk', 'ha', 'cluster'].includes(words.at(-1)!.term))
 
 function splitIntoPieces(sentence: string): Piece[] {
   return matchPieces(sentence).flatMap(({ 0: typed, index }) => {
@@ -123,7 +131,11 @@ function splitIntoPieces(sentence: string): Piece[] {
     const punctuation = clean.slice(bareLength)
 
     const text = bare.replace(/^"(.*)"$/s, '$1')
-    const piece = { text, key: normalizeWord(text).replace(/['’]/g, ''), endIndex: index + typed.length }
+    const piece = {
+      text,
+      key: normalizeWord(text).replace(/['’]/g, '').replace(/^q$/, 'que'),
+      endIndex: index + typed.length,
+    }
     return /[\p{L}\d&+]/u.test(text) ? { ...piece, endsClause: /[?!.,;:…]/.test(punctuation) } : []
   })
 }
@@ -224,6 +236,9 @@ function readSingle(piece: Piece, named: Entity | undefined, lexicon: Lexicon): 
 function correctTypo(key: string, lexicon: Lexicon, inventory: Inventory): Omit<WordReading, 'length'> {
   const mistypedName = findMistypedName(key, inventory)
   if (mistypedName) return { term: 'value', thing: mistypedName, isCorrected: true }
+
+  const system = systems.find((name) => !/\d/.test(key) && editDistance(name, key) === 1)
+  if (system && key.length > 5) return { term: 'value', thing: { kind: 'system', value: system } }
 
   const corrected = lexicon.correct(key) ?? (key.endsWith('s') ? lexicon.correct(key.slice(0, -1)) : undefined)
   return corrected ? { ...corrected, isCorrected: true } : { term: 'unknown' }

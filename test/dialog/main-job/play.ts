@@ -101,8 +101,8 @@ class Player {
 
   /** Returns whether there was anything to agree to. */
   async agree(words: string, language: Language): Promise<boolean> {
-    if (!this.#lastCards().some(findConsentButton)) return false
     const { keys } = this.#site.harness.outbox
+    if (!(await this.#show(keys)).some(findConsentButton)) return false
     const cardCount = keys.length
 
     await this.type(words)
