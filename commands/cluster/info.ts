@@ -71,7 +71,7 @@ export default defineCommand({
       'join info',
       'unjoined (|nodes|servers)',
       'which (nodes|servers) (can|are ready to|are left to|can I) join',
-      ['(|is) {host} (|in the cluster|a member)', 'of:{host}'],
+      ['show {host} (|in the cluster|a member)', 'of:{host}'],
     ],
     es: ['huella del clúster'],
   },

@@ -162,15 +162,19 @@ export default defineCommand({
       '(add|join|get|put) {name} to the cluster',
       '(add|join) {address}',
       'join {name}',
-      '(add|join|put|get|attach|make|cluster|I want) {host} (|to the cluster)',
+      '(|add|join|put|get|pull|attach|make|cluster|I want) {host} (|to the cluster)',
       '(is|can I) {host} (|ready to) join?',
-      ['(add|join|put|attach) (both|all nodes|all servers) (|to the cluster)', 'host:all'],
+      ['(add|join) all (nodes|servers) (|to the cluster)', 'host:all'],
+      'put a (node|server) in the cluster',
       'pvecm add',
       ['(add|join) (|node) {node}', 'host:{node}'],
       '(grow|expand) the cluster',
     ],
     es: ['(agregar|unir) un nodo al clúster'],
-    fillers: { en: '{node}, part, ready, both, become, pending, back, go', es: 'parte, forme, entre, dentro, sea' },
+    fillers: {
+      en: '{node}, part, ready, both, become, pending, back, go, next, out, start',
+      es: 'parte, forme, entre, dentro, sea, sean, formen',
+    },
     // Corosync takes one new member at a time.
     settle(values, { inventory }) {
       const waiting = inventory.listed?.host ?? []

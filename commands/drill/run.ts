@@ -83,7 +83,7 @@ export default defineCommand({
   phrases: {
     en: [
       '(|run a|start a|make a) drill {node}',
-      '(run a|start a|make a) drill',
+      '(run a|start a|make a|I need a) drill',
       '(|run a) test (failover|ha|shutdown|ha failover|node shutdown) {node}',
       '(shut down|kill|stop) {node} to (test|see if ha works)',
       'test {node} (|down|crash|failing)',
@@ -91,7 +91,7 @@ export default defineCommand({
       'pretend {node} died',
       'test failover',
       ['(drill|test losing|test failover of) the node of {guest}', 'of:{guest}'],
-      ['test the failover of {guest}', 'of:{guest}'],
+      ['(test the failover of|run a drill on|make a drill on) {guest}', 'of:{guest}'],
       'test a node (down|crash)',
       '(fail over|crash test) {node}',
     ],
@@ -102,7 +102,7 @@ export default defineCommand({
       'apagar {node} para ver si funciona (|la) (ha|alta disponibilidad)',
     ],
     fillers: {
-      en: '{guest}, see, check, verify, use, working, survive, move, off, back, comes, over, recover, restart, vms, quarterly, practice, exercise, real, loss, power, target, go, launch, dr, kicks, happens',
+      en: '{guest}, see, check, verify, use, working, survive, move, off, back, comes, over, recover, restart, vms, quarterly, practice, exercise, real, loss, power, target, go, launch, dr, month, kicks, happens',
       es: 'comprobar, bajar, tirar, levanta, pasa, pérdida',
     },
     // An exact line must accept these by name. The offer of a sentence names them, and waits for a clear yes.
@@ -111,7 +111,8 @@ export default defineCommand({
       const values = host === undefined ? said : { node: host, ...said }
       const running = inventory.guests.filter(({ node, status }) => node === values.node && status === 'running')
       const withoutHa = running.filter(({ haState }) => haState === undefined)
-      if (withoutHa.length === 0 || withoutHa.length > maxGuestsInOffer || values.kind !== undefined) return { values }
+      if (withoutHa.length === 0 || withoutHa.length > maxGuestsInOffer || (values.kind ?? 'shutdown') !== 'shutdown')
+        return { values }
 
       const accept = withoutHa.map(({ name }) => name).join()
       return { values: { accept, ...(withoutHa.length === running.length && { expect: 'nothing' }), ...values } }

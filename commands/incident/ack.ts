@@ -46,8 +46,8 @@ export default defineCommand({
     ],
     es: ['(enterado|yo me encargo|estoy en eso)', 'silenciar las alertas', 'confirmar la alerta'],
     fillers: {
-      en: '{node}, mark, assign, looking, checking, down, page, know, awake, up',
-      es: 'marca, dar, despierto',
+      en: '{node}, mark, assign, looking, checking, down, page, know, awake, up, was',
+      es: 'marca, dar, despierto, voy',
     },
   },
   shortcut: ackShortcut,

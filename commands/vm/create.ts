@@ -228,6 +228,7 @@ export default defineCommand({
       '(create|make) a vm from {template}',
       '(create|set up|make one|I need one|vm) from {iso}',
       '(set up|make one|I need one|vm) from {template}',
+      'start {name} from {template}',
       'clone {template} with ({cores}|{memory}|{disk})',
     ],
     es: [

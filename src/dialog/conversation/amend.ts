@@ -71,6 +71,7 @@ function dropRemarks(text: string, reader: Reader): string {
       ['later', 'called', 'need'].includes(word.term) ||
       !['guest', 'node', 'host', undefined].includes(word.thing?.kind)
     const isStatement =
+      (/\b(?:es|is|was)\b/.test(clause) && words.length > 0 && !words.some(({ thing }) => thing)) ||
       words.some(({ term }) => term === 'be' || symptomTerms.includes(term)) ||
       words.filter(({ term, thing }) => !thing && !isGrammar(term)).length > 1
     return (

@@ -46,7 +46,7 @@ const sentenceMarkers: readonly Marker[] = [
   ['refusal', atStart('nope|nah')],
   [undefined, setApart(agreements)],
   ['correction', atStart(corrections)],
-  ['correction', /,? (?:instead|rather|en su lugar)(?=[\s.!?]*$)/],
+  ['correction', /,? (?:instead|rather|en su lugar)(?=[\s.!?]*$|,| and )/],
 ]
 
 const valueMarkers: readonly Marker[] = [
@@ -58,7 +58,7 @@ const valueMarkers: readonly Marker[] = [
   ['addition', atStart(beforeValue.addition)],
   [undefined, atStart(agreements)],
   ['addition', /,? (?:too|also|as well|tambien|tmb)(?=(?: please| por favor| porfa)?[\s.!?]*$)/],
-  ['repetition', /,? (?:the )?(?:same|igual|lo mismo)(?=[\s.!?]*$)/],
+  ['repetition', /,? (?:the )?(?:same|next|igual|lo mismo)(?=[\s.!?]*$)/],
   [
     'correction',
     /,? (?:sorry|rather|i meant?|perdon|mejor|digo|(?:is|should be) (?:enough|plenty|fine)|basta|alcanza|es suficiente)(?=[\s.!?]*$)/,

@@ -65,7 +65,7 @@ export function fillSubject(text: string, subject: Subject, reader: Reader): Com
   const alone = readAlone(sentence, reader)
   // In "I'm on it" and "create a vm and give it 8G", the pronoun is not what was talked about.
   const hasNoSubject =
-    ['vm create', 'incident ack'].includes(likeliestOf(reader.interpret(text))?.entry.path ?? '') &&
+    /^(?:vm create|incident ack|vm clone [^:]*$)/.test(likeliestOf(reader.interpret(text))?.line ?? '') &&
     gap?.kind !== 'node'
   if (!gap || hasNoSubject || !mayHaveSubject(sentence, gap, alone, reader)) return undefined
 

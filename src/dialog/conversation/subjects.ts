@@ -147,10 +147,9 @@ async function readMention(
       ? [...findThings([...guests, ...nodes], inventory), ...inSentence]
       : findThings([created], inventory)
   const isAboutRows =
-    turn.choices !== undefined ||
-    named.length === 0 ||
-    (path.endsWith(' list') && !named.some(({ guest, kind }) => guest || kind === 'host'))
-  const things = withoutRepeats([...(isAboutRows ? rowThings : []), ...named])
+    turn.choices !== undefined || named.length === 0 || (path.endsWith(' list') && !named.some(({ guest }) => guest))
+  const hosts = named.filter(({ kind }) => kind === 'host')
+  const things = withoutRepeats(hosts.length > 0 ? hosts : [...(isAboutRows ? rowThings : []), ...named])
 
   return {
     path,

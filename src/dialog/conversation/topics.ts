@@ -58,7 +58,9 @@ export function fillSubjectAndTopic(text: string, subject: Subject, reader: Read
       requested.has(word) &&
       (word.form || ['please', 'need', 'more', 'run', 'get'].includes(word.term) || /^(?:use|[uú]sa)/i.test(word.text)),
   )
-  if (!isRequest || isHowTo) return plain
+  const hasDestination =
+    words.some(isName) && /\b(?:in there|in it|ah[ií]|too|tambi[eé]n)\W*$/.test(text) && !text.includes('?')
+  if (!(isRequest || hasDestination || likeliestOf(reader.interpret(text))?.isChange) || isHowTo) return plain
 
   const interpretation = reader.interpret(plain?.sentence ?? text)
   const meant = plain?.asks ? undefined : likeliestOf(interpretation)
@@ -92,6 +94,7 @@ export function fillSubjectAndTopic(text: string, subject: Subject, reader: Read
     const isOther =
       reading?.isChange &&
       reading.line !== meant?.line &&
+      reading.entry.file !== 'vm template' &&
       !Object.values(reading.values).includes(topic in termsByTopic ? topic : '')
     if (verdict === 'sure' && isOther && !filled.asks && reading.entry.command.risk !== 'destroys') return filled
   }

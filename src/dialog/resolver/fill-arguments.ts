@@ -157,6 +157,11 @@ export class ArgumentFiller {
   #findValue(name: string, schema: z.ZodType): string | undefined {
     const { kind, options, names } = describeArg(schema)
     if (names === 'group') return this.#findGroup()
+    const [both] =
+      names === 'host' && this.#context.inventory.listed?.host?.length
+        ? this.#pool.listUnused(({ term }) => term === 'both')
+        : []
+    if (both && this.#pool.listEntities(['host']).length === 0) return this.#pool.take(both, 'host') && 'all'
     if (name === 'nodes' && this.#pattern.entry.group === 'ha') return this.#findNodesOfGroup()
     // Who asks for an ISO or a template must not get a download.
     if (name === 'image' && this.#pool.words.some(({ text, term }) => /^iso/i.test(text) || term === 'template'))
@@ -172,7 +177,11 @@ export class ArgumentFiller {
     if (kind === 'vmid') return this.#findNewVmid()
     if (kind === 'guest') return this.#findGuest(name)
     if (kind === 'node') return this.#findNode()
-    if (name === 'vmids' || (name === 'guests' && 'guest' in this.#command.args.shape)) return undefined
+    if (
+      name === 'vmids' ||
+      (name === 'guests' && ('guest' in this.#command.args.shape || this.#pattern.entry.path === 'ha group set'))
+    )
+      return undefined
 
     const kinds =
       name === 'disk' && kind === 'word' ? ['device'] : (entityKindsByName[name] ?? entityKindsByArgKind[kind])
@@ -380,7 +389,10 @@ export class ArgumentFiller {
     const { words } = this.#context.sentence
     const nodes = this.#pool.listEntities(['node'])
     const all = this.#pool.listUnused(
-      ({ term, thing }) => term === 'all' || thing?.value === String(this.#context.inventory.nodes.length),
+      ({ term, thing, text }) =>
+        term === 'all' ||
+        /falta|remaining|missing/.test(text) ||
+        thing?.value === String(this.#context.inventory.nodes.length),
     )
     if (nodes.length === 0) {
       for (const word of all) this.#pool.take(word, 'node')

@@ -261,11 +261,17 @@ const countLiteralWords = ({ pattern, keywords }: Match): number =>
 const countNodePlaces = ({ pattern, emptyPlaces }: Match): number =>
   Number(pattern.places.includes('node') && !emptyPlaces.includes('node'))
 
+/** "Protect web" has the terms of "is web protected". */
+const takesOrderForState = (match: Match): boolean =>
+  !isChange(match) &&
+  match.keywords.some(({ form, term }) => form === 'imperative' && match.pattern.text.includes(`${term}ed`))
+
 /** Of two readings that fit equally, the one with more of the sentence's words wins, and then the one that risks less. */
 function byLikelihood(a: Match, b: Match): number {
   const lead =
     b.score - a.score ||
     b.used.size - a.used.size ||
+    Number(takesOrderForState(a)) - Number(takesOrderForState(b)) ||
     countNodePlaces(b) - countNodePlaces(a) ||
     countLiteralWords(b) - countLiteralWords(a)
   return lead || rankRisk(a) - rankRisk(b) || byFrequencyOfUse(a.entry.path, b.entry.path)

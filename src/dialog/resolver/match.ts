@@ -158,13 +158,14 @@ function findAsides({ words, requested }: Sentence, keywords: readonly Word[], {
 
     // "New vm, wiki, ubuntu iso" and ", call it wiki" go on with the request.
     const hasLabel = clauseWords.some(
-      ({ term, thing }) => ['name', 'iso', 'template', 'nogroup', 'all'].includes(term) || thing?.kind === 'system',
+      ({ term, thing }) => ['name', 'iso', 'template', 'all'].includes(term) || thing?.kind === 'system',
     )
     const isDetail =
       (hasLabel || clauseWords.length === 1) &&
       clause > keywords[0]!.clause &&
       !clauseWords.some(({ term }) => ['be', 'because', 'subject'].includes(term))
-    if (clauseWords.some(({ isNewName }) => isNewName) || (isDetail && makesSomething)) return false
+    if (clauseWords.some(({ isNewName, term }) => isNewName || term === 'nogroup') || (isDetail && makesSomething))
+      return false
     return (
       clauseWords.some(({ term }) => term !== 'value' && !isGrammar(term)) &&
       !clauseWords.some((word) => keywords.includes(word))
@@ -238,11 +239,13 @@ export function listUnmatchedWords({ keywords, used }: UnscoredMatch, { words }:
 function scoreCoverage(match: UnscoredMatch, { sentence, index }: MatchContext): number {
   const related = index.termsOf(match.pattern.entry)
 
+  // Whatever people add to "I'm on it", it stays an acknowledgement.
+  const asideFactor = match.pattern.terms.includes('ack') ? 0 : factors.aside
   let leftWeight = 0
   for (const word of listUnmatchedWords(match, sentence)) {
     const isRelated = (related.has(word.term) && !isUnknown(word)) || index.isFillerOf(match.entry, word)
     leftWeight +=
-      weightWhenLeft(word) * (match.asides.has(word) ? factors.aside : 1) * (isRelated ? factors.relatedWord : 1)
+      weightWhenLeft(word) * (match.asides.has(word) ? asideFactor : 1) * (isRelated ? factors.relatedWord : 1)
   }
 
   const usedWeight = [...match.used].reduce((sum, word) => sum + weightWhenUsed(word), 0)

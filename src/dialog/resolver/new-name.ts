@@ -24,7 +24,9 @@ export function findNewName(words: readonly Word[], used: ReadonlySet<Word>): Wo
     const next = words[words.indexOf(word) + 1]
     return (
       !['ha', 'vm', 'container', 'group'].includes(word.term) &&
-      (next?.clause === word.clause ? /^(?:from|with|using|desde|con)$/i.test(next.text) : !follows(word, 'create'))
+      (next?.clause === word.clause
+        ? /^(?:from|with|using|on|desde|con|en)$/i.test(next.text)
+        : !follows(word, 'create'))
     )
   }
   const isAlone = (word: Word): boolean => words.every((other) => other === word || other.clause !== word.clause)
@@ -33,7 +35,7 @@ export function findNewName(words: readonly Word[], used: ReadonlySet<Word>): Wo
     (word) => follows(word, 'called', 'name') && !isGrammar(word.term),
     (word) => isUnknown(word) && /^[a-z].*[\d-]/i.test(word.text),
     (word) => isUnknown(word) && followsUsedWord(word, words, used),
-    (word) => isUnknown(word) && follows(word, 'to'),
+    (word) => isUnknown(word) && (follows(word, 'to') || /^ponle$/i.test(words[words.indexOf(word) - 1]?.text ?? '')),
     // These have a meaning elsewhere: "create vm test", "delete snapshot test of web".
     (word) =>
       (isNoun(word) || word.term === 'show' || word.term === 'cluster') &&

@@ -13,7 +13,13 @@ const maxBareGigabytes = 255
 
 /** Gives each size and number the kind of the word that belongs to it. */
 export function labelQuantities(words: readonly Word[]): void {
-  const isKind = (word: Word, kind: Entity['kind']): boolean => word.thing?.kind === kind
+  // The number in "windows 11" is a version, unless a label follows.
+  const isVersion = (index: number): boolean =>
+    words[index - 1]?.thing?.kind === 'system' &&
+    words[index - 1]!.clause === words[index]!.clause &&
+    words[index + 1]?.term !== 'cores'
+  const isKind = (word: Word, kind: Entity['kind']): boolean =>
+    word.thing?.kind === kind && !(kind === 'number' && isVersion(words.indexOf(word)))
 
   for (const label of words.filter(({ term }) => term === 'cores')) {
     const count = findNearest(words, label, (word) => isKind(word, 'number'))
@@ -30,7 +36,11 @@ export function labelQuantities(words: readonly Word[]): void {
     if (isCount && /^\d+$/.test(word.text)) word.thing = { kind: 'number', value: word.text }
   }
 
-  const labels = words.filter(({ term }) => term === 'memory' || term === 'disk')
+  const labels = words.filter(
+    ({ term, isCorrected }, index) =>
+      ['memory', 'disk'].includes(term) &&
+      (!isCorrected || words.slice(Math.max(0, index - 2), index + 3).some(({ thing }) => thing)),
+  )
   const sizes = words.filter((word) => isKind(word, 'size'))
 
   for (const [index, label] of labels.entries()) {

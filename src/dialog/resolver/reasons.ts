@@ -70,7 +70,11 @@ function isReason(words: readonly Word[], { keywords, pattern, used }: Match, { 
     words.length >= minWordsOfRemark &&
     !continuationPattern.test(opening) &&
     words.filter(({ term }) => !isGrammar(term)).length > 1
-  return isSentence && words.every((word) => isUnknown(word) || remarkTerms.includes(word.term) || isTarget(word))
+  const isIdle = (word: Word): boolean => isUnknown(word) || remarkTerms.includes(word.term) || isTarget(word)
+  return (
+    isSentence &&
+    (pattern.entry.command.phrases?.fillers ? !words.some(({ form }) => form === 'imperative') : words.every(isIdle))
+  )
 }
 
 const isStatement = (words: readonly Word[]): boolean =>

@@ -78,7 +78,8 @@ function labelNodeNumbers(words: readonly Word[], inventory: Inventory): void {
 }
 
 /** The word next to a name tells its kind: "the group web", "pool lab". "Prod" describes a name that follows, and is one otherwise. */
-function labelByNeighbors(words: readonly Word[], { listed }: Inventory): void {
+function labelByNeighbors(words: readonly Word[], { listed, groups = [] }: Inventory): void {
+  const [empty, otherEmpty] = groups.filter(({ sids }) => sids.length === 0)
   for (const [index, word] of words.entries()) {
     const next = words[index + 1]
     const isLabeled = (kind = ''): boolean =>
@@ -91,8 +92,24 @@ function labelByNeighbors(words: readonly Word[], { listed }: Inventory): void {
       if (value !== undefined && !word.thing?.guest) Object.assign(word, { term: 'value', thing: { kind, value } })
     }
 
+    if (word.term === 'emptygroup' && empty && !otherEmpty)
+      Object.assign(word, { term: 'value', thing: { kind: 'group', value: empty.name } })
     if (word.term !== 'adjective') continue
-    const describes = next?.clause === word.clause && !isGrammar(next.term) && !['group', 'ha'].includes(next.term)
+    const describes =
+      next?.clause === word.clause &&
+      [
+        'value',
+        'unknown',
+        'adjective',
+        'vm',
+        'container',
+        'server',
+        'cluster',
+        'node',
+        'disk',
+        'storage',
+        'test',
+      ].includes(next.term)
     word.term = word.thing ? 'value' : 'unknown'
     if (describes && !isLabeled('group') && next.thing?.kind !== 'node') word.term = 'filler'
   }

@@ -41,11 +41,17 @@ export function listUnaccountedWords(match: Match, context: MatchContext): Word[
   // In "create test1" the name may be a slip, or a guest that was meant in another way. Proxmox would make a second one.
   const isTakenName = ({ text, thing }: Word): boolean =>
     'vmid' in match.entry.command.args.shape && thing?.guest !== undefined && text === match.values.name
+  const isUnnamedGroup = ({ term }: Word): boolean =>
+    term === 'group' && match.emptyPlaces.includes('group') && 'guest' in match.values
   // All words of the past are one term, so a phrase with "someone" would take "yesterday" for it.
   const swallowed = match.keywords.filter(
     (word) => isPastDay(word) && !match.pattern.text.includes(word.text.toLowerCase()),
   )
-  return [...dropped, ...swallowed, ...[...match.used].filter((word) => isTakenName(word) || isRounded(word, match))]
+  return [
+    ...dropped,
+    ...swallowed,
+    ...[...match.used].filter((word) => isTakenName(word) || isUnnamedGroup(word) || isRounded(word, match)),
+  ]
 }
 
 /** The command allows only some durations, and would take another one than this. */
@@ -63,9 +69,9 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
   const isBeneficiary = !hasTarget || /^(?:for|para|por)$/.test(before)
 
   if (index.isFillerOf(match.entry, word) && !isPastDay(word)) return true
-  // In "accounting needs a vm", the first word only says who asks.
-  if (word === sentence.words[0] && sentence.words[1]?.term === 'need' && !thing)
-    return 'vmid' in command.args.shape || isGrammar(term) || isVague(term) || isRelated
+  // "Accounting needs a vm called erp" and "a vm for dns" only say what it is for.
+  const isPurpose = before === 'for' || (word === sentence.words[0] && sentence.words[1]?.term === 'need')
+  if (isPurpose && match.entry.path.endsWith(' create') && !thing && !isPastDay(word) && term !== 'later') return true
   if (thing?.kind === 'person') return isBeneficiary && !('person' in command.args.shape)
   if (thing?.kind === 'system')
     return (

@@ -39,7 +39,7 @@ export const english: Vocabulary = {
       command for, syntax, is there a way, whats the way to, best way to, is it possible, where do i, where can i, show me how, teach me how, usage of`,
     please: `please, pls, plz, kindly, can you, could you, would you, will you, can u, could u, can we, could we, can someone,
       can somebody, lets, let me, go ahead, time to, should, must, have to, has to, gotta, try, try to, let, make sure, ensure, sudo, can i get,
-      can i have, can i see, could i get, do a, do an, if you can, if possible,
+      can i have, can i see, could i get, if you can, if possible,
       would you mind, do you mind, when you can, when you get a chance, do me a favor, if you dont mind`,
     need: 'need, needs, can i get a, can i get an, can i have a, could i get a, time for, want, wants, wanna, id like, would like, could use, give me, gimme, get me',
     be: 'is, are, am, does, do, has, have, got, seems, looks, keeps, any, anything, hows, how is, how are, how, can, isit',
@@ -47,7 +47,7 @@ export const english: Vocabulary = {
     because: `because, cause, cuz, since, before, after, but, so that, so i, so we, so it, for my, for our, for the, while,
       until, in order to, so they, for class, for testing, to check, to make sure, to verify, to confirm`,
     called:
-      'called, named, as, call it, name it, with the name, under the name, with name, name is, names, name should be, hostname, name the vm, call the vm, call the group',
+      'called, named, as, call it, name it, with the name, under the name, with name, name is, names, name should be, hostname, name the vm, call the vm, call the copy, call the clone, call the new one, call that, call this one, call the group',
     to: 'to, into, over to',
     and: 'and, &, +',
     what: 'what, which, tell me',
@@ -88,7 +88,7 @@ export const english: Vocabulary = {
     snapshot: 'snapshot, snap, checkpoint, snap shot',
     backup: 'backup, back … up, vzdump, dump, bkp',
     restore: 'restore, qmrestore',
-    recover: 'recover',
+    recover: 'recover, come back up',
     rollback: 'rollback, roll … back, revert, undo, go back',
     update: 'update, upgrade, patch, dist-upgrade, full-upgrade, apt upgrade, apt dist-upgrade, apt full-upgrade',
     drain: 'drain, evacuate, empty, cordon, vacate, clear … out',
@@ -109,7 +109,7 @@ export const english: Vocabulary = {
     swap: 'swap, trade',
     enable: 'enable, activate, arm',
     disable: 'disable, deactivate, disarm',
-    protect: 'protect',
+    protect: 'protect, ha on for',
     unlock: 'unlock',
     sync: 'sync, synchronize, resync',
     fix: 'fix, repair',
@@ -121,7 +121,7 @@ export const english: Vocabulary = {
     notify: 'notify, page, escalate, get hold of, get ahold of',
   },
   words: {
-    vm: 'vm, virtual machine, machine, guest, instance, pod, qemu, workload, deployment',
+    vm: 'vm, virtual, virtual machine, machine, guest, instance, pod, qemu, workload, deployment',
     container: 'container, ct, lxc, pct',
     node: 'node, whichever node, whatever node, host, hypervisor, member',
     server: 'server, box, boxes',
@@ -137,11 +137,12 @@ export const english: Vocabulary = {
     nic: 'nic, network card, network adapter, network interface, adapter',
     ip: 'ip, ip address, address, addr',
     adjective: 'main, production, prod, small, big, linux, little, tiny, basic, simple',
-    both: 'both, both of them, remaining, the rest, the other two, other two, the others',
+    both: 'both, both of them, remaining, the rest, the other two, other two, the others, the missing one',
+    emptygroup: 'the empty one, empty group, unused group',
     nogroup:
       'no group, without a group, without group, without any group, no particular group, no specific group, no group needed, ungrouped',
     unprotected:
-      'unprotected, not protected, arent protected, no ha, without ha, not in ha, not under ha, arent in ha, arent under ha, dont have ha, missing ha, lack ha, isnt in ha, isnt protected',
+      'unprotected, not protected, arent protected, no ha, without ha, not in ha, not under ha, arent in ha, arent under ha, dont have ha, missing ha, lack ha, isnt in ha, isnt under ha, isnt protected',
     unjoined:
       'unjoined, not joined, havent joined, hasnt joined, arent joined, not in the cluster, arent in the cluster, isnt in the cluster, standalone',
     template: 'template, tpl, golden image',
@@ -228,7 +229,7 @@ export const english: Vocabulary = {
     get: 'get',
     status: 'status, state, stats, stat, overview, summary, dashboard, sitrep, situation, going on, happening',
     check: 'check, review',
-    run: 'run, execute, exec',
+    run: 'run, execute, exec, do a, do an, do the, do one, do another',
     tool: 'qm, docker, kubectl, systemctl, virsh, pvesh, compose, service, rollout, crm-command',
     hello:
       'hello, hi, hey, yo, howdy, hiya, good morning, good afternoon, good evening, morning, sup, whats up, are you there',
