@@ -85,9 +85,10 @@ function staleOutputs(paths) {
 const isPageScript = (path) => path.startsWith('src/chat/web/page/') && !path.endsWith('/assets.ts')
 
 /** Browsers download these scripts. Their names stay, so that a stack trace can still be read. */
-async function removeWhitespace(path, code) {
+async function shrinkScript(path, code) {
   const { minify } = await import('rolldown/utils')
-  const minified = await minify(path, code, { compress: false, mangle: false, module: true })
+  const compress = { target: 'es2023', keepNames: { function: true, class: true } }
+  const minified = await minify(path, code, { compress, mangle: false, module: true })
   return minified.code
 }
 
@@ -105,6 +106,6 @@ async function buildFile(path) {
     target: 'es2023',
     typescript: { onlyRemoveTypeImports: true, rewriteImportExtensions: 'rewrite' },
   })
-  if (errors.length === 0) await writeFile(output, isPageScript(path) ? await removeWhitespace(output, code) : code)
+  if (errors.length === 0) await writeFile(output, isPageScript(path) ? await shrinkScript(output, code) : code)
   return errors.map(({ message, codeframe }) => `${path}: ${message}\n${codeframe ?? ''}`)
 }
