@@ -119,10 +119,10 @@ export default defineCommand({
       state: cluster.quorate ? 'info' : 'failed',
       text: translate('secret'),
       fields: [
+        hostsField,
         { name: translate('joinAt'), value: member?.address ?? shared.unknown },
         { name: translate('fingerprint', { node: join.preferred }), value: member?.fingerprint ?? shared.unknown },
         { name: translate('version'), value: String(join.version) },
-        hostsField,
       ],
       table: { columns: [labels.node, 'ID', labels.status, translate('votes'), translate('links')], rows },
     }

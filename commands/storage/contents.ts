@@ -132,15 +132,22 @@ export default defineCommand({
 
     if (content === 'iso' && isRoleAtLeast(caller.role, 'operator')) {
       const installers = volumes.map(({ volume }) => volume).filter(({ volid }) => !isDriversIso(volid))
-      const links = [...new Set(installers.map(getFileName))]
-        .sort()
-        .map((name) => ({ line: `vm create iso:${quote(name)}`, label: translate('fromIso', { name }) }))
+      const links = [...new Set(installers.map(getFileName))].sort().map((name) => ({
+        line: `vm create iso:${quote(name)}${suggestPreset(name)}`,
+        label: translate('fromIso', { name }),
+      }))
       card.actions = rowButtons(links, { line: 'vm create', label: translate('newVm') })
       card.actions.push(formButton('storage download', translate('download')))
     }
     return answer(card)
   },
 })
+
+/** Windows cannot be installed on the default hardware. The form shows the suggestion, so it can be corrected. */
+function suggestPreset(fileName: string): string {
+  if (/win(?:dows)?[ _-]?11/i.test(fileName)) return ' preset:windows-11'
+  return /^win|windows/i.test(fileName) ? ' preset:windows-10' : ''
+}
 
 /** The content types that people look for most come first. */
 const compareVolumes = (a: Volume, b: Volume): number =>

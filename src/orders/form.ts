@@ -136,7 +136,7 @@ export async function buildFormFields(
 
       const initialValue = typedValues[name] ?? facts.default
       const filled = initialValue === undefined ? field : withValue(field, initialValue, offered, facts)
-      return withListOptions(filled, path, language, proxmox)
+      return withListOptions(filled, { path, values: typedValues }, language, proxmox)
     }),
   )
 

@@ -7,6 +7,7 @@
 import { defineTexts, interpolate, type Language } from '../core/language.ts'
 import type { FormField } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
+import type { Order } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
 import type { Guest } from '../proxmox/port.ts'
 import type { Choice } from '../syntax/complete.ts'
@@ -45,15 +46,22 @@ const maxOptionLength = 75
 /** The field with its items to tick. It stays as it is if it is no list, or if the items are unread or too many. */
 export async function withListOptions(
   field: FormField,
-  path: string,
+  { path, values }: Pick<Order, 'path' | 'values'>,
   language: Language,
   proxmox: ProxmoxPort | undefined,
 ): Promise<FormField> {
   const list = listsByCommand[path]?.[field.name]
   const resources = list && proxmox && (await bestEffort(proxmox.resources(), 'the list can still be typed'))
-  if (!list || !resources) return field
+  if (!list || !proxmox || !resources) return field
 
-  const typed = (field.value ?? '').split(/[\s,;]+/).filter(Boolean)
+  let text = field.value ?? ''
+  if (text === '' && path === 'ha group set' && list === 'rankedNodes') {
+    text = await bestEffort(readGroupNodes(proxmox, values.name), 'the list can still be typed', '')
+    // Ticking a node would look like adding it, but would replace those that are not shown.
+    if (text === '') return field
+  }
+
+  const typed = text.split(/[\s,;]+/).filter(Boolean)
   const offered =
     list === 'rankedNodes'
       ? offerNodes(
@@ -74,6 +82,13 @@ export async function withListOptions(
   const listed: FormField = { ...field, label: texts[language][list], type: 'select', isMultiple: true, options }
   if (chosen.length > 0) listed.value = chosen.join(',')
   return listed
+}
+
+async function readGroupNodes(proxmox: ProxmoxPort, name: string | undefined): Promise<string> {
+  const found = (await proxmox.capabilities()).haRules
+    ? (await proxmox.haRules()).find(({ rule }) => rule === name)
+    : (await proxmox.haGroups()).find(({ group }) => group === name)
+  return (found?.nodes ?? []).map(({ node, priority }) => (priority === 0 ? node : `${node}:${priority}`)).join(',')
 }
 
 /** A name that several guests share is left for the plan to refuse. */

@@ -28,6 +28,7 @@ test.each([
   ['vm list template:yes', 'New VM from debian-12-template', 'template', '9000'],
   ['vm list ha:no', 'Add web1 to HA', 'guest', '100'],
   ['storage contents content:iso', 'New VM from debian-12.iso', 'iso', 'debian-12.iso'],
+  ['storage contents content:iso', 'New VM from Win11.iso', 'preset', 'windows-11'],
   ['ha groups', 'Change prod', 'nodes', 'pve1:2,pve2'],
   ['ha groups', 'Add a guest to prod', 'group', 'prod'],
 ])('under %s, "%s" opens a form with its %s and changes nothing', async (line, label, field, value) => {

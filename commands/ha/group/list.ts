@@ -9,7 +9,7 @@ import { formButton } from '../../../src/core/message.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { isRoleAtLeast } from '../../../src/core/roles.ts'
 
-/** Slack and Discord show ten buttons. Each group needs its own, since only its line brings its nodes into the form. */
+/** Slack and Discord show ten buttons. A form can show a group's nodes only if its button names the group. */
 const maxGroupButtons = 8
 
 /** Lists the HA groups with the columns of Proxmox's own list, on every version. */
@@ -62,9 +62,7 @@ export default defineCommand({
     if (isRoleAtLeast(caller.role, 'operator')) {
       const changes = groups
         .slice(0, maxGroupButtons)
-        .map(({ name, nodes }) =>
-          formButton(`ha group set name:${name} nodes:${formatRankedNodes(nodes)}`, translate('change', { name })),
-        )
+        .map((group) => formButton(writeChangeLine(facts, group), translate('change', { name: group.name })))
       const additions = rowButtons(
         groups.map(({ name }) => ({ line: `ha add group:${name}`, label: translate('addTo', { name }) })),
         { line: 'ha add', label: translate('add') },
@@ -99,6 +97,12 @@ export default defineCommand({
     })
   },
 })
+
+/** The form reads the nodes from Proxmox, since a button may be days old. But Proxmox VE 9 has no group without guests. */
+function writeChangeLine({ snapshot }: GroupFacts, { name, nodes, sids }: Group): string {
+  const isDraft = snapshot.rules !== undefined && sids.length === 0
+  return `ha group set name:${name}${isDraft ? ` nodes:${formatRankedNodes(nodes)}` : ''}`
+}
 
 /** On Proxmox VE 9 each guest has its own setting. Where they differ, those without failback are named. */
 function describeNofailback({ snapshot, strings }: GroupFacts, { sids, nofailback }: Group): string {

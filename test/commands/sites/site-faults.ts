@@ -58,7 +58,8 @@ function findUnfitTexts(line: string, card: Message, { words, askedBy }: { words
 
   const shown = forPeople(card)
   // The advice of `help` is its choice of commands. Their summaries and the topics are the same on every site.
-  if (line === 'help') return shown.table!.rows.flatMap(([command]) => (words.test(command!) ? `help: ${command}` : []))
+  if (line === 'help')
+    return shown.actions!.flatMap((button) => (words.test(button.line!) ? `help: ${button.line}` : []))
 
   const texts = [...textsOf(shown), ...(shown.actions ?? []).flatMap((action) => action.line ?? [])]
   return texts.filter((text) => words.test(text)).map((text) => `${line} says: ${text}`)

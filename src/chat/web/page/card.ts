@@ -31,7 +31,12 @@ const foldedReplyCount = 2
 export function Thread({ card, replies, isEcho, isOpen }: ThreadOf & { isOpen: boolean }): VNode {
   const { strings, channel } = usePage()
   const showsAllReplies = isOpen || replies.length <= maxUnfoldedReplies
-  const shown = showsAllReplies ? replies : replies.slice(-foldedReplyCount)
+  const newest = showsAllReplies ? replies : replies.slice(-foldedReplyCount)
+  // An open form and a running job stay in sight above their own replies.
+  const shown = replies.filter(
+    (reply) =>
+      newest.includes(reply) || reply.message.actions?.some(({ id }) => id === 'cancel' || id === 'form.cancel'),
+  )
   // A click on a reply is answered in the same thread, which frees its buttons.
   const renderReply = (listed: ChatMessage) =>
     html`<li key=${listed.id}><${Entry} listed=${listed} replies=${replies.length} /></li>`

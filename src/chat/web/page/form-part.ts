@@ -100,7 +100,7 @@ function Field({ field, value, fault, onChange }: FieldProps): VNode {
 function Boxes({ field, value, onChange }: Omit<FieldProps, 'fault'>): VNode {
   const chosen = listChosen({ ...field, value })
   const toggle = (option: string) =>
-    onChange(joinChosen(chosen.includes(option) ? chosen.filter((other) => other !== option) : [...chosen, option]))
+    onChange((chosen.includes(option) ? chosen.filter((other) => other !== option) : [...chosen, option]).join())
   const boxes = field.options?.map(
     (option) =>
       html`<label class="field box"><input type="checkbox" name=${field.name} value=${option.value} checked=${chosen.includes(option.value)} onChange=${() => toggle(option.value)} />${option.label}</label>`,
@@ -143,7 +143,8 @@ function getInitialValues(form: Form): Values {
 function getFilledValues(form: Form, values: Values): Values {
   // A field that was emptied goes out, or the server would keep its value.
   const sent = form.fields.filter(({ name, value }) => values[name] !== '' || value)
-  return Object.fromEntries(sent.map(({ name }) => [name, values[name] ?? '']))
+  const read = (field: FormField) => joinChosen(listChosen({ ...field, value: values[field.name] ?? '' }))
+  return Object.fromEntries(sent.map((field) => [field.name, read(field)]))
 }
 
 function withoutSecrets(form: Form, values: Values): Values {
