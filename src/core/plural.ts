@@ -6,7 +6,7 @@
 /** Their singular lacks the last `s`. */
 const regularPlurals = `
   backups characters checks chunks clusters commands containers cores days digits disks drills errors files findings groups
-  guests hours incidents jobs lessons lines minutes monitors nodes OSDs places points problems rules seconds snapshots
+  guests hours images incidents jobs lessons lines minutes monitors nodes OSDs places points problems rules seconds snapshots
   sockets steps storages students tasks templates times values VMs volumes votes warnings weeks
   abiertos activos actualizados advertencias agregados almacenamientos aprobadas archivos caídos comandos concedidos conectadas
   conservados copias cupos desconocidas desconocidos detenidas detenidos días dígitos discos disponibles eliminados
@@ -39,6 +39,7 @@ const singularByPlural = new Map<string, string>([
     monitores: 'monitor',
     veces: 'vez',
     volúmenes: 'volumen',
+    imágenes: 'imagen',
     están: 'está',
     fallaron: 'falló',
     migran: 'migra',
@@ -50,7 +51,7 @@ const singularByPlural = new Map<string, string>([
 ])
 
 /** They may stand between a number and the words that agree with it: `1 more HA group`. */
-const invariableWords = new Set(['more', 'open', 'other', 'recent', 'HA', 'Ceph', 'VM', 'OSD', 'no', 'se'])
+const invariableWords = new Set(['more', 'open', 'other', 'recent', 'HA', 'ISO', 'Ceph', 'VM', 'OSD', 'no', 'se'])
 
 /** The template with the singular after each place whose value is 1. Values themselves are never changed. */
 export function agreeWithCounts(template: string, values: Readonly<Record<string, unknown>>): string {

@@ -9,9 +9,9 @@ import type { FormField } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
-import type { Guest } from '../proxmox/port.ts'
 import type { Choice } from '../syntax/complete.ts'
 
+type Guest = Awaited<ReturnType<ProxmoxPort['resources']>>['guests'][number]
 type List = 'rankedNodes' | 'guestsWithHa' | 'guestsWithoutHa'
 
 const listsByCommand: Record<string, Record<string, List>> = {

@@ -1,4 +1,4 @@
-import type { Message } from '../../src/core/message.ts'
+import { type Message, opensForm } from '../../src/core/message.ts'
 import { linesIn } from '../syntax/suggested-lines.ts'
 import { type CommandHarness, catalogue } from './fixtures/harness.ts'
 
@@ -57,6 +57,12 @@ export class SuggestionWalk {
     for (const next of suggestionsOf(advice, this.#placeholders)) {
       const { error } = await this.#type(next)
       if (error && isPlan(card) && nothingToUndo.includes(error.code)) continue
+      // The form of a group begins with its present settings, which the person then changes.
+      if (
+        error?.code === 'ha-nothing-to-change' &&
+        card.actions?.some((button) => button.line === next && opensForm(button.id))
+      )
+        continue
       // A corrected line can have a second fault, which was in the typed line too.
       const isSecondFault = card.error && card.error.code !== error?.code && commandOf(next) === commandOf(line)
       if (error && !isSecondFault) this.refusedOffers.add(`${line} → ${next}: ${error.code}`)

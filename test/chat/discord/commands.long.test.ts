@@ -196,7 +196,7 @@ describe('a form', () => {
     const seven = Array.from({ length: 7 }, (_, i) =>
       field(`f${i}`, { required: i > 4, ...(i === 5 ? { value: 'x' } : {}) }),
     )
-    expect(namesOf(seven)).toEqual(['f6', 'f5'])
+    expect(namesOf(seven)).toEqual(['f6', 'f5', 'f0', 'f1', 'f2'])
     expect(namesOf(seven.slice(0, 5))).toHaveLength(5)
     expect(namesOf([field('a'), field('key', { type: 'secret' })])).toEqual(['a'])
   })

@@ -394,7 +394,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     const page = await open()
     expect(await page.locator('.card').count()).toBe(0)
     await page.getByLabel('New channel').fill('#aula')
-    await page.getByRole('button', { name: 'Add' }).click()
+    await page.getByRole('button', { name: 'Add', exact: true }).click()
     await page.locator('.card h2', { hasText: 'pve1 no responde' }).waitFor()
     await page.getByLabel('Speak as').selectOption('')
     await page.getByLabel('Name').fill('Lucía')

@@ -14,7 +14,7 @@ test.each([
   ['dns', 'ct show dns'],
   ['vms', 'vm list'],
   ['list vms', 'vm list'],
-  ['template list', 'vm list'],
+  ['template list', 'vm list template:true'],
   ['vm top', 'top'],
   ['ip db', 'vm show db'],
   ["what's going on", 'status'],
