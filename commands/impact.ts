@@ -141,7 +141,7 @@ export default defineCommand({
     const storage = storages.find((row) => row.storage.toLowerCase() === lowerCaseName)?.storage
     if (storage !== undefined && !node) {
       const placement = await readPlacementFacts(proxmox, () => true, signal)
-      return answer(storageImpactCard(storage, undefined, await readFacts(placement), context.strings))
+      return answer(storageImpactCard(storage, undefined, await readFacts(placement), context))
     }
 
     if (!node) {
@@ -157,7 +157,7 @@ export default defineCommand({
     if (args.kind === 'storage') {
       const lost = chooseLostStorage(args.storage, storages, name, { cluster, userError })
       const placement = await readPlacementFacts(proxmox, (guest) => guest.node === name, signal)
-      return answer(storageImpactCard(lost, name, await readFacts(placement), context.strings))
+      return answer(storageImpactCard(lost, name, await readFacts(placement), context))
     }
 
     const { snapshot: placement, ...stop } = await readNodeStop(proxmox, { node: name, kind: args.kind }, signal)

@@ -113,7 +113,7 @@ const faults: [string, Intercept, Expected][] = [
       status: ['warning', /manager does not respond/],
       'ha status': ['failed', /manager does not respond/],
       'why web': ['warning', /no longer reports/],
-      impact: ['failed', /1 guest stays down/],
+      impact: ['failed', /, web would stay down/],
     },
   ],
   [

@@ -54,7 +54,7 @@ describe('while all is well', () => {
     ['ha status', 'en', 'HA of main: not in use'],
     ['backup list', 'en', '0 of 3 guests in main with a backup'],
     ['backup list web1', 'en', 'No backup of VM 100 (web1) was found'],
-    ['impact pve2', 'en', 'If node pve2 loses power: 1 guest stays down'],
+    ['impact pve2', 'en', 'If node pve2 loses power, db1 would stay down'],
     ['task list', 'en', '5 recent tasks in main: none failed'],
   ])('the title of "%s" (%s) is its verdict', async (line, language, title) => {
     expect((await say(line, language)).title).toBe(title)

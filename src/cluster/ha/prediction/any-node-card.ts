@@ -12,18 +12,20 @@ import { commandButton, type Field } from '../../../core/message.ts'
 import { describeQdevice } from '../../hosts/describe-qdevice.ts'
 import { listSpareFields, withoutSpares } from '../../hosts/spare-nodes.ts'
 import type { NodeStop } from '../node-stop.ts'
-import { listVerdicts, type NodeFacts, rateSurvival } from './impact-card.ts'
+import { addResults, listVerdicts, type NodeFacts, rateSurvival } from './impact-card.ts'
 import { listNames, type RenderContext } from './outlook.ts'
 import { listStoppedParts } from './own-loss.ts'
+import { listNodeResults } from './summary.ts'
 
 const en = {
-  survives: 'The cluster survives the loss of any one node: no guest stays down',
-  worst: '{loss} (the worst case): {verdicts}',
+  survives: 'The cluster would survive the loss of any one node: no guest would stay down',
+  worst: '{loss} (the worst case)',
   offline: 'Already offline: {nodes}',
   down: 'Without service: {guests}',
   tight: 'memory may not suffice',
   stale: 'a replica is outdated',
   ownPart: 'Quorum itself stops',
+  ownWouldStop: 'Quorum itself would stop',
   onlyNode: 'there is no other node',
   nobody: 'no guest is affected',
   details: 'Details: {node}',
@@ -32,13 +34,14 @@ const en = {
 const texts = defineTexts({
   en,
   es: {
-    survives: 'El clúster sobrevive a la pérdida de cualquier nodo: ningún guest queda caído',
-    worst: '{loss} (el peor caso): {verdicts}',
+    survives: 'El clúster sobreviviría a la pérdida de cualquier nodo: ningún guest quedaría caído',
+    worst: '{loss} (el peor caso)',
     offline: 'Ya fuera de línea: {nodes}',
     down: 'Sin servicio: {guests}',
     tight: 'puede faltar memoria',
     stale: 'una réplica está desactualizada',
     ownPart: 'Quorum mismo se detiene',
+    ownWouldStop: 'Quorum mismo se detendría',
     onlyNode: 'no hay otro nodo',
     nobody: 'ningún guest se ve afectado',
     details: 'Detalles: {node}',
@@ -71,7 +74,7 @@ export function anyNodeImpactCard(
   const loss = interpolate(context.strings.ha.impact.titles[kind], { node: worst.node })
   const kindArgument = kind === 'power' ? '' : ` kind:${kind}`
   const card: Answer = {
-    title: interpolate(strings.worst, { loss, verdicts: worst.verdicts }),
+    title: addResults(interpolate(strings.worst, { loss }), [worst.results[0]!, ...worst.warnings]),
     state: worst.state,
     fields: [...rated.map(({ field }) => field), ...listSpareFields(spares, context.strings)],
     actions: rated
@@ -83,6 +86,13 @@ export function anyNodeImpactCard(
   if (absentNodes.length > 0) card.text = interpolate(strings.offline, { nodes: absentNodes.join(', ') })
   const qdeviceNote = describeQdevice(facts.placement.voters.qdevice, context.language)
   if (qdeviceNote) card.text = `${card.text ?? ''}\n${qdeviceNote.text}`.trim()
+
+  const fields = rated.map(
+    ({ field, results, warnings }): Field => ({ ...field, value: [...results, ...warnings].join('; ') }),
+  )
+  card.abridged = { fields: [...fields, ...listSpareFields(spares, context.strings)] }
+  if (card.text !== undefined) card.abridged.text = card.text
+
   if (worst.state !== 'ok') return card
   return absentNodes.length > 0 ? { ...card, state: 'warning' } : { ...card, title: strings.survives }
 }
@@ -93,12 +103,16 @@ function rateLoss({ stop, facts }: NodeLoss, context: RenderContext) {
   const { guests, hidden } = facts.placement.ha
   const state = rateSurvival(stop, facts)
 
-  const parts = listVerdicts(stop, context.strings)
-  if (stop.objections.includes('only-node')) parts.push(strings.onlyNode)
-  if (listStoppedParts(facts.own, stop.impact).length > 0) parts.push(strings.ownPart)
-  if (predictions.some(({ tight }) => tight)) parts.push(strings.tight)
-  if (predictions.some(({ replica }) => replica === 'stale')) parts.push(strings.stale)
+  const flaws: string[] = []
+  if (stop.objections.includes('only-node')) flaws.push(strings.onlyNode)
+  if (listStoppedParts(facts.own, stop.impact).length > 0) flaws.push(strings.ownPart)
+  if (predictions.some(({ tight }) => tight)) flaws.push(strings.tight)
+  if (predictions.some(({ replica }) => replica === 'stale')) flaws.push(strings.stale)
+
+  const parts = [...listVerdicts(stop, context.strings), ...flaws]
   const verdicts = parts.join(', ') || (hidden ? context.strings.common.unknown : strings.nobody)
+  const results = listNodeResults(stop, facts.placement.ha, context)
+  const warnings = flaws.map((flaw) => (flaw === strings.ownPart ? strings.ownWouldStop : flaw))
 
   const down = predictions
     .filter(({ outcome }) => outcome === 'down' || outcome === 'waits')
@@ -107,5 +121,5 @@ function rateLoss({ stop, facts }: NodeLoss, context: RenderContext) {
   if (down.length > 0) field.value += `\n${interpolate(strings.down, { guests: listNames(down, context) })}`
 
   const harmsAll = stop.objections.includes('quorum-lost') || stop.objections.includes('ceph-unsafe')
-  return { node, state, verdicts, field, harmedCount: down.length + (harmsAll ? guests.length : 0) }
+  return { node, state, results, warnings, field, harmedCount: down.length + (harmsAll ? guests.length : 0) }
 }

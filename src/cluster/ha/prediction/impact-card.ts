@@ -2,9 +2,9 @@
  * Builds the cards (chat messages) with which the command `impact` answers what the loss of a node or a storage would
  * do. The predictions are made elsewhere; this file rates and words them.
  *
- * The title names the worst consequences, and a table has a row for each affected guest. Two consequences outrank the
- * outcome for single guests: the loss of quorum (the majority of votes without which no node starts a guest), and too few
- * copies in Ceph, the storage that spans the nodes.
+ * The title names the worst consequences. Programs get a table with a row for each affected guest, and people a line
+ * for each reason (summary.ts). Two consequences outrank the outcome for single guests: the loss of quorum (the
+ * majority of votes without which no node starts a guest), and too few copies in Ceph, the storage that spans the nodes.
  *
  * A lost storage differs from a lost node: high availability (HA) does not watch disks, so the guests hang where they
  * are.
@@ -14,7 +14,15 @@ import { percentOf } from '../../../core/cards/marks.ts'
 import type { Answer } from '../../../core/command.ts'
 import { hasSecondNode } from '../../../core/evidence/second-node.ts'
 import { interpolate } from '../../../core/language.ts'
-import type { Field, State, Table, Tone } from '../../../core/message.ts'
+import {
+  type Abridged,
+  type Action,
+  commandButton,
+  type Field,
+  type State,
+  type Table,
+  type Tone,
+} from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { type Cell, tableOf } from '../../../core/table.ts'
 import { formatDuration } from '../../../core/time.ts'
@@ -29,11 +37,12 @@ import { listStoragesLostWith } from '../../storage/storage-cut.ts'
 import { modelCluster } from '../cluster-model.ts'
 import type { NodeStop } from '../node-stop.ts'
 import { type Impact, type Prediction, toOutlookGuests } from './impact.ts'
-import { describeOutlook, describeQuorum, type RenderContext } from './outlook.ts'
+import { describeOutlook, describeQuorum, maxNameCount, type RenderContext } from './outlook.ts'
 import { findOwnPrediction, listStoppedParts, markOwnGuest } from './own-loss.ts'
 import { hasLoweredVotes } from './quorum-outcome.ts'
 import { warnOfSelfFencing } from './self-fencing.ts'
 import { predictStorageLoss, storageImpact } from './storage-cut.ts'
+import { explainGuests, listClusterRisks, listGuestResults, listNodeResults, summaryTexts } from './summary.ts'
 
 export interface NodeFacts {
   placement: PlacementFacts
@@ -41,7 +50,8 @@ export interface NodeFacts {
   isHaDisarmed: boolean
 }
 
-const maxVerdictsInTitle = 2
+const maxResultsInTitle = 2
+const maxTitleLength = 145
 const seriousObjections: NodeStop['objections'] = ['only-node', 'quorum-lost', 'ceph-unsafe']
 
 /** Shows what would happen if a node failed or was shut down. */
@@ -51,7 +61,7 @@ export function nodeImpactCard(stop: NodeStop, facts: NodeFacts, context: Render
   const { node, kind } = stop.impact
 
   const card: Answer = {
-    title: addVerdicts(interpolate(titles[kind], { node }), listVerdicts(stop, strings)),
+    title: addResults(interpolate(titles[kind], { node }), listNodeResults(stop, facts.placement.ha, context)),
     state: rateNodeStop(stop, facts),
     text: summarizeNodeStop(stop, facts, context),
     fields: listNodeFields(stop, facts, context),
@@ -63,7 +73,74 @@ export function nodeImpactCard(stop: NodeStop, facts: NodeFacts, context: Render
   ])
   if (rows.length > 0) card.table = tabulate([labels.guest, labels.predicted, labels.why], rows, strings)
 
+  card.actions = listNodeButtons(stop, facts, context)
+  card.abridged = abridgeNodeCard(card, stop, facts, context)
   return card
+}
+
+const isDrillRefused = ({ objections, impact }: NodeStop, { own }: NodeFacts): boolean =>
+  objections.some((objection) => seriousObjections.includes(objection)) || listStoppedParts(own, impact).length > 0
+
+function listNodeButtons(stop: NodeStop, facts: NodeFacts, { language }: RenderContext): Action[] {
+  const { node, kind, memory } = stop.impact
+  const texts = summaryTexts[language]
+
+  const buttons: Action[] = []
+  if (!isDrillRefused(stop, facts)) buttons.push(commandButton(`drill plan ${node} kind:${kind}`, texts.test))
+  if (memory.some(({ before, after }) => after > before)) buttons.push(commandButton('capacity', texts.memory))
+  return buttons
+}
+
+/** A field stays unless it is known to be harmless, so that a new warning is seen. */
+function abridgeNodeCard(card: Answer, stop: NodeStop, { own }: NodeFacts, context: RenderContext): Abridged {
+  const { strings, language } = context
+  const { card: labels } = strings.ha.impact
+  const { impact, cephLoss, objections } = stop
+  const { before, after, memory } = impact
+
+  const roomyNodes = memory.filter((row) => row.after <= row.max)
+  const omittedNames = [
+    labels.manager,
+    labels.downtime,
+    ...roomyNodes.map(({ node }) => interpolate(labels.memory, { node })),
+  ]
+
+  const sentences: string[] = []
+  if (!isSafeLoss(cephLoss)) sentences.push(impactCaveats[language])
+  if (objections.includes('only-node')) sentences.push(strings.ha.onlyNode)
+
+  const areVotesCertain =
+    !before.unread && !hasLoweredVotes(before) && !after.assumedNodes && after.margin !== undefined
+  if (areVotesCertain && after.quorate && sentences.length === 0) {
+    sentences.push(after.margin === 0 ? summaryTexts[language].noMargin : summaryTexts[language].hasMargin)
+    omittedNames.push(labels.quorum)
+  }
+
+  const fields = card.fields!.filter(({ name }) => !omittedNames.includes(name))
+  return abridge({ ...card, fields }, markOwnGuest(impact, own), sentences, context)
+}
+
+function abridge(
+  { title, fields = [], table }: Answer,
+  loss: Parameters<typeof explainGuests>[0],
+  sentences: readonly string[],
+  context: RenderContext,
+): Abridged {
+  const guests = explainGuests(loss, title, context)
+  const text = [...(guests?.sentences ?? []), ...sentences].join(' ')
+
+  const abridged: Abridged = { fields: [...(guests?.fields ?? []), ...fields] }
+  if (text !== '') abridged.text = text
+  if (table && !guests) abridged.table = table
+  // A sentence names only its first guests.
+  else if (table && table.rows.length > maxNameCount) abridged.table = withoutReasons(table)
+  return abridged
+}
+
+function withoutReasons({ columns, rows, marks, ...rest }: Table): Table {
+  const table: Table = { ...rest, columns: columns.slice(0, -1), rows: rows.map((row) => row.slice(0, -1)) }
+  if (marks) table.marks = marks.map((row) => row.slice(0, -1))
+  return table
 }
 
 /** Guests that are stopped already lose nothing. */
@@ -71,16 +148,10 @@ const listAffected = ({ predictions }: Impact): Prediction[] => predictions.filt
 
 const isSudden = ({ kind }: Impact): boolean => kind === 'power' || kind === 'network'
 
-export function listVerdicts({ impact, objections, cephLoss }: NodeStop, strings: Strings): string[] {
-  const texts = strings.ha.impact.verdicts
-  const verdicts: string[] = []
-  if (objections.includes('quorum-lost')) verdicts.push(texts.quorumLost)
-  if (objections.includes('quorum-unknown')) verdicts.push(texts.quorumUnknown)
-  if (objections.includes('ceph-unsafe'))
-    verdicts.push(cephLoss.verdict === 'unknown' ? texts.cephUnknown : texts.cephUnsafe)
-
-  // Without quorum or Ceph, guests on other nodes are affected too, so a count of this node's would mislead.
-  return verdicts.length > 0 ? verdicts : countOutcomes(listAffected(impact), strings)
+/** The wording of `listNodeResults` that programs get. */
+export function listVerdicts(stop: NodeStop, strings: Strings): string[] {
+  const verdicts = listClusterRisks(stop).map((risk): string => strings.ha.impact.verdicts[risk])
+  return verdicts.length > 0 ? verdicts : countOutcomes(listAffected(stop.impact), strings)
 }
 
 /** A cluster that survives the loss still gets a warning if it has no reserve afterwards. */
@@ -104,11 +175,8 @@ export function rateSurvival({ impact, objections }: NodeStop, { own }: NodeFact
   return isQuorumAtRisk || isRecoveryUncertain || isRecoveryFlawed ? 'warning' : 'ok'
 }
 
-function summarizeNodeStop(
-  { impact, cephLoss, objections }: NodeStop,
-  facts: NodeFacts,
-  context: RenderContext,
-): string {
+function summarizeNodeStop(stop: NodeStop, facts: NodeFacts, context: RenderContext): string {
+  const { impact, cephLoss, objections } = stop
   if (!isSafeLoss(cephLoss)) return impactCaveats[context.language]
 
   const { card: labels } = context.strings.ha.impact
@@ -118,8 +186,7 @@ function summarizeNodeStop(
 
   if (objections.includes('only-node')) return context.strings.ha.onlyNode
 
-  const isDrillRefused = objections.includes('quorum-lost') || listStoppedParts(facts.own, impact).length > 0
-  const disclaimer = isDrillRefused ? labels.untestable : interpolate(labels.prediction, { node, kind })
+  const disclaimer = isDrillRefused(stop, facts) ? labels.untestable : interpolate(labels.prediction, { node, kind })
   if (!isSudden(impact) || objections.includes('quorum-unknown')) return disclaimer
 
   // These are the same forecasts that `why` and the incident card show after the failure.
@@ -231,9 +298,9 @@ function countOutcomes(predictions: readonly Prediction[], strings: Strings): st
   return verdicts
 }
 
-function addVerdicts(title: string, verdicts: readonly string[]): string {
-  if (verdicts.length === 0) return title
-  return `${title}: ${verdicts.slice(0, maxVerdictsInTitle).join(', ')}`
+export function addResults(condition: string, results: readonly string[]): string {
+  const title = `${condition}, ${results.slice(0, maxResultsInTitle).join('; ')}`
+  return title.length <= maxTitleLength ? title : `${condition}, ${results[0]}`
 }
 
 /** Shows what would happen if a storage failed: for one node, which alone loses it, or for all. */
@@ -241,8 +308,9 @@ export function storageImpactCard(
   storage: string,
   node: string | undefined,
   { placement, own }: NodeFacts,
-  strings: Strings,
+  context: RenderContext,
 ): Answer {
+  const { strings, language } = context
   const { card: labels, titles } = strings.ha.impact
   const model = modelCluster(placement)
   const isOnlyNode = !hasSecondNode(model.nodes)
@@ -261,12 +329,18 @@ export function storageImpactCard(
 
   if (node !== undefined) {
     const { predictions } = storageImpact(model, { storage, gone: lostStorages, node })
-    return {
+    const card: Answer = {
       ...describeGuests(predictions, placement, strings),
-      title: addVerdicts(interpolate(titles.storage, { node, storage }), countOutcomes(predictions, strings)),
+      title: addResults(
+        interpolate(titles.storage, { node, storage }),
+        listGuestResults({ predictions }, placement.ha, context),
+      ),
       text: isOnlyNode ? labels.storageWaits : interpolate(labels.storageHolds, { node, storage }),
       fields: [...fields, ...warnOfOwnGuest(predictions)],
     }
+    const drillLine = `drill plan ${node} kind:storage storage:${storage}`
+    if (!isOnlyNode) card.actions = [commandButton(drillLine, summaryTexts[language].test)]
+    return { ...card, abridged: abridge(card, { predictions }, [], context) }
   }
 
   const allPredictions = predictStorageLoss(model, { storage, gone: lostStorages })
@@ -275,12 +349,16 @@ export function storageImpactCard(
   const consequence = isOnlyNode ? labels.storageWaits : labels.storageHint
   const storageConfig = placement.storages.find((config) => config.storage === storage)
   const nodeNames = storageConfig?.nodes ?? placement.ha.nodes.map(({ name }) => name)
-  return {
+  const card: Answer = {
     ...describeGuests(predictions, placement, strings),
-    title: addVerdicts(interpolate(labels.storageTitle, { storage }), countOutcomes(predictions, strings)),
+    title: addResults(
+      interpolate(labels.storageTitle, { storage }),
+      listGuestResults({ predictions }, placement.ha, context),
+    ),
     text: predictions.length > 0 || placement.ha.hidden ? consequence : labels.storageNobody,
     fields: [{ name: labels.storageSeen, value: nodeNames.join(', ') }, ...fields, ...warnOfOwnGuest(predictions)],
   }
+  return { ...card, abridged: abridge(card, { predictions }, [], context) }
 }
 
 function describeGuests(

@@ -229,7 +229,7 @@ export function describeQuorum(
   return assumedNodes ? interpolate(quorum.assumed, { sentence, nodes: assumedNodes.join(', ') }) : sentence
 }
 
-const maxNameCount = 6
+export const maxNameCount = 6
 
 /** Lists guests like this: `web1, db1 and 3 more`. */
 export function listNames(guests: readonly OutlookGuest[], { strings, language }: RenderContext): string {

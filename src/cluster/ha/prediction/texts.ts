@@ -101,7 +101,7 @@ export const impactEn = {
   homeAgain: 'fails back to {home} when that is online',
   blocksShutdown: 'keeps {node} from shutting down',
   or: 'or',
-  /** The end of a title. */
+  /** For programs. People get those of summary.ts. */
   verdicts: {
     quorumLost: 'quorum is lost',
     quorumUnknown: 'quorum is unknown',

@@ -1,0 +1,213 @@
+/**
+ * Words a prediction for people: the result as the end of a title, then one line for each reason.
+ *
+ * Guests with the same outcome for the same reason are named together. A recovery without a flaw gets only its target,
+ * since `drill plan` says why HA would choose it.
+ */
+import { defineTexts, interpolate } from '../../../core/language.ts'
+import type { Field, Tone } from '../../../core/message.ts'
+import { describePrediction, describeTarget } from '../../guests/prediction.ts'
+import type { NodeStop } from '../node-stop.ts'
+import type { RecoveryTime } from './forecast.ts'
+import type { Prediction } from './impact.ts'
+import { listNames, type RenderContext } from './outlook.ts'
+
+export const summaryTexts = defineTexts({
+  en: {
+    quorumLost: 'the cluster would lose quorum',
+    quorumUnknown: 'the effect on quorum is unknown',
+    cephUnsafe: 'Ceph would be at risk',
+    cephUnknown: 'the effect on Ceph is unknown',
+    nobody: 'no guest would be affected',
+    hidden: 'the effect on guests is unknown',
+    counted: '{count} guests',
+    results: {
+      blocks: { one: '{guests} would block the shutdown', many: '{guests} would block the shutdown' },
+      down: { one: '{guests} would stay down', many: '{guests} would stay down' },
+      stalls: { one: '{guests} would hang', many: '{guests} would hang' },
+      waits: {
+        one: '{guests} would be down until {node} is back',
+        many: '{guests} would be down until {node} is back',
+      },
+      unknown: { one: 'the effect on {guests} is unknown', many: 'the effect on {guests} is unknown' },
+      moves: {
+        one: '{guests} would be down for {least} to {most} minutes',
+        many: '{guests} would be down for {least} to {most} minutes',
+      },
+      relocates: { one: '{guests} would restart elsewhere', many: '{guests} would restart elsewhere' },
+      cannotStart: { one: '{guests} would fail at its next start', many: '{guests} would fail at their next start' },
+      runs: { one: '{guests} would keep running', many: '{guests} would keep running' },
+    },
+    restarts: 'HA would restart {guests} on {to}.',
+    migrates: 'HA would migrate {guests} live to {to}.',
+    noMargin: 'One more failure would lose quorum.',
+    hasMargin: 'The cluster would keep quorum.',
+    test: 'Test it',
+    memory: 'Memory',
+  },
+  es: {
+    quorumLost: 'el clúster perdería el quórum',
+    quorumUnknown: 'se desconoce el efecto en el quórum',
+    cephUnsafe: 'Ceph quedaría en riesgo',
+    cephUnknown: 'se desconoce el efecto en Ceph',
+    nobody: 'ningún guest se vería afectado',
+    hidden: 'se desconoce el efecto en los guests',
+    counted: '{count} guests',
+    results: {
+      blocks: { one: '{guests} impediría el apagado', many: '{guests} impedirían el apagado' },
+      down: { one: '{guests} quedaría sin servicio', many: '{guests} quedarían sin servicio' },
+      stalls: { one: '{guests} se colgaría', many: '{guests} se colgarían' },
+      waits: {
+        one: '{guests} no funcionaría hasta que vuelva {node}',
+        many: '{guests} no funcionarían hasta que vuelva {node}',
+      },
+      unknown: { one: 'se desconoce el efecto en {guests}', many: 'se desconoce el efecto en {guests}' },
+      moves: {
+        one: '{guests} tendría una caída de {least} a {most} minutos',
+        many: '{guests} tendrían una caída de {least} a {most} minutos',
+      },
+      relocates: { one: '{guests} se reiniciaría en otro nodo', many: '{guests} se reiniciarían en otro nodo' },
+      cannotStart: { one: '{guests} fallaría en su próximo inicio', many: '{guests} fallarían en su próximo inicio' },
+      runs: { one: '{guests} seguiría en ejecución', many: '{guests} seguirían en ejecución' },
+    },
+    restarts: 'HA reiniciaría {guests} en {to}.',
+    migrates: 'HA migraría {guests} en caliente a {to}.',
+    noMargin: 'Con otra falla se perdería el quórum.',
+    hasMargin: 'El clúster conservaría el quórum.',
+    test: 'Probarlo',
+    memory: 'Memoria',
+  },
+})
+
+type Result = keyof typeof summaryTexts.en.results
+
+/** Worst first. */
+const toneByResult: Record<Result, Tone> = {
+  blocks: 'bad',
+  down: 'bad',
+  stalls: 'bad',
+  waits: 'bad',
+  unknown: 'unknown',
+  moves: 'warning',
+  relocates: 'warning',
+  cannotStart: 'warning',
+  runs: 'good',
+}
+
+/** A lost storage restarts nothing, so it has no time for that. */
+interface Loss {
+  predictions: readonly Prediction[]
+  down?: RecoveryTime
+}
+
+interface Group {
+  result: Result
+  predictions: Prediction[]
+}
+
+/** Longer lists are counted, because a title has 150 characters in Slack. */
+const maxNamesLength = 24
+const maxReasons = 8
+
+function resultOf({ outcome, code, blocksShutdown }: Prediction): Result | undefined {
+  if (blocksShutdown) return 'blocks'
+  if (code === 'iso-gone' || code === 'off-disk') return 'cannotStart'
+  if (outcome === 'off') return undefined
+  return outcome === 'migrates' || outcome === 'stays' ? 'runs' : outcome
+}
+
+/** Groups guests by their result, the worst first, and within a result by `keyOf`. */
+function groupGuests(predictions: readonly Prediction[], keyOf: (prediction: Prediction) => string): Group[] {
+  return (Object.keys(toneByResult) as Result[]).flatMap((result) => {
+    const groups = new Map<string, Group>()
+    for (const prediction of predictions.filter((candidate) => resultOf(candidate) === result)) {
+      const key = keyOf(prediction)
+      if (!groups.has(key)) groups.set(key, { result, predictions: [] })
+      groups.get(key)!.predictions.push(prediction)
+    }
+    return [...groups.values()]
+  })
+}
+
+function nameGuests({ predictions }: Group, context: RenderContext): string {
+  const guests = predictions.map(({ sid, name }) => ({ guest: sid, name }))
+  return listNames(guests, context)
+}
+
+function describeResult({ result, predictions }: Group, guests: string, loss: Loss, context: RenderContext): string {
+  const { from = 0, to = 0 } = loss.down ?? {}
+  const { one, many } = summaryTexts[context.language].results[result === 'moves' && to === 0 ? 'relocates' : result]
+  const values = { guests, node: predictions[0]!.from, least: Math.round(from / 60), most: Math.ceil(to / 60) }
+  return interpolate(predictions.length === 1 ? one : many, values)
+}
+
+/** Clauses such as `db1 would stay down`, the worst first. There is at least one. */
+export function listGuestResults(loss: Loss, { hidden }: { hidden?: unknown }, context: RenderContext): string[] {
+  const texts = summaryTexts[context.language]
+  const groups = groupGuests(loss.predictions, () => '')
+  if (groups.length === 0) return [hidden ? texts.hidden : texts.nobody]
+
+  return groups.map((group) => {
+    const names = nameGuests(group, context)
+    const counted = interpolate(texts.counted, { count: group.predictions.length })
+    return describeResult(group, names.length > maxNamesLength ? counted : names, loss, context)
+  })
+}
+
+/** Without quorum or Ceph, guests on other nodes are affected too, so the results of this node's would mislead. */
+export function listNodeResults(stop: NodeStop, ha: { hidden?: unknown }, context: RenderContext): string[] {
+  const texts = summaryTexts[context.language]
+  const results = listClusterRisks(stop).map((risk): string => texts[risk])
+  return results.length > 0 ? results : listGuestResults(stop.impact, ha, context)
+}
+
+type ClusterRisk = 'quorumLost' | 'quorumUnknown' | 'cephUnsafe' | 'cephUnknown'
+
+export function listClusterRisks({ objections, cephLoss }: NodeStop): ClusterRisk[] {
+  const risks: ClusterRisk[] = []
+  if (objections.includes('quorum-lost')) risks.push('quorumLost')
+  if (objections.includes('quorum-unknown')) risks.push('quorumUnknown')
+  if (objections.includes('ceph-unsafe')) risks.push(cephLoss.verdict === 'unknown' ? 'cephUnknown' : 'cephUnsafe')
+  return risks
+}
+
+const isFlawless = ({ code, tight, replica, needsQdevice, blocksShutdown }: Prediction): boolean =>
+  (code.startsWith('recovered') || code === 'migrates') && !tight && !replica && !needsQdevice && !blocksShutdown
+
+function explain(prediction: Prediction, { strings }: RenderContext): string {
+  const { tight, needsQdevice } = strings.ha.impact
+  const caveats: string[] = []
+  if (prediction.needsQdevice) caveats.push(needsQdevice)
+  if (prediction.tight) caveats.push(interpolate(tight, { to: describeTarget(prediction, strings) }))
+
+  const [, why] = describePrediction(prediction, strings)
+  return caveats.length === 0 ? why : `${why}\n⚠️ ${caveats.join('; ')}`
+}
+
+/**
+ * A sentence for each target of flawless recoveries, and a field for each other reason. A command in a shared reason is
+ * that of its first guest. With more reasons than a card has room for, there is no result.
+ */
+export function explainGuests(
+  loss: Loss,
+  title: string,
+  context: RenderContext,
+): { sentences: string[]; fields: Field[] } | undefined {
+  const texts = summaryTexts[context.language]
+  const targetOf = (prediction: Prediction): string => describeTarget(prediction, context.strings)
+  const sentences = groupGuests(loss.predictions.filter(isFlawless), targetOf).map((group) => {
+    const values = { guests: nameGuests(group, context), to: targetOf(group.predictions[0]!) }
+    return interpolate(group.result === 'runs' ? texts.migrates : texts.restarts, values)
+  })
+
+  const reasonOf = (prediction: Prediction): string =>
+    explain({ ...prediction, values: { ...prediction.values, guest: '' } }, context)
+  const others = loss.predictions.filter((prediction) => !isFlawless(prediction))
+  const fields = groupGuests(others, reasonOf).map((group): Field => {
+    const names = nameGuests(group, context)
+    const result = describeResult(group, names, loss, context)
+    const value = explain(group.predictions[0]!, context)
+    return { name: title.includes(result) ? names : result, value, tone: toneByResult[group.result] }
+  })
+  return fields.length > maxReasons ? undefined : { sentences, fields }
+}
