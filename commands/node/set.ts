@@ -10,6 +10,7 @@ import { findCephRelease } from '../../src/cluster/hosts/packages/repositories.t
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import type { Field } from '../../src/core/message.ts'
+import { requestEach } from '../../src/core/parallel.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { shellLine } from '../../src/core/shell.ts'
@@ -33,12 +34,13 @@ export default defineCommand({
     en: {
       summary: 'Set the Wake-on-LAN address or the package repository of a node',
       args: {
-        node: 'The node',
+        node: 'The node; for a repository also several: pve1,pve2',
         wakeonlan: 'MAC address for Wake-on-LAN',
         repository: 'Use this repository instead of the enterprise repositories, also for Ceph',
       },
       strings: {
         title: 'Change the settings of node {node}',
+        titleMany: 'Change the settings of nodes {node}',
         repository: 'Repository',
         disables: 'This disables {uri}.',
         noCeph: 'Ceph {release} gets no more updates on {node}: Proxmox offers no other repository for it there.',
@@ -48,18 +50,20 @@ export default defineCommand({
       },
       errors: {
         'no-setting': { says: 'No setting to change was given.', hint: 'help node set' },
+        'shared-mac': { says: 'Each node has its own MAC address. Name one node.', hint: 'help node set' },
         'bad-mac': { says: '"{given}" is not a MAC address such as bc:24:11:00:00:03.', hint: 'help node set' },
       },
     },
     es: {
       summary: 'Fijar la dirección de Wake-on-LAN o el repositorio de paquetes de un nodo',
       args: {
-        node: 'El nodo',
+        node: 'El nodo; para un repositorio también varios: pve1,pve2',
         wakeonlan: 'Dirección MAC para Wake-on-LAN',
         repository: 'Usar este repositorio en vez de los repositorios enterprise, también para Ceph',
       },
       strings: {
         title: 'Cambiar los ajustes del nodo {node}',
+        titleMany: 'Cambiar los ajustes de los nodos {node}',
         repository: 'Repositorio',
         disables: 'Esto desactiva {uri}.',
         noCeph: 'Ceph {release} ya no recibirá actualizaciones en {node}: Proxmox no le ofrece otro repositorio ahí.',
@@ -70,6 +74,7 @@ export default defineCommand({
       },
       errors: {
         'no-setting': { says: 'No indicaste ningún ajuste.', hint: 'help node set' },
+        'shared-mac': { says: 'Cada nodo tiene su propia dirección MAC. Indica un solo nodo.', hint: 'help node set' },
         'bad-mac': { says: '«{given}» no es una dirección MAC como bc:24:11:00:00:03.', hint: 'help node set' },
       },
     },
@@ -77,6 +82,8 @@ export default defineCommand({
   examples: [
     { input: 'node set pve3 wakeonlan:bc:24:11:00:00:03', plans: 'node-set' },
     { input: 'node set pve3 repository:no-subscription', plans: 'node-set' },
+    { input: 'node set pve2,pve3 repository:no-subscription', plans: 'node-set' },
+    { input: 'node set pve2,pve3 wakeonlan:bc:24:11:00:00:03', refuses: 'shared-mac' },
     { input: 'node set pve3 wakeonlan:eno1', refuses: 'bad-mac' },
     { input: 'node set pve3', refuses: 'no-setting' },
   ],
@@ -86,12 +93,16 @@ export default defineCommand({
     if (wakeonlan && !macAddress.test(wakeonlan)) throw userError('bad-mac', { given: wakeonlan })
 
     const { nodes } = await proxmox.resources({ signal })
-    const node = findNode(nodes, args.node, cluster).name
-    const currentMac = await proxmox.wakeAddress(node, { signal })
+    const names = [...new Set(args.node.split(',').map((typed) => findNode(nodes, typed, cluster).name))]
+    if (wakeonlan && names.length > 1) throw userError('shared-mac')
 
-    const enterpriseRepositories = repository ? await proxmox.enterpriseRepositories(node, { signal }) : []
-    enterpriseRepositories.sort((a, b) => a.path.localeCompare(b.path) || a.index - b.index)
-    const ceph = await findCephReplacements(proxmox, node, enterpriseRepositories, signal)
+    const node = names[0]!
+    const currentMac = await proxmox.wakeAddress(node, { signal })
+    const changes = await requestEach(names, async (node) => {
+      const disable = repository ? await proxmox.enterpriseRepositories(node, { signal }) : []
+      disable.sort((a, b) => a.path.localeCompare(b.path) || a.index - b.index)
+      return { node, disable, ceph: await findCephReplacements(proxmox, node, disable, signal) }
+    })
 
     const fields: Field[] = []
     const shell: string[] = []
@@ -105,26 +116,35 @@ export default defineCommand({
     }
 
     if (repository) {
-      const aptPath = `/nodes/${node}/apt/repositories`
-      const handles = [repository, ...ceph.handles]
-      fields.push({ name: translate('repository'), value: handles.join(', ') })
-      for (const handle of handles) shell.push(`pvesh set ${aptPath} --handle ${handle}`)
-      clicks.push(translate('clickAdd', { node, handles: handles.join(', ') }))
+      const allHandles = new Set([repository, ...changes.flatMap(({ ceph }) => ceph.handles)])
+      fields.push({ name: translate('repository'), value: [...allHandles].join(', ') })
 
-      for (const { uri, path, index } of enterpriseRepositories) {
-        warnings.push(translate('disables', { uri }))
-        shell.push(shellLine`pvesh create ${aptPath} --path ${path} --index ${index} --enabled 0`)
-        clicks.push(translate('clickDisable', { uri }))
+      for (const { node, disable, ceph } of changes) {
+        const aptPath = `/nodes/${node}/apt/repositories`
+        const handles = [repository, ...ceph.handles]
+        for (const handle of handles) shell.push(`pvesh set ${aptPath} --handle ${handle}`)
+        clicks.push(translate('clickAdd', { node, handles: handles.join(', ') }))
+
+        for (const { uri, path, index } of disable) {
+          warnings.push(translate('disables', { uri }))
+          shell.push(shellLine`pvesh create ${aptPath} --path ${path} --index ${index} --enabled 0`)
+          clicks.push(translate('clickDisable', { uri }))
+        }
+        for (const release of ceph.releasesWithout) warnings.push(translate('noCeph', { node, release }))
       }
-      for (const release of ceph.releasesWithout) warnings.push(translate('noCeph', { node, release }))
     }
 
-    const payload = { node, wakeonlan, repository, cephRepositories: ceph.handles, disable: enterpriseRepositories }
-    return planJob(nodeSet.job(payload), {
-      title: translate('title', { node }),
+    const [first, ...others] = changes.map(({ node, disable, ceph }) => ({
+      node,
+      cephRepositories: ceph.handles,
+      disable,
+    }))
+    const payload = { ...first!, wakeonlan, repository }
+    return planJob(nodeSet.job(others.length > 0 ? { ...payload, others } : payload), {
+      title: translate(others.length > 0 ? 'titleMany' : 'title', { node: names.join(', ') }),
       node,
       fields,
-      warnings,
+      warnings: [...new Set(warnings)],
       explain: { shell, clicks },
       state: { was: currentMac },
     })

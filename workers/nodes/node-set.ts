@@ -12,22 +12,27 @@ import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
+const NodeChange = z.object({
+  node: z.string(),
+  /** The handles that take the place of Ceph's enterprise repositories. */
+  cephRepositories: z.array(z.string()).optional(),
+  /** Enterprise repositories, by their file and their position in it. */
+  disable: z.array(z.object({ path: z.string(), index: z.number() })),
+})
+
 export default defineWorker({
-  payload: z.object({
-    node: z.string(),
+  payload: NodeChange.extend({
     wakeonlan: z.string().optional(),
     repository: z.string().optional(),
-    /** The handles that take the place of Ceph's enterprise repositories. */
-    cephRepositories: z.array(z.string()).optional(),
-    /** Enterprise repositories, by their file and their position in it. */
-    disable: z.array(z.object({ path: z.string(), index: z.number() })),
+    /** Further nodes that get the same repository. */
+    others: z.array(NodeChange).optional(),
   }),
   permissions: [
     readPermissions.cluster,
     { path: '/', privileges: ['Sys.Modify'] },
     { path: '/nodes/{node}', privileges: ['Sys.Modify'] },
   ],
-  locks: ({ node }) => [`node:${node}`],
+  locks: (payload) => [payload, ...(payload.others ?? [])].map(({ node }) => `node:${node}`),
   text: {
     en: {
       steps: {
@@ -37,6 +42,7 @@ export default defineWorker({
         check: 'Check the settings',
       },
       done: 'Settings of node {node} changed',
+      strings: { doneMany: 'Settings of nodes {node} changed' },
       errors: {
         'node-not-saved': {
           says: 'Proxmox accepted the change of {what}, but {node} does not show it.',
@@ -52,6 +58,7 @@ export default defineWorker({
         check: 'Comprobar los ajustes',
       },
       done: 'Ajustes del nodo {node} cambiados',
+      strings: { doneMany: 'Ajustes de los nodos {node} cambiados' },
       errors: {
         'node-not-saved': {
           says: 'Proxmox aceptó el cambio de {what}, pero {node} no lo muestra.',
@@ -60,14 +67,15 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, applyOnce, runStep, drills, job, userError }) {
-    const { node, wakeonlan, repository, cephRepositories = [], disable } = payload
+  async run({ payload, proxmox, applyOnce, runStep, drills, job, translate, userError }) {
+    const { node, wakeonlan, repository, others = [] } = payload
+    const changes = [payload, ...others]
 
-    const checks: { what: string; isDone(): Promise<boolean> }[] = []
+    const checks: { node: string; what: string; isDone(): Promise<boolean> }[] = []
 
     if (wakeonlan) {
       const isDone = async () => (await proxmox.wakeAddress(node)) === wakeonlan
-      checks.push({ what: 'wakeonlan', isDone })
+      checks.push({ node, what: 'wakeonlan', isDone })
       await applyOnce('wake', {
         call: `PUT /nodes/${node}/config`,
         isDone,
@@ -76,27 +84,33 @@ export default defineWorker({
       await drills.noteWakeAddress(job.cluster, node, wakeonlan)
     }
 
-    const handles = repository ? [repository, ...cephRepositories] : []
-    for (const [i, handle] of handles.entries()) {
+    const handles = changes.flatMap(({ node, cephRepositories = [] }) =>
+      repository ? [repository, ...cephRepositories].map((handle) => ({ node, handle })) : [],
+    )
+    for (const [i, { node, handle }] of handles.entries()) {
       const isDone = async () => (await proxmox.repositories(node)).some((entry) => entry.handle === handle && entry.on)
       const send = () => proxmox.addRepository(node, handle)
-      checks.push({ what: handle, isDone })
+      checks.push({ node, what: handle, isDone })
       await applyOnce('enable', { call: `PUT /nodes/${node}/apt/repositories`, isDone, send }, i + 1)
     }
 
-    for (const [i, { path, index }] of disable.entries()) {
+    const entries = changes.flatMap(({ node, disable }) => disable.map((entry) => ({ node, ...entry })))
+    for (const [i, { node, path, index }] of entries.entries()) {
       const isDone = async () =>
         !(await proxmox.enterpriseRepositories(node)).some((entry) => entry.path === path && entry.index === index)
       const send = () => proxmox.disableRepository(node, path, index)
-      checks.push({ what: path, isDone })
+      checks.push({ node, what: path, isDone })
       await applyOnce('disable', { call: `POST /nodes/${node}/apt/repositories`, id: path, isDone, send }, i + 1)
     }
 
     return runStep('check', async () => {
-      for (const { what, isDone } of checks) {
+      for (const { node, what, isDone } of checks) {
         if (!(await isDone())) throw userError('node-not-saved', { node, what })
       }
-      return { verified: known(checks.map(({ what }) => what)), values: { node } }
+
+      const values = { node: changes.map((change) => change.node).join(', ') }
+      const outcome = { verified: known(checks.map(({ what }) => what)), values }
+      return others.length === 0 ? outcome : { ...outcome, title: translate('doneMany', values) }
     })
   },
 })
