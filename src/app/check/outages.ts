@@ -8,6 +8,7 @@ import { isTroubled } from '../../cluster/guests/troubles.ts'
 import { judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { interpolate, type Language } from '../../core/language.ts'
+import { joinNames } from '../../features/health/causes.ts'
 import type { FindingKind } from '../../features/health/check.ts'
 import type { Guest, StorageOnNode } from '../../proxmox/port.ts'
 import type { ClusterReading } from './read-cluster.ts'
@@ -45,6 +46,21 @@ export function findOutages({ node, status, resources }: ClusterReading, languag
     ...storages.map((storage) => describeStorage(storage, language)),
     ...guests.map((guest) => describeGuest(guest, language)),
   ]
+}
+
+/** A storage that several nodes cannot read is one finding. */
+export function mergeOutages(outages: readonly CheckFinding[], language: Language): CheckFinding[] {
+  return outages.flatMap((outage) => {
+    if (outage.kind !== 'storage-unreadable') return outage
+
+    const storage = outage.subject.split('/')[0]!
+    const same = outages.filter(({ kind, subject }) => kind === outage.kind && subject.startsWith(`${storage}/`))
+    if (same[0] !== outage) return []
+
+    const nodes = same.map(({ subject }) => subject.slice(storage.length + 1))
+    const text = interpolate(texts[language].storageUnreadable, { storage, node: joinNames(nodes, language) })
+    return { ...outage, text }
+  })
 }
 
 const describeStorage = ({ storage, node }: StorageOnNode, language: Language): CheckFinding => ({

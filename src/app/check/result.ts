@@ -11,11 +11,13 @@ import { rateSurvival } from '../../cluster/ha/prediction/impact-card.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
 import { timestampsAsText } from '../../core/time.ts'
 import { describeUnknowns, isComplete, listSubjects, type Summary } from '../../features/health/cards.ts'
+import { describeCause, findSharedFix, groupByCause, maxNamesPerCause } from '../../features/health/causes.ts'
 import { severities } from '../../features/health/check.ts'
 import { describeFileSystemCoverage } from '../../features/health/file-systems/coverage.ts'
-import { describeFinding } from '../../features/health/finding-lines.ts'
+import { describeFinding, type LineContext } from '../../features/health/finding-lines.ts'
+import type { ListedFinding } from '../../features/health/report.ts'
 import { texts as healthTexts } from '../../features/health/texts.ts'
-import { type CheckFinding, findOutages } from './outages.ts'
+import { type CheckFinding, findOutages, mergeOutages } from './outages.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { chatTexts, texts } from './texts.ts'
 
@@ -43,18 +45,18 @@ export interface CheckResult {
   isComplete: boolean
 }
 
-export function judgeCluster(reading: ClusterReading, version: string, locale: Locale): CheckResult {
+/** On a `terminal`, findings with one cause are one finding, and predictions are worded as in the chat. */
+export type Reader = 'program' | 'terminal'
+
+export function judgeCluster(reading: ClusterReading, version: string, locale: Locale, reader: Reader): CheckResult {
   const { health, resources, losses } = reading
   const lineContext = { ...locale, checkedAtMs: health.checkedAtMs }
+  const outages = findOutages(reading, locale.language)
+  const groups =
+    reader === 'terminal' ? groupByCause(health.active, lineContext) : health.active.map((listed) => [listed])
   const findings = [
-    ...findOutages(reading, locale.language),
-    ...health.active.map((listed) => ({
-      kind: listed.kind.id,
-      severity: listed.kind.severity,
-      subject: listed.finding.subject,
-      topic: listed.check.title[locale.language],
-      text: timestampsAsText(describeFinding(listed, lineContext)),
-    })),
+    ...(reader === 'terminal' ? mergeOutages(outages, locale.language) : outages),
+    ...groups.map((group) => toCheckFinding(group, lineContext)),
   ].sort((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity))
 
   const unreadLosses = listUnreadLosses(reading, locale)
@@ -71,10 +73,22 @@ export function judgeCluster(reading: ClusterReading, version: string, locale: L
     nodeCount: resources.nodes.length,
     guestCount: resources.guests.filter(({ template }) => !template).length,
     findings,
-    impact: losses.isKnown ? describeLosses(losses.value, locale) : [],
+    impact: losses.isKnown ? describeLosses(losses.value, locale, reader) : [],
     unread: [...listUnreadHealth(health, locale), ...unreadLosses],
     isComplete: hasReadAll,
   }
+}
+
+function toCheckFinding(group: readonly ListedFinding[], context: LineContext): CheckFinding {
+  const { kind, finding, check } = group[0]!
+  let text = group.length === 1 ? describeFinding(group[0]!, context) : describeCause(group, context)
+  if (group.length > 1 && finding.fix !== undefined) {
+    const fix = group.length <= maxNamesPerCause ? findSharedFix(group) : undefined
+    text += ` \`/pve ${fix?.line ?? `health ${check.id}`}\``
+  }
+
+  const topic = check.title[context.language]
+  return { kind: kind.id, severity: kind.severity, subject: finding.subject, topic, text: timestampsAsText(text) }
 }
 
 /** Proxmox lists backups only to those who may also make and delete them, so no token that only reads can see their age. */
@@ -82,10 +96,11 @@ function isHiddenFromAuditor({ check, reason, detail }: Summary['unknowns'][numb
   return check === 'backups' && reason === 'privilege' && /^(?:VM\.Backup|Datastore\.Allocate)/.test(detail)
 }
 
-function describeLosses(losses: readonly NodeLoss[], { language }: Locale): NodeImpact[] {
+function describeLosses(losses: readonly NodeLoss[], { language }: Locale, reader: Reader): NodeImpact[] {
   if (losses.length === 0) return []
 
-  const { fields = [] } = anyNodeImpactCard(losses, { language, strings: chatTexts[language] })
+  const card = anyNodeImpactCard(losses, { language, strings: chatTexts[language] })
+  const { fields = [] } = reader === 'terminal' ? card.abridged! : card
   return fields.map(({ name: node, value: text }) => {
     const { stop, facts } = losses.find((loss) => loss.stop.impact.node === node)!
     const guests = stop.impact.predictions.map(({ sid, outcome }) => ({ sid, outcome }))

@@ -46,7 +46,11 @@ export async function runCheck(address: string | undefined, flags: CheckFlags): 
 
 const noteAfterMs = 1200
 
-async function checkCluster(proxmox: Proxmox, { flags: { language }, translate }: AccessContext): Promise<CheckResult> {
+async function checkCluster(
+  proxmox: Proxmox,
+  { flags, translate }: AccessContext & { flags: CheckFlags },
+): Promise<CheckResult> {
+  const { language, json } = flags
   const explain = refuseWith(translate, 'proxmoxFailed')
   const note = process.stderr.isTTY ? setTimeout(() => console.error(texts[language].waiting), noteAfterMs) : undefined
   const version = await proxmox
@@ -57,7 +61,8 @@ async function checkCluster(proxmox: Proxmox, { flags: { language }, translate }
 
   const read = process.stderr.isTTY ? readWithBar(proxmox, language) : readCluster(proxmox, () => {})
   const reading = await read.catch(explain)
-  return judgeCluster(reading, version.version, { language, tz: Intl.DateTimeFormat().resolvedOptions().timeZone })
+  const locale = { language, tz: Intl.DateTimeFormat().resolvedOptions().timeZone }
+  return judgeCluster(reading, version.version, locale, process.stdout.isTTY && !json ? 'terminal' : 'program')
 }
 
 async function readWithBar(proxmox: Proxmox, language: Language): Promise<ClusterReading> {

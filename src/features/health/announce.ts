@@ -8,6 +8,8 @@
  *
  * A permanent snooze is stored by VMID. A guest that gets the VMID before the old finding is forgotten inherits it.
  */
+
+import { amendText } from '../../core/cards/amend.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
 import type { Message, Target } from '../../core/message.ts'
@@ -116,7 +118,7 @@ function buildCardsByTopic(summary: Summary, announced: Announced, locale: Local
   if (isFirst && groups.length > 1) {
     const card = healthCard(summary, locale)
     const hint = interpolate(strings.snoozeHint, { check: summary.active.at(-1)!.check.id })
-    return [['all', { ...card, text: `${card.text ?? ''} ${hint}`.trim() }]]
+    return [['all', amendText(card, (text) => `${text} ${hint}`)]]
   }
 
   const markAsNew = (card: Message): Message => ({

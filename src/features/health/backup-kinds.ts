@@ -11,6 +11,7 @@ const es = {
 export const backupKinds = {
   failed: defineFindingKind({
     id: 'backup-failed',
+    fixMany,
     severity: 'critical',
     isPostedElsewhere: true,
     en: { ...en, says: 'The last backup of {guest} failed on {day}: {error}.' },
@@ -28,6 +29,7 @@ export const backupKinds = {
   }),
   damaged: defineFindingKind({
     id: 'backup-damaged',
+    fixMany,
     severity: 'critical',
     en: { ...en, says: 'The newest backup of {guest} failed its verification.' },
     es: { ...es, says: 'El respaldo más reciente de {guest} no pasó la verificación.' },
@@ -36,8 +38,18 @@ export const backupKinds = {
     id: 'backup-missing',
     severity: 'warning',
     fixMany,
-    en: { ...en, says: '{guest} has no backup.', saysOfMany: '{count} guests have no backup: {names}.' },
-    es: { ...es, says: '{guest} no tiene respaldo.', saysOfMany: '{count} guests no tienen respaldo: {names}.' },
+    en: {
+      ...en,
+      says: '{guest} has no backup.',
+      saysOfMany: '{count} guests have no backup: {names}.',
+      saysOfCause: '{names} have no backup.',
+    },
+    es: {
+      ...es,
+      says: '{guest} no tiene respaldo.',
+      saysOfMany: '{count} guests no tienen respaldo: {names}.',
+      saysOfCause: '{names} no tienen respaldo.',
+    },
   }),
   old: defineFindingKind({
     id: 'backup-old',

@@ -6,6 +6,7 @@
  */
 
 import { readSpareNodes } from '../../cluster/hosts/spare-nodes.ts'
+import { amendText } from '../../core/cards/amend.ts'
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../core/language.ts'
@@ -104,7 +105,6 @@ function buildBriefCard(summary: Summary, counts: ClusterCounts, brief: Brief): 
   const card = healthCard(summary, brief)
   const verdicts = [...problems, describeCount(summary, brief)]
   card.title = interpolate(strings.titleOfBrief, { cluster: brief.cluster, count: verdicts.join(', ') })
-  card.text = `${interpolate(strings.overview, counts)} ${card.text ?? ''}`.trim()
   if (problems.length > 0) card.state = 'warning'
-  return card
+  return amendText(card, (text) => `${interpolate(strings.overview, counts)} ${text}`)
 }

@@ -6,18 +6,22 @@
  * something that could not be checked. A card is green only without active findings and without a failed read. What
  * cannot be read on a healthy cluster either, such as a VM without an agent, is named and leaves it green. Chat
  * platforms limit a message's size, so what does not fit is attached as a file.
+ *
+ * People see one line for each cause, and then what was not checked. What was checked is on the card of each check.
  */
 
 import { describeTokenFault, tokenTexts } from '../../cluster/access/token-faults.ts'
 import { asDetail } from '../../core/cards/marks.ts'
 import { joinFirstNames } from '../../core/cards/name-list.ts'
 import { interpolate, type Language, type Locale } from '../../core/language.ts'
-import { commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
+import { type Action, commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
 import type { Template } from '../../core/placeholders.ts'
 import type { Services } from '../../core/services.ts'
 import { timestampMarkup, timestampsAsText } from '../../core/time.ts'
-import { describeSignalCoverage, isCurrent } from '../watch/signals/describe.ts'
+import { describeSignalCoverage, describeSignalGaps, isCurrent } from '../watch/signals/describe.ts'
 import type { ClusterSignals } from '../watch/signals/signals.ts'
+import { type CardScope, listCauses, showCauses } from './cause-lines.ts'
+import { maxNamesPerCause } from './causes.ts'
 import type { Check, FindingKind } from './check.ts'
 import { findingId } from './check.ts'
 import { fileSystems } from './checks/file-systems.ts'
@@ -25,7 +29,7 @@ import { findSilentGuests, silentGuests } from './checks/silent-guests.ts'
 import { toTokenFinding } from './checks/tokens.ts'
 import { checks } from './checks.ts'
 import { describeFileSystemCoverage, isUnread, listGaps } from './file-systems/coverage.ts'
-import { countedFindings, describeFinding, showFindings } from './finding-lines.ts'
+import { describeFinding, showFindings } from './finding-lines.ts'
 import type { HealthStore } from './health-store.ts'
 import { withoutOutdatedFindings } from './outdated-findings.ts'
 import {
@@ -103,11 +107,11 @@ export const isComplete = ({ unknowns, guestReadings, fileSystemReadings }: Summ
   guestReadings.every(({ readAtMs }) => readAtMs > 0) &&
   !Object.values(fileSystemReadings).some(isUnread)
 
-/** Counts the findings in words, such as `3 findings (1 critical)`. */
-export function describeCount(summary: Summary, locale: Locale): string {
-  const counted = countedFindings(summary.active, { ...locale, checkedAtMs: summary.checkedAtMs })
+/** Counts the findings in words, such as `3 findings (1 critical)`. Those with one cause count once. */
+export function describeCount(summary: Summary, locale: Locale, scope: CardScope = 'all-checks'): string {
+  const counted = listCauses(summary.active, scope, { ...locale, checkedAtMs: summary.checkedAtMs })
   return describeFindingCount(
-    counted.map(({ kind }) => kind),
+    counted.map((cause) => cause[0]!.kind),
     { isComplete: isComplete(summary), language: locale.language },
   )
 }
@@ -165,22 +169,29 @@ export async function readHealthLine(
   }
 }
 
-export function healthCard(summary: Summary, locale: Locale): Message {
+export function healthCard(summary: Summary, locale: Locale, scope: CardScope = 'all-checks'): Message {
   const { cluster, checkedAtMs, active } = summary
   const strings = texts[locale.language]
   const context = { ...locale, checkedAtMs }
   const { fields, actions, omitted } = showFindings(active, context)
+  const causes = showCauses(active, scope, context)
   const unknownLines = describeUnknowns(summary, locale)
+  const otherFields = [
+    ...unknownLines.slice(0, maxUnknownLines).map((value) => ({ name: `❔ ${strings.unknown}`, value })),
+    ...optionalField(strings.snoozed, describeSnoozed(summary, locale)).map(asDetail),
+  ]
+  if (scope === 'one-check') otherFields.push(...buildGapFields(summary, locale))
+  const unchecked = optionalField(
+    `❔ ${strings.unchecked}`,
+    scope === 'all-checks' && describeUnchecked(summary, locale),
+  )
 
   const card: Message = {
     title: interpolate(strings.title, { cluster, count: describeCount(summary, locale) }),
     state: chooseState(summary),
-    fields: [
-      ...fields,
-      ...unknownLines.slice(0, maxUnknownLines).map((value) => ({ name: `❔ ${strings.unknown}`, value })),
-      ...optionalField(strings.snoozed, describeSnoozed(summary, locale)).map(asDetail),
-    ],
-    actions: actions.slice(0, maxButtons),
+    fields: [...fields, ...otherFields],
+    actions: mergeButtons(actions.slice(0, maxButtons), causes.actions),
+    abridged: { fields: [...causes.fields, ...otherFields, ...unchecked], actions: causes.actions },
   }
 
   const sentences = [
@@ -188,18 +199,43 @@ export function healthCard(summary: Summary, locale: Locale): Message {
     ...describeFileSystemCoverage(summary.fileSystemReadings, checkedAtMs, locale),
     ...(summary.signals ? describeSignalCoverage(summary.signals, locale) : []),
   ]
+  const shownSentences = scope === 'one-check' ? [...sentences] : []
 
   // What does not fit on the card is attached as a file.
-  const omittedCount = omitted.length + unknownLines.slice(maxUnknownLines).length
-  if (omittedCount > 0) {
+  const omittedUnknownCount = unknownLines.slice(maxUnknownLines).length
+  if (omitted.length + causes.omittedCount + omittedUnknownCount > 0 || causes.longestCount > maxNamesPerCause) {
     const findingLines = active.slice(0, maxLinesInFile).map((finding) => describeFinding(finding, context))
     card.files = [{ name: 'health.txt', text: timestampsAsText([...findingLines, ...unknownLines].join('\n')) }]
-    sentences.push(interpolate(strings.omitted, { count: omittedCount }))
-    if (active.length > maxLinesInFile) sentences.push(interpolate(strings.fileLimit, { count: maxLinesInFile }))
+    sentences.push(...describeOmitted(omitted.length + omittedUnknownCount, summary, locale))
+    shownSentences.push(...describeOmitted(causes.omittedCount + omittedUnknownCount, summary, locale))
   }
 
   if (sentences.length > 0) card.text = sentences.join(' ')
+  if (shownSentences.length > 0) card.abridged!.text = shownSentences.join(' ')
   return card
+}
+
+function describeOmitted(count: number, { active }: Summary, { language }: Locale): string[] {
+  if (count === 0) return []
+
+  const sentences = [interpolate(texts[language].omitted, { count })]
+  if (active.length > maxLinesInFile) sentences.push(interpolate(texts[language].fileLimit, { count: maxLinesInFile }))
+  return sentences
+}
+
+/** A click is looked up among the buttons for programs, so those include the buttons that people see. */
+const mergeButtons = (forPrograms: readonly Action[], shown: readonly Action[]): Action[] => [
+  ...forPrograms,
+  ...shown.filter(({ id }) => !forPrograms.some((action) => action.id === id)),
+]
+
+function describeUnchecked(summary: Summary, locale: Locale): string {
+  const sentences = describeCoverage(summary, locale)
+  const reasons = listGaps(summary.fileSystemReadings, locale).map(({ guests, brief }) => `${guests.length} ${brief}`)
+  if (reasons.length > 0)
+    sentences.push(interpolate(texts[locale.language].uncheckedFileSystems, { reasons: reasons.join(', ') }))
+  if (summary.signals) sentences.push(...describeSignalGaps(summary.signals, locale))
+  return sentences.join(' ')
 }
 
 /** The card of one check, which also has buttons to snooze its findings. */
@@ -218,16 +254,17 @@ export function checkCard(fullSummary: Summary, check: Check, locale: Locale): M
   const title = interpolate(strings.titleOfCheck, {
     check: check.title[locale.language],
     cluster: fullSummary.cluster,
-    count: describeCount(summary, locale),
+    count: describeCount(summary, locale, 'one-check'),
   })
-  const card = { ...healthCard(summary, locale), title }
-  const gapFields = buildGapFields(summary, locale)
-  card.fields = [...card.fields!, ...gapFields]
+  const card = { ...healthCard(summary, locale, 'one-check'), title }
+  const abridged = card.abridged!
+  const hasGaps = listGaps(summary.fileSystemReadings, locale).length > 0
 
   // Here green would be a verdict on the very thing that cannot be seen.
-  if (card.state === 'ok' && (gapFields.length > 0 || summary.unknowns.length > 0)) card.state = 'info'
+  if (card.state === 'ok' && (hasGaps || summary.unknowns.length > 0)) card.state = 'info'
   if (check === silentGuests) {
     card.text ??= describeSignalCoverage(summary.signals, locale).join(' ')
+    abridged.text ??= describeSignalCoverage(summary.signals, locale).join(' ')
     if (card.state === 'ok' && !isEveryGuestWatched(summary.signals)) card.state = 'info'
   }
   if (summary.active.length === 0) return card
@@ -240,7 +277,9 @@ export function checkCard(fullSummary: Summary, check: Check, locale: Locale): M
   const hideable = summary.active.filter(({ kind }) => kind.mayBeIntended)
   if (hideable.length > 0)
     buttons.push(commandButton(`${writeSnoozeLine(check, hideable)} forever:true`, strings.hideForGood))
-  return { ...card, actions: [...card.actions!.slice(0, maxButtons - buttons.length), ...buttons] }
+
+  abridged.actions = [...abridged.actions!, ...buttons]
+  return { ...card, actions: mergeButtons(card.actions!.slice(0, maxButtons - buttons.length), abridged.actions) }
 }
 
 function writeSnoozeLine({ id }: Check, findings: readonly ListedFinding[]): string {

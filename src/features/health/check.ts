@@ -28,6 +28,8 @@ interface KindStrings {
    * value `label`, or else `name`.
    */
   saysOfMany?: Template<'count' | 'names'>
+  /** What people read of several findings with one cause, where `saysOfMany` is absent or longer than needed. */
+  saysOfCause?: Template<'count' | 'names'>
 }
 
 /** One thing that can be wrong. Its id is stored, so it must not change. */

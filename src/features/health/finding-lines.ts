@@ -1,5 +1,6 @@
 /**
- * Turns the findings of the health checks into the numbered lines and fix buttons of one chat message.
+ * Turns the findings of the health checks into the numbered lines and fix buttons that programs read in a chat
+ * message. People see those of cause-lines.ts.
  *
  * A cluster can have thousands of findings, and a message has room for 2,400 characters of them. So findings with one
  * fix or the same advice share a line, as in "12 guests have no backup", and the kinds take turns for the remaining room.
@@ -24,14 +25,18 @@ interface Line {
 
 /** Discord takes 4,000 characters in a message, and the card has further parts. */
 const maxCharacters = 2400
-const maxLinesPerKind = 10
+export const maxLinesPerKind = 10
 /** This many findings of one kind share a line, if their kind has a text for that. */
 const minFindingsToMerge = 4
 const maxNamesPerLine = 15
 const icons = { critical: '❌', warning: '⚠️', notice: 'ℹ️' }
 
-/** What is wrong and what to do, in one line. */
-export function describeFinding({ finding, kind, readAtMs }: ListedFinding, context: LineContext): string {
+/** What is wrong and what to do, in one line. An `addition` stands between the two. */
+export function describeFinding(
+  { finding, kind, readAtMs }: ListedFinding,
+  context: LineContext,
+  { omitsFix, addition }: { omitsFix?: true; addition?: string } = {},
+): string {
   const { says, advice = '' } = kind[context.language]
   const values = { ...finding.values }
   // Formatting a date is slow, and a list can have thousands of findings.
@@ -42,7 +47,9 @@ export function describeFinding({ finding, kind, readAtMs }: ListedFinding, cont
   const sentences = [interpolateUnchecked(says, values)]
   if (readAtMs < context.checkedAtMs)
     sentences.push(interpolate(texts[context.language].readAt, { time: timestampMarkup(readAtMs, context) }))
-  sentences.push(finding.fix === undefined ? interpolateUnchecked(advice, values) : `\`/pve ${finding.fix}\``)
+  if (addition !== undefined) sentences.push(addition)
+  if (finding.fix === undefined) sentences.push(interpolateUnchecked(advice, values))
+  else if (!omitsFix) sentences.push(`\`/pve ${finding.fix}\``)
   return sentences.join(' ')
 }
 
@@ -79,8 +86,8 @@ function buildLinesForKind(findings: readonly ListedFinding[], context: LineCont
 }
 
 /** Takes a line of each kind in turn while there is room, so that many findings of one kind hide no other kind. */
-function chooseLines(linesByKind: readonly Line[][]): Line[] {
-  const chosen = new Set<Line>()
+export function chooseLines<Item extends { text: string }>(linesByKind: readonly Item[][]): Item[] {
+  const chosen = new Set<Item>()
   let charactersLeft = maxCharacters
   for (let index = 0; index < maxLinesPerKind; index++) {
     for (const line of linesByKind.flatMap((lines) => lines[index] ?? [])) {
@@ -94,15 +101,8 @@ function chooseLines(linesByKind: readonly Line[][]): Line[] {
 const buildLines = (findings: readonly ListedFinding[], context: LineContext): Line[] =>
   chooseLines(groupFindings(findings, 'kind').map((ofKind) => buildLinesForKind(ofKind, context)))
 
-/**
- * The findings as a title counts them. Those that share a line count once, so that the title agrees with the numbered
- * lines. If some have no room on the card, each counts, as in the attached file.
- */
-export function countedFindings(findings: readonly ListedFinding[], context: LineContext): readonly ListedFinding[] {
-  const lines = buildLines(findings, context)
-  const areAllShown = lines.flatMap((line) => line.findings).length === findings.length
-  return areAllShown ? lines.map((line) => line.findings[0]!) : findings
-}
+export const nameLine = ({ kind, check }: ListedFinding, index: number, { language }: Locale): string =>
+  `${icons[kind.severity]} ${index + 1}. ${check.title[language]}`
 
 /** Numbered lines with their buttons, and the findings for which there was no room. */
 export function showFindings(
@@ -115,8 +115,8 @@ export function showFindings(
   const fields: Field[] = []
   const actions: Action[] = []
   for (const [index, line] of lines.entries()) {
-    const { kind, check } = line.findings[0]!
-    fields.push({ name: `${icons[kind.severity]} ${index + 1}. ${check.title[language]}`, value: line.text })
+    const { kind } = line.findings[0]!
+    fields.push({ name: nameLine(line.findings[0]!, index, context), value: line.text })
 
     const hasButton = actions.some((action) => action.line === line.fix)
     if (line.fix === undefined || hasButton) continue

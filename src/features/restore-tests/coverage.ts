@@ -1,4 +1,6 @@
 /** Says for `health` how many guests have a proved backup, since "no findings" is also true where nothing was tested. */
+
+import { amendButtons, amendText } from '../../core/cards/amend.ts'
 import type { CommonPlanContext } from '../../core/command.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
@@ -37,14 +39,12 @@ export async function withProofCoverage(
   const lastAtMs = Math.max(0, ...proofs.map(({ atSeconds }) => atSeconds * 1000))
   const values = { count: proofs.length, guestCount, day: formatDay(lastAtMs, caller) }
   const sentence = proofs.length === 0 ? strings.none : interpolate(strings.some, values)
-  const text = [card.text, sentence].filter(Boolean).join(' ')
-  if (scope === 'whole-report') return { ...card, text }
+  const amended = amendText(card, (text) => `${text} ${sentence}`)
+  if (scope === 'whole-report') return amended
 
   const state = card.state === 'ok' && proofs.length < guestCount ? 'info' : card.state
-  return {
-    ...card,
-    text,
-    state,
-    actions: [...(card.actions ?? []), commandButton('backup test list', strings.results)],
-  }
+  return amendButtons({ ...amended, state }, (actions) => [
+    ...actions,
+    commandButton('backup test list', strings.results),
+  ])
 }

@@ -59,7 +59,7 @@ test('two workers post a finding once', async () => {
   }
   const chat = await installation.bot('posts', settings)
   for (let count = 0; count < 2; count++) await installation.localWorker('posts', settings)
-  await chat.card(({ title }) => title === 'Nuevo: Repositorios en main: 3 hallazgos', 'the post', 'ops', 200_000)
+  await chat.card(({ title }) => title === 'Nuevo: Repositorios en main: 1 hallazgo', 'the post', 'ops', 200_000)
   expect(readCount).toBe(1)
   expect((await chat.messages('ops')).filter(({ id }) => id.startsWith('h-'))).toHaveLength(1)
 })
@@ -118,6 +118,15 @@ describe('through the chat, with a root worker', () => {
     expect(linesOf(card), JSON.stringify(card)).toEqual([expect.stringMatching(says)])
     const ended = await channel.press(card, card.actions![0]!.label)
     expect(ended.state, JSON.stringify(ended)).toBe('ok')
+    expect(linesOf(await channel.type('health'))).toEqual([])
+  })
+
+  test('one button fixes the repositories of all nodes', async () => {
+    const channel = new Channel(chat)
+    for (const node of installation.sim.cluster.nodes) node.repositories = { enterprise: true }
+    const card = await channel.type('health')
+    const ended = await channel.press({ ...card, actions: card.abridged!.actions! }, '1. Use no-subscription')
+    expect(ended).toMatchObject({ state: 'ok', title: 'Settings of nodes pve1, pve2, pve3 changed' })
     expect(linesOf(await channel.type('health'))).toEqual([])
   })
 

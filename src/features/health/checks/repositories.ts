@@ -6,6 +6,8 @@ import { readRepositoryVerdict } from '../../../cluster/hosts/packages/repositor
 import { quote } from '../../../core/observed.ts'
 import { type Check, defineFindingKind, finding, findingWithFix } from '../check.ts'
 
+const fixMany = (nodes: string[]): string => `node set ${nodes.join(',')} repository:no-subscription`
+
 const malformed = defineFindingKind({
   id: 'repository-malformed',
   severity: 'warning',
@@ -18,18 +20,22 @@ const malformed = defineFindingKind({
 const unsubscribed = defineFindingKind({
   id: 'repository-unsubscribed',
   severity: 'warning',
+  fixMany,
   en: {
     says: '{node} uses an enterprise repository without an active subscription, so its updates fail.',
+    saysOfCause: 'Updates fail on {names}: enterprise repository without a subscription.',
     button: 'Use no-subscription',
   },
   es: {
     says: '{node} usa un repositorio enterprise sin suscripción activa, así que sus actualizaciones fallan.',
+    saysOfCause: 'Las actualizaciones fallan en {names}: repositorio enterprise sin suscripción.',
     button: 'Usar no-subscription',
   },
 })
 const missing = defineFindingKind({
   id: 'repository-missing',
   severity: 'warning',
+  fixMany,
   en: { says: '{node} has no Proxmox VE repository enabled.', button: 'Use no-subscription' },
   es: { says: '{node} no tiene activado ningún repositorio de Proxmox VE.', button: 'Usar no-subscription' },
 })
@@ -48,6 +54,6 @@ export const repositories: Check = {
     }
 
     const kind = verdict.state === 'missing' ? missing : unsubscribed
-    return [findingWithFix(kind, node, { node }, `node set ${node} repository:no-subscription`)]
+    return [findingWithFix(kind, node, { node }, fixMany([node]))]
   },
 }

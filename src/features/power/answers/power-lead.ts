@@ -9,6 +9,7 @@
  *     Quorum shuts the cluster down in 42 s (3 Mar, 03:12:40), unless you abort it.   [Abort]
  */
 
+import { amendButtons, amendText } from '../../../core/cards/amend.ts'
 import type { Lead } from '../../../core/command.ts'
 import { interpolate } from '../../../core/language.ts'
 import { type Action, commandButton, type Message, withField } from '../../../core/message.ts'
@@ -95,7 +96,7 @@ function withCountdown(card: Message, outage: OnBattery['outage'], context: Lead
   const deadline = leftSeconds > 0 ? interpolate(texts.deadline, values) : texts.due
 
   const abort: Action = { ...commandButton('cluster abort', texts.abort), style: 'danger' }
-  return { ...withOpening(card, deadline), actions: [abort, ...(card.actions ?? [])] }
+  return amendButtons(withOpening(card, deadline), (actions) => [abort, ...actions])
 }
 
 function withUpsWarning(
@@ -121,11 +122,4 @@ function withUpsWarning(
   return { ...withWarning, state: 'warning', title: interpolate(texts.titles[situation.kind], { cluster }) }
 }
 
-/** Adds a first line for programs and for people, who may see an abridged card. */
-function withOpening(card: Message, opening: string): Message {
-  const prepend = (text: string | undefined): string => (text ? `${opening}\n${text}` : opening)
-
-  const prefixed = { ...card, text: prepend(card.text) }
-  if (card.abridged) prefixed.abridged = { ...card.abridged, text: prepend(card.abridged.text) }
-  return prefixed
-}
+const withOpening = (card: Message, opening: string): Message => amendText(card, (text) => `${opening}\n${text}`)

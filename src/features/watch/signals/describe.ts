@@ -76,21 +76,28 @@ export const isCurrent = (signals: ClusterSignals | undefined): signals is Clust
   signals !== undefined && signals.nowMs - signals.savedAtMs <= staleAfterMs
 
 /** Sentences on how many guests are watched by which signal and how often, and why the others are not. */
-export function describeSignalCoverage(signals: ClusterSignals | undefined, { language }: Locale): string[] {
-  const strings = texts[language]
+export function describeSignalCoverage(signals: ClusterSignals | undefined, locale: Locale): string[] {
+  const strings = texts[locale.language]
   if (!isCurrent(signals)) return [strings.notAsked]
 
   const { runningCount, watchedCounts, unwatchedCounts, agentRoundMs } = signals.coverage
   if (runningCount === 0) return []
 
-  const unwatched = Object.entries(unwatchedCounts) as [UnwatchedReason, number][]
-  const watchedCount = unwatched.reduce((rest, [, count]) => rest - count, runningCount)
-  const reasons = unwatched.map(([reason, count]) => interpolate(strings.reasons[reason], { count })).join('; ')
+  const watchedCount = Object.values(unwatchedCounts).reduce((rest, count) => rest - count, runningCount)
   const time = formatDuration(agentRoundMs / 1000)
 
   const sentences = [interpolate(strings.coverage, { watchedCount, count: runningCount })]
   if (watchedCounts.probe > 0) sentences.push(interpolate(strings.by.probe, { count: watchedCounts.probe }))
   if (watchedCounts.agent > 0) sentences.push(interpolate(strings.by.agent, { count: watchedCounts.agent, time }))
-  if (reasons !== '') sentences.push(interpolate(strings.unwatched, { reasons }))
-  return sentences
+  return [...sentences, ...describeSignalGaps(signals, locale)]
+}
+
+/** Says only which guests are not watched, and why. */
+export function describeSignalGaps(signals: ClusterSignals | undefined, { language }: Locale): string[] {
+  const strings = texts[language]
+  if (!isCurrent(signals)) return [strings.notAsked]
+
+  const unwatched = Object.entries(signals.coverage.unwatchedCounts) as [UnwatchedReason, number][]
+  const reasons = unwatched.map(([reason, count]) => interpolate(strings.reasons[reason], { count })).join('; ')
+  return reasons === '' ? [] : [interpolate(strings.unwatched, { reasons })]
 }

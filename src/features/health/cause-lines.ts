@@ -1,0 +1,72 @@
+/**
+ * Lays out findings for people: a numbered line and at most one button for each cause.
+ *
+ * Where no single command fixes a cause, its button opens the card of its check, which has a button for each guest or node.
+ */
+import { interpolate } from '../../core/language.ts'
+import { type Action, commandButton, type Field } from '../../core/message.ts'
+import { describeCause, findSharedFix, groupByCause, needsSeparateFixes } from './causes.ts'
+import { chooseLines, type LineContext, maxLinesPerKind, nameLine } from './finding-lines.ts'
+import { groupFindings, type ListedFinding } from './report.ts'
+import { texts } from './texts.ts'
+
+export type CardScope = 'all-checks' | 'one-check'
+
+/** Slack shows ten buttons, and the card of one check needs three of them to snooze. */
+const maxFixButtons: Record<CardScope, number> = { 'all-checks': 10, 'one-check': 7 }
+
+export function listCauses(
+  findings: readonly ListedFinding[],
+  scope: CardScope,
+  context: LineContext,
+): ListedFinding[][] {
+  const causes = groupByCause(findings, context)
+  if (scope === 'all-checks') return causes
+  return causes.flatMap((cause) => (needsSeparateFixes(cause) ? cause.map((listed) => [listed]) : [cause]))
+}
+
+function chooseCommand(
+  findings: readonly ListedFinding[],
+  { language }: LineContext,
+): { line: string; label: string } | undefined {
+  const { kind, check } = findings[0]!
+  const strings = texts[language]
+  if (needsSeparateFixes(findings)) return { line: `health ${check.id}`, label: strings.showEach }
+
+  const fix = findSharedFix(findings)
+  const label = kind[language].button ?? ''
+  if (!fix) return undefined
+  if (fix.count === findings.length) return { line: fix.line, label }
+  return { line: fix.line, label: interpolate(strings.fixFirst, { label, count: fix.count }) }
+}
+
+export function showCauses(
+  findings: readonly ListedFinding[],
+  scope: CardScope,
+  context: LineContext,
+): { fields: Field[]; actions: Action[]; omittedCount: number; longestCount: number } {
+  const causesByKind = groupFindings(findings, 'kind').map((ofKind) => listCauses(ofKind, scope, context))
+  const lines = chooseLines(
+    causesByKind.map((causes) =>
+      causes.slice(0, maxLinesPerKind).map((cause) => ({ cause, text: describeCause(cause, context) })),
+    ),
+  )
+
+  const actions: Action[] = []
+  const fields = lines.map(({ cause, text }, index): Field => {
+    const name = nameLine(cause[0]!, index, context)
+    const command = chooseCommand(cause, context)
+    if (!command) return { name, value: text }
+
+    // An older finding gets no button, because its VMID may be another guest's by now.
+    const isOld = cause[0]!.readAtMs < context.checkedAtMs
+    if (isOld || actions.length === maxFixButtons[scope] || actions.some(({ line }) => line === command.line))
+      return { name, value: `${text} \`/pve ${command.line}\`` }
+
+    actions.push(commandButton(command.line, `${index + 1}. ${command.label}`))
+    return { name, value: text }
+  })
+
+  const longestCount = Math.max(0, ...lines.map(({ cause }) => cause.length))
+  return { fields, actions, omittedCount: causesByKind.flat().length - lines.length, longestCount }
+}
