@@ -4,7 +4,10 @@ import { readWhyFactsAhead } from '../src/cluster/ha/why/why-facts.ts'
 import { readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
 import { readLikelyQdevice } from '../src/cluster/hosts/voters.ts'
 import { spareNodeCard } from '../src/cluster/nodes/describe-node.ts'
-import { answer, defineCommand } from '../src/core/command.ts'
+import { answer, type CommonPlanContext, defineCommand } from '../src/core/command.ts'
+import { listUpNodes } from '../src/core/evidence/node-liveness.ts'
+import { findGuest } from '../src/core/guests/find.ts'
+import type { Action } from '../src/core/message.ts'
 import { bestEffort } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'
@@ -13,6 +16,8 @@ import { explainGuest, readGuestContext } from '../src/features/incidents/verdic
 import { explainNode } from '../src/features/incidents/verdicts/explain-node.ts'
 import { readNodeHistory } from '../src/features/incidents/verdicts/node-history.ts'
 import { leadWithPowerCut } from '../src/features/power/answers/power-lead.ts'
+import { listNotesButton, mayReadNotes } from '../src/features/screen/notes.ts'
+import type { Resources } from '../src/proxmox/port.ts'
 
 /** What is the matter with a guest or a node: what is broken, what happens next, and what to do. */
 export default defineCommand({
@@ -76,7 +81,13 @@ export default defineCommand({
     const [snapshot, spares] = await Promise.all([readGuestContext(context), readSpareNodes(context)])
 
     const node = snapshot.nodes.find(({ name }) => name.toLowerCase() === args.guest.trim().toLowerCase())
-    if (!node) return answer(await explainGuest(context, snapshot, args.guest))
+    if (!node) {
+      const [card, notes] = await Promise.all([
+        explainGuest(context, snapshot, args.guest),
+        bestEffort(readNotesButton(context, snapshot), 'the card claims nothing about notes', []),
+      ])
+      return answer(notes.length === 0 ? card : { ...card, actions: [...(card.actions ?? []), ...notes] })
+    }
     if (spares.includes(node.name)) return answer(spareNodeCard(node.name, services.strings[caller.language]))
 
     const [history, outage, qdevice] = await Promise.all([
@@ -96,3 +107,13 @@ export default defineCommand({
     return answer(explainNode(facts, createRenderContext(services.strings, services.access, caller)))
   },
 })
+
+/** Only the guest's own node gives out its configuration. The explanation reads it too, so this adds no request. */
+async function readNotesButton(
+  { args, proxmox, cluster, caller, signal }: CommonPlanContext<{ guest: string }>,
+  { guests, nodes }: Pick<Resources, 'guests' | 'nodes'>,
+): Promise<Action[]> {
+  const guest = findGuest(guests, args.guest, cluster)
+  if (!mayReadNotes(caller) || !listUpNodes(nodes).includes(guest.node)) return []
+  return listNotesButton(guest.vmid, await proxmox.guestConfig(guest, { signal, wait: 'urgent' }), caller)
+}

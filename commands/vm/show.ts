@@ -38,6 +38,7 @@ import { explainGuest, readGuestContext } from '../../src/features/incidents/ver
 import { toDataUrl } from '../../src/features/png/data-url.ts'
 import { readTestFields } from '../../src/features/restore-tests/guest-fields.ts'
 import { restoreTestTexts } from '../../src/features/restore-tests/texts.ts'
+import { listNotesButton, planNotes } from '../../src/features/screen/notes.ts'
 import { describeAnswers } from '../../src/features/watch/signals/describe.ts'
 import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
@@ -48,7 +49,7 @@ const chartTimeoutMs = 2500
 const text = defineTexts({
   en: {
     summary: 'Show a VM or container: state, hardware, disks, network',
-    args: { guest: 'Name or VMID' },
+    args: { guest: 'Name or VMID', notes: 'Its Notes, in private (operator)' },
     strings: {
       title: '{guest}: {state} on {node}',
       titleUnknown: '{guest} on {node}: state unknown',
@@ -70,7 +71,7 @@ const text = defineTexts({
   },
   es: {
     summary: 'Mostrar una VM o un contenedor: estado, hardware, discos, red',
-    args: { guest: 'Nombre o VMID' },
+    args: { guest: 'Nombre o VMID', notes: 'Sus notas, en privado (operator)' },
     strings: {
       title: '{guest}: {state} en {node}',
       titleUnknown: '{guest} en {node}: estado desconocido',
@@ -108,7 +109,7 @@ export default defineCommand({
     readPermissions.storages,
     guestAgentPermission,
   ],
-  args: z.object({ guest: arg.guest() }),
+  args: z.object({ guest: arg.guest(), notes: arg.boolean().optional() }),
   positionals: ['guest'],
   text,
   phrases: {
@@ -124,7 +125,7 @@ export default defineCommand({
     { input: 'vm show 9000', answers: true },
     { input: 'vm show wbe1', refuses: 'unknown-guest-near' },
   ],
-  plan: async (context) => answer((await showGuest(context)).card),
+  plan: async (context) => (context.args.notes ? planNotes(context) : answer((await showGuest(context)).card)),
 })
 
 /** The card, and its guest if that guest's node answers. */
@@ -165,7 +166,17 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
     card.image = { alt: translate('picture', { guest: guestTitle(guest) }), url: toDataUrl(details.chart) }
   card.actions = listActions(stored).map((action) => guestButton(action, guest.vmid, strings))
   if (isSilent && guest.kind === 'qemu') card.actions.unshift(guestButton('vm screen', guest.vmid, strings))
+  card.actions.push(...listNotesButton(guest.vmid, stored.config, caller))
+  card.abridged = { fields: withoutRepeats(fields, strings) }
   return { card, guest }
+}
+
+/** The title names the node, and a bar of usage ends with the size of the CPU or memory. */
+function withoutRepeats(fields: readonly Field[], { labels }: Strings): Field[] {
+  const bars = fields.filter(({ percent }) => percent !== undefined)
+  const isInBar = ({ name, value }: Field): boolean =>
+    (name === labels.cpu || name === labels.memory) && bars.some((bar) => bar.value.includes(` ${value}`))
+  return fields.filter((field) => field.name !== labels.node && !isInBar(field))
 }
 
 const toCurrentGuest = ({ guest, state, config, storages }: GuestFacts): Guest & { isStorageUnavailable: boolean } => ({

@@ -101,6 +101,7 @@ export const spanishKeys = wordsOf({
   network: 'red',
   node: 'nodo',
   nodes: 'nodos',
+  notes: 'notas',
   nofailback: 'sin-failback',
   notice: 'aviso',
   on: 'sobre',

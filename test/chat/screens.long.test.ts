@@ -12,6 +12,8 @@ import { chatOf, read, workspace } from './slack/installation.ts'
 const prefix = 'screens'
 /** How every PNG begins in base64. */
 const pngStart = 'iVBORw0KGgo'
+const notesPassword = 'correct-horse'
+const notes = `@everyone root: ${notesPassword}`
 
 let installation: TestInstallation
 let slack: SlackStandIn
@@ -30,7 +32,7 @@ beforeAll(async () => {
   closers.unshift(() => installation.close())
   const { cluster } = installation.sim
   for (const [index, name] of ['web1', 'web2', 'stalls'].entries()) {
-    addGuest(cluster, { vmid: 100 + index, name, node: 'pve2', state: 'running', keys: {} })
+    addGuest(cluster, { vmid: 100 + index, name, node: 'pve2', state: 'running', keys: { description: notes } })
   }
   await cluster.clock.advance(30)
   setScreenFault(cluster, 102, 'stalled')
@@ -122,6 +124,26 @@ test('Discord: the picture is ephemeral until it is shared', async () => {
   await discord.click({ user: 'eva', message: card, button: 'Share' })
   await discord.until(() => discord.messages('ops').some(({ files }) => files.length === 1))
   expect(discord.violations).toEqual([])
+})
+
+test('Notes reach only their asker in each chat, and Redis never has them in clear', async () => {
+  const shown = await web.answerTo('operator', 'vm show web1 notes:true', 'notes')
+  expect([shown.quote, shown.image]).toEqual([notes, undefined])
+  expect((await web.messages('notes')).at(-1)).toMatchObject({ onlyTo: 'web:operator' })
+
+  await slack.slash('/pve', 'porqué web1', { user: 'ana', channel: 'ops' })
+  const target = await slack.until(() => slack.messages('ops').find((one) => JSON.stringify(one).includes('Notas')))
+  await slack.click({ user: 'ana', target, actionId: 'Notas' })
+  await slack.until(() => slack.ephemerals('ana').some((one) => read(one).includes(notesPassword)))
+
+  await discord.slash('why', { guest: 'web1' }, { user: 'eva', channel: 'ops' })
+  const message = await discord.until(() => discord.messages('ops').find((one) => textOf(one).includes('web1')))
+  await discord.click({ user: 'eva', message, button: 'Notes' })
+  await discord.until(() => discord.ephemerals('eva').some((one) => textOf(one).includes(notesPassword)))
+
+  const written = JSON.stringify([sentToRedis, worker.log, slack.messages('ops'), discord.messages('ops')])
+  expect([notesPassword, btoa(notes)].filter((secret) => written.includes(secret))).toEqual([])
+  expect([...slack.violations, ...discord.violations]).toEqual([])
 })
 
 test('a console that stalls gets its cause, and holds up no other VM', async () => {

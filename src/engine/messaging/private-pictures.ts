@@ -2,7 +2,8 @@
  * Keeps pictures that only one person may see, such as the screen of a VM, encrypted and for an hour.
  *
  * Cards are stored readable and for weeks. So a card holds only a reference, `picture:ID`, which `insertInto` replaces
- * when the card is sent to Slack or Discord, or read in the web chat.
+ * when the card is sent to Slack or Discord, or read in the web chat. A private text, such as a guest's Notes, is
+ * kept in the same way, and becomes the card's `quote`.
  */
 import { randomBytes } from 'node:crypto'
 import type { Message } from '../../core/message.ts'
@@ -22,7 +23,10 @@ export interface PrivatePicture {
 const keepForSeconds = 3600
 const encryptionPurpose = 'private picture'
 const referencePrefix = 'picture:'
+const textPrefix = 'data:text/plain;base64,'
 const idBytes = 6
+
+export const toTextUrl = (text: string): string => `${textPrefix}${Buffer.from(text).toString('base64')}`
 
 /** The `url` of a card's image that stands for this picture. */
 export const referenceTo = (id: string): string => `${referencePrefix}${id}`
@@ -59,10 +63,12 @@ export class PrivatePictures {
 
   /** Of a picture that has expired, only the description is left. */
   async insertInto(message: Message): Promise<Message> {
-    const { image } = message
+    const { image, ...rest } = message
     if (!image?.url.startsWith(referencePrefix)) return message
 
     const picture = await this.find(image.url.slice(referencePrefix.length))
+    if (picture?.url.startsWith(textPrefix))
+      return { ...rest, quote: Buffer.from(picture.url.slice(textPrefix.length), 'base64').toString() }
     return { ...message, image: { ...image, url: picture?.url ?? '' } }
   }
 }

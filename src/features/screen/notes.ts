@@ -1,0 +1,106 @@
+/**
+ * Shows the Notes of a guest, which Proxmox keeps as `description` in its configuration.
+ *
+ * People keep passwords there. So Notes are treated like the picture of a screen: only an operator gets them, in private,
+ * and the card holds a reference to an encrypted copy. The audit trail says who has asked.
+ */
+import { withExpiry } from '../../cluster/guests/expiry/expiry.ts'
+import { guestTitle, readGuest } from '../../cluster/guests/guest.ts'
+import { answerPrivately, type Caller, type CommonPlanContext, type Plan, planAction } from '../../core/command.ts'
+import { UserError } from '../../core/errors.ts'
+import { defineTexts, interpolate } from '../../core/language.ts'
+import { type Action, commandButton } from '../../core/message.ts'
+import { isRoleAtLeast } from '../../core/roles.ts'
+import { referenceTo, toTextUrl } from '../../engine/messaging/private-pictures.ts'
+import type { GuestConfig } from '../../proxmox/port.ts'
+
+const texts = defineTexts({
+  en: {
+    button: 'Notes',
+    title: 'Notes of {guest}',
+    none: '{guest} has no notes',
+    cut: 'This is their beginning. Proxmox has the rest.',
+    expired: 'Quorum keeps notes for an hour. Press Notes again.',
+    click: 'Select {guest}, then Summary → Notes',
+  },
+  es: {
+    button: 'Notas',
+    title: 'Notas de {guest}',
+    none: '{guest} no tiene notas',
+    cut: 'Este es el comienzo. El resto está en Proxmox.',
+    expired: 'Quorum guarda las notas una hora. Presiona Notas otra vez.',
+    click: 'Selecciona {guest}, luego Summary → Notes',
+  },
+})
+
+const maxCharacters = 1500
+
+// Only the names of HTML count as tags, so that `<ana@example.com>` and most passwords stay whole.
+const unseenHtml = /<!--.*?-->|<(script|style)\b.*?<\/\1>/gis
+const blockTag =
+  /<\/?(?:blockquote|br|center|details|div|h[1-6]|hr|li|ol|p|pre|summary|table|tbody|thead|tr|ul)(?:\s[^<>]*)?\/?>/gi
+const cellTag = /<\/?t[dh](?:\s[^<>]*)?>/gi
+const inlineTag = /<\/?(?:a|b|code|em|font|i|iframe|img|kbd|s|small|span|strong|sub|sup|u)(?:\s[^<>]*)?\/?>/gi
+const entities: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', '#39': "'", nbsp: ' ' }
+
+/** Drops HTML, control characters, empty lines and Quorum's own expiry line. */
+export function toPlainNotes(description: string | undefined): string {
+  return withExpiry(description, undefined)
+    .replace(unseenHtml, '')
+    .replace(blockTag, '\n')
+    .replace(cellTag, ' ')
+    .replace(inlineTag, '')
+    .replace(/&(amp|lt|gt|quot|#39|nbsp);/g, (_, name: string) => entities[name]!)
+    .split('\n')
+    .map((line) => line.replace(/[\p{Cc}\p{Cf}\p{Noncharacter_Code_Point}]/gu, ' ').trim())
+    .filter((line) => line !== '')
+    .join('\n')
+}
+
+export const mayReadNotes = ({ role }: Caller): boolean => isRoleAtLeast(role, 'operator')
+
+/** The list is empty without notes, and for a person who may not read them. */
+export function listNotesButton(vmid: number, config: GuestConfig | undefined, caller: Caller): Action[] {
+  if (!mayReadNotes(caller) || toPlainNotes(config?.description) === '') return []
+  return [commandButton(`vm show ${vmid} notes:true`, texts[caller.language].button)]
+}
+
+/** @throws UserError `not-allowed`, and as `readGuest` */
+export async function planNotes(context: CommonPlanContext<{ guest: string }>): Promise<Plan> {
+  const { args, proxmox, services, cluster, channel, path, caller, signal } = context
+  if (!mayReadNotes(caller)) {
+    const { none } = services.strings[caller.language].common
+    const who = services.access.whoMay('operator', { cluster, channel }).join(', ') || none
+    throw new UserError('not-allowed', {
+      command: `${path} notes:true`,
+      needs: 'operator',
+      have: caller.role ?? none,
+      who,
+    })
+  }
+
+  const { guest, config } = await readGuest(proxmox, args.guest, cluster, signal)
+  const strings = texts[caller.language]
+  const values = { guest: guestTitle(guest) }
+  const characters = [...toPlainNotes(config.description)]
+  if (characters.length === 0) return answerPrivately({ title: interpolate(strings.none, values) })
+
+  const title = interpolate(strings.title, values)
+  return planAction({
+    title,
+    fields: [],
+    explain: { shell: [], clicks: [interpolate(strings.click, values)] },
+    isPrivate: true,
+    async act() {
+      const id = await services.screens.pictures.save({
+        url: toTextUrl(characters.slice(0, maxCharacters).join('')),
+        owner: caller.identity,
+        // With the subject of a screen, `vm screen publish:` would post them to the channel.
+        subject: `notes of ${cluster}/${guest.vmid}`,
+        takenAtMs: Date.now(),
+      })
+      const card = { title, state: 'info', image: { alt: strings.expired, url: referenceTo(id) } } as const
+      return characters.length > maxCharacters ? { ...card, text: strings.cut } : card
+    },
+  })
+}
