@@ -44,6 +44,7 @@ import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
 
 const maxAddresses = 6
+const maxShortDetailLength = 16
 const chartTimeoutMs = 2500
 
 const text = defineTexts({
@@ -65,7 +66,7 @@ const text = defineTexts({
       addressLate: 'unknown: no answer in time',
       console: 'Console',
       open: 'Open in Proxmox, then "Console"',
-      noConsole: 'none in a simulation. In a real Proxmox: select the guest, then "Console"',
+      noConsole: 'none in a simulation',
       picture: 'CPU, memory, disk and network of {guest} in the last 24 hours',
     },
   },
@@ -87,7 +88,7 @@ const text = defineTexts({
       addressLate: 'desconocida: sin respuesta a tiempo',
       console: 'Consola',
       open: 'Abrir en Proxmox, luego «Console»',
-      noConsole: 'no hay en una simulación. En un Proxmox real: selecciona el guest, luego «Console»',
+      noConsole: 'no hay en una simulación',
       picture: 'CPU, memoria, disco y red de {guest} en las últimas 24 horas',
     },
   },
@@ -167,8 +168,18 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
   card.actions = listActions(stored).map((action) => guestButton(action, guest.vmid, strings))
   if (isSilent && guest.kind === 'qemu') card.actions.unshift(guestButton('vm screen', guest.vmid, strings))
   card.actions.push(...listNotesButton(guest.vmid, stored.config, caller))
-  card.abridged = { fields: withoutRepeats(fields, strings) }
+
+  const minorNames = [translate('lastBackup'), ...(isSilent ? [] : answers.map(({ name }) => name))]
+  card.abridged = { fields: fitToPhone(withoutRepeats(fields, strings), minorNames) }
   return { card, guest }
+}
+
+/** Minor fields become details. Short details come together, so that they share lines. */
+function fitToPhone(fields: readonly Field[], minorNames: readonly string[]): Field[] {
+  const isLongDetail = ({ weight, value }: Field): boolean => weight === 'detail' && value.length > maxShortDetailLength
+  return fields
+    .map((field) => (minorNames.includes(field.name) ? asDetail(field) : field))
+    .sort((a, b) => Number(isLongDetail(a)) - Number(isLongDetail(b)))
 }
 
 /** The title names the node, and a bar of usage ends with the size of the CPU or memory. */

@@ -89,7 +89,7 @@ const faults: [string, Intercept, Expected][] = [
       status: ['warning', /wobbly/],
       'ha status': ['warning', /wobbly/],
       'why web': ['warning', /wobbly/],
-      'impact pve1': ['warning', /unknown for 1 guest.*wobbly/],
+      'impact pve1': ['warning', /the effect on web is unknown.*wobbly/],
     },
   ],
   [

@@ -4,6 +4,8 @@
  * People keep passwords there. So Notes are treated like the picture of a screen: only an operator gets them, in private,
  * and the card holds a reference to an encrypted copy. The audit trail says who has asked.
  */
+
+import { jobMarker } from '../../cluster/guests/create/create-guest.ts'
 import { withExpiry } from '../../cluster/guests/expiry/expiry.ts'
 import { guestTitle, readGuest } from '../../cluster/guests/guest.ts'
 import { answerPrivately, type Caller, type CommonPlanContext, type Plan, planAction } from '../../core/command.ts'
@@ -34,6 +36,7 @@ const texts = defineTexts({
 })
 
 const maxCharacters = 1500
+const jobLine = new RegExp(`^${jobMarker('\\S+')}$`)
 
 // Only the names of HTML count as tags, so that `<ana@example.com>` and most passwords stay whole.
 const unseenHtml = /<!--.*?-->|<(script|style)\b.*?<\/\1>/gis
@@ -43,7 +46,7 @@ const cellTag = /<\/?t[dh](?:\s[^<>]*)?>/gi
 const inlineTag = /<\/?(?:a|b|code|em|font|i|iframe|img|kbd|s|small|span|strong|sub|sup|u)(?:\s[^<>]*)?\/?>/gi
 const entities: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', '#39': "'", nbsp: ' ' }
 
-/** Drops HTML, control characters, empty lines and Quorum's own expiry line. */
+/** Drops HTML, control characters, empty lines and Quorum's own lines: the expiry date, and the job that made the guest. */
 export function toPlainNotes(description: string | undefined): string {
   return withExpiry(description, undefined)
     .replace(unseenHtml, '')
@@ -53,7 +56,7 @@ export function toPlainNotes(description: string | undefined): string {
     .replace(/&(amp|lt|gt|quot|#39|nbsp);/g, (_, name: string) => entities[name]!)
     .split('\n')
     .map((line) => line.replace(/[\p{Cc}\p{Cf}\p{Noncharacter_Code_Point}]/gu, ' ').trim())
-    .filter((line) => line !== '')
+    .filter((line) => line !== '' && !jobLine.test(line))
     .join('\n')
 }
 

@@ -17,7 +17,12 @@ test.skipIf(!hasBrowser)('help and the commonest cards fit the screen of a phone
   })
 
   const { cluster } = harness.sim
-  const keys = { description: 'Shop', agent: '1', ostype: 'l26', net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr0' }
+  const keys = {
+    description: 'Shop',
+    ide2: 'NASAccess:iso/debian-12.iso,media=cdrom',
+    ostype: 'l26',
+    net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr0',
+  }
   addBareVm(cluster, 100, { name: 'web1', state: 'ha', keys })
   addBareVm(cluster, 101, { name: 'db1', state: 'running' })
   await cluster.clock.advance(120)

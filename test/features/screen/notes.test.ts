@@ -9,7 +9,7 @@ const expiryLine = 'Quorum expiry: 2030-01-31T12:00:00.000Z'
 async function openWith(description: string) {
   const { harness, sim } = await open()
   addBareVm(sim, 100, { state: 'running', keys: { description } })
-  addBareVm(sim, 101, { keys: { description: expiryLine } })
+  addBareVm(sim, 101, { keys: { description: `Quorum job j-1\n${expiryLine}` } })
   await sim.clock.advance(40)
   return { harness, sim }
 }
