@@ -7,7 +7,7 @@ import { cardWindow, type Studio, send, setSpeed, waitForCard } from './studio.t
 const texts = {
   en: {
     health: 'health',
-    findings: /^Health of lab: \d+ findings/,
+    findings: /^Health of lab: \d+ findings?/,
     shutdown: 'cluster shutdown',
     shutdownPlan: /^Shut down .*cluster/,
     db1WithoutHa: ['vm create name:db1 node:pve1 iso:debian-12.iso', 'vm start db1'],
@@ -17,7 +17,7 @@ const texts = {
   },
   es: {
     health: 'salud',
-    findings: /^Salud de lab: \d+ hallazgos/,
+    findings: /^Salud de lab: \d+ hallazgos?/,
     shutdown: 'cluster apagar',
     shutdownPlan: /^Apagar todo el clúster/,
     db1WithoutHa: ['vm crear nombre:db1 nodo:pve1 iso:debian-12.iso', 'vm iniciar db1'],
