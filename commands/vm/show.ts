@@ -38,17 +38,19 @@ import { explainGuest, readGuestContext } from '../../src/features/incidents/ver
 import { toDataUrl } from '../../src/features/png/data-url.ts'
 import { readTestFields } from '../../src/features/restore-tests/guest-fields.ts'
 import { restoreTestTexts } from '../../src/features/restore-tests/texts.ts'
+import { listNotesButton, planNotes } from '../../src/features/screen/notes.ts'
 import { describeAnswers } from '../../src/features/watch/signals/describe.ts'
 import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
 
 const maxAddresses = 6
+const maxShortDetailLength = 16
 const chartTimeoutMs = 2500
 
 const text = defineTexts({
   en: {
     summary: 'Show a VM or container: state, hardware, disks, network',
-    args: { guest: 'Name or VMID' },
+    args: { guest: 'Name or VMID', notes: 'Its Notes, in private (operator)' },
     strings: {
       title: '{guest}: {state} on {node}',
       titleUnknown: '{guest} on {node}: state unknown',
@@ -64,13 +66,13 @@ const text = defineTexts({
       addressLate: 'unknown: no answer in time',
       console: 'Console',
       open: 'Open in Proxmox, then "Console"',
-      noConsole: 'none in a simulation. In a real Proxmox: select the guest, then "Console"',
+      noConsole: 'none in a simulation',
       picture: 'CPU, memory, disk and network of {guest} in the last 24 hours',
     },
   },
   es: {
     summary: 'Mostrar una VM o un contenedor: estado, hardware, discos, red',
-    args: { guest: 'Nombre o VMID' },
+    args: { guest: 'Nombre o VMID', notes: 'Sus notas, en privado (operator)' },
     strings: {
       title: '{guest}: {state} en {node}',
       titleUnknown: '{guest} en {node}: estado desconocido',
@@ -86,7 +88,7 @@ const text = defineTexts({
       addressLate: 'desconocida: sin respuesta a tiempo',
       console: 'Consola',
       open: 'Abrir en Proxmox, luego «Console»',
-      noConsole: 'no hay en una simulación. En un Proxmox real: selecciona el guest, luego «Console»',
+      noConsole: 'no hay en una simulación',
       picture: 'CPU, memoria, disco y red de {guest} en las últimas 24 horas',
     },
   },
@@ -108,7 +110,7 @@ export default defineCommand({
     readPermissions.storages,
     guestAgentPermission,
   ],
-  args: z.object({ guest: arg.guest() }),
+  args: z.object({ guest: arg.guest(), notes: arg.boolean().optional() }),
   positionals: ['guest'],
   text,
   phrases: {
@@ -124,7 +126,7 @@ export default defineCommand({
     { input: 'vm show 9000', answers: true },
     { input: 'vm show wbe1', refuses: 'unknown-guest-near' },
   ],
-  plan: async (context) => answer((await showGuest(context)).card),
+  plan: async (context) => (context.args.notes ? planNotes(context) : answer((await showGuest(context)).card)),
 })
 
 /** The card, and its guest if that guest's node answers. */
@@ -165,7 +167,27 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
     card.image = { alt: translate('picture', { guest: guestTitle(guest) }), url: toDataUrl(details.chart) }
   card.actions = listActions(stored).map((action) => guestButton(action, guest.vmid, strings))
   if (isSilent && guest.kind === 'qemu') card.actions.unshift(guestButton('vm screen', guest.vmid, strings))
+  card.actions.push(...listNotesButton(guest.vmid, stored.config, caller))
+
+  const minorNames = [translate('lastBackup'), ...(isSilent ? [] : answers.map(({ name }) => name))]
+  card.abridged = { fields: fitToPhone(withoutRepeats(fields, strings), minorNames) }
   return { card, guest }
+}
+
+/** Minor fields become details. Short details come together, so that they share lines. */
+function fitToPhone(fields: readonly Field[], minorNames: readonly string[]): Field[] {
+  const isLongDetail = ({ weight, value }: Field): boolean => weight === 'detail' && value.length > maxShortDetailLength
+  return fields
+    .map((field) => (minorNames.includes(field.name) ? asDetail(field) : field))
+    .sort((a, b) => Number(isLongDetail(a)) - Number(isLongDetail(b)))
+}
+
+/** The title names the node, and a bar of usage ends with the size of the CPU or memory. */
+function withoutRepeats(fields: readonly Field[], { labels }: Strings): Field[] {
+  const bars = fields.filter(({ percent }) => percent !== undefined)
+  const isInBar = ({ name, value }: Field): boolean =>
+    (name === labels.cpu || name === labels.memory) && bars.some((bar) => bar.value.includes(` ${value}`))
+  return fields.filter((field) => field.name !== labels.node && !isInBar(field))
 }
 
 const toCurrentGuest = ({ guest, state, config, storages }: GuestFacts): Guest & { isStorageUnavailable: boolean } => ({
