@@ -9,6 +9,7 @@
  * parallel.
  */
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
+import { type Reply, routeReply } from '../../core/cards/replies.ts'
 import type { Field, Message, Progress } from '../../core/message.ts'
 import { steadyNow } from '../../core/time.ts'
 import type { WorkerStrings } from '../../core/worker.ts'
@@ -127,7 +128,7 @@ export class RunCard {
   }
 
   /** See `RunContext.postInThread`. */
-  async postInThread(name: string, message: Message, { isReminder = false } = {}): Promise<void> {
+  async postInThread(name: string, message: Reply, { isReminder = false } = {}): Promise<void> {
     const { id, card, target, thread = card, language, requester } = this.#record
     const line: Card = {
       key: `${card}.${id}.${name}`,
@@ -139,7 +140,8 @@ export class RunCard {
     }
     if (message.state === 'waiting' && !isReminder) line.mentions = [requester]
 
-    await this.#ports.outbox.put(line)
+    const routed = routeReply(line)
+    if (routed) await this.#ports.outbox.put(routed)
   }
 
   /** Ends all updates, also one that is still waiting. */

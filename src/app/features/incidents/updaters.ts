@@ -9,8 +9,10 @@
 import { StartBlockerCache } from '../../../cluster/ha/prediction/start-blocker-cache.ts'
 import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
+import { type Reply, routeReply } from '../../../core/cards/replies.ts'
 import { steadyNow } from '../../../core/time.ts'
 import { listUnwakeableNodes, openDevices } from '../../../features/drills/devices.ts'
+import { findStep, isImplied } from '../../../features/incidents/cards/event-steps.ts'
 import { expectedEventCard } from '../../../features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
 import type { ReadCluster } from '../../../features/incidents/cluster-observer.ts'
@@ -67,8 +69,16 @@ export function createIncidentUpdater(
     expectations: () => expectations.list(cluster),
     async showExpected({ job, shown: { card, ...place } }, event) {
       const message = expectedEventCard(event, createRenderContext(strings, access, { ...place, tz: config.oncall.tz }))
+      const step = findStep(event)
+      const reply: Reply = { ...message, job, thread: place.thread }
+      if (step) reply.topic = `${card}.${job}.${makeId(step.subject)}`
+      if (isImplied(event)) reply.isForPrograms = true
+
+      // A beginning that is shown again after a crash must not replace its end.
+      const order = step?.isEnd ? CardStage.final + 1 : CardStage.final
       const key = `${card}.${job}.${makeId(event.key)}`
-      await outbox.put({ ...place, key, order: CardStage.final, message: { ...message, job, thread: place.thread } })
+      const routed = routeReply({ ...place, key, order, message: reply })
+      if (routed) await outbox.put(routed)
     },
     windows: () => oncall.windows(),
     endMutesOfReplacedGuests: (applied) => endMutesOfReplacedGuests(applied, { oncall, proxmox, cluster }),
