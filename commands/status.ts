@@ -19,11 +19,12 @@ import { answer, defineCommand } from '../src/core/command.ts'
 import { isUp } from '../src/core/evidence/node-liveness.ts'
 import { readResources } from '../src/core/guests/find.ts'
 import { interpolate } from '../src/core/language.ts'
-import type { Field, State } from '../src/core/message.ts'
+import type { Field, Message, State } from '../src/core/message.ts'
 import { mapObserved, observe } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { tableOf } from '../src/core/table.ts'
 import { readHealthLine } from '../src/features/health/cards.ts'
+import { abridgeFailure } from '../src/features/health/status-failure.ts'
 import {
   countGuests,
   haLine,
@@ -80,6 +81,7 @@ export default defineCommand({
     const strings = services.strings[caller.language]
     const { labels } = strings
     const texts: Texts = { translate, strings, language: caller.language }
+    const renderContext = createRenderContext(services.strings, services.access, caller)
 
     const readVotes = async () => {
       const status = await proxmox.clusterStatus({ signal })
@@ -148,7 +150,7 @@ export default defineCommand({
       ...ceph.map((line) => ({ ...line, problem: `Ceph: ${line.value.split(' · ')[0]}` })),
       tasksLine(tasks, guests, texts),
       jobsLine(jobs, texts),
-      incidentsLine(otherIncidents, createRenderContext(services.strings, services.access, caller), texts),
+      incidentsLine(otherIncidents, renderContext, texts),
       await readHealthLine(services, cluster, caller),
     ]
     const lines = [quorum, ...otherLines]
@@ -175,7 +177,7 @@ export default defineCommand({
     }
 
     const drained = drains.filter(({ node }) => nodes.some(({ name }) => name === node))
-    return answer({
+    const card: Message = {
       title,
       state,
       fields: [
@@ -191,6 +193,16 @@ export default defineCommand({
         [labels.node, labels.status, labels.cpu, labels.memory, labels.uptime],
         nodes.map((node) => nodeRow(node, drains, spares, strings)),
       ),
-    })
+    }
+    // An incident names guests of all pools.
+    if (caller.pools || isShuttingDown(shutdown, liveJobs)) return answer(card)
+
+    const situation = {
+      downNodes: neededNodes.filter((node) => !isUp(node) && !boots.has(node.name)),
+      guests,
+      incidents: otherIncidents.isKnown ? otherIncidents.value : [],
+      quorum,
+    }
+    return answer(abridgeFailure(card, situation, texts, renderContext))
   },
 })

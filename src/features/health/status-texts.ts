@@ -5,6 +5,10 @@ export const statusTexts = defineTexts({
   en: {
     title: 'Cluster {cluster}: {problems}',
     healthy: 'Cluster {cluster} is healthy: {nodes} nodes, {running} guests running',
+    affectsOne: 'Cluster {cluster}: {node} offline, {guests} is affected',
+    affectsMany: 'Cluster {cluster}: {node} offline, {guests} are affected',
+    withGuests: '{state}, with {guests} on it',
+    details: 'Details',
     booting: '{node} is booting',
     allOnline: '{count} nodes online',
     offline: '{nodes} offline',
@@ -68,6 +72,10 @@ export const statusTexts = defineTexts({
   es: {
     title: 'Clúster {cluster}: {problems}',
     healthy: 'El clúster {cluster} funciona bien: {nodes} nodos, {running} guests en ejecución',
+    affectsOne: 'Clúster {cluster}: {node} fuera de línea, afecta a {guests}',
+    affectsMany: 'Clúster {cluster}: {node} fuera de línea, afecta a {guests}',
+    withGuests: '{state}; aloja {guests}',
+    details: 'Detalles',
     booting: '{node} está arrancando',
     allOnline: '{count} nodos en línea',
     offline: '{nodes} fuera de línea',
