@@ -8,7 +8,7 @@
 import { z } from 'zod'
 import type { Prediction } from '../../src/cluster/ha/prediction/impact.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import type { Message } from '../../src/core/message.ts'
+import { commandButton, type Message } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { formatDuration } from '../../src/core/time.ts'
@@ -46,6 +46,7 @@ export default defineCommand({
         downtime: 'Expected downtime',
         atMost: 'at most {time}',
         none: 'none',
+        run: 'Run this drill',
       },
     },
     es: {
@@ -62,6 +63,7 @@ export default defineCommand({
         downtime: 'Caída prevista',
         atMost: 'como máximo {time}',
         none: 'ninguna',
+        run: 'Ejecutar este simulacro',
       },
     },
   },
@@ -101,6 +103,7 @@ export default defineCommand({
       text: [drill.proves[kind], nextStep, '', ...listChecks(checks, order, strings)].join('\n'),
       fields: [kind === 'storage' ? holdField(plan, strings) : { name: translate('downtime'), value: downtime }],
     }
+    if (onlyLacksAcceptance) card.actions = [commandButton(`drill run ${node} kind:${runLine.id}`, translate('run'))]
     // What a drill would test is of no use to a person who cannot run one.
     if (lacksSecondNode(checks)) card.abridged = { text: listChecks(checks, order, strings).join('\n') }
     if (impact.predictions.length > 0) {

@@ -6,6 +6,7 @@
  * compares what happens with the prediction.
  */
 import { z } from 'zod'
+import { withSummary } from '../../src/core/cards/plan-summary.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { formatDuration } from '../../src/core/time.ts'
@@ -15,8 +16,8 @@ import {
   planTypedDrill,
   requiredArguments,
 } from '../../src/features/drills/arguments.ts'
-import { nameFaultTarget, shellCommands } from '../../src/features/drills/order.ts'
-import { describeChecks, describeFailure, planFields } from '../../src/features/drills/plan-card.ts'
+import { shellCommands } from '../../src/features/drills/order.ts'
+import { describeChecks, describeFailure, planFields, summarizePlan } from '../../src/features/drills/plan-card.ts'
 import { selectApprovedPart } from '../../src/features/drills/predict.ts'
 import { listRiskierStates } from '../../src/features/drills/riskier-plans.ts'
 import drillWorker from '../../workers/drills/drill.ts'
@@ -35,7 +36,11 @@ export default defineCommand({
       summary: 'Break a node on purpose, measure how its guests recover, and put everything back',
       args: drillArgumentTexts.en,
       strings: {
-        title: 'Run a drill on {node} ({kind})?',
+        'title-shutdown': 'Shut down {node} as a drill?',
+        'title-reboot': 'Reboot {node} as a drill?',
+        'title-power': 'Cut the power of {node} as a drill?',
+        'title-network': 'Cut the network of {node} as a drill?',
+        'title-storage': 'Cut {node} off from {storage} as a drill?',
         within: 'Guests must recover within',
         'click-shutdown': 'Select node {node}, then Shutdown. Watch Datacenter → HA. Power the node on again by hand.',
         'click-reboot': 'Select node {node}, then Reboot. Watch Datacenter → HA.',
@@ -57,7 +62,11 @@ export default defineCommand({
       summary: 'Hacer fallar un nodo a propósito, medir cómo se recuperan sus guests y dejar todo como estaba',
       args: drillArgumentTexts.es,
       strings: {
-        title: '¿Ejecutar un simulacro en {node} ({kind})?',
+        'title-shutdown': '¿Apagar {node} como simulacro?',
+        'title-reboot': '¿Reiniciar {node} como simulacro?',
+        'title-power': '¿Cortar la energía de {node} como simulacro?',
+        'title-network': '¿Cortar la red de {node} como simulacro?',
+        'title-storage': '¿Desconectar {node} de {storage} como simulacro?',
         within: 'Los guests deben recuperarse en',
         'click-shutdown':
           'Selecciona el nodo {node}, luego Shutdown. Mira Datacenter → HA. Enciende el nodo otra vez a mano.',
@@ -113,18 +122,19 @@ export default defineCommand({
     if (kind !== 'storage') fields.push({ name: translate('within'), value: formatDuration(plan.withinSeconds) })
 
     // A `migrate` drill is an ordinary shutdown of a node whose shutdown policy is `migrate`.
-    const webAction = kind === 'migrate' ? 'shutdown' : kind
-    return planJob(drillWorker.job(order), {
-      title: translate('title', { node: nameFaultTarget(order), kind: strings.ha.impact.kinds[kind] }),
+    const fault = kind === 'migrate' ? 'shutdown' : kind
+    const job = planJob(drillWorker.job(order), {
+      title: translate(`title-${fault}`, { node, storage: order.storage ?? '' }),
       node: otherNode,
       fields,
       warnings: describeChecks(plan.checks, 'warn', order, strings),
       explain: {
         shell: shellCommands(order, storages),
-        clicks: [translate(`click-${webAction}`, { node })],
+        clicks: [translate(`click-${fault}`, { node })],
       },
       state: selectApprovedPart(plan),
       riskierStates: listRiskierStates(plan),
     })
+    return withSummary(job, summarizePlan(plan, fields, strings, caller.language))
   },
 })

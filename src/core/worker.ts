@@ -205,6 +205,9 @@ export interface Outcome {
   fields?: Field[]
   warnings?: string[]
   table?: NonNullable<Message['table']>
+  image?: Message['image']
+  /** What people see in place of the fields of the plan and the outcome. The warnings are added to it. */
+  summary?: { text: string; fields: Field[] }
   /** Buttons for what people often want next. */
   actions?: Action[]
   /** There was nothing to do. */

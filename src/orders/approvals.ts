@@ -10,6 +10,7 @@
  * The buttons Confirm and Approve carry the hash of the plan on their card. decisions.ts takes the clicks.
  */
 import { CardStage } from '../core/cards/outbox.ts'
+import { type AbridgedPlan, abridgePlan, type Summarized } from '../core/cards/plan-summary.ts'
 import { approvalClasses, type ChangePlan } from '../core/command.ts'
 import { isDirectMessage } from '../core/direct-messages.ts'
 import { interpolate, type Language } from '../core/language.ts'
@@ -83,15 +84,33 @@ export async function askToConfirm(
     message.actions = [{ ...agree, id: 'form.submit' }, cancel]
   }
 
+  const abridged = abridgeQuestion(order, plan, services)
+  if (abridged) {
+    // A question that is asked again begins with the reason for that.
+    const parts = isChanged || question ? [message.text, abridged.text] : [abridged.text, message.text]
+    message.abridged = { text: parts.join('\n\n').trim(), fields: [...dueFields(order), ...abridged.fields] }
+  }
+
   await askOnCard(pending, message, services)
   if (hasCountdown) await startCountdown(pending, services)
 }
 
+/** What the requester sees of a plan that has a summary. It ends with the approvals that their click will ask for. */
+export function abridgeQuestion(order: Order, plan: ChangePlan, services: DispatchServices): AbridgedPlan | undefined {
+  const abridged = abridgePlan(plan)
+  const count = approvalsNeeded(order, plan, services)
+  if (!abridged || count === 0 || mayDecideAlone(order, services)) return abridged
+
+  const { common } = services.strings[order.language]
+  const approval = count === 1 ? common.needsApproval : interpolate(common.needsApprovals, { count })
+  return { ...abridged, text: `${abridged.text}\n${approval}` }
+}
+
 /** The button with which the requester agrees to exactly this plan. */
-export function confirmButton(order: Order, plan: ChangePlan, services: DispatchServices): Action {
+export function confirmButton(order: Order, plan: Summarized<ChangePlan>, services: DispatchServices): Action {
   const classes = approvalClasses(services.catalogue.commandAt(order.path), plan)
   const style = classes.some((approvalClass) => approvalClass !== 'endangers') ? 'danger' : 'primary'
-  const label = services.strings[order.language].actions.confirm
+  const label = plan.summary?.confirmLabel ?? services.strings[order.language].actions.confirm
   return { id: 'confirm', label, style, plan: planHash(order, plan, services) }
 }
 
@@ -167,13 +186,20 @@ function approvalQuestion(pending: PendingOrder, shownOrder: Order, plan: Change
   const strings = services.strings[shownOrder.language]
   const { actions } = strings
 
-  return {
+  const question: Message & { actions: Action[] } = {
     title: plan.title,
     state: 'waiting',
     text: approvalText(pending, shownOrder, plan, services),
     fields: [...dueFields(shownOrder), ...planFields(plan, strings)],
     actions: [agreeButton('approve', actions.approve, pending), { id: 'reject', label: actions.reject }],
-  } satisfies Message
+  }
+
+  const abridged = abridgePlan(plan)
+  if (abridged) {
+    const text = `${abridged.text}\n\n${question.text}`.trim()
+    question.abridged = { text, fields: [...dueFields(shownOrder), ...abridged.fields] }
+  }
+  return question
 }
 
 function approvalText(

@@ -61,8 +61,8 @@ async function showNote(
     await outbox.put({ ...card, message: { text: common.waitingForProxmox, ...card.message } })
   } else if (isQuestion) {
     const note: Field = { name: common.received, value: common.waitingForProxmox }
-    const others = (card.message.fields ?? []).filter(({ value }) => value !== note.value)
-    await outbox.put({ ...card, message: { ...card.message, fields: [note, ...others] } })
+    const addNote = (fields: Field[]): Field[] => [note, ...fields.filter(({ value }) => value !== note.value)]
+    await outbox.put({ ...card, message: changeFields(card.message, addNote) })
   }
 }
 
@@ -72,10 +72,21 @@ async function removeNote({ key, language }: NotePlace, { outbox, strings }: Dis
   if (!card) return
 
   const { message } = card
-  const [first, ...fields] = message.fields ?? []
+  const [first] = message.fields ?? []
   if (message.title === waitingForProxmox) {
     await outbox.put({ ...card, message: { ...message, title: waitEnded, state: 'info' } })
   } else if (first?.value === waitingForProxmox) {
-    await outbox.put({ ...card, message: { ...message, fields } })
+    await outbox.put({
+      ...card,
+      message: changeFields(message, (fields) => fields.filter(({ value }) => value !== waitingForProxmox)),
+    })
   }
+}
+
+/** People may see an abridged question, which has fields of its own. */
+function changeFields(message: Message, change: (fields: Field[]) => Field[]): Message {
+  const { fields = [], abridged } = message
+  const changed: Message = { ...message, fields: change(fields) }
+  if (abridged) changed.abridged = { ...abridged, fields: change(abridged.fields ?? []) }
+  return changed
 }

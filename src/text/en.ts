@@ -163,6 +163,8 @@ export const en = {
     nameInUse:
       'The name {name} is already in use by VMID {vmids}. Two guests with one name can only be told apart by VMID.',
     confirmText: 'Nothing has been done yet. {asker} must confirm within {minutes} minutes.',
+    needsApproval: 'A colleague must approve.',
+    needsApprovals: '{count} colleagues must approve.',
     approveText:
       'Confirmed by {asker}. Approvals still needed: {count}, from people with the role {role}: {who}. Expires in {minutes} minutes.',
     decision: 'Decision',

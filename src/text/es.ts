@@ -160,6 +160,8 @@ export const es = defineTranslation(en, {
     nameInUse:
       'El nombre {name} ya lo usa el VMID {vmids}. Dos guests con el mismo nombre solo se distinguen por su VMID.',
     confirmText: 'Todavía no se hizo nada. {asker} tiene {minutes} minutos para confirmar.',
+    needsApproval: 'Otra persona debe aprobarlo.',
+    needsApprovals: 'Otras {count} personas deben aprobarlo.',
     approveText:
       'Confirmado por {asker}. Aprobaciones que faltan: {count}, de personas con el rol {role}: {who}. Vence en {minutes} minutos.',
     decision: 'Decisión',

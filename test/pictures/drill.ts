@@ -91,7 +91,7 @@ export async function recordDrill(studio: Studio): Promise<void> {
   await holdOnce('[data-node=pve1].state-ok', 1500)
 
   await waitForCard(page, 'ok', strings.passed)
-  await holdOnce('.replies .card.state-ok table', 7000)
+  await holdOnce('.thread > .card.state-ok img.picture', 7000)
   await studio.save('lab', 'gif', encodeGif(frames))
 
   const narrow = await studio.open(chat.url, cardWindow, 2)

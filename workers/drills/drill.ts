@@ -12,6 +12,7 @@
  */
 import { cleanUpNoout, listNooutLeftovers, nooutPermission, releaseNoout } from '../../src/cluster/ceph/noout.ts'
 import { UserError } from '../../src/core/errors.ts'
+import { commandButton } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { armDeadManSwitch } from '../../src/features/drills/job/dead-man-switch.ts'
@@ -25,7 +26,7 @@ import { verify } from '../../src/features/drills/job/verify.ts'
 import { drillOrder } from '../../src/features/drills/order.ts'
 import { probedStep, reportFailedJob } from '../../src/features/drills/report/failed-job.ts'
 import { type DrillResult, reportDrill } from '../../src/features/drills/report/report.ts'
-import { reportOutcome } from '../../src/features/drills/report/report-card.ts'
+import { reportOutcome, summarizeReport } from '../../src/features/drills/report/report-card.ts'
 
 export default defineWorker({
   payload: drillOrder,
@@ -48,7 +49,7 @@ export default defineWorker({
 
     try {
       const result = await breakAndRestore(drill)
-      const report = await reportDrill(drill, result)
+      const { report, image } = await reportDrill(drill, result)
 
       if (result.restored?.node === 'still-down') {
         const { node, storage } = context.payload
@@ -58,7 +59,15 @@ export default defineWorker({
 
       const { fields = [], warnings = [], ...outcome } = reportOutcome(report, context.strings)
       const ceph = await releaseNoout(context, drill.nooutOwner)
-      return { ...outcome, fields: [...fields, ...ceph.fields], warnings: [...warnings, ...ceph.warnings] }
+      const summary = summarizeReport(report, context.strings)
+      return {
+        ...outcome,
+        fields: [...fields, ...ceph.fields],
+        warnings: [...warnings, ...ceph.warnings],
+        summary: { ...summary, fields: [...summary.fields, ...ceph.fields] },
+        image,
+        actions: [commandButton(`drill report ${report.id}`, context.strings.ha.drill.result.report)],
+      }
     } finally {
       drill.probes.stop()
     }

@@ -11,6 +11,7 @@
 
 import { z } from 'zod'
 import { asDetail } from '../../core/cards/marks.ts'
+import { withSummary } from '../../core/cards/plan-summary.ts'
 import { type Aliases, type Command, defineCommand, type Phrases, planJob } from '../../core/command.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../core/evidence/second-node.ts'
@@ -34,6 +35,7 @@ import { hasLoweredVotes } from '../ha/prediction/quorum-outcome.ts'
 import { warnOfSelfFencing } from '../ha/prediction/self-fencing.ts'
 import { describeQdevice } from '../hosts/describe-qdevice.ts'
 import { hasPowerDevice } from './power-device.ts'
+import { isPlainRecovery, summarizeRecoveries } from './stop-summary.ts'
 
 type Action = 'shutdown' | 'reboot'
 
@@ -111,15 +113,15 @@ export function nodePowerCommand(
         snapshot.ha.guests.some((guest) => sid.endsWith(`:${guest.vmid}`) && guest.status !== 'stopped')
       const stoppedWithoutHa = predictions.filter(({ sid }) => !managedSids.has(sid) && isRunning(sid))
 
+      const votes = describeVotes(impact, strings)
       const quorumFields = [
-        describeVotes(impact, strings),
+        votes,
         asDetail({ name: power.policy, value: `${policy}: ${strings.ha.policies[policy][action]}` }),
       ]
       if (action === 'shutdown' && after.margin)
         quorumFields.push({ name: strings.hosts.spare.label, value: interpolate(strings.hosts.spare.offer, { node }) })
-      const guestFields = predictions
-        .filter(({ sid }) => managedSids.has(sid))
-        .map((prediction) => describeOutcome(prediction, strings))
+      const managed = predictions.filter(({ sid }) => managedSids.has(sid))
+      const guestFields = managed.map((prediction) => describeOutcome(prediction, strings))
 
       const losesQuorum = objections.includes('quorum-lost')
       const usesLastSpareVote = after.quorate && after.margin === 0
@@ -145,7 +147,11 @@ export function nodePowerCommand(
       if (own.kind === 'unknown') warnings.push(interpolate(strings.hosts.ownUnknown, { stated: own.stated }))
       if (hasOtherNodes && staysOff) warnings.push(interpolate(power.noWake, { node }))
 
-      return planJob(worker.job({ node, action, lone: otherNodes.length === 0 }), {
+      const replacedFields = guestFields.filter((_, index) => isPlainRecovery(managed[index]!))
+      // The warning about one more failure says the same.
+      if (usesLastSpareVote && votes.tone === 'warning' && !hasLoweredVotes(impact.before)) replacedFields.push(votes)
+
+      const job = planJob(worker.job({ node, action, lone: otherNodes.length === 0 }), {
         title: interpolate(power.titles[action], { node }),
         node: otherNodes[0] ?? node,
         fields: hasOtherNodes
@@ -158,6 +164,7 @@ export function nodePowerCommand(
         },
         state: { policy, quorate: after.quorate, predictions: predictions.map(({ sid, outcome }) => [sid, outcome]) },
       })
+      return withSummary(job, { sentences: summarizeRecoveries(managed, strings, caller.language), replacedFields })
     },
   })
 }

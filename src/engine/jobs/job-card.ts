@@ -6,10 +6,18 @@
  * the requester's language.
  */
 
+import { asDetail } from '../../core/cards/marks.ts'
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { type Unavailable, UserError } from '../../core/errors.ts'
 import { interpolate, interpolateUnchecked } from '../../core/language.ts'
-import { type Action, commandButton, type Message, type MessageError, type State } from '../../core/message.ts'
+import {
+  type Action,
+  commandButton,
+  type Message,
+  type MessageError,
+  optionalField,
+  type State,
+} from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { mustRestore, type WorkerStrings } from '../../core/worker.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
@@ -63,7 +71,7 @@ export function buildJobCard(state: ShownState, context: CardContext): Card {
     case 'warning': {
       if ('answer' in state) return jobCard(record, CardStage.final, state.answer)
 
-      const { values, fields, warnings = [], table, actions: nextActions = [] } = state.outcome
+      const { values, fields, warnings = [], table, image, summary, actions: nextActions = [] } = state.outcome
       const { done } = context.catalogue.worker(record.worker)!.text[record.language] as WorkerStrings
       // The plan's warnings were about running the job, so they are dropped once it has ended.
       const planFields = card.fields(fields).filter(({ name }) => name !== common.warning)
@@ -74,6 +82,12 @@ export function buildJobCard(state: ShownState, context: CardContext): Card {
         fields: [...planFields, ...warningFields],
       }
       if (table) result.table = table
+      if (image) result.image = image
+      if (summary) {
+        const origin = planFields.filter(({ name }) => name === strings.labels.cluster || name === common.decision)
+        const warning = optionalField(common.warning, warnings.join('\n'))
+        result.abridged = { text: summary.text, fields: [...warning, ...summary.fields, ...origin.map(asDetail)] }
+      }
       if (nextActions.length > 0) result.actions = nextActions
       return show(CardStage.final, state.name, result)
     }

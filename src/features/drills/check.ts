@@ -365,7 +365,7 @@ function nameGuests(guests: readonly { name: string; sid: string }[]): string[] 
 export function describeCheck(check: Check, node: string, texts: Strings['ha']['drill']): string {
   const { code, result, about, accept = [] } = check
   const template = result === 'pass' ? texts.checks[code] : texts.failedChecks[code]
-  const text = interpolate(template, { node, accept: accept.join(',') })
-  const finding = about === '' ? text : `${text} (${about})`
+  const text = interpolate(template, { node, about, accept: accept.join(',') })
+  const finding = about === '' || template.includes('{about}') ? text : `${text} (${about})`
   return check.remedy === undefined ? finding : `${finding}\n\`${check.remedy}\``
 }

@@ -6,11 +6,15 @@
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { describePrediction } from '../../cluster/guests/prediction.ts'
 import type { Prediction } from '../../cluster/ha/prediction/impact.ts'
-import { interpolate } from '../../core/language.ts'
+import { isPlainRecovery, summarizeRecoveries } from '../../cluster/nodes/stop-summary.ts'
+import { joinFirstNames } from '../../core/cards/name-list.ts'
+import type { PlanSummary } from '../../core/cards/plan-summary.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { ValuesOf } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import { formatDuration } from '../../core/time.ts'
+import { plural } from '../incidents/cards/incident-lines.ts'
 import { type Check, describeCheck } from './check.ts'
 import { acceptAll, type DrillOrder, formatOptions } from './order.ts'
 import type { DrillPlan } from './predict.ts'
@@ -23,10 +27,36 @@ export function planFields({ impact }: DrillPlan, { kind }: DrillOrder, strings:
   const fields: Field[] = [{ name: drill.labels.kind, value: `${texts.kinds[kind]}. ${drill.proves[kind]}` }]
   for (const prediction of running) {
     const { outcome } = describeInDrill(prediction, strings)
-    fields.push({ name: `${prediction.name} (${prediction.sid})`, value: outcome })
+    fields.push({ name: nameGuest(prediction), value: outcome })
   }
   if (kind === 'storage') fields.push(holdField({ impact }, strings))
   return fields
+}
+
+const nameGuest = ({ name, sid }: Prediction): string => `${name} (${sid})`
+
+const isStartedByDrill = ({ code, isOwnWithoutHa }: Prediction): boolean => code === 'not-ha' && !isOwnWithoutHa
+
+/** Who will be down, and until when. The title says the kind, and a guest with an unusual outcome keeps its field. */
+export function summarizePlan(
+  { impact }: DrillPlan,
+  fields: readonly Field[],
+  strings: Strings,
+  language: Language,
+): PlanSummary {
+  const { question, labels } = strings.ha.drill
+  const running = impact.predictions.filter(({ outcome }) => outcome !== 'off')
+  const withoutHa = running.filter(isStartedByDrill)
+
+  const sentences = summarizeRecoveries(running, strings, language)
+  if (withoutHa.length > 0) {
+    const guests = joinFirstNames(withoutHa.map(({ name }) => name))
+    sentences.push(interpolate(plural(question.withoutHa, withoutHa.length), { guests }))
+  }
+
+  const replacedNames = [labels.kind, ...[...running.filter(isPlainRecovery), ...withoutHa].map(nameGuest)]
+  const replacedFields = fields.filter(({ name }) => replacedNames.includes(name))
+  return { sentences, replacedFields, confirmLabel: question.start }
 }
 
 /** What happens to a guest and why. Unlike a real failure, a drill starts the guests again that HA does not manage. */
@@ -34,7 +64,7 @@ export function describeInDrill(prediction: Prediction, strings: Strings): { out
   const texts = strings.ha.drill
   const values = { ...prediction.values, node: prediction.from, guest: vmidOfSid(prediction.sid) }
   const [outcome, reason] = describePrediction(prediction, strings)
-  if (prediction.code === 'not-ha' && !prediction.isOwnWithoutHa) {
+  if (isStartedByDrill(prediction)) {
     const advice = prediction.haObstacle ? reason : interpolate(texts.alone, values)
     return { outcome: interpolate(texts.again, values), reason: advice }
   }

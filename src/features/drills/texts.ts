@@ -8,6 +8,21 @@ export const drillEn = {
   down: 'goes down with {node}',
   again: 'goes down with {node}; the drill starts it again at the end',
   alone: 'Not managed by HA: after a real failure nothing starts it. To change that: ha add {guest}',
+  question: {
+    withoutHa: [
+      '{guests} has no HA and will be down until the drill ends.',
+      '{guests} have no HA and will be down until the drill ends.',
+    ],
+    start: 'Start drill',
+  },
+  /** The job's own card at its end. */
+  result: {
+    moved: ['{guests} moved to {to}, as predicted.', '{guests} moved to {to}, as predicted.'],
+    waited: ['{guests} was down for {time}.', '{guests} were down for up to {time}.'],
+    back: '{node} is back.',
+    powerLoss: 'After a power loss, downtime would be 2 to 4 minutes.',
+    report: 'Report',
+  },
   /** What each kind of drill tests, before it runs. */
   proves: {
     shutdown:
@@ -73,10 +88,10 @@ export const drillEn = {
   },
   /** The same checks when they fail or warn, with what to do first. */
   failedChecks: {
-    replicated: 'It has no replica, so it cannot start on another node. First add a replication job in Proxmox.',
+    replicated: 'Without a replica, {about} cannot start on another node. First add a replication job in Proxmox.',
     'second-node': 'A drill needs a second node. To see what a failure would do: impact {node}',
     quorum: 'Without {node} the cluster has no quorum. See: quorum',
-    margin: 'Without {node} the cluster cannot lose another node: one more failure loses quorum.',
+    margin: 'Without {node}, one more failure would lose quorum.',
     armed: 'HA is disarmed. First: ha arm',
     lrm: 'The HA service of {node} is not ready. After a start of the node it needs up to 2 minutes. See: ha status',
     'lrm-unknown': 'The state of the HA service of {node} is unknown. See: ha status',
@@ -88,21 +103,19 @@ export const drillEn = {
     'ceph-degraded': 'Data on Ceph is degraded. Wait until all copies are back: ceph status',
     'ceph-copies': 'Without {node}, Ceph would stop or have no redundancy. See: impact {node}',
     'in-error': 'Guests are in the HA state "error" or "freeze", or being recovered. First: why GUEST',
-    target:
-      'No node may receive these guests, so {node} would not finish shutting down. See: impact {node} kind:migrate',
-    busy: 'Backups, restores, clones or migrations are running. Wait until they end: status',
+    target: 'No node may receive {about}, so {node} would not finish shutting down. See: impact {node} kind:migrate',
+    busy: 'Backups, restores, clones or migrations are running: {about}. Wait until they end: status',
     jobs: 'Another job of Quorum is running. See: job list',
     incidents: 'Incidents are open. See: incident list',
     policy: 'This kind needs the shutdown policy "migrate". First: ha policy migrate',
     'moves-nothing':
       'HA would move nothing. Add a guest to HA: ha add GUEST; or choose another node, or kind:shutdown; or add expect:nothing if that is what you want to test.',
-    'not-ha':
-      'Not managed by HA: goes down too, and the drill starts it again at the end. Accept it by name: accept:{accept}',
-    onboot: 'Off now, but with onboot the boot of {node} starts it. The drill then shuts it down again.',
-    acpi: 'It may not respond to a shutdown request. Then it is stopped hard after a minute.',
+    'not-ha': 'Not managed by HA, {about} would be down until the drill ends. To agree, add accept:{accept}',
+    onboot: 'Off now, but with onboot the boot of {node} starts {about}. The drill then repeats the shutdown.',
+    acpi: '{about} may ignore the shutdown, and would then be stopped hard after a minute.',
     drives:
-      'The other nodes cannot reach its disks or CD image, so it cannot start there. First: vm cdrom GUEST eject, or use a shared storage or a replication that has run',
-    memory: 'The other nodes may not have enough memory for it.',
+      '{about} cannot start on the other nodes, which cannot reach a disk or CD image. First: vm cdrom GUEST eject, or use a shared storage or a replication that has run',
+    memory: 'The other nodes may not have enough memory for {about}.',
     lives: 'Quorum or its Redis runs on {node}. Move it to another host first.',
     'own-place':
       'Whether Quorum runs on {node} is unknown: what runsQuorumOn in quorum.yaml names is not seen running.',
@@ -111,9 +124,10 @@ export const drillEn = {
     means: 'Nothing here can cut the power of {node}. Configure: power: { {node}: { redfish: … } }',
     wake: 'Quorum cannot power on {node} again: Proxmox shows no Wake-on-LAN address for it, so a person is asked. To add it: node set {node} wakeonlan:MAC',
     device: 'The power device of {node} does not work. Check `power:` in quorum.yaml.',
-    'replica-stale': 'Their replication is late, failing or disabled, so these guests can lose much more:',
-    replicating: 'These guests are being replicated. If the fault cuts that off, they start from the previous replica:',
-    replica: 'These guests start from a replica and lose what was written since the last sync:',
+    'replica-stale': 'Their replication is late, failing or disabled, so these guests can lose much more: {about}',
+    replicating:
+      'These guests are being replicated. If the fault cuts that off, they start from the previous replica: {about}',
+    replica: 'These guests start from a replica and lose what was written since the last sync: {about}',
     restore: 'Quorum cannot power on {node} again: it asks a person to do it.',
     master: 'The HA manager runs on {node}. Another node takes over first, which takes about a minute more.',
     lab: 'Only the lab can cut networks and storages: quorum lab. What would happen here: impact {node}, or impact STORAGE',
@@ -121,9 +135,9 @@ export const drillEn = {
       'This storage is local to its node and cannot fail alone. To test a failure of the node: drill plan {node} kind:power',
     reached: '{node} cannot reach this storage, so it cannot lose it. See: storage list',
     used: 'No running guest on {node} has a disk on it, so the drill would show nothing. To see who has: impact STORAGE',
-    read: 'The configuration of these guests cannot be read. See: doctor',
-    stalls: 'Not managed by HA: it hangs too. Accept it by name: accept:{accept}',
-    'goes-with': 'These storages fail with it, because they use the same data:',
+    read: 'The configuration of {about} cannot be read. See: doctor',
+    stalls: 'Not managed by HA, {about} would hang too. To agree, add accept:{accept}',
+    'goes-with': 'These storages fail with it, because they use the same data: {about}',
     seen: 'No other node can reach this storage: only {node} can tell when it is back.',
   },
   /** Why a drill was ended early. */
@@ -294,6 +308,20 @@ export const drillEs = defineTranslation(drillEn, {
   down: 'se apaga con {node}',
   again: 'se apaga con {node}; el simulacro la inicia otra vez al final',
   alone: 'No tiene HA: tras una falla real nada la inicia. Para cambiarlo: ha add {guest}',
+  question: {
+    withoutHa: [
+      '{guests} no tiene HA y no funcionará hasta el final del simulacro.',
+      '{guests} no tienen HA y no funcionarán hasta el final del simulacro.',
+    ],
+    start: 'Iniciar simulacro',
+  },
+  result: {
+    moved: ['{guests} pasó a {to}, como estaba previsto.', '{guests} pasaron a {to}, como estaba previsto.'],
+    waited: ['{guests} tuvo una caída de {time}.', '{guests} tuvieron una caída de hasta {time}.'],
+    back: '{node} volvió.',
+    powerLoss: 'Con un corte de energía la caída duraría de 2 a 4 minutos.',
+    report: 'Informe',
+  },
   proves: {
     shutdown:
       'Prueba que HA detiene sus guests en orden y los inicia en otros nodos. No prueba un corte de energía, donde la caída dura de 2 a 4 minutos.',
@@ -359,10 +387,10 @@ export const drillEs = defineTranslation(drillEn, {
   },
   failedChecks: {
     replicated:
-      'No tiene réplica, así que no puede iniciar en otro nodo. Primero agrega un trabajo de replicación en Proxmox.',
+      'Sin réplica, no se puede iniciar {about} en otro nodo. Primero agrega un trabajo de replicación en Proxmox.',
     'second-node': 'Un simulacro necesita un segundo nodo. Para ver qué haría una falla: impact {node}',
     quorum: 'Sin {node} el clúster no tiene quórum. Mira: quorum',
-    margin: 'Sin {node} el clúster no puede perder otro nodo: con otra falla se pierde el quórum.',
+    margin: 'Sin {node}, con otra falla se perdería el quórum.',
     armed: 'HA está desarmada. Primero: ha arm',
     lrm: 'El servicio de HA de {node} no está listo. Tras iniciar el nodo necesita hasta 2 minutos. Mira: ha status',
     'lrm-unknown': 'No se conoce el estado del servicio de HA de {node}. Mira: ha status',
@@ -376,20 +404,21 @@ export const drillEs = defineTranslation(drillEn, {
     'ceph-copies': 'Sin {node}, Ceph se detendría o quedaría sin redundancia. Mira: impact {node}',
     'in-error': 'Hay guests en el estado «error» o «freeze» de HA, o en recuperación. Primero: why GUEST',
     target:
-      'Ningún nodo puede recibir estos guests, así que {node} no terminaría de apagarse. Mira: impact {node} kind:migrate',
-    busy: 'Hay respaldos, restauraciones, clonaciones o migraciones en ejecución. Espera a que terminen: status',
+      'Ningún nodo puede recibir {about}, así que {node} no terminaría de apagarse. Mira: impact {node} kind:migrate',
+    busy: 'Hay respaldos, restauraciones, clonaciones o migraciones en ejecución: {about}. Espera a que terminen: status',
     jobs: 'Otro trabajo de Quorum está en ejecución. Mira: job list',
     incidents: 'Hay incidentes abiertos. Mira: incident list',
     policy: 'Este tipo necesita la política de apagado «migrate». Primero: ha policy migrate',
     'moves-nothing':
       'HA no movería nada. Agrega un guest a HA: ha add GUEST; o elige otro nodo, o kind:shutdown; o agrega expect:nothing si eso es lo que quieres probar.',
     'not-ha':
-      'No tiene HA: también se apaga, y el simulacro lo inicia otra vez al final. Acéptalo por su nombre: accept:{accept}',
-    onboot: 'Ahora no se ejecuta, pero con onboot inicia al arrancar {node}. El simulacro repite entonces su apagado.',
-    acpi: 'Quizás no responda a la solicitud de apagado. Entonces se detiene a la fuerza después de un minuto.',
+      'Sin HA, la caída de {about} duraría hasta el final del simulacro. Para aceptarla, agrega accept:{accept}',
+    onboot:
+      'Por onboot, el arranque de {node} inicia {about}, ahora sin ejecutar. El simulacro repite entonces su apagado.',
+    acpi: 'Si no hay respuesta de {about}, su apagado se fuerza después de un minuto.',
     drives:
-      'Los otros nodos no llegan a sus discos o a su imagen de CD, así que ahí no se puede iniciar. Primero: vm cdrom GUEST eject, o usa un almacenamiento compartido o una replicación ya ejecutada',
-    memory: 'Los otros nodos quizás no tengan memoria suficiente.',
+      'No se puede iniciar {about} en los otros nodos, que no llegan a un disco o a una imagen de CD. Primero: vm cdrom GUEST eject, o usa un almacenamiento compartido o una replicación ya ejecutada',
+    memory: 'Los otros nodos quizás no tengan memoria suficiente para {about}.',
     lives: 'Quorum o su Redis están en {node}. Primero muévelos a otro equipo.',
     'own-place':
       'No se sabe si Quorum está en {node}: lo que indica runsQuorumOn en quorum.yaml no se ve en ejecución.',
@@ -399,9 +428,10 @@ export const drillEs = defineTranslation(drillEn, {
     wake: 'Quorum no puede encender {node} otra vez: Proxmox no muestra su dirección de Wake-on-LAN, así que se le pide a una persona. Para agregarla: node set {node} wakeonlan:MAC',
     device: 'El dispositivo de energía de {node} no funciona. Revisa `power:` en quorum.yaml.',
     'replica-stale':
-      'Su replicación se atrasó, falla o está desactivada, así que estos guests pueden perder mucho más:',
-    replicating: 'Estos guests se están replicando. Si la falla lo interrumpe, inician desde la réplica anterior:',
-    replica: 'Estos guests inician desde una réplica y pierden lo escrito desde la última sincronización:',
+      'Su replicación se atrasó, falla o está desactivada, así que estos guests pueden perder mucho más: {about}',
+    replicating:
+      'Estos guests se están replicando. Si la falla lo interrumpe, inician desde la réplica anterior: {about}',
+    replica: 'Estos guests inician desde una réplica y pierden lo escrito desde la última sincronización: {about}',
     restore: 'Quorum no puede encender {node} otra vez: se lo pide a una persona.',
     master: 'El gestor de HA está en {node}. Antes toma su lugar otro nodo, lo que tarda cerca de un minuto más.',
     lab: 'Solo el laboratorio puede cortar redes y almacenamientos: quorum lab. Qué pasaría aquí: impact {node}, o impact ALMACENAMIENTO',
@@ -409,9 +439,9 @@ export const drillEs = defineTranslation(drillEn, {
       'Este almacenamiento es local de su nodo y no puede fallar solo. Para probar una falla del nodo: drill plan {node} kind:power',
     reached: '{node} no llega a este almacenamiento, así que no puede perderlo. Mira: storage list',
     used: 'Ningún guest en ejecución en {node} tiene un disco en él, así que el simulacro no mostraría nada. Quién lo tiene: impact ALMACENAMIENTO',
-    read: 'No se puede leer la configuración de estos guests. Mira: doctor',
-    stalls: 'No tiene HA: también se cuelga. Acéptalo por su nombre: accept:{accept}',
-    'goes-with': 'Estos almacenamientos fallan con él, porque usan los mismos datos:',
+    read: 'No se puede leer la configuración de {about}. Mira: doctor',
+    stalls: 'El simulacro también colgaría {about}, sin HA. Para aceptarlo, agrega accept:{accept}',
+    'goes-with': 'Estos almacenamientos fallan con él, porque usan los mismos datos: {about}',
     seen: 'Ningún otro nodo llega a este almacenamiento: solo {node} puede decir cuándo volvió.',
   },
   stops: {

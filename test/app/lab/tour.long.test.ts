@@ -8,14 +8,14 @@ import { inWholeRun } from '../../sample.ts'
 
 const texts = {
   en: {
-    decision: /^(Confirm|Approve)$/,
+    decision: /^(Confirm|Start drill|Approve)$/,
     approveNow: 'You are speaking as operator',
     passed: /^Drill passed: .*web1/,
     powerOn: 'Power on pve3',
     finished: 'That was the tour',
   },
   es: {
-    decision: /^(Confirmar|Aprobar)$/,
+    decision: /^(Confirmar|Iniciar simulacro|Aprobar)$/,
     approveNow: 'Estás hablando como operator',
     passed: /^Simulacro superado: .*web1/,
     powerOn: 'Encender pve3',

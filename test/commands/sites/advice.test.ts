@@ -78,7 +78,9 @@ test('two nodes with ZFS are led to HA by replication', async () => {
   expect((await harness.say('ha add mail')).state).toBe('queued')
 
   replication!.delete('100-0')
-  expect((await harness.say('drill run pve1', 'admin')).error?.says).toContain('add a replication job in Proxmox. (web')
+  expect((await harness.say('drill run pve1', 'admin')).error?.says).toContain(
+    'web (vm:100) cannot start on another node. First add a replication job in Proxmox.',
+  )
 })
 
 test('a join says that the QDevice must go first', async () => {

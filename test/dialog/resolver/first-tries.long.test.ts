@@ -70,7 +70,7 @@ test.each(['tuned.tsv', 'held-out.tsv'])(
 test('an offered drill is asked about once', async () => {
   const card = await harness.say('simular la caída de pve3', 'admin')
 
-  expect(card.title).toMatch(/^¿Ejecutar un simulacro en pve3[^?]*\?$/)
+  expect(card.title).toMatch(/^¿Apagar pve3 como simulacro\?$/)
 })
 
 test('without any incident, "why did i get paged" says so', async () => {

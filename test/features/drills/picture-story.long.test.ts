@@ -5,7 +5,9 @@ import { openRuntime, strings } from '../../../src/app/runtime.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'
 import { CardStage } from '../../../src/core/cards/outbox.ts'
 import type { Language } from '../../../src/core/language.ts'
+import type { Message } from '../../../src/core/message.ts'
 import { type DrillReport, postReport } from '../../../src/features/drills/report/report.ts'
+import { drillPicture } from '../../../src/features/drills/report/report-picture.ts'
 import { read, workspace } from '../../chat/slack/installation.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
@@ -105,6 +107,28 @@ test('the picture of a drill is in its thread: Discord', async () => {
   expect(JSON.stringify(report?.body)).toContain('attachment://j-c-discord.md')
   expect(JSON.stringify(sent.body)).toContain('Win100: 70 s; Win101: 70 s')
   expect(discord.violations).toEqual([])
+})
+
+test('a card that is edited to show the result gets the picture: Slack and Discord', async () => {
+  const image = { alt: 'the timeline', url: (await drills.draw(drillPicture(report, strings.en)))! }
+  const show = async (message: Message, order: number): Promise<void> => {
+    await runtime.outbox.put({ key: 'c-edit-slack', target: `slack:${slack.channels.ops}`, message, order })
+    await runtime.outbox.put({ key: 'c-edit-discord', target: `discord:${discord.channels.ops}`, message, order })
+  }
+  await show({ title: 'Measuring', state: 'running' }, CardStage.running)
+  const card = await slack.until(() => slack.messages('ops').find((one) => read(one).includes('Measuring')), 20_000)
+  await discord.until(() => discord.messages('ops').find((one) => textOf(one).includes('Measuring')), 20_000)
+
+  await show({ title: 'Drill passed', state: 'ok', image }, CardStage.final)
+
+  const edit = await discord.until(
+    () => discord.calls('update_message').find(({ files }) => files.length === 1),
+    20_000,
+  )
+  expectPicture(edit.files[0]!)
+  const upload = await slack.until(() => card.replies.find(({ files }) => files.length === 1), 20_000)
+  expect(upload.files).toMatchObject([{ title: image.alt }])
+  expect([...slack.violations, ...discord.violations]).toEqual([])
 })
 
 test('in the web chat the picture is in the thread, in `drill report`, and `drill history` shows the trend', async () => {

@@ -107,7 +107,7 @@ test('the report says when incidents were acknowledged, and what HA did', () => 
   const reader = { strings: strings.en, language: 'en', tz: 'UTC' } as const
   const fields = Object.fromEntries(reportCard(report, reader).fields!.map(({ name, value }) => [name, value]))
   expect(fields['Incidents that were not predicted']).toBe('i-1: acknowledged after 42 s; i-2: not acknowledged')
-  expect(fields['HA states']).toBe('m100: +60 s starting @ pve2 → +72 s started @ pve2')
+  expect(fields['HA states']).toBe('m100: +80 s starting @ pve2 → +92 s started @ pve2')
   const markdown = reportMarkdown(report, reader)
   for (const text of ['This was a graceful shutdown.', '| m100 (vm:100) |']) expect(markdown).toContain(text)
   expect(JSON.parse(reportJson(report))).toMatchObject({
@@ -191,7 +191,7 @@ test('a scheduled drill must not do more than was approved', () => {
     { code: 'incident', about: 'i-1' },
   ])
   expect(against(['acpi', 'warn', 'mute'])).toEqual([
-    { code: 'check', about: expect.stringMatching(/^It may not respond to a shutdown request\..*\(mute\)$/) },
+    { code: 'check', about: 'mute may ignore the shutdown, and would then be stopped hard after a minute.' },
   ])
   expect(canWaitFor(against(['busy', 'fail']))).toBe(true)
   expect(canWaitFor(against(['busy', 'fail'], ['acpi', 'warn']))).toBe(false)

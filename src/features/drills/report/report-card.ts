@@ -10,6 +10,7 @@
 import { describeTarget } from '../../../cluster/guests/prediction.ts'
 import type { DrillKind } from '../../../cluster/ha/prediction/impact.ts'
 import { asDetail } from '../../../core/cards/marks.ts'
+import { joinFirstNames } from '../../../core/cards/name-list.ts'
 import { isSilence } from '../../../core/evidence/guest-condition.ts'
 import { shortJobId } from '../../../core/job-id.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -153,14 +154,15 @@ function describeTitleDetail(report: DrillReport, strings: Strings): string {
 const describeStoppedAgain = ({ stoppedAgain = [] }: DrillReport, strings: Strings): Field[] =>
   optionalField(strings.ha.drill.labels.stoppedAgain, stoppedAgain.join(', '))
 
+function describeGuest({ name, sid, ...guest }: DrillGuest, strings: Strings): Field {
+  const parts = [strings.ha.drill.verdicts[guest.verdict], guest.to ?? '', describeDowntime(guest, strings)]
+  const field = { name: `${name} (${sid})`, value: parts.filter((part) => part !== '').join(', ') }
+  return badVerdicts.includes(guest.verdict) ? { ...field, tone: 'bad' } : asDetail(field)
+}
+
 /** The end of the job's own card. */
 export function reportOutcome(report: DrillReport, strings: Strings): Outcome & { values: { title: string } } {
-  const fields = report.guests.map(({ name, sid, ...guest }): Field => {
-    const parts = [strings.ha.drill.verdicts[guest.verdict], guest.to ?? '', describeDowntime(guest, strings)]
-    const field = { name: `${name} (${sid})`, value: parts.filter((part) => part !== '').join(', ') }
-    return badVerdicts.includes(guest.verdict) ? { ...field, tone: 'bad' } : asDetail(field)
-  })
-
+  const fields = report.guests.map((guest) => describeGuest(guest, strings))
   fields.push(...describeStoppedAgain(report, strings))
 
   const warnings: string[] = []
@@ -171,6 +173,43 @@ export function reportOutcome(report: DrillReport, strings: Strings): Outcome & 
 
   // What could not be read is among the warnings, and such a drill has not passed.
   return { verified: known(report.verdict), values: { title: buildTitle(report, strings) }, fields, warnings }
+}
+
+/** A probe that was silent for this much longer than the downtime tells something that the title does not. */
+const notableProbeDelaySeconds = 20
+
+function isUneventful({ verdict, downSeconds, probeSeconds = 0, probeSilent, signal }: DrillGuest): boolean {
+  if (verdict !== 'as-predicted' || downSeconds === undefined || probeSilent || isSilence(signal)) return false
+  return probeSeconds - downSeconds < notableProbeDelaySeconds
+}
+
+/** What people read below the title of the job's card. A guest that needs a second look keeps its field. */
+export function summarizeReport(report: DrillReport, strings: Strings): NonNullable<Outcome['summary']> {
+  const texts = strings.ha.drill.result
+  const { node, kind, guests } = report
+  const nameAll = (group: readonly DrillGuest[]): string => joinFirstNames(group.map(({ name }) => name))
+  const uneventful = guests.filter(isUneventful)
+  const moved = uneventful.filter(({ to }) => to !== undefined && to !== node)
+  const waited = uneventful.filter((guest) => !moved.includes(guest))
+
+  const sentences = [...new Set(moved.map(({ to }) => to!))].map((to) => {
+    const group = moved.filter((guest) => guest.to === to)
+    return interpolate(plural(texts.moved, group.length), { guests: nameAll(group), to })
+  })
+  // The title has the downtime of an only guest.
+  if (waited.length > 0 && guests.length > 1) {
+    const time = formatDowntime(Math.max(...waited.map(({ downSeconds }) => downSeconds!)))
+    sentences.push(interpolate(plural(texts.waited, waited.length), { guests: nameAll(waited), time }))
+  }
+  if (report.lostAt !== undefined && report.backAt !== undefined)
+    sentences.push(interpolate(texts.back, { node: nameFaultTarget(report) }))
+  if (report.verdict === 'passed' && ['shutdown', 'migrate', 'reboot'].includes(kind)) sentences.push(texts.powerLoss)
+
+  const fields = guests.filter((guest) => !isUneventful(guest)).map((guest) => describeGuest(guest, strings))
+  fields.push(...describeStoppedAgain(report, strings))
+  if (report.answered?.length)
+    fields.push({ name: strings.ha.drill.labels.incidents, value: describeIncidents(report, strings) })
+  return { text: sentences.join(' '), fields }
 }
 
 /**
@@ -271,7 +310,7 @@ function describeIncidents({ answered = [] }: DrillReport, strings: Strings): st
   return lines.join('; ') || labels.none
 }
 
-/** The HA states of the guest that was down for longest, with the seconds since it went down. */
+/** The HA states of the guest that was down for longest, with the seconds since the drill began, as in the timeline. */
 function describeHaPhases(report: DrillReport): string | undefined {
   const guest = findSlowestGuest(report)
   if (!guest?.downSeconds || guest.downAt === undefined) return undefined
@@ -280,7 +319,7 @@ function describeHaPhases(report: DrillReport): string | undefined {
   const isDuringDowntime = (at: number) => at >= downAt && at <= upAt + stateDelaySeconds
   const phases = report.timeline
     .filter(({ at, what }) => what.startsWith(`${sid} `) && isDuringDowntime(at))
-    .map(({ at, what }) => `+${Math.round(at - downAt)} s ${what.slice(sid.length + 1)}`)
+    .map(({ at, what }) => `+${Math.round(at - report.startedAt)} s ${what.slice(sid.length + 1)}`)
   return phases.length === 0 ? undefined : `${name}: ${phases.join(' → ')}`
 }
 

@@ -8,9 +8,11 @@
  * after a crash, which edits the same messages.
  */
 import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
+import type { Reply } from '../../../core/cards/replies.ts'
 import type { ClusterEvent } from '../../../core/cluster-events.ts'
 import type { GuestSignal } from '../../../core/evidence/guest-condition.ts'
 import { interpolate } from '../../../core/language.ts'
+import type { Message } from '../../../core/message.ts'
 import type { Identity } from '../../../core/roles.ts'
 import { wholeJobId } from '../../../core/worker.ts'
 import { type ClusterSignals, findVerdict } from '../../watch/signals/signals.ts'
@@ -113,7 +115,10 @@ const lastTimelineLines = { clear: 'as before', problems: 'not as before', unkno
 const incidentWindowMs = 5000
 
 /** The last phase: ends the expectation of events, stores the report, and posts it with its picture in the thread. */
-export async function reportDrill(drill: Drill, result: DrillResult): Promise<DrillReport> {
+export async function reportDrill(
+  drill: Drill,
+  result: DrillResult,
+): Promise<{ report: DrillReport; image: Message['image'] }> {
   const { context } = drill
   const { runStep, drills, job, payload, pollUntil, postInThread, strings } = context
   const { verification } = result
@@ -135,8 +140,8 @@ export async function reportDrill(drill: Drill, result: DrillResult): Promise<Dr
     return newReport
   })
 
-  await postReport({ postInThread, strings, job, drills }, report, await drills.list(job.cluster))
-  return report
+  const image = await postReport({ postInThread, strings, job, drills }, report, await drills.list(job.cluster))
+  return { report, image }
 }
 
 /**
@@ -172,25 +177,40 @@ function addWatchedSignal(guest: DrillGuest, signals: ClusterSignals | undefined
   return signal ? { ...guest, signal } : guest
 }
 
-/** Posts a report in the thread of its card: as a card, as Markdown, as JSON and as a picture. */
+/**
+ * Posts a report in the thread of its card: as a card, as Markdown, as JSON and as a picture. If the job's own card will show
+ * the result, these replies are only for programs, and the picture is returned for that card.
+ */
 export async function postReport(
   { postInThread, strings, job, drills }: Pick<Drill['context'], 'postInThread' | 'strings' | 'job' | 'drills'>,
   report: DrillReport,
   history: readonly DrillReport[] = [],
-): Promise<void> {
+): Promise<Message['image']> {
   const context = { strings, language: job.language, tz: drills.tz }
-  const card = { ...reportCard(report, context, history), files: reportFiles(report, context, history) }
+  const card: Reply = { ...reportCard(report, context, history), files: reportFiles(report, context, history) }
 
   // The job's own card tells the result, unless the job fails, as it does while the node or storage is still down.
   const isStillDown = report.verdict === 'failed' && report.backAt === undefined
-  if (!isStillDown && !report.hasJobFailed) card.title = reportHeading('report', report, strings)
-  await postInThread('report', card)
+  const hasOutcome = !isStillDown && !report.hasJobFailed
+  if (hasOutcome) card.title = reportHeading('report', report, strings)
 
-  if (report.guests.every(({ verdict }) => verdict === 'untouched')) return
+  // A drill that is a part of another job has no card of its own.
+  const isOnJobCard = hasOutcome && wholeJobId(report.id) === report.id
+  const audience: Pick<Reply, 'isForPrograms'> = isOnJobCard ? { isForPrograms: true } : {}
+  await postInThread('report', { ...card, ...audience })
+
+  if (report.guests.every(({ verdict }) => verdict === 'untouched')) return undefined
   const url = await drills.draw(drillPicture(report, strings))
-  const title = reportHeading('timeline', report, strings)
-  if (url !== undefined)
-    await postInThread('picture', { title, state: 'info', image: { alt: describePicture(report), url } })
+  if (url === undefined) return undefined
+
+  const image = { alt: describePicture(report), url }
+  await postInThread('picture', {
+    title: reportHeading('timeline', report, strings),
+    state: 'info',
+    image,
+    ...audience,
+  })
+  return isOnJobCard ? image : undefined
 }
 
 export function buildReport(

@@ -1,0 +1,74 @@
+/**
+ * Says who will be down when a node is stopped on purpose, for the questions of `node shutdown`, `node reboot` and a drill.
+ *
+ * Only a plain recovery by HA gets a sentence. A guest with a doubt or an obstacle keeps its field, which has the reason.
+ */
+import { joinFirstNames } from '../../core/cards/name-list.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
+import type { Strings } from '../../core/ports.ts'
+import { describeTarget } from '../guests/prediction.ts'
+import type { Prediction } from '../ha/prediction/impact.ts'
+
+const texts = defineTexts({
+  en: {
+    one: {
+      restart: '{guests} will be down until HA starts it on {to}.',
+      migrate: '{guests} will migrate live to {to}.',
+      failback: 'Later it fails back to {home}.',
+    },
+    many: {
+      restart: '{guests} will be down until HA starts them on {to}.',
+      migrate: '{guests} will migrate live to {to}.',
+      failback: 'Later they fail back to {home}.',
+    },
+  },
+  es: {
+    one: {
+      restart: '{guests} no funcionará hasta que HA la inicie en {to}.',
+      migrate: '{guests} migrará en caliente a {to}.',
+      failback: 'Después vuelve a {home}.',
+    },
+    many: {
+      restart: '{guests} no funcionarán hasta que HA las inicie en {to}.',
+      migrate: '{guests} migrarán en caliente a {to}.',
+      failback: 'Después vuelven a {home}.',
+    },
+  },
+})
+
+const plainCodes: readonly Prediction['code'][] = [
+  'recovered',
+  'recovered-only',
+  'recovered-by-load',
+  'recovered-preferred',
+  'recovered-with',
+  'migrates',
+  'relocates',
+]
+
+export function isPlainRecovery(prediction: Prediction): boolean {
+  const { code, outcome, reason, tight, needsQdevice, replica, blocksShutdown } = prediction
+  const isMoving = outcome === 'moves' || outcome === 'migrates' || outcome === 'relocates'
+  return isMoving && plainCodes.includes(code) && !(reason || tight || needsQdevice || replica || blocksShutdown)
+}
+
+/** Guests that go the same way share a sentence. */
+export function summarizeRecoveries(
+  predictions: readonly Prediction[],
+  strings: Strings,
+  language: Language,
+): string[] {
+  const groups = new Map<string, Prediction[]>()
+  for (const prediction of predictions.filter(isPlainRecovery)) {
+    const way = [prediction.outcome === 'migrates', describeTarget(prediction, strings), prediction.home].join()
+    groups.set(way, [...(groups.get(way) ?? []), prediction])
+  }
+
+  return [...groups.values()].map((group) => {
+    const first = group[0]!
+    const { restart, migrate, failback } = texts[language][group.length === 1 ? 'one' : 'many']
+    const values = { guests: joinFirstNames(group.map(({ name }) => name)), to: describeTarget(first, strings) }
+    const sentence = interpolate(first.outcome === 'migrates' ? migrate : restart, values)
+    return first.home === undefined ? sentence : `${sentence} ${interpolate(failback, { home: first.home })}`
+  })
+}
