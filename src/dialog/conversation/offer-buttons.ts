@@ -36,6 +36,9 @@ export const offerClicks: CardClicks = async (clicked, locale, services) => {
   const line = withClusterOf(card, buttonLine, services)
   const { access, catalogue } = services
   const isOwn = card.onlyTo === undefined || access.samePerson(clicked.identity, card.onlyTo)
+  // A colleague gets a form of their own, and the offer stays.
+  if (!isOwn && opensForm(button.id)) return undefined
+
   const language = (isOwn && card.language) || locale.language
   return {
     line,

@@ -21,7 +21,7 @@ import {
 import type { Template } from '../../core/placeholders.ts'
 import { redact } from '../../core/redact.ts'
 import type { Inventory } from '../../core/values/inventory.ts'
-import { confirmButton } from '../../orders/approvals.ts'
+import { abridgeQuestion, confirmButton } from '../../orders/approvals.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { describeMissing } from '../../orders/form.ts'
 import { planFields, shortTitle } from '../../orders/order-card.ts'
@@ -120,16 +120,15 @@ function withPlan(
   ]
 
   const texts = resolverTexts[order.language]
-  const fields = [
-    ...planFields(plan, strings),
-    ...optionalField(texts.reason, reading.reason),
-    ...optionalField(texts.next, reading.next.join(', ')),
-  ]
+  const notes = [...optionalField(texts.reason, reading.reason), ...optionalField(texts.next, reading.next.join(', '))]
+  const fields = [...planFields(plan, strings), ...notes]
+  const summary = abridgeQuestion(order, plan, services)
+  const shown = summary ? { ...summary, fields: [...summary.fields, ...notes] } : { fields }
   return {
     ...card,
     fields,
     actions: [...(card.actions ?? []), ...actions],
-    abridged: { fields, actions: [...actions, ...(card.actions?.slice(1) ?? [])] },
+    abridged: { ...shown, actions: [...actions, ...(card.actions?.slice(1) ?? [])] },
   }
 }
 

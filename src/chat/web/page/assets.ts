@@ -24,7 +24,7 @@ export type CourseKind = 'off' | 'on' | 'class'
 export type ClusterKind = 'none' | 'lab' | 'real'
 
 /** The page imports them from `../../../core/`, which a browser resolves to `/core/`. They import nothing themselves. */
-const coreScripts = ['job-id.js', 'message.js', 'table.js']
+const coreScripts = ['cards/replies.js', 'job-id.js', 'message.js', 'table.js']
 
 const courseStyles = ['course/lesson.css', 'course/teacher.css']
 

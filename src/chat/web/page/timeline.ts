@@ -5,6 +5,7 @@
  * always in order. `revision` counts the edits of one message and `seq` all changes in the channel; `merge` uses them
  * to keep the newest copy.
  */
+import { foldReplies } from '../../../core/cards/replies.ts'
 import type { ChatMessage } from './wire.ts'
 
 /** Ends the search for the root of a thread, in case replies form a cycle. */
@@ -78,15 +79,16 @@ function withoutReplaced(timeline: Timeline): Timeline {
 /** Cards with their replies. A reply to a card that is not loaded is a thread of its own. */
 export function groupIntoThreads(allMessages: Timeline): Thread[] {
   const timeline = withoutReplaced(allMessages)
+  const shown = foldReplies([...timeline.values()])
   const byCard = new Map<string, Thread>()
   const typedLines = new Set<string>()
-  for (const entry of timeline.values()) {
+  for (const entry of shown) {
     const { author, message } = entry
     if (author !== 'quorum') typedLines.add(message.title)
     if (findRootCard(entry, timeline) === entry)
       byCard.set(entry.id, { card: entry, replies: [], isEcho: author === 'quorum' && typedLines.has(message.title) })
   }
-  for (const entry of timeline.values()) {
+  for (const entry of shown) {
     const card = findRootCard(entry, timeline)
     if (card !== entry) byCard.get(card.id)?.replies.push(entry)
   }
