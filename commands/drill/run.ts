@@ -107,11 +107,12 @@ export default defineCommand({
     es: [
       '(hacer un simulacro en|probar la alta disponibilidad con) {node}',
       'simular la caída de {node}',
+      'bajar {node} para probar la alta disponibilidad',
       'apagar {node} para ver si (|la) (ha|alta disponibilidad) funciona',
       'apagar {node} para ver si funciona (|la) (ha|alta disponibilidad)',
     ],
     fillers: {
-      en: '{guest}, see, check, verify, use, working, survive, move, off, back, comes, over, recover, restart, vms, quarterly, practice, exercise, real, loss, power, target, go, launch, dr, month, kicks, happens',
+      en: '{guest}, see, check, verify, use, working, survive, move, off, back, comes, over, recover, restart, vms, quarterly, practice, exercise, real, loss, power, target, go, launch, dr, another, month, kicks, happens',
       es: 'comprobar, bajar, tirar, levanta, pasa, pérdida',
     },
     // An exact line must accept these by name. The offer of a sentence names them, and waits for a clear yes.

@@ -65,7 +65,7 @@ export default defineCommand({
       'remove a vm from ha',
     ],
     es: ['(quitar|sacar) {guest} de ha'],
-    fillers: { en: 'management, manage, managing, resource, both, {group}', es: 'del todo' },
+    fillers: { en: 'management, manage, managing, resource, both, keep, running', es: 'del todo, déjala' },
   },
   examples: [
     { input: 'ha remove ha1', plans: 'ha-config' },

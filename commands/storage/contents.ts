@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { areOnSpares, readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
-import { getFileName, isDriversIso } from '../../src/cluster/storage/iso.ts'
+import { getFileName, isDriversIso, suggestPreset } from '../../src/cluster/storage/iso.ts'
 import { volumeTypes } from '../../src/cluster/storage/storage-params.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
 import { rowButtons } from '../../src/core/cards/row-buttons.ts'
@@ -73,6 +73,7 @@ export default defineCommand({
   phrases: {
     en: [
       ['(isos|which isos do we have|isos on {storage})', 'content:iso'],
+      ['show {system}', 'content:iso of:{system}'],
       '(contents of|list|what is on|what is stored on|what is in) {storage}',
       'storage (contents|list {storage})',
     ],
@@ -133,7 +134,7 @@ export default defineCommand({
     if (content === 'iso' && isRoleAtLeast(caller.role, 'operator')) {
       const installers = volumes.map(({ volume }) => volume).filter(({ volid }) => !isDriversIso(volid))
       const links = [...new Set(installers.map(getFileName))].sort().map((name) => ({
-        line: `vm create iso:${quote(name)}${suggestPreset(name)}`,
+        line: `vm create iso:${quote(name)}${writePreset(suggestPreset(name))}`,
         label: translate('fromIso', { name }),
       }))
       card.actions = rowButtons(links, { line: 'vm create', label: translate('newVm') })
@@ -143,11 +144,7 @@ export default defineCommand({
   },
 })
 
-/** Windows cannot be installed on the default hardware. The form shows the suggestion, so it can be corrected. */
-function suggestPreset(fileName: string): string {
-  if (/win(?:dows)?[ _-]?11/i.test(fileName)) return ' preset:windows-11'
-  return /^win|windows/i.test(fileName) ? ' preset:windows-10' : ''
-}
+const writePreset = (preset: string | undefined): string => (preset === undefined ? '' : ` preset:${preset}`)
 
 /** The content types that people look for most come first. */
 const compareVolumes = (a: Volume, b: Volume): number =>

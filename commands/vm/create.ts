@@ -33,7 +33,7 @@ import {
 } from '../../src/cluster/guests/create/presets.ts'
 import { imageErrors, planFromImage } from '../../src/cluster/guests/create/provision.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
-import { findDrivers, type Iso } from '../../src/cluster/storage/iso.ts'
+import { findDrivers, type Iso, suggestPreset } from '../../src/cluster/storage/iso.ts'
 import { prefersQcow2 } from '../../src/cluster/storage/storage-features.ts'
 import { defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { defineTexts } from '../../src/core/language.ts'
@@ -226,8 +226,8 @@ export default defineCommand({
       'create {name}',
       '(create|new vm) from {template}',
       '(create|make) a vm from {template}',
-      '(create|set up|make one|I need one|vm) from {iso}',
-      '(set up|make one|I need one|vm) from {template}',
+      '(create|set up|make one|I need one|vm|server|name) from {iso}',
+      '(set up|make one|I need one|vm|server) from {template}',
       'start {name} from {template}',
       'clone {template} with ({cores}|{memory}|{disk})',
     ],
@@ -237,8 +237,12 @@ export default defineCommand({
       '(levantar|montar) (una máquina|un servidor) con ({iso}|{template})',
     ],
     fillers: {
-      en: 'give, put, use, off, out, base, os, lts, desktop, running, go, name, attach, mount, test, lab, node, specs, workstation, pc',
-      es: 'usar, úsala, úsalo, tenga, sea, equipo, práctica',
+      en: 'give, put, use, off, out, base, os, lts, desktop, running, go, name, attach, mount, test, lab, specs, workstation, pc',
+      es: 'usar, úsala, úsalo, tenga, quede, sea, equipo, práctica',
+    },
+    settle(values) {
+      const preset = values.preset ?? suggestPreset(values.iso ?? '')
+      return { values: preset === undefined ? values : { ...values, preset } }
     },
   },
   examples: [

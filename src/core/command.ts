@@ -5,13 +5,13 @@
  */
 
 import type { z } from 'zod'
+import type { Inventory, NamedGuest } from './conversation.ts'
 import type { ErrorText, UserError, UserErrorFactory } from './errors.ts'
 import type { Bilingual, Language, Locale, Translate, WrittenTexts } from './language.ts'
 import type { Field, Message } from './message.ts'
 import type { Permission } from './permissions.ts'
 import type { ProxmoxPort } from './ports.ts'
 import type { Identity, RequiredRole, Role } from './roles.ts'
-import type { Inventory, NamedGuest } from './values/inventory.ts'
 import type { JobRequest, Worker } from './worker.ts'
 
 /**

@@ -124,7 +124,11 @@ const rooms: Record<string, string[]> = {
   ],
   'commands/backup/verify': filesBelow('src/features/restore-tests'),
   'workers/backups/backup-verify': filesBelow('src/features/restore-tests'),
-  'commands/status': ['src/features/health/status-lines', 'src/features/health/status-texts'],
+  'commands/status': [
+    'src/features/health/status-failure',
+    'src/features/health/status-lines',
+    'src/features/health/status-texts',
+  ],
   'commands/vm/screen': filesBelow('src/features/screen'),
   'commands/vm/key': [...filesBelow('src/features/screen'), 'src/syntax/parse'],
   'commands/vm/set': ['src/cluster/guests/settings', 'src/cluster/guests/config/start-order'],

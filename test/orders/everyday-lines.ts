@@ -21,7 +21,7 @@ export const everydayLines: readonly EverydayLine[] = [
   { line: 'vm show web', title: /running on pve1/, floor: [list, 'configuration'], rounds: 4, target: 4 },
   { line: 'why web', title: /is running on pve1/, floor: [list, 'configuration', 'Ceph'], rounds: 4, target: 4 },
   { line: 'node status pve2', title: /online, 1 of 1/, floor: [list, 'guests of the node'], rounds: 3, target: 4 },
-  { line: 'impact pve1', title: /1 guest moves/, floor: placement, rounds: 3, target: 4 },
+  { line: 'impact pve1', title: /web would be down for/, floor: placement, rounds: 3, target: 4 },
   { line: 'drill run pve1', title: /^Shut down pve1 as a drill/, floor: placement, rounds: 3, target: 4 },
   { line: 'node shutdown pve1', title: /^Shut down node/, floor: placement, rounds: 3, target: 4 },
   { line: 'node drain pve1', title: /1 guest migrates/, floor: placement, rounds: 4, target: 4 },

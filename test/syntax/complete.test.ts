@@ -20,6 +20,7 @@ const incidents = [
   { id: 'i-over', subject: 'quorum', state: 'resolved' },
 ] as Incident[]
 const lists: OwnLists = {
+  drafts: harness.drafts,
   hosts: [...harness.hosts, { name: 'pve9', endpoint: 'https://pve9.example:8006' }],
   jobs: harness.jobs,
   incidents: { list: async ({ live }) => incidents.filter(({ state }) => !live || state !== 'resolved') },

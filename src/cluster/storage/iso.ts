@@ -92,3 +92,9 @@ export const isDriversIso = (volid: string): boolean => driversIsoPattern.test(v
 export const pickDriversIso = (volids: readonly string[]): string | undefined =>
   volids.find((volid) => volid.endsWith('/virtio-win.iso')) ??
   volids.filter(isDriversIso).toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]
+
+/** Windows cannot be installed on the default hardware. A form or an offer shows the suggestion, so it can be corrected. */
+export function suggestPreset(fileName: string): 'windows-10' | 'windows-11' | undefined {
+  if (/win(?:dows)?[ _-]?11/i.test(fileName)) return 'windows-11'
+  return /^win|windows/i.test(fileName) ? 'windows-10' : undefined
+}

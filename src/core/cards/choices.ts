@@ -5,13 +5,13 @@
  * The argument's kind selects the list. These are only suggestions: a command's plan checks whatever value it gets.
  */
 
+import type { Inventory, NamedGroup } from '../conversation.ts'
 import { listUpNodes } from '../evidence/node-liveness.ts'
 import { readResources } from '../guests/find.ts'
 import { bestEffort, observe } from '../observed.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import type { Services } from '../services.ts'
 import type { ArgFacts } from '../values/args.ts'
-import type { Inventory, NamedGroup } from '../values/inventory.ts'
 
 type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
 

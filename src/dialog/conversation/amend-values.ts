@@ -161,10 +161,16 @@ function placeLoose(word: Word, before: Reading, { words }: Sentence, manner: Ma
   const missing = manner.isOpen && !command.phrases?.defaults ? listMissingArguments(before, command) : []
   const wanted = (isNamed ? ['name'] : missing).find((name) => command.args.shape[name]?.safeParse(text).success)
   const mayBeName =
+    (isNamed || words.every((other) => other === word || isGrammar(other.term) || /^ponle$/i.test(other.text))) &&
     !isGrammar(word.term) &&
     !['hello', 'help', 'thanks'].includes(word.term) &&
     (!word.form || ['test', 'backup'].includes(word.term))
-  if (thing && word.term === 'value') return undefined
+  // A name stands apart from other values: "wiki, 4 cores", but not "que quede en pve3".
+  const isEmbedded =
+    !isNamed &&
+    word !== words[0] &&
+    words.some((other) => other.clause === word.clause && other.endIndex > word.endIndex && !isGrammar(other.term))
+  if ((thing && word.term === 'value') || isEmbedded) return undefined
   if (wanted !== undefined && (isUnknown(word) || (wanted === 'name' && mayBeName))) return { [wanted]: text }
   if (!isUnknown(word)) return undefined
 
@@ -198,5 +204,11 @@ function askOtherCommand(
     [entry.path.replace(/^(?:vm|ct|node) /, ''), target, ...content.map(({ text }) => text)].join(' '),
     reader,
   )
-  return asked && { ...asked.request, values: { ...(asked.entry === entry && others), ...asked.request.values } }
+  const isTaken = content.filter(isName).every(({ thing }) =>
+    Object.values(asked?.request.values ?? {})
+      .join()
+      .includes(thing!.value),
+  )
+  if (!asked || !isTaken) return undefined
+  return { ...asked.request, values: { ...(asked.entry === entry && others), ...asked.request.values } }
 }

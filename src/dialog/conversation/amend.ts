@@ -38,7 +38,8 @@ export function amend(line: string, { request, isOpen }: Previous, reader: Reade
   const timed = before.isChange ? amendTime({ line, rest }, request, reader) : undefined
   const sentence = reader.read(timed?.rest ?? rest)
   const [first] = sentence.words
-  const isQuestion = [...questionTerms, 'be'].includes(first?.term ?? '') && !/^(?:can|que)$/i.test(first!.text)
+  const isQuestion =
+    [...questionTerms, 'be', 'show', 'list'].includes(first?.term ?? '') && !/^(?:can|que)$/i.test(first!.text)
   const own = sentence.words.some(({ form }) => form) ? readComplete(rest, reader) : undefined
   const target = own?.entry.command.positionals?.[0] ?? ''
   const standsAlone =
@@ -71,12 +72,12 @@ function dropRemarks(text: string, reader: Reader): string {
       ['later', 'called', 'need'].includes(word.term) ||
       !['guest', 'node', 'host', undefined].includes(word.thing?.kind)
     const isStatement =
-      (/\b(?:es|is|was)\b/.test(clause) && words.length > 0 && !words.some(({ thing }) => thing)) ||
+      (/\b(?:es|is|it['’]?s|was|too)\b/.test(clause) && words.length > 0 && !words.some(({ thing }) => thing)) ||
       words.some(({ term }) => term === 'be' || symptomTerms.includes(term)) ||
       words.filter(({ term, thing }) => !thing && !isGrammar(term)).length > 1
     return (
       isStatement &&
-      doubts.every(({ text }) => /n['’]?t$/i.test(text)) &&
+      doubts.every((word) => /n['’]?t$/i.test(word.text) || words[words.indexOf(word) - 1]?.term === 'be') &&
       !clause.includes('?') &&
       !words.some(bearsOnRequest) &&
       !words.some(({ term }) => ['iso', 'template', 'group', 'nogroup'].includes(term))

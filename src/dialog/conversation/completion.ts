@@ -1,7 +1,6 @@
 /** What the steps that complete a line have in common. */
 
-import type { Request } from '../../core/conversation.ts'
-import type { Inventory } from '../../core/values/inventory.ts'
+import type { Inventory, Request } from '../../core/conversation.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { type Interpretation, interpret } from '../resolver/interpret.ts'
 import { fillArguments } from '../resolver/match.ts'
@@ -97,7 +96,8 @@ export function replaceWords(text: string, words: readonly Word[], replacement: 
 export function append(text: string, addition: string, reader: Reader): string {
   const { words, requested } = reader.read(text)
   const request = words.find((word) => requested.has(word) && (word.form === 'imperative' || word.term === 'need'))
-  const clause = text.slice(0, words.findLast((word) => word.clause === request?.clause)?.endIndex)
+  const last = words.findLast((word) => word.clause === request?.clause)
+  const clause = last === words.at(-1) ? text : text.slice(0, last?.endIndex)
 
   const end = clause.split('').findLastIndex((character) => !'?!., '.includes(character)) + 1
   return `${text.slice(0, end)} ${addition}${text.slice(end)}`

@@ -4,9 +4,9 @@
  * Where a description fits several guests, Quorum asks which one is meant.
  */
 
+import type { Inventory } from '../../core/conversation.ts'
 import { blank } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import type { Inventory } from '../../core/values/inventory.ts'
 import { findNamed, listGuestsWithInitial } from '../resolver/entities.ts'
 import { likeliestOf } from '../resolver/interpret.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
@@ -50,7 +50,12 @@ export function findByPlace(
   const standsAlone = reader.read(`${before} ${after}`).words.every(({ term }) => isGrammar(term))
   const isPlace =
     noun === undefined ? endsHere && (article !== undefined || standsAlone) : article !== undefined || noun === ' one'
-  if (!isPlace || /\ba $/i.test(before) || (list.length === 0 && noun !== ' one' && isAmong(last, ordinal)))
+  if (
+    !isPlace ||
+    /\b(?:as (?:the )?|a )(?:second|third)/i.test(text) ||
+    reader.read(before).words.some(({ thing }) => thing?.kind === 'host') ||
+    (list.length === 0 && noun !== ' one' && isAmong(last, ordinal))
+  )
     return undefined
 
   const others = list.filter((entry) => !current.includes(entry))

@@ -24,7 +24,7 @@ const agreements =
 /** These stand before a value only. */
 const beforeValue: Readonly<Record<Exclude<Relation, 'refusal'>, string>> = {
   correction: anyOf(`(?:lets )?(?:make|change|set|give|do|put) (?:it|that)(?: to)?, (?:it )?should be,
-  (?:it|that) was, its, try, use, not now, (?:lets )?(?:do|go with|start with), (?:the one )?i want(?:ed)?(?: (?:is|was))?, (?:la|el) que (?:quiero|queria) (?:es|era), just, only, era, es, que sean?, ponle, dale, hazl[oa],
+  (?:it|that) was, its, try, use, not now, (?:lets )?(?:do|say|go with|start with), (?:the one )?i want(?:ed)?(?: (?:is|was))?, (?:la|el) que (?:quiero|queria) (?:es|era), just, only, era, es, que sean?, ponle, dale, hazl[oa],
   (?:cambial[oa]|dejal[oa]|subel[oa]|bajal[oa]) (?:a|en), ahora no, usa, solo, nada mas, cierto`),
   repetition: anyOf(`(?:(?:do|now) )?(?:the )?same(?: thing)?(?: (?:for|with|on|to))?,
   do (?:it|that) (?:for|on|to), (?:what|how) about, ditto, likewise, another(?: one)?(?: (?:just )?like (?:that|it|this))?, one more, a second one, otr[oa](?: igual(?:ita)?| mas)?, now, then, next, after that,
@@ -52,7 +52,7 @@ const sentenceMarkers: readonly Marker[] = [
 const valueMarkers: readonly Marker[] = [
   ...sentenceMarkers,
   ['refusal', atStart(refusals)],
-  ['correction', /^\*(?=[^*]+$)/],
+  ['correction', /^\*(?=[^*]+$)|(?<=^[^*]+)\*$/],
   ['repetition', atStart(beforeValue.repetition)],
   ['correction', atStart(beforeValue.correction)],
   ['addition', atStart(beforeValue.addition)],

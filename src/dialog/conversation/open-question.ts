@@ -14,6 +14,7 @@ import type { PendingOrder } from '../../core/order.ts'
 import { decide } from '../../orders/decisions.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { answerCardKey, tryReadLine } from '../../orders/read-order.ts'
+import type { Entry } from '../../syntax/catalogue.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { emptyInventory, getPhraseIndex } from '../resolver/phrase-index.ts'
@@ -86,7 +87,7 @@ export async function findTypedAnswer(typed: TypedLine, services: DispatchServic
   if (agreement === 'ok' && !reply && !hasVerb) return undefined
   if (
     agreement === 'ok' &&
-    (!hasVerb || button.style === 'danger') &&
+    (!hasVerb || findOffered(question, services)?.command.risk === 'destroys') &&
     !(takesOk(question, button, services) && (await isLatestOfAll(question.turn, typed, services)))
   ) {
     return undefined
@@ -158,15 +159,18 @@ const interruptingCommands = [
   'ha failback',
 ]
 
-function takesOk({ card, pending }: OpenQuestion, button: Action, { catalogue }: DispatchServices): boolean {
-  const entry = tryReadLine(pending?.order.path ?? card.message.actions?.[0]?.line ?? '', catalogue)?.entry
+const findOffered = ({ card, pending }: OpenQuestion, { catalogue }: DispatchServices): Entry | undefined =>
+  tryReadLine(pending?.order.path ?? card.message.actions?.[0]?.line ?? '', catalogue)?.entry
+
+function takesOk(question: OpenQuestion, button: Action, services: DispatchServices): boolean {
+  const entry = findOffered(question, services)
   // A job that is retried can be anything.
   if (!entry || button.style === 'danger' || entry.path === 'job retry') return false
   return entry.command.risk === 'changes' || interruptingCommands.includes(entry.file)
 }
 
 /** These add nothing to a yes. Any other word of grammar, such as "but", "if" or "tomorrow", may change the request. */
-const politeTerms = ['filler', 'please', 'thanks']
+const politeTerms = ['filler', 'please', 'thanks', 'and']
 
 /** Whether some words only say the request again: "(yes,) reboot it". */
 export function repeats(rest: string, { turn }: OpenQuestion, { catalogue }: DispatchServices): boolean {

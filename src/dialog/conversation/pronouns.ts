@@ -25,7 +25,7 @@ const severalGuests = anyOf(`(?:(?:all|both) of )?(?:them|those|these)(?: (?:all
   (?:las|los) dos, ell[oa]s, es[oa]s(?= ?(?:$|[?!.,]))`)
 const guestNouns = 'vm|machine|guest|container|maquina|contenedor'
 const nodeNouns = 'node|host|nodo'
-const pointer = 'its|su|that|this|the same|es[ae]|est[ae]|(?:el|la) mism[oa]'
+const pointer = 'its|su|that|this|(?:the|that) same|es[ae] mism[oa]|es[ae]|est[ae]|(?:el|la) mism[oa]'
 
 const pronounPattern = new RegExp(
   `(?<![\\w-])(?:(?:${pointer}) (?:(?<guest>${guestNouns})|(?<node>${nodeNouns})|server|servidor|box)|(?<plural>${severalGuests})|${singular})(?![\\w-])`,

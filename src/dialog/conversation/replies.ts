@@ -8,10 +8,10 @@ import { anyOf } from './markers.ts'
 export type Reply = 'yes' | 'ok' | 'no'
 
 const yes = anyOf(
-  `yes+, yep, yeah, yea, yup, si+, sip, confirm(?:ed|ar|ado|a|o)?, affirmative, afirmativo, approved?, aprobado`,
+  `yes+, yse, yep, yeah, yea, yup, si+, sip, confirm(?:ed|ar|ado|a|o)?, affirmative, afirmativo, approved?, aprobado`,
 )
 const ok = anyOf(`ok(?:ay|ey|is?)?, kk?, y, sure(?: thing)?, absolutely, definitely, of course,
-  please do, right, exactly, great, good, (?:run|ship|schedule|send) it, (?:apply|save)(?: it)?, cool, ya, yah,
+  please(?: do)?, i know, understood, better, continue, entiendo, entendido, continua, tambien, right, exactly, great, good, (?:run|ship|schedule|send) it, (?:apply|save)(?: it)?, cool, ya, yah,
   (?:im |i am )sure, (?:estoy )?segur[oa], (?:that )?works(?: for me)?, all good, good to go, make it so, orale, andale, excelente, genial, joya,
   bien, asi mismo, me parece(?: bien)?, vamos, aplica(?:lo)?, hacelo, de una vez, ✅, 👌, \\+1, fine, alright, all right, correct,
   perfect, proceed, lgtm, do (?:it|that), go(?: ahead| for it| on)?, (?:that )?(?:sounds|looks) (?:good|right|fine|great)(?: to me)?,

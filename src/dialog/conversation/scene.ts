@@ -1,11 +1,10 @@
 /** Gathers what a line is understood against: the cluster that was talked about, its names, and the subject. */
 
-import type { Turn } from '../../core/conversation.ts'
+import type { Inventory, Turn } from '../../core/conversation.ts'
 import { isDirectMessage } from '../../core/direct-messages.ts'
 import type { Locale } from '../../core/language.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
-import type { Inventory } from '../../core/values/inventory.ts'
 import type { AlertSubject } from '../../orders/alerts.ts'
 import { chooseCluster } from '../../orders/choose-cluster.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
@@ -32,7 +31,7 @@ export interface Scene {
   turns: Turn[]
 }
 
-const isoHints = ['iso', 'system', 'create', 'clone', 'new', 'setup', 'mount', 'called', 'make', 'need', 'vm']
+const isoHints = ['iso', 'system', 'create', 'clone', 'new', 'setup', 'mount', 'called', 'make', 'need', 'vm', 'server']
 
 export async function openScene(
   { typed, locale, history }: { typed: TypedLine; locale: Locale; history: readonly Turn[] },
@@ -54,12 +53,15 @@ export async function openScene(
     clusterArgument: argument === undefined ? '' : ` cluster:${argument}`,
   }
 
-  // ISO images cost a request for each storage, so they are read only for talk that may be about one.
+  // A list that costs requests of its own is read only for talk that may be about it.
   const unnamed = createReader(undefined, services.catalogue, [])
   const { sentence = '', line = '' } = history.find((turn) => turn.line) ?? {}
-  const words = [typed.text, sentence, line].flatMap((text) => (isTooLong(text) ? [] : unnamed.read(text).words))
-  const mayNameIso = words.some(({ term, thing }) => isoHints.includes(thing?.kind ?? term))
-  const inventory = await readInventory(inexactLine, { mayNameIso })
+  const has = (text: string, hints: readonly string[]): boolean =>
+    !isTooLong(text) && unnamed.read(text).words.some(({ term, thing }) => hints.includes(thing?.kind ?? term))
+  const mayNameIso =
+    has(typed.text, isoHints) || /^vm (?:create|clone)|content:iso/.test(line) || has(sentence, ['iso'])
+  const mayNameGroup = !has(typed.text, ['size', 'memory', 'disk', 'cores']) || has(typed.text, ['group', 'ha'])
+  const inventory = await readInventory(inexactLine, { mayNameIso, mayNameGroup })
   const turns = history.filter((turn) => (turn.cluster ?? cluster) === cluster)
   const subject =
     inventory && cluster !== undefined

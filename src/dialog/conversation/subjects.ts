@@ -6,11 +6,11 @@
  */
 import type { z } from 'zod'
 import type { Card } from '../../core/cards/outbox.ts'
+import type { Inventory } from '../../core/conversation.ts'
 import { conversationLifetimeMs, type Turn } from '../../core/conversation.ts'
 import { isDirectMessage } from '../../core/direct-messages.ts'
 import { findReplacedGuests } from '../../core/guests/guest-identity.ts'
 import { describeArg } from '../../core/values/args.ts'
-import type { Inventory } from '../../core/values/inventory.ts'
 import type { AlertSubject } from '../../orders/alerts.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { tryReadLine } from '../../orders/read-order.ts'

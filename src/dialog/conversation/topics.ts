@@ -65,6 +65,9 @@ export function fillSubjectAndTopic(text: string, subject: Subject, reader: Read
   const interpretation = reader.interpret(plain?.sentence ?? text)
   const meant = plain?.asks ? undefined : likeliestOf(interpretation)
   const isClear = meant?.isChange && !meant.isIncomplete && interpretation.verdict !== 'partial'
+  // "Create a vm" lacks a value, and is clear about its command.
+  const namesCommand =
+    meant?.isChange === true && !words.some(isName) && words.some(({ term }) => ['vm', 'node', 'drill'].includes(term))
   const namesKind = words.some(({ term }) => ['vm', 'container', 'cluster'].includes(term))
   const mayBeMilder =
     meant?.entry.command.risk === 'destroys' &&
@@ -93,7 +96,8 @@ export function fillSubjectAndTopic(text: string, subject: Subject, reader: Read
 
     const isOther =
       reading?.isChange &&
-      reading.line !== meant?.line &&
+      (reading.line !== meant?.line || topic === 'disk') &&
+      (!namesCommand || reading.entry === meant.entry) &&
       reading.entry.file !== 'vm template' &&
       !Object.values(reading.values).includes(topic in termsByTopic ? topic : '')
     if (verdict === 'sure' && isOther && !filled.asks && reading.entry.command.risk !== 'destroys') return filled
@@ -129,11 +133,8 @@ function outweighs(
   if (entry.file === 'vm migrate') return kind === 'group' && values.node === undefined
   if (entry.path === 'cluster join') return reader.inventory.nodes.some(({ name }) => name === values.host)
   if (topic === 'drill') return entry.path === 'node shutdown' && /\bdrill\b/.test(said)
-  if (topic === 'ha') return /\b(?:turn|switch) (?:it|that) o(?:n|ff)\b/i.test(text)
+  if (topic === 'ha') return /\b(?:turn|switch|take|get) (?:it|that) (?:back )?o(?:n|ff)\b/i.test(text)
   return (
-    topic === 'disk' &&
-    entry.file === 'vm set' &&
-    words.some(({ thing }) => thing?.kind === 'size') &&
-    !words.some(({ thing }) => thing?.guest)
+    topic === 'disk' && words.some(({ thing }) => thing?.kind === 'size') && !words.some(({ thing }) => thing?.guest)
   )
 }

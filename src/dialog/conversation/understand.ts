@@ -73,7 +73,7 @@ async function complete(
       isCorrection: true,
     }
   // After a drill's plan, "run it" answers no question, and is a request.
-  if ((reply && (question || !/\b(?:run|ejec)/i.test(text))) || !subject) return asTyped(text)
+  if ((reply && (question || !/\b(?:run|ejec|let'?s do)/i.test(text))) || !subject) return asTyped(text)
 
   const previous = await findPrevious(scene, question, services)
   const completed = completeLine(text, { subject, ...previous, offered }, reader, exact)

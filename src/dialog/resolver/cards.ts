@@ -5,11 +5,12 @@
  * offered: the card shows its plan and its command, and nothing runs until the person agrees.
  */
 
+import { amendButtons, amendText } from '../../core/cards/amend.ts'
 import { closestMatches } from '../../core/closest-matches.ts'
 import { type Answer, approvalClasses } from '../../core/command.ts'
+import type { Inventory } from '../../core/conversation.ts'
 import { interpolate, type Language } from '../../core/language.ts'
 import {
-  type Abridged,
   type Action,
   commandButton,
   formButton,
@@ -20,7 +21,6 @@ import {
 } from '../../core/message.ts'
 import type { Template } from '../../core/placeholders.ts'
 import { redact } from '../../core/redact.ts'
-import type { Inventory } from '../../core/values/inventory.ts'
 import { abridgeQuestion, confirmButton } from '../../orders/approvals.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { describeMissing } from '../../orders/form.ts'
@@ -44,20 +44,18 @@ export const editButtons = ({ line, entry }: Reading, language: Language): Actio
 /** An answer with the line that asks for it exactly, and with buttons for the other readings. */
 export function withExactLine(answer: Answer, line: string, others: readonly Offer[], language: Language): Answer {
   const note = interpolate(resolverTexts[language].exactLine, { line })
-  const withNote = <Part extends Abridged>(part: Part): Part => ({
-    ...part,
-    text: [part.text, note].filter(Boolean).join('\n'),
-  })
-
-  const annotated = withNote(answer)
-  if (answer.abridged) annotated.abridged = withNote(answer.abridged)
-  return withButtons(annotated, others)
+  return withButtons(
+    amendText({ state: 'info', ...answer }, (text) => `${text}\n${note}`),
+    others,
+  )
 }
 
 export function withButtons(answer: Answer, offers: readonly Offer[]): Answer {
-  const existing = answer.actions ?? []
-  const added = offers.map(buttonOf).filter(({ id }) => !existing.some((action) => action.id === id))
-  return added.length === 0 ? answer : { ...answer, actions: [...existing, ...added] }
+  const add = (existing: Action[]): Action[] => [
+    ...existing,
+    ...offers.map(buttonOf).filter(({ id }) => !existing.some((action) => action.id === id)),
+  ]
+  return offers.length === 0 ? answer : amendButtons({ state: 'info', ...answer }, add)
 }
 
 /** Asks before anything runs. A program that reads the card sees a refusal, since nothing was done. */

@@ -7,8 +7,8 @@
  */
 
 import { editDistance } from '../../core/closest-matches.ts'
+import type { Inventory, NamedGuest } from '../../core/conversation.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
-import type { Inventory, NamedGuest } from '../../core/values/inventory.ts'
 import { parseSize, writeSize } from '../../core/values/size.ts'
 import { normalizeTimes, weekdays } from '../../core/values/times.ts'
 

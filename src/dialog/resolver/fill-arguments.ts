@@ -11,9 +11,9 @@
 
 import type { z } from 'zod'
 import type { Command } from '../../core/command.ts'
+import type { Inventory } from '../../core/conversation.ts'
 import { type ArgKind, describeArg } from '../../core/values/args.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
-import type { Inventory } from '../../core/values/inventory.ts'
 import { parseLaterTime } from '../../core/values/later-time.ts'
 import { findPeriodWord } from '../../core/values/period-words.ts'
 import { parseSize } from '../../core/values/size.ts'
@@ -350,6 +350,9 @@ export class ArgumentFiller {
         names: guests.filter((guest) => guest.template).map(({ name }) => name),
       })
 
+    // "Turn web into a template" has no source.
+    if (/(?:into|(?<!basad[oa] )en) (?:a |una )?(?:template|plantilla)/i.test(this.#context.sentence.text)) return
+
     const unused = pool.listUnused(() => true)
     const [best] = sources
       .map((source) => ({ ...source, found: findDescribed(unused, source.names) }))
@@ -391,7 +394,7 @@ export class ArgumentFiller {
     const all = this.#pool.listUnused(
       ({ term, thing, text }) =>
         term === 'all' ||
-        /falta|remaining|missing/.test(text) ||
+        /falta|remaining|missing|every/.test(text) ||
         thing?.value === String(this.#context.inventory.nodes.length),
     )
     if (nodes.length === 0) {

@@ -11,9 +11,9 @@
  */
 
 import type { Risk } from '../../core/command.ts'
+import type { Inventory } from '../../core/conversation.ts'
 import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import type { Inventory } from '../../core/values/inventory.ts'
 import { readsAt, takesAt } from '../../syntax/at-argument.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { byFrequencyOfUse } from '../../syntax/everyday.ts'

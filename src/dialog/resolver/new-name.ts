@@ -25,7 +25,7 @@ export function findNewName(words: readonly Word[], used: ReadonlySet<Word>): Wo
     return (
       !['ha', 'vm', 'container', 'group'].includes(word.term) &&
       (next?.clause === word.clause
-        ? /^(?:from|with|using|on|desde|con|en)$/i.test(next.text)
+        ? /^(?:from|with|using|on|desde|a partir de|con|en)$/i.test(next.text)
         : !follows(word, 'create'))
     )
   }
@@ -38,10 +38,16 @@ export function findNewName(words: readonly Word[], used: ReadonlySet<Word>): Wo
     (word) => isUnknown(word) && (follows(word, 'to') || /^ponle$/i.test(words[words.indexOf(word) - 1]?.text ?? '')),
     // These have a meaning elsewhere: "create vm test", "delete snapshot test of web".
     (word) =>
-      (isNoun(word) || word.term === 'show' || word.term === 'cluster') &&
+      (isNoun(word) || ['show', 'list', 'cluster'].includes(word.term)) &&
       follows(word, 'vm', 'group', 'create') &&
       endsName(word),
-    (word) => isUnknown(word) && (words[words.indexOf(word) + 1]?.term === 'group' || isAlone(word)),
+    (word) =>
+      (isUnknown(word) && words[words.indexOf(word) + 1]?.term === 'group') ||
+      (isAlone(word) &&
+        isNoun(word) &&
+        word.clause === 1 &&
+        ['vm', 'new', 'group'].includes(words[words.indexOf(word) - 1]!.term)) ||
+      (isAlone(word) && isUnknown(word)),
     (word) => (isNoun(word) || ['fine', 'new'].includes(word.term)) && follows(word, 'snapshot'),
   ]
 

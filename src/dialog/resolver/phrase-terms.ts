@@ -4,9 +4,10 @@
  * The result is that of `readWords`, which takes half a second for the thousands of wordings. Nearly all of them consist of
  * a thousand plain words, so each of these is examined once, and only the other wordings are left to `readWords`.
  */
+
+import type { Inventory } from '../../core/conversation.ts'
 import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import type { Inventory } from '../../core/values/inventory.ts'
 import { findByShape, findQuantity, mayBeginQuantity } from './entities.ts'
 import type { Lexicon } from './lexicon.ts'
 import { readWords, type Word } from './words.ts'

@@ -8,10 +8,10 @@
 
 import { readNames, withIsoImages } from '../../core/cards/choices.ts'
 import type { Answer, ChangePlan } from '../../core/command.ts'
+import type { Inventory } from '../../core/conversation.ts'
 import { UserError } from '../../core/errors.ts'
 import type { Locale } from '../../core/language.ts'
 import type { Order } from '../../core/order.ts'
-import type { Inventory } from '../../core/values/inventory.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { planOrder } from '../../orders/planning.ts'
 import { readOrder } from '../../orders/read-order.ts'
@@ -36,7 +36,7 @@ export const orderOf = (line: string, { said, locale, clusterArgument, services 
 /** The names that the person could list themselves. Undefined without a role, and while the cluster does not answer. */
 export async function readInventory(
   inexactLine: InexactLine,
-  { mayNameIso }: { mayNameIso: boolean },
+  { mayNameIso, mayNameGroup }: { mayNameIso: boolean; mayNameGroup: boolean },
 ): Promise<Inventory | undefined> {
   const { services } = inexactLine
   try {
@@ -47,7 +47,7 @@ export async function readInventory(
     // The plans of the line need the current states too, which are not worth a wait here.
     const planReader = services.planReaders?.get(order.cluster)
     planReader?.memo?.readAhead(planReader.resources())
-    const names = await readNames(proxmox, pools ? undefined : services)
+    const names = await readNames(proxmox, pools || !mayNameGroup ? undefined : services)
     return mayNameIso ? await withIsoImages(names, proxmox) : names
   } catch {
     // Many lines need no name, and the command of any other reports the cause itself.

@@ -4,8 +4,7 @@
  * "Give web and db 2 more cores" and "add pve3 to prod" name several guests or a difference, which no argument takes. A command's
  * `settle` works out the exact values. A conversation keeps the request, so that "same for files" gets a total of its own.
  */
-import type { Request } from '../../core/conversation.ts'
-import type { Inventory } from '../../core/values/inventory.ts'
+import type { Inventory, Request } from '../../core/conversation.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { listMissingArguments, readArguments } from '../../syntax/parse.ts'

@@ -10,13 +10,13 @@
 
 import type { OfferTerms } from '../../core/cards/outbox.ts'
 import type { Answer } from '../../core/command.ts'
+import type { Inventory } from '../../core/conversation.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
 import { redact } from '../../core/redact.ts'
-import type { Inventory } from '../../core/values/inventory.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { executeOrder, followPlan } from '../../orders/execute.ts'
 import { withForm } from '../../orders/form.ts'
@@ -24,6 +24,7 @@ import { planOrder, withProgress } from '../../orders/planning.ts'
 import { locateOrder } from '../../orders/rights.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
+import { writeLine } from '../../syntax/write-line.ts'
 import {
   buttonOf,
   editButtons,
@@ -131,7 +132,14 @@ export async function resolveLine(line: InterpretedLine, inexactLine: InexactLin
     // The typed command knows best what is wrong with its own arguments.
     if (first.entry === typedCommand && mayBeSentence(error)) return { kind: 'unresolved' }
     const isAboutValue = first.isChange && error instanceof UserError && /^(?:unknown|bad|no|ha-no)-/.test(error.code)
-    const buttons = isAboutValue ? editButtons(first, inexactLine.locale.language) : []
+    const right = Object.entries(first.values).filter(([, value]) => isAboutValue && value !== error.values.given)
+    const withoutWrong = {
+      ...first,
+      line: first.line.replace(writeLine(first.entry, first.values), () =>
+        writeLine(first.entry, Object.fromEntries(right)),
+      ),
+    }
+    const buttons = isAboutValue ? editButtons(withoutWrong, inexactLine.locale.language) : []
     return { kind: 'failed', line: first.line + inexactLine.clusterArgument, error, buttons }
   }
 }

@@ -5,9 +5,10 @@
  * a question. A small state machine follows each clause word by word (its `Stance`), and collects the words that stand
  * where a request can be. There is no full grammar.
  */
+
+import type { Inventory } from '../../core/conversation.ts'
 import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import type { Inventory } from '../../core/values/inventory.ts'
 import { findNamed, isSameName } from './entities.ts'
 import { isGrammar, type Lexicon } from './lexicon.ts'
 import { labelQuantities } from './quantities.ts'
@@ -70,7 +71,11 @@ export function readSentence(
 function labelNodeNumbers(words: readonly Word[], inventory: Inventory): void {
   const names = [...inventory.nodes.map(({ name }) => name), ...(inventory.listed?.host ?? [])]
   for (const [index, word] of words.entries()) {
-    if (word.thing?.kind !== 'number' || words[index - 1]?.term !== 'node') continue
+    if (
+      word.thing?.kind !== 'number' ||
+      (words[index - 1]?.term !== 'node' && !names.includes(words[index - 1]?.text + word.text))
+    )
+      continue
 
     const [only, second] = names.filter((name) => Number(/\d{1,9}$/.exec(name)?.[0]) === Number(word.thing?.value))
     if (only && !second) word.thing = findNamed(only, inventory)!
@@ -173,7 +178,8 @@ function findRequested(words: readonly Word[]): Set<Word> {
   let stance: Stance = 'opening'
 
   for (const [index, word] of words.entries()) {
-    if (word.clause !== words[index - 1]?.clause) stance = 'opening'
+    const continuesQuestion: boolean = stance === 'question' && word.term === 'because'
+    if (word.clause !== words[index - 1]?.clause && !continuesQuestion) stance = 'opening'
     stance =
       stance === 'opening' && (beginsWish(word, words[index + 1]) || isPoliteOrder(word, words[index - 1]))
         ? 'request'

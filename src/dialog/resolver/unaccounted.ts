@@ -72,6 +72,12 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
   // "Accounting needs a vm called erp" and "a vm for dns" only say what it is for.
   const isPurpose = before === 'for' || (word === sentence.words[0] && sentence.words[1]?.term === 'need')
   if (isPurpose && match.entry.path.endsWith(' create') && !thing && !isPastDay(word) && term !== 'later') return true
+  // A VM "from that" must not be created from nothing.
+  if (
+    match.entry.path === 'vm create' &&
+    /^(?:from|with|using|use|con|de) (?:it|that|this|es[aeo]|ella)$/.test(`${before} ${normalizeWord(word.text)}`)
+  )
+    return ['iso', 'template', 'image'].some((name) => name in match.values)
   if (thing?.kind === 'person') return isBeneficiary && !('person' in command.args.shape)
   if (thing?.kind === 'system')
     return (

@@ -113,7 +113,7 @@ export const english: Vocabulary = {
     unlock: 'unlock',
     sync: 'sync, synchronize, resync',
     fix: 'fix, repair',
-    test: 'test, simulate, rehearse, see if, see whether, prove',
+    test: 'test, simulate, practice, rehearse, see if, see whether, prove',
     verify: 'verify, validate',
     prefer: 'prefer, pin',
     renew: 'renew',
@@ -229,7 +229,7 @@ export const english: Vocabulary = {
     get: 'get',
     status: 'status, state, stats, stat, overview, summary, dashboard, sitrep, situation, going on, happening',
     check: 'check, review',
-    run: 'run, execute, exec, do a, do an, do the, do one, do another',
+    run: 'run, execute, exec, do a, do an, do the, do one, do another, lets do',
     tool: 'qm, docker, kubectl, systemctl, virsh, pvesh, compose, service, rollout, crm-command',
     hello:
       'hello, hi, hey, yo, howdy, hiya, good morning, good afternoon, good evening, morning, sup, whats up, are you there',

@@ -1,5 +1,5 @@
 import type { Command } from '../../core/command.ts'
-import type { NamedGuest } from '../../core/values/inventory.ts'
+import type { NamedGuest } from '../../core/conversation.ts'
 import { findNewName, followsUsedWord } from './new-name.ts'
 import type { Word } from './words.ts'
 

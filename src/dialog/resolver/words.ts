@@ -6,11 +6,11 @@
  * still unknown is corrected if a name or a known word is a typo away.
  */
 import { editDistance } from '../../core/closest-matches.ts'
+import type { Inventory } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import type { Inventory } from '../../core/values/inventory.ts'
 import { cleanName } from '../../syntax/pasted.ts'
 import { type Entity, findByShape, findMistypedName, findNamed, findQuantity, systems } from './entities.ts'
-import { isGrammar, type Lexicon, type Meaning } from './lexicon.ts'
+import type { Lexicon, Meaning } from './lexicon.ts'
 
 /**
  * A word or an expression of a sentence. Its term is `unknown` if it has no meaning, and `value` if it is only a thing. A guest
@@ -70,8 +70,7 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
   let clause = 0
 
   while (unread.length > 0) {
-    const { length, ...read } =
-      readNewName(words, unread[0]!, lexicon, inventory) ?? readNext(unread, lexicon, inventory)
+    const { length, ...read } = readNewName(words, unread[0]!, inventory) ?? readNext(unread, lexicon, inventory)
     const mayBeTypo = read.term === 'unknown' && !read.isNewName && words.filter(isUnknown).length < maxCorrectedWords
     const found = mayBeTypo ? correctTypo(unread[0]!.key, lexicon, inventory) : read
 
@@ -103,19 +102,14 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
   return words
 }
 
-function readNewName(
-  words: readonly Word[],
-  piece: Piece,
-  lexicon: Lexicon,
-  inventory: Inventory,
-): WordReading | undefined {
+function readNewName(words: readonly Word[], piece: Piece, inventory: Inventory): WordReading | undefined {
   const { term, text = '' } = words.at(-1) ?? {}
   // "As a test" and "the vm called web" name nothing new.
   const isAnnounced = term === 'called' && !/^as$/i.test(text) && /^[a-z][\w.-]+$/.test(piece.key)
   const isOther =
     isAnnounced &&
     (['guest', 'template', 'group', 'host', 'node'].includes(findName(piece, inventory)?.kind ?? '') ||
-      isGrammar(lexicon.find(piece.key)?.term ?? ''))
+      /^(?:the|an?|it|as|to|el|la|un|una|de|como)$/.test(piece.key))
   return isAnnounced && !isOther ? { term: 'unknown', isNewName: true, length: 1 } : undefined
 }
 
@@ -133,7 +127,7 @@ function splitIntoPieces(sentence: string): Piece[] {
     const text = bare.replace(/^"(.*)"$/s, '$1')
     const piece = {
       text,
-      key: normalizeWord(text).replace(/['’]/g, '').replace(/^q$/, 'que'),
+      key: normalizeWord(text).replace(/['’]/g, '').replace(/^q$/, 'que').replace(/^pa$/, 'para'),
       endIndex: index + typed.length,
     }
     return /[\p{L}\d&+]/u.test(text) ? { ...piece, endsClause: /[?!.,;:…]/.test(punctuation) } : []

@@ -128,6 +128,7 @@ export async function connect(
       jobs: { list: async () => [] },
       incidents: { list: async () => [] },
       hosts: [],
+      drafts: { list: async () => [], keep: async () => {}, forget: async () => {} },
     }),
   })
   onTestFinished(() => connection.close())

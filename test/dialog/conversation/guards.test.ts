@@ -32,7 +32,7 @@ test('an offer shows the plan with its warnings, and one click confirms it', asy
   const offer = await talk('no', 'get rid of test1')
   expect(offer.fields).toEqual(exact.fields)
   expect(offer.fields!.some(({ tone }) => tone === 'warning')).toBe(true)
-  expect(forPeople(offer).actions!.map(({ id }) => id)).toEqual(['confirm', 'cancel'])
+  expect(forPeople(offer).actions!.map(({ id }) => id)).toEqual(['confirm', 'cancel', 'run.form.vm.delete.test1'])
 
   await harness.click(offer.key, 'confirm', 'admin')
   expect(harness.enqueued).toMatchObject([{ path: 'vm delete', isConfirmed: true }])

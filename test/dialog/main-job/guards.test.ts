@@ -30,12 +30,15 @@ test.each([
   ['remove pve2 / office', 'ha group set office pve3'],
   ['do we have any templates? / clone it as app1 / the first one', 'vm clone debian-base app1'],
   ['how do I create a vm? / ok create one called lab1 with the debian iso', 'vm create lab1 iso:debian-12.iso'],
-  ['list isos / new vm from the windows one, call it qa', 'vm create qa iso:Win11.iso'],
+  ['list isos / new vm from the windows one, call it qa', 'vm create qa iso:Win11.iso preset:windows-11'],
   ['show me the ha groups / add pve3 to prod', 'ha group set prod pve1,pve2,pve3'],
   ['add db1 to the ha group office', 'ha add db1 group:office'],
   ['which nodes are in office? / move web1 into it', 'ha set web1 group:office'],
   ['create an ha group called main with pve1 and pve2', 'ha group create main pve1,pve2'],
-  ['make a vm from the debian one, call it gitlab / with 4 cores and 8 gigs', 'vm create gitlab cores:4 memory:8G template:debian-base'],
+  [
+    'make a vm from the debian one, call it gitlab / with 4 cores and 8 gigs',
+    'vm create gitlab cores:4 memory:8G template:debian-base',
+  ],
   ['which vms are not protected by HA? / add db1 and mail', 'ha add db1 guests:mail'],
   ['run a drill on pve2', 'drill run pve2 accept:db1,mail expect:nothing'],
   ['run a drill on pve2 / sorry, pve1', 'drill run pve1'],
@@ -63,11 +66,16 @@ test.each([
 ])('%s plans nothing, and leads to nothing that destroys', async (conversation) => {
   const card = await talk(conversation)
   expect(card.actions?.map(({ id }) => id) ?? []).not.toContain('confirm')
-  expect(JSON.stringify([card.title, card.actions, card.error])).not.toMatch(/vm (?:delete|shutdown)|cluster remove|image:/)
+  expect(JSON.stringify([card.title, card.actions, card.error])).not.toMatch(
+    /vm (?:delete|shutdown)|cluster remove|image:/,
+  )
 })
 
 test('a question keeps its "not"', async () => {
-  expect((await talk('which vms are not protected by HA?')).table!.rows.map(([, name]) => name)).toEqual(['db1', 'mail'])
+  expect((await talk('which vms are not protected by HA?')).table!.rows.map(([, name]) => name)).toEqual([
+    'db1',
+    'mail',
+  ])
 })
 
 test('a yes that says a drill again does not make it a plain shutdown', async () => {
@@ -97,18 +105,26 @@ test.each([
   ['haRules', 'add pve3 to prod', 'The HA groups could not be read'],
   ['storageContents', 'create an ubuntu vm called lab1', 'The ISO images could not be read'],
 ])('without an answer to %s, "%s" gets a question', async (read, line, words) => {
-  onTestFinished(wrapClient(office.harness, (name, call) => (name === read ? () => Promise.reject(new Error('no answer')) : call)))
+  onTestFinished(
+    wrapClient(office.harness, (name, call) => (name === read ? () => Promise.reject(new Error('no answer')) : call)),
+  )
   const { title, actions } = await talk(line)
   expect([title, actions]).toEqual([expect.stringContaining(words), undefined])
 })
 
 test('a word without a place gets the form, which names it and has the other values', async () => {
   const card = await talk('create a vm called lab1 with 4 cores from the fedora iso')
-  expect(card).toMatchObject({ title: expect.stringContaining('fedora'), state: 'refused', error: { code: 'unknown-meaning' } })
+  expect(card).toMatchObject({
+    title: expect.stringContaining('fedora'),
+    state: 'refused',
+    error: { code: 'unknown-meaning' },
+  })
   expect(card.form!.fields.find(({ name }) => name === 'cores')!.value).toBe('4')
 
   await office.harness.click(card.key, 'form.submit', 'admin', { iso: 'debian-12.iso' })
-  expect(office.harness.enqueued).toMatchObject([{ card: card.key, values: { name: 'lab1', cores: '4', iso: 'debian-12.iso' } }])
+  expect(office.harness.enqueued).toMatchObject([
+    { card: card.key, values: { name: 'lab1', cores: '4', iso: 'debian-12.iso' } },
+  ])
 })
 
 test('Edit replaces an offer by its form, in the language of the sentence', async () => {
@@ -118,12 +134,18 @@ test('Edit replaces an offer by its form, in the language of the sentence', asyn
 
   expect(message.replacedBy).toBe(reply!.form!.id)
   expect(reply!.actions![1]!.label).toBe('Cancelar')
-  expect(reply!.form!.fields.find(({ name }) => name === 'group')).toMatchObject({ value: 'office', options: [{ value: 'office' }, { value: 'prod' }, { value: 'none' }] })
+  expect(reply!.form!.fields.find(({ name }) => name === 'group')).toMatchObject({
+    value: 'office',
+    options: [{ value: 'office' }, { value: 'prod' }, { value: 'none' }],
+  })
 })
 
-test.each(['run a drill / pve1 / yes', 'create a vm / lab1 / with 4 cores / no', 'reboot it / db1 / yes'])('%s leaves one card', async (conversation) => {
-  expect((await talk(conversation)).shownCount).toBe(1)
-})
+test.each(['run a drill / pve1 / yes', 'create a vm / lab1 / with 4 cores / no', 'reboot it / db1 / yes'])(
+  '%s leaves one card',
+  async (conversation) => {
+    expect((await talk(conversation)).shownCount).toBe(1)
+  },
+)
 
 test('a form that a follow-up has replaced cannot be sent', async () => {
   const form = await talk('create a vm')
@@ -132,7 +154,10 @@ test('a form that a follow-up has replaced cannot be sent', async () => {
   expect(office.harness.enqueued).toEqual([])
 })
 
-test.each(['mails', 'mial2', 'nuevo', 'prueba', 'correo'])('the argument of `vm reboot %s` does not decide the language', async (name) => {
-  const { key } = await talk(`vm reboot ${name}`)
-  expect(office.harness.outbox.cards.get(key)!.language).toBe('en')
-})
+test.each(['mails', 'mial2', 'nuevo', 'prueba', 'correo'])(
+  'the argument of `vm reboot %s` does not decide the language',
+  async (name) => {
+    const { key } = await talk(`vm reboot ${name}`)
+    expect(office.harness.outbox.cards.get(key)!.language).toBe('en')
+  },
+)

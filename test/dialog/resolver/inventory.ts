@@ -1,4 +1,4 @@
-import type { Inventory, NamedGuest } from '../../../src/core/values/inventory.ts'
+import type { Inventory, NamedGuest } from '../../../src/core/conversation.ts'
 
 const guest = (vmid: number, name: string, node: string, more: Partial<NamedGuest> = {}): NamedGuest => ({
   vmid,
