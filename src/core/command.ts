@@ -56,7 +56,7 @@ export interface Phrases {
   isChange?: true
   /** Values for required arguments that people leave out of a sentence. An exact line gets a form instead. */
   defaults?(now: { atMs: number; tz: string }): Record<string, string>
-  /** Words that add nothing to a request for this command, separated by commas: "boot" in "create a vm, boot it from debian.iso". */
+  /** Words that add nothing to a request for this command, separated by commas: "use" in "create a vm and use debian.iso". */
   fillers?: Readonly<Record<Language, string>>
   settle?: Settle
 }

@@ -130,7 +130,9 @@ export async function buildFormFields(
   own?: OwnNames,
 ): Promise<FormField[]> {
   const labels = command.text[language].args as Record<string, string>
-  const dependent = command.dependentArguments?.(typedValues)
+  // A name completes the line of a new VM, but its form must still offer a template.
+  const { name: _name, ...deciding } = typedValues
+  const dependent = command.dependentArguments?.(deciding)
   const visibleArguments = Object.entries(command.args.shape).filter(([name]) => !dependent?.hidden.includes(name))
 
   const fields = await Promise.all(

@@ -10,7 +10,7 @@ import { isPeriod } from '../resolver/days.ts'
 import { findGuestNamed } from '../resolver/entities.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { toMemorySize } from '../resolver/quantities.ts'
-import type { Reading } from '../resolver/reading.ts'
+import { type Reading, takesRemarks } from '../resolver/reading.ts'
 import type { Sentence } from '../resolver/sentence.ts'
 import { isUnknown, type Word } from '../resolver/words.ts'
 import { isName, type Reader, readComplete } from './completion.ts'
@@ -59,12 +59,15 @@ export function putValues(before: Reading, sentence: Sentence, manner: Manner, r
 
   const isLone = sentence.words.length === 1 && listMissingArguments(before, before.entry.command).includes('name')
   const [loose, second] = isLone ? left : left.filter((word) => !isLink(word))
-  const placed = loose && !second ? placeLoose(loose, before, sentence, manner) : undefined
+  const placed =
+    loose && !second
+      ? (loose.thing?.kind === 'number' ? placeNumber : placeName)(loose, before, sentence, manner)
+      : undefined
   const unplaced = placed ? [] : left.filter((word) => !isLink(word))
   // The values of a long request are worth keeping, so its form asks about the other words.
   const isPartial =
     mayHaveVerb &&
-    before.entry.command.phrases?.fillers &&
+    takesRemarks(before.entry) &&
     Object.keys(values).length > 0 &&
     !unplaced.some(({ form, thing }) => form || thing)
   if (loose && !placed && !isPartial) return askOtherCommand(before, sentence, manner, reader)
@@ -94,13 +97,15 @@ function merge({ values: old, unplaced = [] }: Request, said: Values, manner: Ma
   const takesBack = relations.has('refusal') && 'guest' in old ? [amounts] : []
   const replaced = [...alternatives, ...takesBack].filter((names) => names.some((name) => name in said)).flat()
   const values: Values = {}
-  const isAdded = manner.isCorrection && (relations.has('addition') || (unplaced.length > 0 && relations.size === 0))
+  // After "web1 and web9", a name takes the place of the one that was not found.
+  const isAdded = manner.isCorrection && (relations.has('addition') || (unplaced.length === 1 && relations.size === 0))
 
   for (const name of new Set([...Object.keys(said), ...Object.keys(old).filter((name) => !replaced.includes(name))])) {
     const earlier = (name === 'guest' ? (old.guest ?? old.vmids) : old[name])?.split(',') ?? []
     const kept = earlier.filter((item) => item.replace(/^[+-]/, '').toLowerCase() !== denied)
     const items = said[name]?.split(',') ?? []
     const sign = /^[+-]/.exec(earlier.at(-1) ?? '')?.[0] ?? ''
+    // "Add pve3" changes a whole list that is still on offer.
     const isDifference =
       name === 'nodes' && /^[+-]/.test(said.nodes ?? '') && earlier.length > 0 && manner.isOpen && sign === ''
     const isList = ['guest', 'guests', 'host', 'nodes'].includes(name) && (isAdded || kept.length < earlier.length)
@@ -138,30 +143,33 @@ function placeBareSize(values: Values, request: Request, { words }: Sentence): V
 
 const withoutNumber = (name = ''): string => name.replace(/\d/g, '')
 
-/** A number is the last amount again. An unknown word may be small talk or even a password, unless a name is expected or it resembles one. */
-function placeLoose(word: Word, before: Reading, { words }: Sentence, manner: Manner): Values | undefined {
+/** A bare number is the last amount again, with its unit. Without an amount, "the 2" is pve2. */
+function placeNumber(
+  { thing }: Word,
+  { request: { values }, entry }: Reading,
+  { words }: Sentence,
+): Values | undefined {
+  const number = thing!.value
+  const label = words.find(({ term }) => amounts.includes(term) && term in entry.command.args.shape)?.term
+  const name = label ?? amounts.findLast((amount) => /^[+-]?\d/.test(values[amount] ?? ''))
+  if (name === 'memory') return { memory: toMemorySize(Number(number)) }
+  if (name !== undefined) return { [name]: number + (values[name]?.replace(/^[+-]?[\d.]+/, '') ?? 'G') }
+
+  const numbered = ['host', 'node'].find((key) => /^\D+\d+$/.test(values[key] ?? '') && !('name' in values))
+  return numbered ? { [numbered]: withoutNumber(values[numbered]) + number } : undefined
+}
+
+/** An unknown word may be small talk or even a password, unless a name is expected or it resembles one. */
+function placeName(word: Word, before: Reading, { words }: Sentence, manner: Manner): Values | undefined {
   const { values, unplaced } = before.request
   const { command } = before.entry
   const { text, thing } = word
-  if (thing?.kind === 'number') {
-    const label = words.find(({ term }) => amounts.includes(term) && term in command.args.shape)?.term
-    const name = label ?? amounts.findLast((amount) => /^[+-]?\d/.test(values[amount] ?? ''))
-    const numbered = ['host', 'node'].find((key) => /^\D+\d+$/.test(values[key] ?? '') && !('name' in values))
-    if (name === undefined) return numbered ? { [numbered]: withoutNumber(values[numbered]) + thing.value } : undefined
-    return {
-      [name]:
-        name === 'memory'
-          ? toMemorySize(Number(thing.value))
-          : thing.value + (values[name]?.replace(/^[+-]?[\d.]+/, '') ?? 'G'),
-    }
-  }
-
   const isNamed =
     words.some(({ term }) => ['called', 'name', 'rename'].includes(term)) || unplaced?.includes(values.name ?? '')
   const missing = manner.isOpen && !command.phrases?.defaults ? listMissingArguments(before, command) : []
   const wanted = (isNamed ? ['name'] : missing).find((name) => command.args.shape[name]?.safeParse(text).success)
   const mayBeName =
-    (isNamed || words.every((other) => other === word || isGrammar(other.term) || /^ponle$/i.test(other.text))) &&
+    (isNamed || words.every((other) => other === word || isGrammar(other.term) || /^pone?le$/i.test(other.text))) &&
     !isGrammar(word.term) &&
     !['hello', 'help', 'thanks'].includes(word.term) &&
     (!word.form || ['test', 'backup'].includes(word.term))

@@ -73,7 +73,7 @@ function dropRemarks(text: string, reader: Reader): string {
       !['guest', 'node', 'host', undefined].includes(word.thing?.kind)
     const isStatement =
       (/\b(?:es|is|it['’]?s|was|too)\b/.test(clause) && words.length > 0 && !words.some(({ thing }) => thing)) ||
-      words.some(({ term }) => term === 'be' || symptomTerms.includes(term)) ||
+      words.some(({ term }) => term === 'be' || term === 'running' || symptomTerms.includes(term)) ||
       words.filter(({ term, thing }) => !thing && !isGrammar(term)).length > 1
     return (
       isStatement &&
@@ -90,11 +90,11 @@ function dropRemarks(text: string, reader: Reader): string {
 /** Drops "not web1" from "web2, not web1", if web1 is a value of the request. */
 function dropDeniedValue(text: string, { values }: Request): { rest: string; denied?: string | undefined } {
   const denial =
-    /\b(?:(?:and |y )?not?|instead of|rather than|without|sin|skip|forget|leave(?: out)?|en (?:vez|lugar) del?) (?:(?:the|to|on|in|el|la|al?|en) )?([\w-]+)(?: (?:gb|gigs|gigas|cores|nucleos|out))?|\b([\w-]+) no\b(?=,)/g
+    /\b(?:(?:and |y )?not?|instead of|rather than|without|sin|skip|forget|leave(?: out)?|en (?:vez|lugar) del?) (?:(?:the|to|on|in|el|la|al?|en) )?([\w-]+)(?: (?:gb|gigs|gigas|cores|nucleos|out))?|\b([\w-]{1,63}) no\b(?=,)/g
   const known = Object.values(values).flatMap((value) => value.toLowerCase().split(/(?:^|,)[+-]?/))
 
   for (const { 0: all, 1: after, 2: before, index } of normalizeWord(text).matchAll(denial)) {
-    const word = (after ?? before!).replace(/(?<=^\d+)gb?$/, '')
+    const word = (after ?? before!).replace(/(?<=^\d{1,5})gb?$/, '')
     const denied = known.find((value) => [value, value.replace(/(?<=\d)g$|[-.].*/, '')].includes(word))
     const rest = `${text.slice(0, index)} ${text.slice(index + all.length)}`.replace(/^[\s,]+|[\s,]+$/g, '')
     if (denied !== undefined) return { rest, denied }

@@ -57,7 +57,9 @@ export async function converse(
 
   // A line such as "no" or "web2" has no language of its own, and keeps that of the conversation.
   const goesOn = completed.source !== 'typed' || question !== undefined || isReply
-  const keepsLanguage = goesOn && languageOfLine(text, services.catalogue) === undefined
+  const hasVerb =
+    !isReply && !isTooLong(text) && scene.reader.read(text).words.some(({ form, term }) => form || term === 'run')
+  const keepsLanguage = goesOn && !hasVerb && languageOfLine(text, services.catalogue) === undefined
   const language = (keepsLanguage && history.find((turn) => turn.language)?.language) || typedLocale.language
   const locale = { ...typedLocale, language }
   const texts = resolverTexts[language]

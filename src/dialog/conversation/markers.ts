@@ -52,7 +52,7 @@ const sentenceMarkers: readonly Marker[] = [
 const valueMarkers: readonly Marker[] = [
   ...sentenceMarkers,
   ['refusal', atStart(refusals)],
-  ['correction', /^\*(?=[^*]+$)|(?<=^[^*]+)\*$/],
+  ['correction', /^\*(?=[^*]+$)|(?<=^[^*]{1,80})\*$/],
   ['repetition', atStart(beforeValue.repetition)],
   ['correction', atStart(beforeValue.correction)],
   ['addition', atStart(beforeValue.addition)],

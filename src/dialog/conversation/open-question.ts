@@ -18,6 +18,7 @@ import type { Entry } from '../../syntax/catalogue.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { emptyInventory, getPhraseIndex } from '../resolver/phrase-index.ts'
+import { takesRemarks } from '../resolver/reading.ts'
 import { isTooLong, readWords, type Word } from '../resolver/words.ts'
 import { isLatestOfAll, recall } from './history.ts'
 import { withdrawOffer } from './offer-buttons.ts'
@@ -185,8 +186,7 @@ export function repeats(rest: string, { turn }: OpenQuestion, { catalogue }: Dis
 
   // A verb of another phrase says the same, unless it decides a value: "add pve3" is no yes to "remove pve3".
   const entry = tryReadLine(turn.line ?? '', catalogue)?.entry
-  const synonyms =
-    entry?.command.phrases?.fillers && entry.path !== 'ha group set' ? index.termsOf(entry, '') : undefined
+  const synonyms = entry && takesRemarks(entry) && entry.path !== 'ha group set' ? index.termsOf(entry, '') : undefined
   // "Yes, web1" may leave out the other guests.
   const isForSeveral = /vmids:|guests:/.test(turn.line ?? '')
   return read(rest).every(

@@ -95,7 +95,8 @@ export function fillSubject(text: string, subject: Subject, reader: Reader): Com
 
 /** The guests and the nodes that may be meant, the likelier group first. */
 function listCandidates(subject: Subject, { words }: Sentence, gap: Gap): string[][] {
-  if (subject.isGone) return []
+  // A node that has joined a group is not the one for "run a drill".
+  if (subject.isGone || (!gap.isPointedAt && subject.said.includes('. ha group'))) return []
 
   const isAboutOtherGuests = words.some(
     (word) => word.thing?.guest || (word.term === 'vm' && isPlural(word) && !gap.isPointedAt),

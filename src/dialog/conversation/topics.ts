@@ -4,12 +4,14 @@
  *
  * A topic is a word, such as `ha`, or the name of an HA group, ISO image or template. It never leads to a command that destroys.
  */
+
 import { blank } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import { findDescribed } from '../resolver/described.ts'
+import { findDescribed, listTemplates } from '../resolver/described.ts'
 import { findGuestNamed } from '../resolver/entities.ts'
-import { likeliestOf } from '../resolver/interpret.ts'
+import { type Interpretation, likeliestOf } from '../resolver/interpret.ts'
 import type { Reading } from '../resolver/reading.ts'
+import type { Word } from '../resolver/words.ts'
 import { append, type Completion, isName, type Reader } from './completion.ts'
 import { fillSubject } from './pronouns.ts'
 import type { Subject } from './subjects.ts'
@@ -31,7 +33,7 @@ const termsByTopic = {
 /** @param said the last line and the command that it was understood as */
 function listTopics(said: string, reader: Reader): string[] {
   const { words } = reader.read(said)
-  const { groups = [], guests, listed } = reader.inventory
+  const { groups = [], listed } = reader.inventory
   const topics = Object.entries(termsByTopic).flatMap(([topic, terms]) =>
     words.some(({ term }) => terms.includes(term)) ? topic : [],
   )
@@ -40,7 +42,7 @@ function listTopics(said: string, reader: Reader): string[] {
     thing && ['group', 'iso', 'template'].includes(thing.kind) ? thing.value : [],
   )
   if (topics.includes('group') && groups.length === 1) named.push(groups[0]!.name)
-  const templates = topics.includes('template') ? guests.filter(({ template }) => template).map(({ name }) => name) : []
+  const templates = topics.includes('template') ? listTemplates(reader.inventory) : []
   const described = findDescribed(words, topics.includes('iso') ? (listed?.iso ?? []) : templates).names
   const names = [...new Set([...named, ...described])]
   return [...(names.length === 1 ? names : []), ...topics]
@@ -49,70 +51,71 @@ function listTopics(said: string, reader: Reader): string[] {
 /** These may take a thing out of something. "Delete" and "destroy" leave no doubt. */
 const mildVerbPattern = /\b(?:remove|take|drop|pull|kick|quit|sac|retir|remov|remuev)/
 
+function isRequest(text: string, reader: Reader): boolean {
+  const { words, requested, isHowTo } = reader.read(text)
+  const asks = ({ form, term, text: word }: Word): boolean =>
+    form !== undefined || ['please', 'need', 'more', 'run', 'get'].includes(term) || /^(?:use|[uú]sa)/i.test(word)
+  const hasDestination = words.some(isName) && /\b(?:in there|in it|ah[ií]|too|tambi[eé]n)[.! ]{0,3}$/.test(text)
+  return (
+    !isHowTo && ([...requested].some(asks) || hasDestination || likeliestOf(reader.interpret(text))?.isChange === true)
+  )
+}
+
 /** The line with its subject and, where that helps, its topic. Undefined if it needs neither. */
 export function fillSubjectAndTopic(text: string, subject: Subject, reader: Reader): Completion | undefined {
   const plain = fillSubject(text, subject, reader)
-  const { words, requested, isHowTo } = reader.read(text)
-  const isRequest = words.some(
-    (word) =>
-      requested.has(word) &&
-      (word.form || ['please', 'need', 'more', 'run', 'get'].includes(word.term) || /^(?:use|[uú]sa)/i.test(word.text)),
-  )
-  const hasDestination =
-    words.some(isName) && /\b(?:in there|in it|ah[ií]|too|tambi[eé]n)\W*$/.test(text) && !text.includes('?')
-  if (!(isRequest || hasDestination || likeliestOf(reader.interpret(text))?.isChange) || isHowTo) return plain
+  if (!isRequest(text, reader)) return plain
 
+  const { words } = reader.read(text)
   const interpretation = reader.interpret(plain?.sentence ?? text)
   const meant = plain?.asks ? undefined : likeliestOf(interpretation)
   const isClear = meant?.isChange && !meant.isIncomplete && interpretation.verdict !== 'partial'
-  // "Create a vm" lacks a value, and is clear about its command.
-  const namesCommand =
-    meant?.isChange === true && !words.some(isName) && words.some(({ term }) => ['vm', 'node', 'drill'].includes(term))
+  const hasMildVerb = mildVerbPattern.test(normalizeWord(text))
   const namesKind = words.some(({ term }) => ['vm', 'container', 'cluster'].includes(term))
-  const mayBeMilder =
-    meant?.entry.command.risk === 'destroys' &&
-    !namesKind &&
-    (plain !== undefined || mildVerbPattern.test(normalizeWord(text)))
-  const isManaged = mayBeMilder && findGuestNamed(meant.values.guest ?? '', reader.inventory)?.haState !== undefined
+  const mayBeMilder = meant?.entry.command.risk === 'destroys' && !namesKind && (plain !== undefined || hasMildVerb)
 
-  for (const topic of [
-    ...listTopics(subject.said, reader),
-    ...(isManaged && mildVerbPattern.test(normalizeWord(text)) ? ['ha'] : []),
-  ]) {
+  const topics = listTopics(subject.said, reader)
+  if (mayBeMilder && hasMildVerb && findGuestNamed(meant.values.guest ?? '', reader.inventory)?.haState)
+    topics.push('ha')
+
+  for (const topic of topics) {
     if (isClear && !mayBeMilder && !outweighs(topic, meant, text, subject, reader)) continue
 
     const sentence = append(text, topic, reader)
     // In "put db there", the topic is all that is missing.
     const filled = (!words.some(isName) && fillSubject(sentence, subject, reader)) || { sentence }
-    const {
-      verdict,
-      readings: [reading],
-    } = reader.interpret(filled.sentence)
-    if (filled.asks?.choices.length && (mayBeMilder || plain?.asks)) return filled
-
-    // After a list of ISO images, a new VM is asked about rather than created without one.
-    const lacksSource = isClear && meant.entry.path === 'vm create' && !/ (?:iso|template|image):/.test(meant.line)
-    if (lacksSource && verdict === 'partial') return filled
-
-    const isOther =
-      reading?.isChange &&
-      (reading.line !== meant?.line || topic === 'disk') &&
-      (!namesCommand || reading.entry === meant.entry) &&
-      reading.entry.file !== 'vm template' &&
-      !Object.values(reading.values).includes(topic in termsByTopic ? topic : '')
-    if (verdict === 'sure' && isOther && !filled.asks && reading.entry.command.risk !== 'destroys') return filled
+    const asksToo = filled.asks?.choices.length && (mayBeMilder || plain?.asks)
+    if (filled.asks ? asksToo : isBetter(reader.interpret(filled.sentence), meant, topic, words)) return filled
   }
 
   // A node that is taken "out of it" leaves one of its groups rather than the cluster.
-  const groups =
-    reader.inventory.groups?.filter(
-      ({ nodes }) => mayBeMilder && nodes.some(({ node }) => node === meant.values.node),
-    ) ?? []
-  if (groups.length === 0) return plain
-  return {
-    sentence: append(plain?.sentence ?? text, blank, reader),
-    asks: { choices: [...groups.map(({ name }) => name), 'cluster'] },
-  }
+  const leaving = mayBeMilder ? meant.values.node : undefined
+  const groups = reader.inventory.groups?.filter(({ nodes }) => nodes.some(({ node }) => node === leaving)) ?? []
+  const choices = [...groups.map(({ name }) => name), 'cluster']
+  return groups.length === 0 ? plain : { sentence: append(plain?.sentence ?? text, blank, reader), asks: { choices } }
+}
+
+/** Whether the line with a topic is taken in place of `meant`, its reading without one. */
+function isBetter(
+  { verdict, readings: [reading] }: Interpretation,
+  meant: Reading | undefined,
+  topic: string,
+  words: readonly Word[],
+): boolean {
+  // After a list of ISO images, a new VM is asked about rather than created without one.
+  const lacksSource =
+    meant?.entry.path === 'vm create' && !meant.isIncomplete && !/ (?:iso|template|image):/.test(meant.line)
+  if (verdict === 'partial') return lacksSource && ['iso', 'template'].includes(topic)
+  if (verdict !== 'sure' || !reading?.isChange) return false
+
+  const isFinal = reading.entry.command.risk === 'destroys' || reading.entry.file === 'vm template'
+  const isTopicTakenAsName = topic in termsByTopic && Object.values(reading.values).includes(topic)
+  // "Create a vm" lacks a value, and is clear about its command.
+  const namesCommand =
+    meant?.isChange && !words.some(isName) && words.some(({ term }) => ['vm', 'node', 'drill'].includes(term))
+  if (isFinal || isTopicTakenAsName || (namesCommand && reading.entry !== meant.entry)) return false
+  // "Grow it by 20G" fits the memory as well, until the topic decides.
+  return reading.line !== meant?.line || topic === 'disk'
 }
 
 /** Whether a topic changes a line that is a clear request without it. */

@@ -18,16 +18,17 @@ import { parseLaterTime } from '../../core/values/later-time.ts'
 import { findPeriodWord } from '../../core/values/period-words.ts'
 import { parseSize } from '../../core/values/size.ts'
 import { findPastDay } from './days.ts'
-import { findDescribed } from './described.ts'
+import { takeSource } from './described.ts'
 import type { EntityKind } from './entities.ts'
 import { isGrammar, type Lexicon } from './lexicon.ts'
+import { takeGroup, takeNodesOfGroup, takesAllHosts } from './members.ts'
 import { followsUsedWord } from './new-name.ts'
 import type { Pattern } from './phrase-index.ts'
 import { smallestLikelyDiskBytes, withSign } from './quantities.ts'
 import type { Sentence } from './sentence.ts'
 import { takePlace } from './take-place.ts'
 import type { WordPool } from './word-pool.ts'
-import type { Word } from './words.ts'
+import { originPattern, type Word } from './words.ts'
 
 /** An argument has the same name in every command, so its name says what it takes. Its kind decides for the other names. */
 const entityKindsByName: Readonly<Record<string, readonly EntityKind[]>> = {
@@ -71,8 +72,6 @@ const listSeparators: Readonly<Record<string, string>> = { host: ',', guests: ',
 const unitPattern =
   /^(?:kernel|corosync|pve(?:daemon|proxy|statd|scheduler)|pve-[a-z-]+|ceph-[\w@.-]+|watchdog-mux|qmeventd|chrony|cron|ssh|[\w@.-]+\.service)$/
 
-const originPattern = /^(?:from|off|of|del?|desde)$/i
-
 const periodLengths = [
   ['day', '1d'],
   ['week', '7d'],
@@ -103,7 +102,7 @@ export class ArgumentFiller {
   fill(): void {
     this.#fillEndTime()
     for (const pair of this.#pattern.args.split(' ').filter(Boolean)) this.#fillImplied(pair)
-    this.#fillSource()
+    Object.assign(this.values, { ...takeSource(this.#command, this.#pool, this.#context), ...this.values })
 
     // Guests come first, since sizes and nodes are read in the light of the guest.
     const schemas = Object.entries(this.#command.args.shape) as [string, z.ZodType][]
@@ -156,13 +155,10 @@ export class ArgumentFiller {
 
   #findValue(name: string, schema: z.ZodType): string | undefined {
     const { kind, options, names } = describeArg(schema)
-    if (names === 'group') return this.#findGroup()
-    const [both] =
-      names === 'host' && this.#context.inventory.listed?.host?.length
-        ? this.#pool.listUnused(({ term }) => term === 'both')
-        : []
-    if (both && this.#pool.listEntities(['host']).length === 0) return this.#pool.take(both, 'host') && 'all'
-    if (name === 'nodes' && this.#pattern.entry.group === 'ha') return this.#findNodesOfGroup()
+    if (names === 'group') return takeGroup(this.#pool)
+    if (names === 'host' && takesAllHosts(this.#pool, this.#context.inventory)) return 'all'
+    if (name === 'nodes' && this.#pattern.entry.group === 'ha')
+      return takeNodesOfGroup(this.#pattern, this.#pool, this.#context.inventory)
     // Who asks for an ISO or a template must not get a download.
     if (name === 'image' && this.#pool.words.some(({ text, term }) => /^iso/i.test(text) || term === 'template'))
       return undefined
@@ -326,100 +322,6 @@ export class ArgumentFiller {
     const words = 'vmids' in shape || 'guests' in shape ? [first, ...others.filter(isListed)] : [first]
     this.#pool.emptyPlaces.delete('guest')
     return [...new Map(words.map((word) => [word.thing!.guest, this.#pool.take(word)])).values()].join()
-  }
-
-  /** "The debian iso" and "the template" are the only ones that fit. A template comes before an ISO image that fits no better. */
-  #fillSource(): void {
-    const { shape } = this.#command.args
-    const { guests, listed } = this.#context.inventory
-    const pool = this.#pool
-    const says = (kind: string): boolean => pool.words.some(({ term, thing }) => term === kind || thing?.kind === kind)
-    const template = ['template', 'source'].find((name) => name in shape && describeArg(shape[name]).kind === 'guest')
-
-    const sources = [
-      { name: 'iso', kind: 'iso', names: 'iso' in shape && !says('template') ? (listed?.iso ?? []) : [] },
-    ]
-    if (
-      template &&
-      !says('iso') &&
-      pool.listEntities(template === 'source' ? ['guest', 'template'] : ['template']).length === 0
-    )
-      sources.unshift({
-        name: template,
-        kind: 'template',
-        names: guests.filter((guest) => guest.template).map(({ name }) => name),
-      })
-
-    // "Turn web into a template" has no source.
-    if (/(?:into|(?<!basad[oa] )en) (?:a |una )?(?:template|plantilla)/i.test(this.#context.sentence.text)) return
-
-    const unused = pool.listUnused(() => true)
-    const [best] = sources
-      .map((source) => ({ ...source, found: findDescribed(unused, source.names) }))
-      .filter(
-        ({ name, kind, found }) =>
-          !(name in this.values) &&
-          (found.names.length > 0 || (says(kind) && !says('system') && pool.listEntities([kind]).length === 0)),
-      )
-      .sort((a, b) => b.found.words.length - a.found.words.length)
-    const [only, second] = best?.found.names.length ? best.found.names : (best?.names ?? [])
-    if (!best || only === undefined || second !== undefined) return
-
-    this.values[best.name] = only
-    for (const word of [...best.found.words, ...pool.listUnused(({ term }) => term === best.kind)]) pool.used.add(word)
-    for (const place of [best.kind, 'system', best.name === 'source' ? 'guest' : '']) pool.emptyPlaces.delete(place)
-  }
-
-  /** In "move web from prod to office", the first group only says where the guest is. */
-  #findGroup(): string | undefined {
-    const groups = this.#pool.listEntities(['group'])
-    const isOrigin = (word: Word): boolean => {
-      const before = this.#pool.words.findLast(
-        ({ endIndex, term, text }) => endIndex < word.endIndex && !['group', 'ha'].includes(term) && text !== 'the',
-      )
-      return groups.length > 1 && originPattern.test(before?.text ?? '')
-    }
-    for (const word of groups.filter(isOrigin)) this.#pool.used.add(word)
-
-    const word = groups.find((group) => !isOrigin(group))
-    const [none] = this.#pool.listUnused(({ term }) => term === 'nogroup')
-    if (!word && none) this.#pool.used.add(none)
-    return word ? this.#pool.take(word) : none && 'none'
-  }
-
-  /** Each node has the sign of the verb before it: `-pve3,+pve1` for "drop pve3 and add pve1". Without a sign, they are all its nodes. */
-  #findNodesOfGroup(): string | undefined {
-    const { words } = this.#context.sentence
-    const nodes = this.#pool.listEntities(['node'])
-    const all = this.#pool.listUnused(
-      ({ term, thing, text }) =>
-        term === 'all' ||
-        /falta|remaining|missing|every/.test(text) ||
-        thing?.value === String(this.#context.inventory.nodes.length),
-    )
-    if (nodes.length === 0) {
-      for (const word of all) this.#pool.take(word, 'node')
-      return all.length === 0 ? undefined : this.#context.inventory.nodes.map(({ name }) => name).join()
-    }
-
-    const isWholeList = this.#pattern.entry.path.endsWith(' create') && this.#pattern.terms.length > 0
-    const findSign = (node: Word, index: number): string => {
-      const verb = words.findLast(({ form, endIndex }) => form && endIndex < node.endIndex)
-      const isSwap =
-        nodes.length === 2 &&
-        (['replace', 'swap'].includes(verb?.term ?? '') || this.#pool.wordBefore(nodes[1]!)?.text === 'por')
-      if (isSwap) return index === 0 ? '-' : '+'
-      if (['delete', 'takeout'].includes(verb?.term ?? '')) return '-'
-      if (isWholeList || words.some(({ text }) => /^(?:only|just|s[oó]lo|solamente)$/i.test(text))) return ''
-      const isAdded =
-        ['add', 'put', 'join', 'give', 'resize'].includes(verb?.term ?? '') ||
-        words.some(({ text }) => /^(?:too|also|as well|tambi[eé]n)$/i.test(text))
-      return isAdded ||
-        (nodes.length === 1 && verb?.term !== 'set' && this.#pattern.terms.length + this.#pattern.places.length > 0)
-        ? '+'
-        : ''
-    }
-    return nodes.map((node, index) => findSign(node, index) + this.#pool.take(node)).join()
   }
 
   #findNode(): string | undefined {

@@ -35,7 +35,7 @@ export function findNewName(words: readonly Word[], used: ReadonlySet<Word>): Wo
     (word) => follows(word, 'called', 'name') && !isGrammar(word.term),
     (word) => isUnknown(word) && /^[a-z].*[\d-]/i.test(word.text),
     (word) => isUnknown(word) && followsUsedWord(word, words, used),
-    (word) => isUnknown(word) && (follows(word, 'to') || /^ponle$/i.test(words[words.indexOf(word) - 1]?.text ?? '')),
+    (word) => isUnknown(word) && (follows(word, 'to') || /^pone?le$/i.test(words[words.indexOf(word) - 1]?.text ?? '')),
     // These have a meaning elsewhere: "create vm test", "delete snapshot test of web".
     (word) =>
       (isNoun(word) || ['show', 'list', 'cluster'].includes(word.term)) &&

@@ -33,6 +33,9 @@ export interface Reading {
 export const isChange = ({ entry: { command } }: { entry: Entry }): boolean =>
   command.risk !== 'reads' || command.phrases?.isChange === true
 
+/** People ask for such a command in long sentences. Their remarks are quoted or asked about, and do not end the request. */
+export const takesRemarks = ({ command }: Entry): boolean => command.phrases?.fillers !== undefined
+
 export function readRequest(request: Request, catalogue: Catalogue, inventory: Inventory): Reading {
   const said = request.values
   const guests = (said.guest ?? said.source)?.split(',').flatMap((name) => findGuestNamed(name, inventory) ?? []) ?? []

@@ -4,10 +4,12 @@
  * In "drain pve3, the fan is broken" the second clause has no effect on the plan, and the offer quotes it as the reason. In
  * "delete web, but keep its disks" and "reboot web after the backup" it would have one, so it is no reason and must be asked about.
  */
+
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { isPastDay } from './days.ts'
 import { isGrammar } from './lexicon.ts'
 import type { Match, MatchContext } from './match.ts'
+import { takesRemarks } from './reading.ts'
 import { isVague } from './weights.ts'
 import { isUnknown, looksLikeName, type Word } from './words.ts'
 
@@ -64,7 +66,7 @@ function isReason(words: readonly Word[], { keywords, pattern, used }: Match, { 
   const isTarget = ({ thing }: Word): boolean =>
     thing !== undefined && [...used].some((word) => word.thing?.value === thing.value)
   if (words.some((word) => (word.thing && !isTarget(word)) || looksLikeName(word))) return false
-  if (isBeforeOrder) return pattern.entry.command.phrases?.fillers !== undefined || !words.some(isOwnWord)
+  if (isBeforeOrder) return takesRemarks(pattern.entry) || !words.some(isOwnWord)
 
   const isSentence =
     words.length >= minWordsOfRemark &&
@@ -72,8 +74,7 @@ function isReason(words: readonly Word[], { keywords, pattern, used }: Match, { 
     words.filter(({ term }) => !isGrammar(term)).length > 1
   const isIdle = (word: Word): boolean => isUnknown(word) || remarkTerms.includes(word.term) || isTarget(word)
   return (
-    isSentence &&
-    (pattern.entry.command.phrases?.fillers ? !words.some(({ form }) => form === 'imperative') : words.every(isIdle))
+    isSentence && (takesRemarks(pattern.entry) ? !words.some(({ form }) => form === 'imperative') : words.every(isIdle))
   )
 }
 

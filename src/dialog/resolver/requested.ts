@@ -4,7 +4,9 @@
  * "Do not stop db" and "why did db stop" both contain the phrase `stop {guest}`, and neither asks for `vm stop db`. So the verb
  * must stand in a request, and there must be no negation or condition. unaccounted.ts checks the rest of the sentence.
  */
+
 import type { Match, MatchContext } from './match.ts'
+import { takesRemarks } from './reading.ts'
 import type { Sentence } from './sentence.ts'
 import { isPlural, isQuestion } from './unaccounted.ts'
 import { isUnknown, type Word } from './words.ts'
@@ -26,7 +28,7 @@ export function isRequested(match: Match, { sentence }: MatchContext): boolean {
 
 /** The "not" in "put db in HA, it has no protection" belongs to the reason, which the offer quotes. */
 function isRemark(doubt: Word, { entry, asides, pattern }: Match, { words }: Sentence): boolean {
-  if (!asides.has(doubt) || !entry.command.phrases?.fillers || entry.command.risk !== 'changes') return false
+  if (!asides.has(doubt) || !takesRemarks(entry) || entry.command.risk !== 'changes') return false
   if (pattern.terms.includes('ack')) return doubt.text !== 'no'
 
   const before = words.filter(({ clause, endIndex }) => clause === doubt.clause && endIndex < doubt.endIndex)

@@ -36,6 +36,9 @@ export const isUnknown = ({ term, isCorrected }: Word): boolean => term === 'unk
 /** No everyday word has digits or hyphens. */
 export const looksLikeName = (word: Word): boolean => isUnknown(word) && !word.thing && /[\d_-]/.test(word.text)
 
+/** What follows says where something is, and not where it goes. */
+export const originPattern = /^(?:from|off|of|del?|desde)$/i
+
 interface Piece {
   text: string
   /** In lower case, without accents and apostrophes. */
@@ -119,7 +122,7 @@ const endsRequest = (words: readonly Word[]): boolean =>
 
 function splitIntoPieces(sentence: string): Piece[] {
   return matchPieces(sentence).flatMap(({ 0: typed, index }) => {
-    const clean = cleanName(typed).replace(/^[¿¡(`'“‘«]+|(?<=^\w+)[/+]$/g, '')
+    const clean = cleanName(typed).replace(/^[¿¡(`'“‘«]+|(?<=^\w{1,30})[/+]$/g, '')
     const bareLength = clean.split('').findLastIndex((character) => !closingPunctuation.includes(character)) + 1
     const bare = clean.slice(0, bareLength)
     const punctuation = clean.slice(bareLength)

@@ -127,6 +127,11 @@ test('a word without a place gets the form, which names it and has the other val
   ])
 })
 
+test('"the template" gets the form with the templates, if there are several', async () => {
+  const { form } = await talk('create a vm called lab1 from the template')
+  expect(form!.fields.find(({ name }) => name === 'template')!.options).toHaveLength(2)
+})
+
 test('Edit replaces an offer by its form, in the language of the sentence', async () => {
   const offer = await talk('pon db1 en el grupo office')
   const edit = forPeople(offer).actions!.find(({ id }) => opensForm(id))!

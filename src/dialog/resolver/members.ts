@@ -1,0 +1,62 @@
+/** Takes the HA groups, their nodes and the hosts to join out of a sentence. A command's `settle` makes these values exact. */
+import type { Inventory } from '../../core/conversation.ts'
+import type { Pattern } from './phrase-index.ts'
+import type { WordPool } from './word-pool.ts'
+import { originPattern, type Word } from './words.ts'
+
+/** In "move web from prod to office", the first group only says where the guest is. */
+export function takeGroup(pool: WordPool): string | undefined {
+  const groups = pool.listEntities(['group'])
+  const content = pool.words.filter(({ term, text }) => !['group', 'ha'].includes(term) && text !== 'the')
+  const isOrigin = (word: Word): boolean => originPattern.test(content[content.indexOf(word) - 1]?.text ?? '')
+  if (groups.length > 1) for (const word of groups.filter(isOrigin)) pool.used.add(word)
+
+  const [group] = pool.listEntities(['group'])
+  if (group) return pool.take(group)
+
+  const [none] = pool.listUnused(({ term }) => term === 'nogroup')
+  if (none) pool.used.add(none)
+  return none && 'none'
+}
+
+/** Each node has the sign of the verb before it: `-pve3,+pve1` for "drop pve3 and add pve1". Without signs, they are the whole group. */
+export function takeNodesOfGroup({ entry, text }: Pattern, pool: WordPool, inventory: Inventory): string | undefined {
+  const nodes = pool.listEntities(['node'])
+  if (nodes.length === 0) return takeAllNodes(pool, inventory)
+
+  const says = (pattern: RegExp): boolean => pool.words.some((word) => pattern.test(word.text))
+  const isFollowUp = text === ''
+  const isWhole = (entry.path.endsWith(' create') && !isFollowUp) || says(/^(?:only|just|s[oó]lo|solamente)$/i)
+
+  const findSign = (node: Word, index: number): string => {
+    const verb = pool.words.findLast(({ form, endIndex }) => form && endIndex < node.endIndex)?.term ?? ''
+    const isSwap =
+      nodes.length === 2 && (['replace', 'swap'].includes(verb) || pool.wordBefore(nodes[1]!)?.text === 'por')
+    if (isSwap) return index === 0 ? '-' : '+'
+    if (['delete', 'takeout'].includes(verb)) return '-'
+
+    const isAdded =
+      ['add', 'put', 'join', 'give', 'resize'].includes(verb) || says(/^(?:too|also|as well|tambi[eé]n)$/i)
+    return !isWhole && (isAdded || (nodes.length === 1 && verb !== 'set' && !isFollowUp)) ? '+' : ''
+  }
+  return nodes.map((node, index) => findSign(node, index) + pool.take(node)).join()
+}
+
+/** "All three" and "the missing one" both leave no node out. */
+function takeAllNodes(pool: WordPool, { nodes }: Inventory): string | undefined {
+  const words = pool.listUnused(
+    ({ term, thing, text }) =>
+      term === 'all' || /falta|remaining|missing|every/.test(text) || thing?.value === String(nodes.length),
+  )
+  for (const word of words) pool.take(word, 'node')
+  return words.length === 0 ? undefined : nodes.map(({ name }) => name).join()
+}
+
+/** Takes "both" or "the rest" for the hosts that wait, and returns whether it did. */
+export function takesAllHosts(pool: WordPool, { listed }: Inventory): boolean {
+  const [both] = pool.listUnused(({ term }) => term === 'both')
+  if (!both || !listed?.host?.length || pool.listEntities(['host']).length > 0) return false
+
+  pool.take(both, 'host')
+  return true
+}
