@@ -11,6 +11,7 @@ export default {
       'ha-manager groupconfig',
       ['(|nodes of|vms in|who is in|where is) {group}?', 'of:{group}'],
       ['group of {guest}', 'of:{guest}'],
+      ['show {node} in {group}', 'of:{node} in:{group}'],
       ['show {guest} in {group}', 'of:{guest} in:{group}'],
     ],
     es: ['grupos de ha'],

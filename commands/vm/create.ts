@@ -229,6 +229,7 @@ export default defineCommand({
       '(create|set up|make one|I need one|vm|server|name) from {iso}',
       '(set up|make one|I need one|vm|server) from {template}',
       'start {name} from {template}',
+      ['create (a vm|{name}) and start it', 'start:true'],
       'clone {template} with ({cores}|{memory}|{disk})',
     ],
     es: [

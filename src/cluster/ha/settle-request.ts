@@ -7,12 +7,17 @@
 import type { Settle } from '../../core/command.ts'
 import { formatRankedNodes } from './affinity.ts'
 
-/** `+pve3,-pve1` becomes the group's new list. The other nodes keep their priorities, and a new one gets the lowest of them. */
+/** `+pve3,-pve1` becomes the group's new list. The other nodes keep their priorities, and a new one gets the lowest of them. `first` gets the highest. */
 export const settleNodes: Settle = (values, { inventory }) => {
+  const group = inventory.groups?.find(({ name }) => name === values.name)
+  if (group && values.first !== undefined) {
+    const rest = group.nodes.filter(({ node }) => node !== values.first)
+    const first = { node: values.first, priority: Math.max(0, ...rest.map(({ priority }) => priority)) + 1 }
+    return { values: { ...values, nodes: formatRankedNodes([first, ...rest]) } }
+  }
   if (!/^[+-]/.test(values.nodes ?? '')) return { values }
 
   const { nodes: difference = '', ...others } = values
-  const group = inventory.groups?.find(({ name }) => name === values.name)
   if (!group) return { values: others }
 
   const changes = difference.split(',')

@@ -37,19 +37,29 @@ const linkingTerms =
 /** These lead to a value, whatever the command: "put it on pve2", "it needs 8G". */
 const settingTerms = 'make put give set resize add rename run load need be subject what fine'.split(' ')
 const amounts = ['for', 'cores', 'memory', 'disk', 'size']
+const sources = ['iso', 'template', 'image', 'source']
 /** An argument of one of these sets takes the place of the others. */
-const alternatives = [
-  ['iso', 'template', 'image'],
-  ['guest', 'vmids'],
-  ['for', 'until'],
-]
+const alternatives = [sources, ['guest', 'vmids'], ['for', 'until']]
+
+const isSourceLabel = ({ term }: Word): boolean => term === 'iso' || term === 'template'
+
+function withoutSource({ values: { iso: _iso, template: _template, ...values }, ...request }: Request): Request {
+  return { ...request, values }
+}
 
 const isManner = (word: Word): boolean => isPeriod(word) || ['force', 'gracefully'].includes(word.term)
 
 /** Undefined if a word has no place in the request. */
 export function putValues(before: Reading, sentence: Sentence, manner: Manner, reader: Reader): Request | undefined {
   const request = widen(before.request, sentence, reader)
-  const { values, left, isOwnWord } = reader.fill(request.path, sentence)
+  // After "from an iso", "the debian one" is an ISO image, and Quorum keeps asking until it has one.
+  const owed = reader.read(request.unplaced?.join(' ') ?? '').words.filter(isSourceLabel)
+  const isDescribed =
+    sentence.words.some(({ thing }) => thing?.kind === 'system') && !sentence.words.some(isSourceLabel)
+  const { values, left, isOwnWord } = reader.fill(request.path, {
+    ...sentence,
+    words: [...sentence.words, ...(isDescribed ? owed : [])],
+  })
   const mayHaveVerb = before.isChange && (manner.isOpen || manner.relations.has('repetition'))
   const isLink = (word: Word): boolean =>
     (word.term !== 'value' && !isUnknown(word) && linkingTerms.includes(word.term)) ||
@@ -68,17 +78,21 @@ export function putValues(before: Reading, sentence: Sentence, manner: Manner, r
   const isPartial =
     mayHaveVerb &&
     takesRemarks(before.entry) &&
-    Object.keys(values).length > 0 &&
+    (Object.keys(values).length > 0 || (request.path === 'vm create' && unplaced.every(isSourceLabel))) &&
     !unplaced.some(({ form, thing }) => form || thing)
   if (loose && !placed && !isPartial) return askOtherCommand(before, sentence, manner, reader)
 
   const said = { ...placeBareSize(values, request, sentence), ...placed }
-  if (Object.keys(said).length === 0 && manner.denied === undefined) return request
+  if (Object.keys(said).length === 0 && unplaced.length === 0 && manner.denied === undefined) return request
+  if (!sources.some((name) => name in said) && !unplaced.some(isSourceLabel)) unplaced.push(...owed)
 
   // A name does not explain the 5 in "create 5 vms", and a guest that has been created is not created again with more memory.
   const isCountLeft = request.unplaced?.some((word) => /^\d$/.test(word)) && !sentence.words.some(({ thing }) => thing)
   const isCreated = !manner.isOpen && / (?:create|clone)$/.test(request.path) && said.name === undefined
-  const merged = isCountLeft || isCreated ? undefined : merge(request, said, manner)
+  const merged =
+    isCountLeft || isCreated
+      ? undefined
+      : merge(unplaced.some(isSourceLabel) ? withoutSource(request) : request, said, manner)
   return merged && { path: request.path, values: merged, unplaced: unplaced.map(({ text }) => text) }
 }
 

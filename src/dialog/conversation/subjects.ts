@@ -135,7 +135,7 @@ async function readMention(
   const card = await outbox.find(turn.card)
   const { path, guests, nodes, created } = listReferences(turn.line ?? '', catalogue)
   const rows = turn.choices?.length ? [...turn.choices] : listRows(card, path, inventory, catalogue)
-  const listed = findThings(rows ?? [], inventory)
+  const listed = findThings(path.startsWith('ha group') ? [] : (rows ?? []), inventory)
   const rowThings = listed.filter(({ kind }) => kind !== 'template' || listed.every((row) => row.kind === kind))
 
   // A sentence may name more than its command has taken: "are web1 and db1 running?"
@@ -194,6 +194,8 @@ function listRows(
   const firstCells = table?.rows.map(([cell = '']) => cell)
 
   if (/^cluster (?:info|join)$/.test(path) && inventory.listed?.host?.length) return [...inventory.listed.host]
+  if (/^ha group(?:s| list)$/.test(path)) return firstCells
+  if (path === 'storage contents') return table?.rows.map((row) => row.find((cell) => cell.endsWith('.iso')) ?? row[0]!)
   if (path.endsWith(' snapshots')) return firstCells?.map((name) => `snapshot ${name}`)
   if (partsPattern.test(path) && path !== 'ha status') return firstCells?.filter((cell) => /^[ij]-/.test(cell))
 

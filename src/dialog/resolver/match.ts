@@ -258,7 +258,7 @@ function scoreCompleteness(match: UnscoredMatch, { isHowTo }: Sentence): number 
 
   // A question about how to do something names no guest.
   for (const place of emptyPlaces) {
-    const placeFactor = place === 'guest' ? factors.emptyGuestPlace : factors.emptyPlace
+    const placeFactor = place === 'guest' || place === 'group' ? factors.emptyGuestPlace : factors.emptyPlace
     factor *= isHowTo ? placeFactor ** 0.1 : placeFactor
   }
 

@@ -21,6 +21,13 @@ export function isRequested(match: Match, { sentence }: MatchContext): boolean {
   if (!isQuestion(match) && !isOrdered(match, sentence)) return false
   if (hasMistypedName(match) && entry.command.risk === 'destroys') return false
 
+  // "Create web from the template" has the words of "turn web into a template".
+  if (
+    entry.file === 'vm template' &&
+    /\b(?:from|using|with|desde|con|de) (?:\w+ ){0,2}(?:template|plantilla)/i.test(sentence.text)
+  )
+    return false
+
   // "vm shutdown pve1" has the wrong word for the node, and does not mean all guests on it.
   const isOnAllGuestsOfNode = 'vmids' in entry.command.args.shape && values.node !== undefined
   return !(isOnAllGuestsOfNode && keywords.some((word) => word.term === 'vm' && !isPlural(word)))

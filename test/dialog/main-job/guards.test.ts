@@ -40,6 +40,9 @@ test.each([
     'vm create gitlab cores:4 memory:8G template:debian-base',
   ],
   ['which vms are not protected by HA? / add db1 and mail', 'ha add db1 guests:mail'],
+  ['is pve3 in prod? / add it', 'ha group set prod pve1,pve2,pve3'],
+  ['make prod prefer pve2', 'ha group set prod pve2:1,pve1'],
+  ['crea una vm desde una iso / lab2 / la de debian', 'vm create lab2 iso:debian-12.iso'],
   ['run a drill on pve2', 'drill run pve2 accept:db1,mail expect:nothing'],
   ['run a drill on pve2 / sorry, pve1', 'drill run pve1'],
 ])('%s offers %s', async (conversation, line) => {
