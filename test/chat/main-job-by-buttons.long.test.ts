@@ -1,4 +1,4 @@
-/** The main job as on a phone: nothing is typed but `help` and the names of new things. */
+/** The main job as on a phone: nothing is typed but `help` and the names of new things. Two sentences follow it. */
 import { type TestContext, test } from 'vitest'
 import { powerOn } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import type { SimNode } from '../../src/simulator/model/model.ts'
@@ -40,12 +40,12 @@ async function doMainJob(phone: Phone, { expect, onTestFinished }: TestContext):
       throw new Error(`${error.message}; the chat says:\n${(await phone.read()).slice(-3000)}`)
     })
 
-  /** Asks for help, presses these buttons one after the other, and sends the form that the last one opens. */
-  async function follow(labels: string[], values: Record<string, string>): Promise<void> {
+  /** Types a line, presses these buttons one after the other, and sends the form that the last one opens. */
+  async function follow(labels: string[], values: Record<string, string>, line = 'help'): Promise<void> {
     const earlier = new Set((await phone.buttons()).map(({ card }) => card))
-    await phone.askForHelp()
+    await phone.type(line)
     for (const wanted of labels) {
-      const isNext = ({ card, label }: Button): boolean => label === wanted && !earlier.has(card)
+      const isNext = ({ card, label }: Button): boolean => label.replace('…', '') === wanted && !earlier.has(card)
       await (await waitFor(wanted, async () => (await phone.buttons()).find(isNext))).press('admin')
     }
     await phone.submit(values)
@@ -99,5 +99,15 @@ async function doMainJob(phone: Phone, { expect, onTestFinished }: TestContext):
   await finish('the drill', () => runsOn(pve3, 'web1'))
 
   expect((await colleague.type('drill report')).state).toBe('ok')
+
+  await follow(['Edit'], { name: 'app2' }, 'create app1 from the debian iso with 2 cores')
+  await finish('the edited VM', () => findGuest('app2'))
+  expect([findGuest('app1'), String(findGuest('app2')!.keys.cores)]).toEqual([undefined, '2'])
+
+  // The page shows a form at once, and the other chats behind a button.
+  await follow(phone.config ? ['Go on'] : [], { iso: 'debian-12.iso' }, 'create app3 from the fedora iso')
+  await finish('the VM of the form', () => findGuest('app3'))
+  expect(findGuest('app3')!.keys.ide2).toContain('iso/debian-12.iso')
+  await waitFor('the question to go', async () => !(await phone.read()).includes('What do you mean'))
   expect(phone.violations).toEqual([])
 }

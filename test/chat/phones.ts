@@ -1,4 +1,4 @@
-/** What the admins `admin` and `operator` can do in each chat without a command: ask for help, press buttons, send forms. */
+/** What the admins `admin` and `operator` can do in each chat without a command: type words, press buttons, send forms. */
 import { forPeople } from '../../src/core/message.ts'
 import type { OtherChat } from '../fixtures/lone-host.ts'
 import type { Chat } from '../fixtures/web-chat.ts'
@@ -20,7 +20,7 @@ export interface Button {
 export interface Phone {
   config?: OtherChat
   connect?(chat: Chat): Promise<void>
-  askForHelp(): Promise<unknown>
+  type(line: string): Promise<unknown>
   buttons(): Promise<Button[]>
   /** Sends the open form. Where several options can be ticked, these are added to those that are. */
   submit(values: Record<string, string>): Promise<unknown>
@@ -44,9 +44,9 @@ export async function openSlackPhone(): Promise<Phone> {
       settings: { botToken, appToken, apiUrl },
       admins: people.users.map(({ name }) => slack.users[name]!),
     },
-    askForHelp: () => slack.slash('/pve', 'help', { user, channel }),
+    type: (line) => slack.slash('/pve', line, { user, channel }),
     buttons: async () =>
-      messages().flatMap((target) =>
+      [...messages(), ...slack.ephemerals(user)].flatMap((target) =>
         elementsOf(target).map(({ element, actionId }) => ({
           card: target.ts,
           id: actionId.split(':')[0]!,
@@ -83,9 +83,9 @@ export async function openDiscordPhone(): Promise<Phone> {
       settings: { token, guilds: [guildId], apiUrl },
       admins: people.users.map(({ name }) => discord.users[name]!),
     },
-    askForHelp: () => discord.slash('pve', { line: 'help' }, { user, channel }),
+    type: (line) => discord.slash('pve', { line }, { user, channel }),
     buttons: async () =>
-      messages().flatMap((message) =>
+      [...messages(), ...discord.ephemerals(user)].flatMap((message) =>
         buttonsIn(message.components).map(({ customId, label }) => ({
           card: message.id,
           id: customId.split(':')[0]!,
@@ -127,8 +127,8 @@ export async function openWebPhone(): Promise<Phone> {
       chat = started
       await page.goto(chat.url)
     },
-    async askForHelp() {
-      await page.locator('.entry').fill('help')
+    async type(line) {
+      await page.locator('.entry').fill(line)
       await page.locator('.entry').press('Enter')
     },
     buttons: async () =>

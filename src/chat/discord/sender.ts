@@ -188,7 +188,11 @@ export class DiscordSender {
     }
 
     if (place.channel === ephemeral) {
-      if (!isForOnePerson) return this.#post(card, { isRetry: false, rootPosted, replacedPosted: posted })
+      if (!isForOnePerson) {
+        // A private form has become a change, which the channel sees.
+        if (posted !== nowhere) await this.#privateReplies.remove(card.key, place.message)
+        return this.#post(card, { isRetry: false, rootPosted, replacedPosted: posted })
+      }
 
       await this.#privateReplies.edit(card.key, place.message, this.#buildDrawings(card))
       return posted

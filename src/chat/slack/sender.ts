@@ -103,7 +103,12 @@ export class SlackSender {
   async edit(card: ShownCard, posted: string, rootPosted: string | undefined): Promise<string> {
     const place = parsePlace(posted)
     const person = findOnlyReader(card)
-    if (place.isPrivate && person === undefined) return this.#post(card, rootPosted, { isRetry: false })
+    if (place.isPrivate && person === undefined) {
+      // A private form has become a change, which the channel sees.
+      const moved = await this.#post(card, rootPosted, { isRetry: false })
+      await this.#options.clients.responses.remove(card.key)
+      return moved
+    }
 
     try {
       if (card.message.replacedBy !== undefined) return await this.#remove(card, place)

@@ -52,6 +52,7 @@ export function summarizePlan(
   if (withoutHa.length > 0) {
     const guests = joinFirstNames(withoutHa.map(({ name }) => name))
     sentences.push(interpolate(plural(question.withoutHa, withoutHa.length), { guests }))
+    if (withoutHa.length === running.length) sentences.push(question.noFailover)
   }
 
   const replacedNames = [labels.kind, ...[...running.filter(isPlainRecovery), ...withoutHa].map(nameGuest)]

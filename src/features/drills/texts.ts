@@ -13,6 +13,7 @@ export const drillEn = {
       '{guests} has no HA and will be down until the drill ends.',
       '{guests} have no HA and will be down until the drill ends.',
     ],
+    noFailover: 'No guest will fail over.',
     start: 'Start drill',
   },
   /** The job's own card at its end. */
@@ -313,6 +314,7 @@ export const drillEs = defineTranslation(drillEn, {
       '{guests} no tiene HA y no funcionará hasta el final del simulacro.',
       '{guests} no tienen HA y no funcionarán hasta el final del simulacro.',
     ],
+    noFailover: 'Ningún guest hará failover.',
     start: 'Iniciar simulacro',
   },
   result: {

@@ -22,6 +22,7 @@ test.each([
   ['reboot web1 and web3 / web2 / yes', 'vm reboot vmids:100,103'],
   ['create a vm called app1 from the template / yes', 'vm create app1 node:SHOWN template:debian-12-template'],
   ['back up web1 every friday at 10pm / yes', 'backup schedule web1 "fri 22:00"'],
+  ['do we have any templates? / clone it as app1 / yes', 'vm clone debian-12-template app1'],
   ['reboot web1 / sorry, I meant web2 / yes', 'vm reboot web2'],
   ['is web1 up? / reboot it / yes', 'vm reboot web1'],
   ['how much ram does db1 have / make it 8G / yes', 'vm set db1 memory:8G'],

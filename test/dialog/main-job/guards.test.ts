@@ -81,6 +81,14 @@ test('a question keeps its "not"', async () => {
   ])
 })
 
+test('the offer of a drill names the guests without HA, and "ok" does not accept it', async () => {
+  expect(forPeople(await talk('run a drill on pve2')).text).toMatch(
+    /db1, mail have no HA and will be down.*No guest will fail over/,
+  )
+  await talk('run a drill on pve2 / ok')
+  expect(office.harness.enqueued).toEqual([])
+})
+
 test('a yes that says a drill again does not make it a plain shutdown', async () => {
   await talk('run a drill on pve1 / yes, shut it down')
   expect(office.harness.enqueued).toMatchObject([{ path: 'drill run' }])
@@ -113,6 +121,11 @@ test.each([
   )
   const { title, actions } = await talk(line)
   expect([title, actions]).toEqual([expect.stringContaining(words), undefined])
+})
+
+test('a role that is limited to a pool learns no HA group from a sentence', async () => {
+  office.harness.grants.push({ role: 'operator', who: ['web:student'], pools: ['class'] })
+  expect(JSON.stringify(await office.harness.say('delete the empty group', 'student'))).not.toContain('office')
 })
 
 test('a word without a place gets the form, which names it and has the other values', async () => {

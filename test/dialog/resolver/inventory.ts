@@ -31,5 +31,5 @@ export const inventory: Inventory = {
       sids: ['vm:100'],
     },
   ],
-  listed: { host: ['zeta4', 'zeta5'], iso: ['debian-12.iso'] },
+  listed: { host: ['zeta4', 'zeta5'], iso: ['debian-12.iso'], pool: ['students'], tag: ['lab'] },
 }
