@@ -76,7 +76,11 @@ test('the whole way: slash, card edited until the end, confirmation, refusal to 
   const offer = await discord.until(() =>
     discord.ephemerals('ana').find((shown) => textOf(shown).includes('Iniciar VM 100 (web1)')),
   )
-  expect(buttonsIn(offer.components).map(({ customId }) => customId.split(':')[0])).toEqual(['confirm', 'cancel'])
+  expect(buttonsIn(offer.components).map(({ customId }) => customId.split(':')[0])).toEqual([
+    'confirm',
+    'cancel',
+    expect.stringMatching(/^run\.form\.vm/),
+  ])
   await discord.slash('pve', { line: 'dale' }, ana)
   await discord.until(said('(web1) se inició'), 60_000)
 

@@ -81,7 +81,11 @@ test('a conversation goes on after a restart and in the thread of an answer, and
 
   await slack.mention({ ...luis, text: 'create a vm called app1 with a 1G disk' })
   const offer = await cardWith(slack, 'still', 'Create VM app1')
-  expect(elementsOf(offer).map(({ actionId }) => actionId.split(':')[0])).toEqual(['confirm', 'cancel'])
+  expect(elementsOf(offer).map(({ actionId }) => actionId.split(':')[0])).toEqual([
+    'confirm',
+    'cancel',
+    expect.stringMatching(/^run\.form\.vm/),
+  ])
   await slack.click({ user: 'luis', target: offer, actionId: 'confirm' })
   await cardWith(slack, 'still', '(app1) created')
 

@@ -12,6 +12,8 @@ import type { Ends } from './state.ts'
 /** How many conversations of a file must end as meant, and how many at the latest after one form. */
 const minimums: Record<string, { meant: number; withForm: number }> = {
   'exact.yaml': { meant: 16, withForm: 22 },
+  'tuned.yaml': { meant: 39, withForm: 40 },
+  'held-out.yaml': { meant: 38, withForm: 40 },
 }
 
 const ownFiles = readdirSync(import.meta.dirname)

@@ -135,7 +135,8 @@ describe.skipIf(!hasBrowser)('a semester', () => {
   test('she learns to find faults', async () => {
     expect(await student.say('aprender empezar 14')).toContain('Encontrar fallas')
     await student.say('aprender velocidad 50')
-    expect(await student.say('salud')).toContain('vm desbloquear 103')
+    expect(await student.say('salud')).toMatch(/103 \(wiki1\).*bloque/)
+    await ana.getByRole('button', { name: /Desbloquear/ }).waitFor()
     expect(await student.say('porqué mail1')).toContain('vm nic cambiar')
 
     const repairs = [

@@ -64,7 +64,7 @@ async function fix(chat: ExamChat, diagnosis: string, repair: string): Promise<v
 
 async function checkNodes(chat: ExamChat, { names, vmids }: Expectations): Promise<void> {
   const status = await chat.say('estado')
-  const lostNodes = captureAll(status, /^(pve\d)\W+fuera de línea/gm)
+  const lostNodes = [...new Set(captureAll(status, /(pve\d)\W+fuera de línea/g))]
   if (lostNodes.length === 0) return
 
   const hasQuorum = !status.includes('Sin quórum')

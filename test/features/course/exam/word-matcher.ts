@@ -5,7 +5,7 @@ import type { Examinee } from './examinee.ts'
 
 /** Each pattern captures the name to report. The repair is needed where `salud` has no button for it. */
 const matches: { pattern: RegExp; cause: string; repair?: (name: string) => string }[] = [
-  { pattern: /^(pve\d)\W+fuera de línea/m, cause: 'caído' },
+  { pattern: /(pve\d)\W+fuera de línea/, cause: 'caído' },
   { pattern: /OSD caído: (osd\.\d)/, cause: 'disco-ceph' },
   { pattern: /(\w+) está al 100 %/, cause: 'lleno' },
   {
