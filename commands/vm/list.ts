@@ -9,6 +9,7 @@ import { type GuestCondition, isSwitchedOff, judgeGuest } from '../../src/core/e
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
 import { findAnyNode, readResources } from '../../src/core/guests/find.ts'
+import { formButton } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { isRoleAtLeast } from '../../src/core/roles.ts'
@@ -80,7 +81,6 @@ export default defineCommand({
         templates: '{count} templates',
         fromTemplate: 'New VM from {name}',
         newVm: 'New VM',
-        protect: 'Add {name} to HA',
         protectOne: 'Add one to HA',
         noVms: 'There are none. To create one: `vm create NAME`',
         noContainers: 'There are none. To create one: `ct create NAME`',
@@ -117,7 +117,6 @@ export default defineCommand({
         templates: '{count} plantillas',
         fromTemplate: 'Nueva VM desde {name}',
         newVm: 'Nueva VM',
-        protect: 'Agregar {name} a HA',
         protectOne: 'Agregar a HA',
         noVms: 'No hay ninguna. Para crear una: `vm create NAME`',
         noContainers: 'No hay ninguno. Para crear uno: `ct create NAME`',
@@ -184,10 +183,8 @@ export default defineCommand({
         { line: 'vm create', label: translate('newVm') },
       )
     } else if (mayChange && args.ha === false && unmanaged.length > 0 && hasSecondNode(nodes)) {
-      card.actions = rowButtons(
-        unmanaged.map(({ vmid, name }) => ({ line: `ha add ${vmid}`, label: translate('protect', { name }) })),
-        { line: 'ha add', label: translate('protectOne') },
-      )
+      // The list does not show which of them HA can take, so no guest gets a button of its own.
+      card.actions = [formButton('ha add', translate('protectOne'))]
     }
 
     const isFiltered = Object.values(args).some((value) => value !== undefined)

@@ -42,7 +42,11 @@ test('Slack: an offer stays private and keeps its buttons, and a click and a for
   const luis = { user: 'luis', channel: 'ops' }
   await whileHeld(() => slack.slash('/pve', 'please give web 3gb of ram', luis))
   const offer = await slack.until(() => slack.ephemerals('luis').find((one) => read(one).includes('VM 100')))
-  expect(elementsOf(offer).map(({ actionId }) => actionId.split(':')[0])).toEqual(['confirm', 'cancel'])
+  expect(elementsOf(offer).map(({ actionId }) => actionId.split(':')[0])).toEqual([
+    'confirm',
+    'cancel',
+    expect.stringMatching(/^run\.form\.vm/),
+  ])
   expect(slackTexts().join()).not.toContain('VM 100')
 
   await whileHeld(() => slack.click({ user: 'luis', target: offer, actionId: 'confirm' }))
@@ -57,7 +61,11 @@ test('Slack: an offer stays private and keeps its buttons, and a click and a for
 test('Discord: an offer stays private and keeps its buttons, and its click gets its answer', async () => {
   await whileHeld(() => discord.slash('pve', { line: 'please give db 3gb of ram' }, { user: 'eva', channel: 'ops' }))
   const offer = await discord.until(() => discord.ephemerals('eva').find((one) => textOf(one).includes('VM 101')))
-  expect(buttonsIn(offer.components).map(({ customId }) => customId.split(':')[0])).toEqual(['confirm', 'cancel'])
+  expect(buttonsIn(offer.components).map(({ customId }) => customId.split(':')[0])).toEqual([
+    'confirm',
+    'cancel',
+    expect.stringMatching(/^run\.form\.vm/),
+  ])
   expect(discordTexts()).toEqual([])
 
   await whileHeld(() => discord.click({ user: 'eva', message: offer, button: 'confirm:' }))

@@ -26,7 +26,7 @@ const findField = ({ form }: Message, wanted: string) => form?.fields.find(({ na
 
 test.each([
   ['vm list template:yes', 'New VM from debian-12-template', 'template', '9000'],
-  ['vm list ha:no', 'Add web1 to HA', 'guest', '100'],
+  ['vm list ha:no', 'Add one to HA', 'state', 'started'],
   ['storage contents content:iso', 'New VM from debian-12.iso', 'iso', 'debian-12.iso'],
   ['storage contents content:iso', 'New VM from Win11.iso', 'preset', 'windows-11'],
   ['ha groups', 'Change prod', 'nodes', 'pve1:2,pve2'],

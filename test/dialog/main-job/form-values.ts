@@ -35,12 +35,11 @@ export function listWishes(path: string, ends: Ends, done: Ends): Wishes | undef
 /** Fills only the fields that the form has, and a selection only with one of its options. The rest stays as it is shown. */
 export function fillForm({ fields }: Form, wishes: Wishes): Record<string, string> {
   const values: Record<string, string> = {}
-  for (const { name, options, value: shown } of fields) {
+  for (const { name, options, isMultiple, value: shown } of fields) {
     const wish = wishes[name]?.toString()
-    const entered =
-      wish && options
-        ? options.find(({ value, label }) => `${value} ${label}`.split(/[\s/(),]/).includes(wish))?.value
-        : wish
+    const choose = (item: string) =>
+      options!.find(({ value, label }) => `${value} ${label}`.split(/[\s/(),]/).includes(item))?.value
+    const entered = wish && options ? (isMultiple ? wish.split(',').map(choose).join() : choose(wish)) : wish
     values[name] = entered ?? shown ?? ''
   }
   return values
