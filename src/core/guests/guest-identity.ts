@@ -79,7 +79,12 @@ export const hasCommandButtons = ({ actions = [] }: Message): boolean => actions
 
 /** The `seenAtSeconds` of a card. It is shown without one if it needs none, or if the cluster does not answer. */
 export async function readButtonTimestamp(message: Message, proxmox: () => ProxmoxPort): Promise<number | undefined> {
-  if (!hasCommandButtons(message)) return undefined
+  // These name no guest, so `impact` and `status` need not wait for the clock.
+  const actions =
+    message.actions?.filter(
+      ({ line = '' }) => !/^(?:drill plan \S+ kind:\w+|capacity|node list|incident (?:ack|show) \S+)$/.test(line),
+    ) ?? []
+  if (!hasCommandButtons({ ...message, actions })) return undefined
   try {
     return await proxmox().nodeTime('localhost', { wait: 'urgent' })
   } catch {
