@@ -1,4 +1,5 @@
 /** The main job as on a phone: nothing is typed but `help` and the names of new things. Two sentences follow it. */
+import { setTimeout as delay } from 'node:timers/promises'
 import { type TestContext, test } from 'vitest'
 import { powerOn } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import type { SimNode } from '../../src/simulator/model/model.ts'
@@ -74,6 +75,8 @@ async function doMainJob(phone: Phone, { expect, onTestFinished }: TestContext):
   await finish('web1', () => findGuest('web1') && sim.cluster.nodes.some((node) => runsOn(node, 'web1')))
   expect(findGuest('web1')!.keys.scsi0).toContain('base-100-')
 
+  // Dialogs reuse a list for 3 s, and this story is faster than any person.
+  await delay(3000)
   const { vmid } = findGuest('web1')!
   const readGroup = () => String(pve1.config.ha.groups.get('prod')?.nodes).split(',').sort().join()
   await follow(['HA groups', 'New group'], { name: 'prod', nodes: 'pve1,pve2' })
