@@ -11,7 +11,13 @@ import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { compareBoots, listAwaitedBoots } from './boots.ts'
 import { compareCeph } from './ceph/compare.ts'
 import { EventCollector } from './event-collector.ts'
-import { type ClusterView, compareFreshness, describeView, isAnswerFromNonMember } from './freshness.ts'
+import {
+  type ClusterView,
+  compareFreshness,
+  describeView,
+  isAnswerFromNonMember,
+  measureUnseenMs,
+} from './freshness.ts'
 import { compareGuestFaults } from './guest-faults.ts'
 import { compareManager } from './ha-manager.ts'
 import { updateInventory } from './inventory.ts'
@@ -78,7 +84,7 @@ export function compareSnapshot(
     const isQuorumBack = before.freshness.state !== 'fresh'
     if (isQuorumBack && next.ha.deadSince !== undefined) next.ha = { ...next.ha, deadSince: watchedMs }
 
-    compareCluster(next, snapshot, collector)
+    compareCluster(next, snapshot, measureUnseenMs(before.freshness, snapshot), collector)
   }
   next.eventCounts = collector.counts
   next.unwatched &&= findRestarts(next.unwatched, before, snapshot, collector.now)
@@ -99,7 +105,12 @@ export function compareSnapshot(
 }
 
 /** Steps 2 to 6. Writes the new values into `next`; until then it holds the old ones, which the steps compare with. */
-function compareCluster(next: WatchState, rawSnapshot: ClusterSnapshot, collector: EventCollector): void {
+function compareCluster(
+  next: WatchState,
+  rawSnapshot: ClusterSnapshot,
+  unseenMs: number,
+  collector: EventCollector,
+): void {
   if (next.startedAt === 0) next.startedAt = Math.floor(collector.now / 1000)
   if (rawSnapshot.status) next.clusterName = rawSnapshot.status.cluster?.name
 
@@ -110,7 +121,7 @@ function compareCluster(next: WatchState, rawSnapshot: ClusterSnapshot, collecto
   let haNodes: Readonly<Record<string, string>> | undefined
   if (isManagerAlive) haNodes = snapshot.manager!.nodes
   else if (isCurrent) haNodes = {}
-  const nodes = compareNodes(next, snapshot, haNodes, collector)
+  const nodes = compareNodes(next, snapshot, haNodes, unseenMs, collector)
   compareBoots(snapshot, nodes, collector)
 
   const serviceChanges = isCurrent ? compareServices(next, snapshot, nodes, collector) : keepServices(next)

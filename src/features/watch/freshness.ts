@@ -59,6 +59,11 @@ export function compareFreshness(before: WatchState, snapshot: ClusterSnapshot, 
   return JSON.stringify(next) === JSON.stringify(before.freshness) ? before.freshness : next
 }
 
+/** For how long a change may have gone unnoticed before this snapshot. Polls without a current answer saw nothing. */
+export function measureUnseenMs({ lastSeen }: Freshness, { at, gapMs, simulatedGapMs = 0 }: ClusterSnapshot): number {
+  return Math.max(gapMs, simulatedGapMs, lastSeen === undefined ? 0 : at - Date.parse(lastSeen))
+}
+
 function classifySnapshot(snapshot: ClusterSnapshot): Freshness['state'] {
   const hasQuorum = isQuorate(snapshot)
   if (hasQuorum === undefined) return 'unseen'

@@ -41,6 +41,7 @@ export function compareNodes(
   before: WatchState,
   snapshot: ClusterSnapshot,
   haStates: Readonly<Record<string, string>> | undefined,
+  unseenMs: number,
   collector: EventCollector,
 ): Draft<NodeState> {
   const nodes = new Draft(before.nodes)
@@ -68,7 +69,7 @@ export function compareNodes(
     if (node.isFoundOffline) checkInitiallyOffline(name, node, isInCorosync, snapshot, collector)
 
     if (old) {
-      if (old.isOnline && !isOnline) markOffline(name, node, snapshot, collector)
+      if (old.isOnline && !isOnline) markOffline(name, node, snapshot, unseenMs, collector)
       if (haState !== undefined && old.ha !== undefined) compareHaState(name, old, node, collector)
       if (!old.isOnline && isOnline) markOnline(name, node, snapshot, collector)
       delete node.isUnseenSinceOutage
@@ -129,7 +130,13 @@ export function noteOutage({ nodes, freshness }: WatchState, { watchedMs }: Clus
   return next.value
 }
 
-function markOffline(name: string, node: NodeState, snapshot: ClusterSnapshot, collector: EventCollector): void {
+function markOffline(
+  name: string,
+  node: NodeState,
+  snapshot: ClusterSnapshot,
+  unseenMs: number,
+  collector: EventCollector,
+): void {
   node.isOnline = false
   node.since = snapshot.watchedMs
   delete node.planned
@@ -137,7 +144,6 @@ function markOffline(name: string, node: NodeState, snapshot: ClusterSnapshot, c
 
   const outageAt = node.isUnseenSinceOutage ? node.lostAt : undefined
   node.lostAt = outageAt ?? collector.now
-  const unseenMs = Math.max(snapshot.gapMs, snapshot.simulatedGapMs ?? 0)
   node.lostUncertaintyMs = outageAt === undefined ? unseenMs + corosyncTokenMs : selfFencingMs
   if (isLeaving(name, node, snapshot)) node.planned = true
 

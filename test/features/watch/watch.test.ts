@@ -117,6 +117,19 @@ test('on a fast clock a downtime is as uncertain as the simulated time between t
   expect(recovered?.uncertaintySeconds).toBeGreaterThanOrEqual(25)
 })
 
+test('a downtime allows for the polls that got no answer just before the loss was seen', () => {
+  const status = { cluster: { name: 'main', quorate: true }, members: membersOf((name) => name !== 'pve2') }
+  const measureUncertainty = (unansweredPolls: number) => {
+    const { poll } = watch()
+    poll({}, 3)
+    expect(poll({ manager: undefined, ha: undefined, status: undefined }, unansweredPolls)).toEqual([])
+    poll({ status })
+    const events = poll({ status, ...withGuest('started', 'pve3'), tasks: [task({ node: 'pve3' })] })
+    return events.find(({ kind }) => kind === 'guest.running')?.uncertaintySeconds
+  }
+  expect([0, 1, 2].map(measureUncertainty)).toEqual([7, 9, 11])
+})
+
 describe('wrong answers', () => {
   test('a clock that jumps, ours or that of Proxmox, causes no event', () => {
     const { poll } = watch()
