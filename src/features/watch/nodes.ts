@@ -20,8 +20,8 @@ import type { NodeState, WatchState } from './state.ts'
 
 /** The modes of the LRM on a node that was shut down, rebooted or put into maintenance on request. */
 const leavingModes = new Set(['shutdown', 'restart', 'maintenance'])
-/** Corosync notices the loss of a node this late. */
-const corosyncTokenMs = 4_000
+/** The defaults of corosync.conf. Clusters created with Proxmox VE 9.2 have a lower coefficient, so they notice a loss sooner. */
+const corosync = { tokenMs: 3000, tokenCoefficientMs: 650, consensusFactor: 1.2 }
 /** Guests under HA stop at the beginning of an outage, or up to this much later, when their node resets itself. */
 const selfFencingMs = 70_000
 /** An update restarts the LRM, so a silent one is reported only after this time. */
@@ -130,6 +130,13 @@ export function noteOutage({ nodes, freshness }: WatchState, { watchedMs }: Clus
   return next.value
 }
 
+/** Corosync lists a lost node as online until its token and consensus timeouts have passed: 8 s with three nodes. */
+function estimateCorosyncDelayMs({ status }: ClusterSnapshot): number {
+  const furtherNodes = Math.max(0, (status?.members.length ?? 0) - 2)
+  const tokenMs = corosync.tokenMs + furtherNodes * corosync.tokenCoefficientMs
+  return Math.round(tokenMs * (1 + corosync.consensusFactor))
+}
+
 function markOffline(
   name: string,
   node: NodeState,
@@ -144,7 +151,7 @@ function markOffline(
 
   const outageAt = node.isUnseenSinceOutage ? node.lostAt : undefined
   node.lostAt = outageAt ?? collector.now
-  node.lostUncertaintyMs = outageAt === undefined ? unseenMs + corosyncTokenMs : selfFencingMs
+  node.lostUncertaintyMs = outageAt === undefined ? unseenMs + estimateCorosyncDelayMs(snapshot) : selfFencingMs
   if (isLeaving(name, node, snapshot)) node.planned = true
 
   const { mode = 'active' } = node

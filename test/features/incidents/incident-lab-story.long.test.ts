@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { parseRedisUrl } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
+import { readLastPoll } from '../../../src/features/watch/event-log.ts'
 import { cutNetwork, healNetwork } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
@@ -13,7 +14,13 @@ let redis: Redis
 let undisturbed: Chat
 let killed: KilledInstallation
 
-/** The clock of the cluster moves only when the test lets it, so that a busy machine makes no node late. */
+/** A watcher corrects its idea of the cluster's clock when that is off by 5 s and one poll. */
+const clockToleranceSeconds = 6
+
+/**
+ * Watchers date a loss by their own clock, so the cluster's runs in real time until they have seen it. After that it
+ * moves only when the test lets it, so that a busy machine makes no node late.
+ */
 beforeAll(async () => {
   installation = await TestInstallation.start({ seed: 5, speed: 0 })
   redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
@@ -29,6 +36,7 @@ beforeAll(async () => {
   ha.rules.set('grupoHA', { rule: 'grupoHA', type: 'node-affinity', order: 1, keys })
   await clock.advance(40)
   expect(ha.manager.service_status?.['vm:100']).toMatchObject({ state: 'started', node: 'pve1', running: 1 })
+  clock.setSpeed(1)
   ;[undisturbed] = await Promise.all([
     installation.both(await installation.environment('calm', settings())),
     killed.start(),
@@ -37,6 +45,12 @@ beforeAll(async () => {
     async () => (await redis.exists('calm:watch:main:kept', 'killed:watch:main:kept')) === 2,
     'both watchers to see the healthy cluster',
   )
+  for (const prefix of ['calm', 'killed']) {
+    await until(async () => {
+      const poll = await readLastPoll({ redis, prefix, recordCrypto: installation.recordCrypto, cluster: 'main' })
+      return Math.abs(Date.parse(poll?.view?.clock ?? '') / 1000 - clock.now()) <= clockToleranceSeconds
+    }, "the watcher to learn the cluster's clock")
+  }
 })
 
 afterAll(async () => {
@@ -106,7 +120,7 @@ async function readIncident(chat: Chat, channel: string): Promise<string[]> {
   return all.map(({ message }) => describe(message)).sort()
 }
 
-/** Seconds, from `VM 100 (Win11) recovered on pve2; downtime 2 min 56 s (± 2 s)`. */
+/** Seconds, from `VM 100 (Win11) started on pve2; downtime 2 min 56 s (± 2 s)`. */
 function readDowntime(title: string): { seconds: number; uncertainty: number } {
   const pattern = /^VM 100 \(Win11\) started on pve2; downtime (?:(\d+) min ?)?(?:(\d+) s)? \(± (\d+) s\)$/
   const [, minutes = 0, seconds = 0, uncertainty] = pattern.exec(title) ?? []
@@ -139,7 +153,10 @@ test('a node loses its network: the cards are the same, whether or not bot and w
     )
   const lineAbout = (kind: string) => line(kind, ({ event }) => event?.kind === kind)
 
+  const cutAt = clock.now()
   cutNetwork(cluster, pve1)
+  await forBoth((chat) => chat.card(({ event }) => event?.kind === 'node.lost', 'the loss', 'ops'))
+  clock.setSpeed(0)
   const lost = await lineAbout('node.lost')
   const ids = lost.map(({ message }) => message.incident!)
   // The click is accepted, and the bot killed before it may have handled it.
@@ -164,6 +181,10 @@ test('a node loses its network: the cards are the same, whether or not bot and w
   const [one, other] = recovered.map(({ message }) => readDowntime(message.title))
   const difference = Math.abs(one!.seconds - other!.seconds)
   expect(difference).toBeLessThanOrEqual(one!.uncertainty + other!.uncertainty)
+  const start = cluster.nodes[1]!.tasks.find(({ type }) => type === 'qmstart')!
+  for (const { seconds, uncertainty } of [one!, other!]) {
+    expect(Math.abs(start.endtime! - cutAt - seconds)).toBeLessThanOrEqual(uncertainty + clockToleranceSeconds)
+  }
 
   healNetwork(cluster, pve1)
   await lineAbout('node.back')

@@ -117,7 +117,7 @@ test('on a fast clock a downtime is as uncertain as the simulated time between t
   expect(recovered?.uncertaintySeconds).toBeGreaterThanOrEqual(25)
 })
 
-test('a downtime allows for the polls that got no answer just before the loss was seen', () => {
+test('a downtime allows for the timeouts of corosync, and for polls that got no answer before the loss was seen', () => {
   const status = { cluster: { name: 'main', quorate: true }, members: membersOf((name) => name !== 'pve2') }
   const measureUncertainty = (unansweredPolls: number) => {
     const { poll } = watch()
@@ -127,7 +127,8 @@ test('a downtime allows for the polls that got no answer just before the loss wa
     const events = poll({ status, ...withGuest('started', 'pve3'), tasks: [task({ node: 'pve3' })] })
     return events.find(({ kind }) => kind === 'guest.running')?.uncertaintySeconds
   }
-  expect([0, 1, 2].map(measureUncertainty)).toEqual([7, 9, 11])
+  // Corosync takes 3.65 s and 4.38 s, a poll 2 s, and the task's end is in whole seconds.
+  expect([0, 1, 2].map(measureUncertainty)).toEqual([12, 14, 16])
 })
 
 describe('wrong answers', () => {
