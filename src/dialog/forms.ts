@@ -171,7 +171,7 @@ export class Forms {
 
     const { pools } = await requesterRights(order, this.#services)
     const live = command.cluster === false ? undefined : limitToPools(this.#live(cluster), pools)
-    const fields = await buildFormFields({ path, command }, values, language, live, pools ? undefined : this.#services)
+    const fields = await buildFormFields(command, values, language, live, pools ? undefined : this.#services)
 
     return {
       card,

@@ -92,7 +92,7 @@ export async function formCard(
     state: 'waiting',
     form: {
       id: order.card,
-      fields: await buildFormFields({ path, command }, values, language, proxmox, pools ? undefined : services),
+      fields: await buildFormFields(command, values, language, proxmox, pools ? undefined : services),
     },
     actions: [
       { id: 'form.submit', label: strings.actions['form.submit'], style: 'primary' },
@@ -123,7 +123,7 @@ const mainFieldCount = 5
  * first, advanced ones last.
  */
 export async function buildFormFields(
-  { path, command }: { path: string; command: Command },
+  command: Command,
   typedValues: Record<string, string>,
   language: Language,
   proxmox: ProxmoxPort | undefined,
@@ -154,7 +154,8 @@ export async function buildFormFields(
 
       const initialValue = typedValues[name] ?? facts.default
       const filled = initialValue === undefined ? field : withValue(field, initialValue, offered, facts)
-      return withListOptions(filled, { path, values: typedValues }, language, proxmox)
+      if (!facts.lists || !proxmox) return filled
+      return withListOptions(filled, facts.lists, language, { proxmox, own, groupName: typedValues.name })
     }),
   )
 

@@ -4,22 +4,17 @@
  * What was typed stays chosen, with its priority, also if the cluster does not list it. So a form that is sent
  * untouched means what its line meant.
  */
+
+import { listHaGroups, type OwnNames } from '../core/cards/choices.ts'
 import { defineTexts, interpolate, type Language } from '../core/language.ts'
 import type { FormField } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
-import type { Order } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
+import type { ArgFacts } from '../core/values/args.ts'
 import type { Choice } from '../syntax/complete.ts'
 
 type Guest = Awaited<ReturnType<ProxmoxPort['resources']>>['guests'][number]
-type List = 'rankedNodes' | 'guestsWithHa' | 'guestsWithoutHa'
-
-const listsByCommand: Record<string, Record<string, List>> = {
-  'ha group create': { nodes: 'rankedNodes', guests: 'guestsWithHa' },
-  'ha group set': { nodes: 'rankedNodes', guests: 'guestsWithHa' },
-  'drill plan': { accept: 'guestsWithoutHa' },
-  'drill run': { accept: 'guestsWithoutHa' },
-}
+type List = NonNullable<ArgFacts['lists']>
 
 /** The descriptions of the arguments explain a syntax that these fields do not need. */
 const texts = defineTexts({
@@ -43,20 +38,27 @@ const texts = defineTexts({
 const maxOptions = 100
 const maxOptionLength = 75
 
-/** The field with its items to tick. It stays as it is if it is no list, or if the items are unread or too many. */
+interface ListSource {
+  proxmox: ProxmoxPort
+  own: OwnNames | undefined
+  /** The HA group that the form changes, if it has been named. */
+  groupName: string | undefined
+}
+
+/** The field with its items to tick. It stays as it is if the items are unread or too many. */
 export async function withListOptions(
   field: FormField,
-  { path, values }: Pick<Order, 'path' | 'values'>,
+  list: List,
   language: Language,
-  proxmox: ProxmoxPort | undefined,
+  source: ListSource,
 ): Promise<FormField> {
-  const list = listsByCommand[path]?.[field.name]
-  const resources = list && proxmox && (await bestEffort(proxmox.resources(), 'the list can still be typed'))
-  if (!list || !proxmox || !resources) return field
+  const resources = await bestEffort(source.proxmox.resources(), 'the list can still be typed')
+  if (!resources) return field
 
   let text = field.value ?? ''
-  if (text === '' && path === 'ha group set' && list === 'rankedNodes') {
-    text = await bestEffort(readGroupNodes(proxmox, values.name), 'the list can still be typed', '')
+  const keepsPresentNodes = text === '' && list === 'rankedNodes' && !field.required
+  if (keepsPresentNodes) {
+    text = await bestEffort(readGroupNodes(source), 'the list can still be typed', '')
     // Ticking a node would look like adding it, but would replace those that are not shown.
     if (text === '') return field
   }
@@ -84,10 +86,8 @@ export async function withListOptions(
   return listed
 }
 
-async function readGroupNodes(proxmox: ProxmoxPort, name: string | undefined): Promise<string> {
-  const found = (await proxmox.capabilities()).haRules
-    ? (await proxmox.haRules()).find(({ rule }) => rule === name)
-    : (await proxmox.haGroups()).find(({ group }) => group === name)
+async function readGroupNodes({ proxmox, own, groupName }: ListSource): Promise<string> {
+  const found = own && (await listHaGroups(proxmox, own)).find(({ name }) => name === groupName)
   return (found?.nodes ?? []).map(({ node, priority }) => (priority === 0 ? node : `${node}:${priority}`)).join(',')
 }
 

@@ -60,3 +60,14 @@ test('a student sees the same buttons under an offer as everybody', async () => 
   expect(forPeople(offer).actions).not.toEqual(offer.actions)
   expect(forPeople(wordForStudent(offer, 'es')).actions).toEqual(forPeople(offer).actions)
 })
+
+test('an old button shows the nodes that a group without guests has now', async () => {
+  const group = { name: 'office', strict: false, nofailback: false }
+  await harness.drafts.keep('main', { ...group, nodes: [{ node: 'pve1', priority: 0 }] })
+  const { key, actions } = await harness.say('ha groups', 'admin')
+  await harness.drafts.keep('main', { ...group, nodes: [{ node: 'pve3', priority: 4 }] })
+
+  const count = harness.outbox.keys.length
+  await harness.click(key, actions!.find(({ label }) => label === 'Change office')!.id, 'admin')
+  expect(findField(harness.outbox.findCardAfter(count)!.message, 'nodes')?.value).toBe('pve3:4')
+})

@@ -42,7 +42,7 @@ test('a field that was sent with a fault is no longer advanced', async () => {
 
 test('every form begins with at most five fields, and all required ones are among them', async () => {
   for (const { path, command } of catalogue.entries) {
-    const fields = await buildFormFields({ path, command }, {}, 'en', undefined)
+    const fields = await buildFormFields(command, {}, 'en', undefined)
     const first = fields.slice(0, 5).map(({ name }) => name)
     const requiredNames = fields.filter(({ required }) => required).map(({ name }) => name)
 

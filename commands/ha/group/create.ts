@@ -22,8 +22,8 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     name: arg.text(),
-    nodes: arg.text(),
-    guests: arg.text().optional(),
+    nodes: arg.text({ lists: 'rankedNodes' }),
+    guests: arg.text({ lists: 'guestsWithHa' }).optional(),
     restricted: arg.boolean().optional(),
     nofailback: arg.boolean().optional(),
   }),

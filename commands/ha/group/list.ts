@@ -62,7 +62,7 @@ export default defineCommand({
     if (isRoleAtLeast(caller.role, 'operator')) {
       const changes = groups
         .slice(0, maxGroupButtons)
-        .map((group) => formButton(writeChangeLine(facts, group), translate('change', { name: group.name })))
+        .map(({ name }) => formButton(`ha group set name:${name}`, translate('change', { name })))
       const additions = rowButtons(
         groups.map(({ name }) => ({ line: `ha add group:${name}`, label: translate('addTo', { name }) })),
         { line: 'ha add', label: translate('add') },
@@ -97,12 +97,6 @@ export default defineCommand({
     })
   },
 })
-
-/** The form reads the nodes from Proxmox, since a button may be days old. But Proxmox VE 9 has no group without guests. */
-function writeChangeLine({ snapshot }: GroupFacts, { name, nodes, sids }: Group): string {
-  const isDraft = snapshot.rules !== undefined && sids.length === 0
-  return `ha group set name:${name}${isDraft ? ` nodes:${formatRankedNodes(nodes)}` : ''}`
-}
 
 /** On Proxmox VE 9 each guest has its own setting. Where they differ, those without failback are named. */
 function describeNofailback({ snapshot, strings }: GroupFacts, { sids, nofailback }: Group): string {

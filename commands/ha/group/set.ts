@@ -21,8 +21,8 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     name: arg.text({ names: 'group' }),
-    nodes: arg.text().optional(),
-    guests: arg.text().optional(),
+    nodes: arg.text({ lists: 'rankedNodes' }).optional(),
+    guests: arg.text({ lists: 'guestsWithHa' }).optional(),
     restricted: arg.boolean().optional(),
     nofailback: arg.boolean().optional(),
   }),

@@ -93,7 +93,7 @@ const listHostsToJoin = (cluster: string, members: Inventory['nodes'], own: OwnN
     .map(({ name }) => name)
 
 /** From Proxmox VE 9 on a group is a node affinity rule, or a draft in Quorum while it has no guest. */
-async function listHaGroups(proxmox: ProxmoxPort, { drafts }: OwnNames): Promise<NamedGroup[]> {
+export async function listHaGroups(proxmox: ProxmoxPort, { drafts }: OwnNames): Promise<NamedGroup[]> {
   const options = { wait: 'urgent' } as const
   if (!(await proxmox.capabilities(options)).haRules) {
     const [groups, managed] = await Promise.all([proxmox.haGroups(options), proxmox.haResources(options)])

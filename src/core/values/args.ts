@@ -61,6 +61,8 @@ interface ArgMeta {
   only?: 'vm-templates' | 'no-templates'
   /** What a text names: an HA group, or a host that has yet to join. */
   names?: 'group' | 'host'
+  /** What a text lists. A form offers the items to be ticked. */
+  lists?: 'rankedNodes' | 'guestsWithHa' | 'guestsWithoutHa'
 }
 
 const maxTextLength = 2000
@@ -221,7 +223,7 @@ export const arg = {
    * Any text; what is left of the line when it is the last positional. `longest`: characters, where Proxmox takes fewer
    * than 2000.
    */
-  text: ({ longest = maxTextLength, ...meta }: Pick<ArgMeta, 'longest' | 'names'> = {}) =>
+  text: ({ longest = maxTextLength, ...meta }: Pick<ArgMeta, 'longest' | 'names' | 'lists'> = {}) =>
     withMeta(
       text(longest).transform((value) => value),
       { kind: 'text', longest, ...meta },

@@ -22,7 +22,7 @@ export const drillArguments = {
   node: arg.node(),
   kind: arg.choice(drillKinds).prefault('shutdown'),
   storage: arg.storage().optional(),
-  accept: arg.text().optional(),
+  accept: arg.text({ lists: 'guestsWithoutHa' }).optional(),
   expect: arg.choice(['moves', 'nothing']).prefault('moves'),
 }
 
