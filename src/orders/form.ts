@@ -26,6 +26,7 @@ import type { DispatchServices } from './events.ts'
 import { withListOptions } from './list-fields.ts'
 import { askOnCard, createPendingOrder, savePending } from './order-card.ts'
 import { limitToPools, requesterRights } from './rights.ts'
+import { withYesAndNo } from './yes-no-fields.ts'
 
 /** Asks for the missing arguments with a form on the card, filled with what was typed and the defaults. */
 export const askForArguments = (order: Order, missing: string[], services: DispatchServices): Promise<void> =>
@@ -152,14 +153,23 @@ export async function buildFormFields(
       }
       if (offered.length > 0) field.options = offered.map(({ value, label }) => ({ value, label }))
 
-      const initialValue = typedValues[name] ?? facts.default
+      const initialValue = spellAsOption(typedValues[name], schema as z.ZodType) ?? facts.default
       const filled = initialValue === undefined ? field : withValue(field, initialValue, offered, facts)
+      if (facts.kind === 'boolean') return withYesAndNo(filled, language)
       if (!facts.lists || !proxmox) return filled
       return withListOptions(filled, facts.lists, language, { proxmox, own, groupName: typedValues.name })
     }),
   )
 
   return arrangeFields(fields, command, typedValues)
+}
+
+/** A chat selects only an option's own spelling. With `lose:yes` its box would look empty, and still send the yes. */
+function spellAsOption(typed: string | undefined, schema: z.ZodType): string | undefined {
+  if (typed === undefined) return undefined
+
+  const { data } = schema.safeParse(typed)
+  return describeArg(schema).options?.find((option) => option === String(data)) ?? typed
 }
 
 /** What was typed stays selected, also if the cluster lists it under another name or not at all. */

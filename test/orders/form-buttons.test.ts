@@ -1,6 +1,7 @@
 import { afterAll, expect, test } from 'vitest'
 import { forPeople, joinChosen, type Message } from '../../src/core/message.ts'
 import { wordForStudent } from '../../src/features/course/classroom/student-wording.ts'
+import { buildFormFields } from '../../src/orders/form.ts'
 import { CommandHarness } from '../commands/fixtures/harness.ts'
 
 const harness = await CommandHarness.open()
@@ -70,4 +71,32 @@ test('an old button shows the nodes that a group without guests has now', async 
   const count = harness.outbox.keys.length
   await harness.click(key, actions!.find(({ label }) => label === 'Change office')!.id, 'admin')
   expect(findField(harness.outbox.findCardAfter(count)!.message, 'nodes')?.value).toBe('pve3:4')
+})
+
+test.each([
+  ['cluster join lose:yes', 'lose', 'true'],
+  ['vm create start:sí', 'start', 'true'],
+  ['ha add failback:no', 'failback', 'false'],
+  ['drill plan kind:POWER', 'kind', 'power'],
+  ['drill plan kind:red', 'kind', 'network'],
+])('the form of "%s" shows what it would send', async (line, name, value) => {
+  expect(findField(await harness.say(line, 'admin'), name)?.value).toBe(value)
+})
+
+test('a form asks yes or no in the words of its reader', async () => {
+  const findLabels = async (path: string, wanted: string, language: 'en' | 'es') => {
+    const fields = await buildFormFields(harness.services.catalogue.commandAt(path), {}, language, undefined)
+    const { label, options } = fields.find(({ name }) => name === wanted)!
+    return [label, ...options!.map((option) => `${option.value}=${option.label}`)]
+  }
+  expect(await findLabels('ha group set', 'restricted', 'en')).toEqual([
+    'Its guests never run on other nodes',
+    'true=Yes',
+    'false=No',
+  ])
+  expect(await findLabels('vm list', 'template', 'es')).toEqual([
+    'Sí: solo plantillas; No: sin plantillas',
+    'true=Sí',
+    'false=No',
+  ])
 })
