@@ -9,6 +9,7 @@
  * machine, and would receive root's password. So that plan shows the fingerprint of the host's certificate and needs an
  * approval, and workers/cluster/cluster-join-address.ts runs it.
  */
+
 import { z } from 'zod'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { inspectNewHost } from '../../src/cluster/nodes/membership/inspect-new-host.ts'
@@ -29,6 +30,7 @@ import {
 import { describeLinks, forEachLink, linkNames, linkOptions } from '../../src/cluster/nodes/membership/links.ts'
 import type { NodeFacts } from '../../src/cluster/nodes/node-check.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
+import { withSummary } from '../../src/core/cards/plan-summary.ts'
 import { answer, defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
@@ -75,6 +77,8 @@ const text = defineTexts({
       endpoint: 'Address of the host',
       nodes: 'Nodes',
       links: 'Links',
+      grows: 'The cluster will have {count} nodes. If {host} fails its checks, nothing changes.',
+      mayLose: 'Users, tokens and storages that only {host} has will be lost.',
       inNetwork: 'its address in the network of {range}',
       loses:
         'A join replaces the users, tokens and storages of {host} with those of the cluster. If {host} has others, the job stops and lists them, unless you give lose:yes.',
@@ -119,6 +123,8 @@ const text = defineTexts({
       endpoint: 'Dirección del equipo',
       nodes: 'Nodos',
       links: 'Enlaces',
+      grows: 'El clúster tendrá {count} nodos. Si {host} no pasa las revisiones, nada cambia.',
+      mayLose: 'Se perderán los usuarios, tokens y almacenamientos que solo tiene {host}.',
       inNetwork: 'su dirección en la red de {range}',
       loses:
         'Al unirse, los usuarios, tokens y almacenamientos de {host} se reemplazan por los del clúster. Si {host} tiene otros, el trabajo se detiene y los muestra, salvo que indiques lose:yes.',
@@ -233,12 +239,14 @@ async function planJoinByName(context: Context, host: string): Promise<Plan> {
   const measurements = isInCorosync ? undefined : await services.measureHosts(cluster, [host], signal)
   const addresses = planAddresses(host, target, typedLinks, measurements)
 
-  const plan = describeJoin(context, { host, target, info, addresses })
-  return planJob(clusterJoin.job({ ...joinOptions, host }), {
+  const { summary, ...plan } = describeJoin(context, { host, target, info, addresses })
+  const reassurance = translate('looks', { host, member: target.member })
+  const planned = planJob(clusterJoin.job({ ...joinOptions, host }), {
     ...plan,
     fields: [asDetail({ name: translate('endpoint'), value: configuredHost.endpoint }), ...plan.fields],
-    warnings: [translate('looks', { host, member: target.member }), ...plan.warnings, ...qdeviceWarnings],
+    warnings: [reassurance, ...plan.warnings, ...qdeviceWarnings],
   })
+  return withSummary(planned, { ...summary, replacedWarnings: [reassurance] })
 }
 
 /** The address and the fingerprint are in the payload, so the agreement holds only for this certificate. */
@@ -256,17 +264,18 @@ async function planJoinByAddress(context: Context): Promise<Plan> {
   const host = formatAddress(newHost.endpoint)
   const addresses = planAddresses(host, target, typedLinks)
 
-  const plan = describeJoin(context, { host, target, info, addresses })
+  const { summary, ...plan } = describeJoin(context, { host, target, info, addresses })
   const values = { host, member: target.member }
   // The member's own fingerprint is left out, so that nobody compares the wrong one.
   const otherFields = plan.fields.filter(({ name }) => name !== translate('fingerprint', values))
 
-  return planJob(clusterJoinAddress.job({ ...joinOptions, ...newHost }), {
+  const planned = planJob(clusterJoinAddress.job({ ...joinOptions, ...newHost }), {
     ...plan,
     approval: 'access',
     fields: [{ name: translate('hostFingerprint', values), value: newHost.fingerprint }, ...otherFields],
     warnings: [translate('compare', values), translate('receives', values), ...plan.warnings, ...qdeviceWarnings],
   })
+  return withSummary(planned, summary)
 }
 
 /** Proxmox's manual demands that a QDevice is removed before a join, but its API does not check that. */
@@ -315,18 +324,21 @@ function describeJoin({ args, translate }: Context, { host, target, info, addres
   if (!args.lose) warnings.push(translate('loses', { host }))
   if (members.length === 1) warnings.push(translate('readOnly', { host }))
 
+  const aboutMember = [
+    asDetail({ name: translate('member'), value: `${member} (${memberInfo?.address ?? memberInfo?.links[0] ?? ''})` }),
+    asDetail({ name: translate('fingerprint', { member }), value: fingerprint }),
+  ]
+  const links = { name: translate('links'), value: describeLinks(nameLinks(target, shownLinks)) }
+  const nodes = { name: translate('nodes'), value: `${members.length} → ${members.length + 1}` }
+
+  const sentences = [translate('grows', { host, count: members.length + 1 })]
+  if (args.lose) sentences.unshift(translate('mayLose', { host }))
+
   return {
     title: translate('title', { host, cluster }),
     node: member,
-    fields: [
-      asDetail({
-        name: translate('member'),
-        value: `${member} (${memberInfo?.address ?? memberInfo?.links[0] ?? ''})`,
-      }),
-      asDetail({ name: translate('fingerprint', { member }), value: fingerprint }),
-      { name: translate('links'), value: describeLinks(nameLinks(target, shownLinks)) },
-      { name: translate('nodes'), value: `${members.length} → ${members.length + 1}` },
-    ],
+    fields: [...aboutMember, links, nodes],
+    summary: { sentences, replacedFields: [...aboutMember, nodes] },
     warnings,
     explain: {
       shell: [`pvecm add ${memberInfo?.address ?? member}${linkFlags} --fingerprint ${fingerprint}   # ${host}`],

@@ -207,7 +207,7 @@ export interface Outcome {
   table?: NonNullable<Message['table']>
   image?: Message['image']
   /** What people see in place of the fields of the plan and the outcome. The warnings are added to it. */
-  summary?: { text: string; fields: Field[] }
+  summary?: { text?: string; fields: Field[] }
   /** Buttons for what people often want next. */
   actions?: Action[]
   /** There was nothing to do. */

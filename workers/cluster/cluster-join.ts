@@ -9,11 +9,13 @@
  * After a crash the stored step `cluster` still says that the host had to join. `startJoin` sends no second request if
  * the cluster lists the host by now or its join task is found, and an unfinished wait starts over.
  */
+
 import { z } from 'zod'
 import { isMember, readMembership, readTargetCluster } from '../../src/cluster/nodes/membership/join-facts.ts'
 import { createCertificate, waitForVote, waitUntilComplete } from '../../src/cluster/nodes/membership/joined-node.ts'
 import { forEachLink } from '../../src/cluster/nodes/membership/links.ts'
 import { startJoin } from '../../src/cluster/nodes/membership/start-join.ts'
+import { asDetail } from '../../src/core/cards/marks.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { bestEffort, known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -120,7 +122,8 @@ export default defineWorker({
 
       // Without this, the new node could not stand in for the others until the next minute.
       await bestEffort(proxmox.learnNodes(), 'it is repeated every minute')
-      await addCardFields([{ name: translate('fingerprint', { node: host }), value: node.fingerprint ?? '' }])
+      const fingerprint = { name: translate('fingerprint', { node: host }), value: node.fingerprint ?? '' }
+      await addCardFields([fingerprint])
 
       const warnings: string[] = []
       if (membership.nodes === 2 && !payload.more) warnings.push(translate('two'))
@@ -137,6 +140,7 @@ export default defineWorker({
         verified: known({ membership, node }),
         values: { host, cluster: membership.cluster, by: membership.by },
         warnings,
+        summary: { fields: [asDetail(fingerprint)] },
       }
     } finally {
       await task?.client.close()

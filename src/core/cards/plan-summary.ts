@@ -1,15 +1,16 @@
 /**
  * The short form of a plan, which people read before they agree to it. Programs and `--explain` get the plan's fields.
  *
- * A summary names the fields that it stands for. Every other field and every warning stays in sight, so nothing that is added
+ * A summary names the fields and warnings that it stands for. Every other one stays in sight, so nothing that is added
  * to a plan later, such as the name of its cluster, can be lost.
  */
 import type { Abridged, Field } from '../message.ts'
 
 export interface PlanSummary {
-  /** What will happen to the guests, the most important first. */
+  /** What will happen, the most important first. */
   sentences: readonly string[]
   replacedFields: readonly Field[]
+  replacedWarnings?: readonly string[]
   /** In place of "Confirm". */
   confirmLabel?: string
 }
@@ -28,7 +29,8 @@ export function abridgePlan(plan: Summarized<{ fields: Field[]; warnings: string
   const { summary, fields, warnings } = plan
   if (!summary) return undefined
 
-  const lines = [summary.sentences.join(' '), ...warnings.map((warning) => `⚠️ ${withoutGuestIds(warning)}`)]
+  const shownWarnings = warnings.filter((warning) => !summary.replacedWarnings?.includes(warning))
+  const lines = [summary.sentences.join(' '), ...shownWarnings.map((warning) => `⚠️ ${withoutGuestIds(warning)}`)]
   const text = lines.join('\n').trim()
   if (text.length > maxTextLength) return undefined
   return { text, fields: fields.filter((field) => !summary.replacedFields.includes(field)) }

@@ -86,7 +86,7 @@ export function buildJobCard(state: ShownState, context: CardContext): Card {
       if (summary) {
         const origin = planFields.filter(({ name }) => name === strings.labels.cluster || name === common.decision)
         const warning = optionalField(common.warning, warnings.join('\n'))
-        result.abridged = { text: summary.text, fields: [...warning, ...summary.fields, ...origin.map(asDetail)] }
+        result.abridged = { ...summary, fields: [...warning, ...summary.fields, ...origin.map(asDetail)] }
       }
       if (nextActions.length > 0) result.actions = nextActions
       return show(CardStage.final, state.name, result)

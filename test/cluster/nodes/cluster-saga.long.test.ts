@@ -275,6 +275,9 @@ test('two joins at once, with bot and worker killed: the hosts join one after th
   for (const [i, name] of ['pve2', 'pve3'].entries()) {
     const { fingerprint } = host(name).certificate
     expect(ends[i]!.fields).toContainEqual({ name: `Fingerprint of ${name}`, value: fingerprint })
+    expect(ends[i]!.abridged?.fields?.filter((field) => field.name.startsWith('Fingerprint'))).toMatchObject([
+      { value: fingerprint },
+    ])
   }
   expect(JSON.stringify(ends[1]!.fields)).toContain('Restarting pveproxy on pve3 created it')
   // Nobody was alerted, neither by the new cluster nor by the joins.
