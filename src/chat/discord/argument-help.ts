@@ -131,7 +131,7 @@ export function argumentHelp(ports: Options): ArgumentHelp {
 
       const language = await ports.languageOf(request.identity, request.locales)
       const fields = await buildFormFields(
-        allowed.entry,
+        allowed.entry.command,
         { ...request.values },
         language,
         findVisibleCluster(allowed),
