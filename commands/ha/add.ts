@@ -11,7 +11,6 @@
  */
 
 import { z } from 'zod'
-import { storagesInUse } from '../../src/cluster/guests/config/parse.ts'
 import { type GuestFacts, guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
 import {
   disarmedState,
@@ -25,31 +24,13 @@ import { findStartBlockers, replicasOf } from '../../src/cluster/guests/start-bl
 import { readStartFacts, type StartFacts } from '../../src/cluster/guests/start-facts.ts'
 import { allowedNodes } from '../../src/cluster/ha/affinity.ts'
 import { applyChanges, type HaChange, type ResourceSettings, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
-import {
-  isInError,
-  isStartedState,
-  moveWarnings,
-  planChanges,
-  refuseConflicts,
-  summarizeChanges,
-} from '../../src/cluster/ha/config-plan.ts'
+import { moveWarnings, planChanges, refuseConflicts, summarizeChanges } from '../../src/cluster/ha/config-plan.ts'
 import { listTypedGuests, withoutRepeats } from '../../src/cluster/ha/further-guests.ts'
-import {
-  changeResource,
-  draftsAfter,
-  failbackAfterJoining,
-  type Group,
-  listGroups,
-  readGroupArgument,
-} from '../../src/cluster/ha/groups.ts'
+import { type Join, planJoins } from '../../src/cluster/ha/group-joins.ts'
+import { draftsAfter, type Group, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { settleJoiningGroup } from '../../src/cluster/ha/settle-request.ts'
-import {
-  describeRisk,
-  listNodesLackingStorage,
-  redundancyRisks,
-  type StorageRisk,
-} from '../../src/cluster/ha/storage-risks.ts'
+import { describeRisk, readGuestStorageRisks } from '../../src/cluster/ha/storage-risks.ts'
 import { isOwnGuest } from '../../src/cluster/hosts/own-place.ts'
 import { survivesOneFailure } from '../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
@@ -58,9 +39,7 @@ import { UserError, type UserErrorFactory } from '../../src/core/errors.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { arg } from '../../src/core/values/args.ts'
-import type { StorageConfig } from '../../src/proxmox/port.ts'
 import haConfig, { awaitGuests, type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
 const text = defineTexts({
@@ -262,41 +241,6 @@ function nameWarnings(guests: readonly GuestFacts[], warningsOfEach: readonly st
   })
 }
 
-/** A guest that HA manages already, and that only joins the group. */
-interface Join {
-  sid: string
-  node: string
-  failback: boolean
-  isMember: boolean
-  isStarted: boolean
-  change: HaChange
-}
-
-/** @throws UserError `ha-error-first` */
-function planJoins(
-  snapshot: HaSnapshot,
-  guests: readonly GuestFacts[],
-  groups: readonly Group[],
-  group: Group,
-): Join[] {
-  return guests.flatMap(({ sid, guest: { name, vmid, node } }) => {
-    const resource = snapshot.managed.find((managed) => managed.sid === sid)
-    if (!resource) return []
-    if (isInError(snapshot, sid)) throw new UserError('ha-error-first', { name, guest: vmid })
-
-    const failback = snapshot.rules ? failbackAfterJoining(resource, groups, group) : !group.nofailback
-    const change = changeResource(snapshot, sid, snapshot.rules ? { failback } : { group: group.name })
-    return {
-      sid,
-      node,
-      failback,
-      change,
-      isMember: group.sids.includes(sid),
-      isStarted: isStartedState(resource.state),
-    }
-  })
-}
-
 function warnOfJoin(
   { translate, services, caller }: Context,
   join: Join,
@@ -342,7 +286,7 @@ async function checkNewGuest(
   refuseFirst(blockers.filter(({ code }) => code === 'ha-template' || !args.anyway))
 
   const replicaNodes = replicasOf(vmid, config, startFacts).map((replica) => replica.node)
-  const risks = await readStorageRisks(proxmox, { facts, storages: startFacts.storages, targets }, signal)
+  const risks = await readGuestStorageRisks(proxmox, { facts, storages: startFacts.storages, targets }, signal)
 
   const warnings = blockers.map(({ code, values }) => interpolate(strings.errors[code].says, values))
   if (isOwnGuest(services.power.findOwnPlace(cluster), vmid)) warnings.push(strings.ha.impact.ownGuest)
@@ -385,26 +329,4 @@ function buildSettings(snapshot: HaSnapshot, requested: RequestedSettings): Reso
 
   // Before Proxmox VE 9 the guest itself names its group, and failback is a setting of that group.
   return { state, maxRestart, maxRelocate, group, comment }
-}
-
-/** Finds risks that Proxmox does not mention: nodes that cannot reach a disk now, and storages without redundancy. */
-async function readStorageRisks(
-  proxmox: ProxmoxPort,
-  { facts, storages, targets }: { facts: GuestFacts; storages: readonly StorageConfig[]; targets: readonly string[] },
-  signal: AbortSignal,
-): Promise<StorageRisk[]> {
-  const { guest, config } = facts
-  const usedNames = new Set(storagesInUse(config).map(({ storage }) => storage))
-
-  const risks: StorageRisk[] = []
-  for (const storage of usedNames) {
-    const nodes = listNodesLackingStorage(storage, targets, facts)
-    if (nodes.length === 0) continue
-
-    const values = { storage, nodes: nodes.join(', '), guests: `${guest.name} (${guest.vmid})` }
-    risks.push({ code: 'unreached', storage, values })
-  }
-
-  const usedStorages = storages.filter(({ storage }) => usedNames.has(storage))
-  return [...risks, ...(await redundancyRisks(proxmox, usedStorages, facts.nodes, signal))]
 }

@@ -9,12 +9,14 @@
  * disks cannot be read is reported as such, not as safe. A "section" is the entry of one storage in Proxmox's
  * storage.cfg.
  */
+
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { interpolateUnchecked } from '../../core/language.ts'
 import type { Placeholders, ValuesOf } from '../../core/placeholders.ts'
-import type { Strings } from '../../core/ports.ts'
+import type { ProxmoxPort, Strings } from '../../core/ports.ts'
 import type { Guest, GuestConfig, Node, Proxmox, StorageConfig, StorageOnNode } from '../../proxmox/port.ts'
 import { storagesInUse } from '../guests/config/parse.ts'
+import type { GuestFacts } from '../guests/guest.ts'
 import { type HaSnapshot, sidOf } from '../guests/ha-state.ts'
 import { findStartBlockers, isLocalStorage } from '../guests/start-blockers.ts'
 import { readStartFacts, type StartFacts } from '../guests/start-facts.ts'
@@ -199,4 +201,26 @@ async function readDiskRisks(
   } catch {
     return [{ code: 'unlooked', storage, values: { ...place, nodes: node } }]
   }
+}
+
+/** Finds risks that Proxmox does not mention: nodes that cannot reach a disk now, and storages without redundancy. */
+export async function readGuestStorageRisks(
+  proxmox: ProxmoxPort,
+  { facts, storages, targets }: { facts: GuestFacts; storages: readonly StorageConfig[]; targets: readonly string[] },
+  signal: AbortSignal,
+): Promise<StorageRisk[]> {
+  const { guest, config } = facts
+  const usedNames = new Set(storagesInUse(config).map(({ storage }) => storage))
+
+  const risks: StorageRisk[] = []
+  for (const storage of usedNames) {
+    const nodes = listNodesLackingStorage(storage, targets, facts)
+    if (nodes.length === 0) continue
+
+    const values = { storage, nodes: nodes.join(', '), guests: `${guest.name} (${guest.vmid})` }
+    risks.push({ code: 'unreached', storage, values })
+  }
+
+  const usedStorages = storages.filter(({ storage }) => usedNames.has(storage))
+  return [...risks, ...(await redundancyRisks(proxmox, usedStorages, facts.nodes, signal))]
 }

@@ -77,13 +77,12 @@ export async function requireSameGuests(proxmox: ProxmoxPort, seen: SeenGuests):
 
 export const hasCommandButtons = ({ actions = [] }: Message): boolean => actions.some(({ line }) => line !== undefined)
 
+/** The buttons of `impact` and `status`. They name no guest, so those cards need not wait for the cluster's clock. */
+const guestlessLinePattern = /^(?:drill plan \S+ kind:\w+|capacity|node list|incident (?:ack|show) \S+)$/
+
 /** The `seenAtSeconds` of a card. It is shown without one if it needs none, or if the cluster does not answer. */
 export async function readButtonTimestamp(message: Message, proxmox: () => ProxmoxPort): Promise<number | undefined> {
-  // These name no guest, so `impact` and `status` need not wait for the clock.
-  const actions =
-    message.actions?.filter(
-      ({ line = '' }) => !/^(?:drill plan \S+ kind:\w+|capacity|node list|incident (?:ack|show) \S+)$/.test(line),
-    ) ?? []
+  const actions = message.actions?.filter(({ line = '' }) => !guestlessLinePattern.test(line)) ?? []
   if (!hasCommandButtons({ ...message, actions })) return undefined
   try {
     return await proxmox().nodeTime('localhost', { wait: 'urgent' })
