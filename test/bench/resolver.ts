@@ -10,6 +10,8 @@ import { inventory as small } from '../dialog/resolver/inventory.ts'
 import { type Figure, median, percentiles, round } from './figures.ts'
 
 const guestCount = 10_000
+/** Of HA groups, ISO images, pools and tags each. */
+const listLength = 100
 const startCount = 9
 const firstSentence = 'please restrat web'
 const prefixes = ['web', 'db', 'app', 'mail', 'student-vm', 'backup', 'test', 'runner']
@@ -19,7 +21,18 @@ const moreGuests = Array.from({ length: guestCount - small.guests.length }, (_, 
   vmid: 10_000 + i,
   name: `${prefixes[i % prefixes.length]}${i}`,
 }))
-const inventory = { ...small, guests: [...small.guests, ...moreGuests] }
+const nameMany = (name: (i: number) => string) => Array.from({ length: listLength }, (_, i) => name(i))
+const inventory = {
+  ...small,
+  guests: [...small.guests, ...moreGuests],
+  groups: [...small.groups!, ...nameMany((i) => `rack${i}`).map((name) => ({ ...small.groups![0]!, name }))],
+  listed: {
+    ...small.listed,
+    iso: [...small.listed!.iso!, ...nameMany((i) => `debian-12.${i}.0-amd64-netinst.iso`)],
+    pool: [...small.listed!.pool!, ...nameMany((i) => `team${i}`)],
+    tag: [...small.listed!.tag!, ...nameMany((i) => `project${i}`)],
+  },
+}
 
 /** Each line is typed under an open offer, so that it is also tried as a correction and with a subject. */
 const conversation: Context = {
@@ -107,7 +120,7 @@ export async function measure(): Promise<Figure[]> {
   return [
     {
       name: 'resolver',
-      what: `from an inexact line to its commands, with ${guestCount} guests`,
+      what: `from an inexact line to its commands, with ${guestCount} guests and ${listLength} each of groups, ISOs, pools and tags`,
       unit: 'ms',
       samples: lines.length,
       measured,

@@ -13,7 +13,7 @@
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { interpolateUnchecked } from '../../core/language.ts'
 import type { Placeholders, ValuesOf } from '../../core/placeholders.ts'
-import type { ProxmoxPort, Strings } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import type { Guest, GuestConfig, Node, Proxmox, StorageConfig, StorageOnNode } from '../../proxmox/port.ts'
 import { storagesInUse } from '../guests/config/parse.ts'
 import type { GuestFacts } from '../guests/guest.ts'
@@ -205,7 +205,7 @@ async function readDiskRisks(
 
 /** Finds risks that Proxmox does not mention: nodes that cannot reach a disk now, and storages without redundancy. */
 export async function readGuestStorageRisks(
-  proxmox: ProxmoxPort,
+  proxmox: Proxmox,
   { facts, storages, targets }: { facts: GuestFacts; storages: readonly StorageConfig[]; targets: readonly string[] },
   signal: AbortSignal,
 ): Promise<StorageRisk[]> {
