@@ -1,8 +1,5 @@
-import { afterAll, expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
-
-const harness = await CommandHarness.open()
-afterAll(() => harness.close())
 
 const sentences = [
   'create a vm called lab1 with the debian iso',
@@ -11,22 +8,27 @@ const sentences = [
   'pon web1 en alta disponibilidad',
 ]
 
-async function listReads(): Promise<string[]> {
+async function listReads(guestCount: number): Promise<string[]> {
+  const harness = await CommandHarness.open()
+  onTestFinished(() => harness.close())
+  for (let i = 1; i <= guestCount; i++) await harness.machine(99 + i, `web${i}`)
+
+  // A guest that is not yet in the cluster's statistics would cost a read of its node.
+  const { cluster } = harness.sim
+  cluster.clock.setSpeed(0)
+  await cluster.clock.advance(60)
+
   const paths: string[] = []
-  harness.sim.cluster.intercept = ({ path }, carryOut) => {
+  cluster.intercept = ({ path }, carryOut) => {
     paths.push(path)
     return carryOut()
   }
   for (const sentence of sentences) await harness.say(sentence)
-  delete harness.sim.cluster.intercept
   return paths
 }
 
-test('sentences about the main job read no more with 30 guests than with one', async () => {
-  await harness.machine(100, 'web1')
-  const withOne = await listReads()
-  expect(withOne).toContain('/cluster/ha/rules')
-
-  for (let vmid = 101; vmid < 130; vmid++) await harness.machine(vmid, `app${vmid}`)
-  expect((await listReads()).length).toBeLessThanOrEqual(withOne.length)
+test('sentences about the main job read as much with 30 guests as with three', async () => {
+  const withThree = await listReads(3)
+  expect(withThree).toContain('/cluster/ha/rules')
+  expect(await listReads(30)).toHaveLength(withThree.length)
 })
