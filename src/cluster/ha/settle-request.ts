@@ -4,31 +4,36 @@
  * People tell the difference ("add pve3 to prod"), and `ha group set` takes the whole list of nodes. They also say "put db in prod"
  * whether or not HA manages db already, for which there are two commands.
  */
+
 import type { Settle } from '../../core/command.ts'
+import type { NamedGroup } from '../../core/conversation.ts'
 import { formatRankedNodes } from './affinity.ts'
 
-/** `+pve3,-pve1` becomes the group's new list. The other nodes keep their priorities, and a new one gets the lowest of them. `first` gets the highest. */
+/** Turns `first:pve2` or `nodes:+pve3,-pve1` into the group's whole new list. */
 export const settleNodes: Settle = (values, { inventory }) => {
   const group = inventory.groups?.find(({ name }) => name === values.name)
-  if (group && values.first !== undefined) {
-    const rest = group.nodes.filter(({ node }) => node !== values.first)
-    const first = { node: values.first, priority: Math.max(0, ...rest.map(({ priority }) => priority)) + 1 }
-    return { values: { ...values, nodes: formatRankedNodes([first, ...rest]) } }
-  }
+  if (group && values.first !== undefined) return { values: { ...values, nodes: rankFirst(group, values.first) } }
   if (!/^[+-]/.test(values.nodes ?? '')) return { values }
 
   const { nodes: difference = '', ...others } = values
-  if (!group) return { values: others }
+  const nodes = group ? applyDifference(group, difference.split(',')) : ''
+  return { values: nodes === '' ? others : { ...others, nodes } }
+}
 
-  const changes = difference.split(',')
-  const priority = Math.min(...group.nodes.map((member) => member.priority))
-  const kept = group.nodes.filter(({ node }) => !changes.includes(`-${node}`))
+function rankFirst({ nodes }: NamedGroup, first: string): string {
+  const rest = nodes.filter(({ node }) => node !== first)
+  const priority = Math.max(0, ...rest.map((member) => member.priority)) + 1
+  return formatRankedNodes([{ node: first, priority }, ...rest])
+}
+
+/** The other nodes keep their priorities, and a new one gets the lowest of them. */
+function applyDifference({ nodes }: NamedGroup, changes: readonly string[]): string {
+  const priority = Math.min(...nodes.map((member) => member.priority))
+  const kept = nodes.filter(({ node }) => !changes.includes(`-${node}`))
   const added = changes
     .filter((change) => change.startsWith('+') && !kept.some(({ node }) => change === `+${node}`))
     .map((change) => ({ node: change.slice(1), priority }))
-
-  const nodes = formatRankedNodes([...kept, ...added])
-  return { values: nodes === '' ? others : { ...others, nodes } }
+  return formatRankedNodes([...kept, ...added])
 }
 
 /** Guests that HA manages already only change their group. */

@@ -75,15 +75,13 @@ export async function requireSameGuests(proxmox: ProxmoxPort, seen: SeenGuests):
   if (refusal) throw refusal
 }
 
-export const hasCommandButtons = ({ actions = [] }: Message): boolean => actions.some(({ line }) => line !== undefined)
-
 /** The buttons of `impact` and `status`. They name no guest, so those cards need not wait for the cluster's clock. */
 const guestlessLinePattern = /^(?:drill plan \S+ kind:\w+|capacity|node list|incident (?:ack|show) \S+)$/
 
 /** The `seenAtSeconds` of a card. It is shown without one if it needs none, or if the cluster does not answer. */
 export async function readButtonTimestamp(message: Message, proxmox: () => ProxmoxPort): Promise<number | undefined> {
-  const actions = message.actions?.filter(({ line = '' }) => !guestlessLinePattern.test(line)) ?? []
-  if (!hasCommandButtons({ ...message, actions })) return undefined
+  const mayNameGuest = message.actions?.some(({ line }) => line !== undefined && !guestlessLinePattern.test(line))
+  if (!mayNameGuest) return undefined
   try {
     return await proxmox().nodeTime('localhost', { wait: 'urgent' })
   } catch {

@@ -4,8 +4,7 @@
  * Where a description fits several guests, Quorum asks which one is meant.
  */
 
-import type { Inventory } from '../../core/conversation.ts'
-import { blank } from '../../core/conversation.ts'
+import { blank, type Inventory } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { findNamed, listGuestsWithInitial } from '../resolver/entities.ts'
 import { likeliestOf } from '../resolver/interpret.ts'

@@ -6,8 +6,7 @@
  */
 import type { z } from 'zod'
 import type { Card } from '../../core/cards/outbox.ts'
-import type { Inventory } from '../../core/conversation.ts'
-import { conversationLifetimeMs, type Turn } from '../../core/conversation.ts'
+import { conversationLifetimeMs, type Inventory, type Turn } from '../../core/conversation.ts'
 import { isDirectMessage } from '../../core/direct-messages.ts'
 import { findReplacedGuests } from '../../core/guests/guest-identity.ts'
 import { describeArg } from '../../core/values/args.ts'
