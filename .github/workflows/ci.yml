@@ -1,9 +1,11 @@
 # Runs the commands of the README and of .ci/run on each push and pull request. The commands install what they need.
+# For a tag of `npm run release`, it then attaches the packed file to that tag's release.
 name: CI
 
 on:
   push:
     branches: [main]
+    tags: ['v*']
   pull_request:
 
 permissions:
@@ -17,10 +19,14 @@ jobs:
   readme:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        node: [20, 24]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 20, cache: npm }
+        with: { node-version: '${{ matrix.node }}', cache: npm }
       - run: npm run check
       - run: npm test
       - name: npm run lab
@@ -46,11 +52,43 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
+        node: [20, 24]
         shard: [1, 2, 3, 4]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 20, cache: npm }
+        with: { node-version: '${{ matrix.node }}', cache: npm }
       # The tests of push notifications take the ntfy server from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
-      - run: npm run test:long -- --shard=${{ matrix.shard }}/${{ strategy.job-total }}
+      - run: npm run test:long -- --shard=${{ matrix.shard }}/4
+
+  image:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - run: .ci/image
+
+  release:
+    if: github.ref_type == 'tag'
+    needs: [long, image]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v4
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@v4
+        with: { node-version: 20 }
+      - run: npm pack
+      - name: Attach the packed file
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          # The file has this name only if the tag matches the version in package.json.
+          file="quorum-${GITHUB_REF_NAME#v}.tgz"
+          test -f "$file"
+          changelog="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md"
+          gh release view "$GITHUB_REF_NAME" || gh release create "$GITHUB_REF_NAME" --verify-tag --notes "Changes: $changelog"
+          gh release upload "$GITHUB_REF_NAME" "$file" --clobber
