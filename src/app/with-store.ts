@@ -4,10 +4,12 @@
  * They cannot use a runtime like the bot's, which migrates the data as it starts: a backup must save what is there,
  * unchanged.
  */
+
 import { loadConfig, readEnvironment } from '../config.ts'
 import { defineTexts, type Language } from '../core/language.ts'
 import type { StoreLocation } from '../engine/store/backup.ts'
 import { connectOnce } from '../engine/store/redis.ts'
+import { refuseOldServer } from '../engine/store/redis-info.ts'
 import { CliError } from './cli-error.ts'
 
 const texts = defineTexts({
@@ -32,6 +34,7 @@ export async function withStore(language: Language, work: (store: StoreLocation)
   })
 
   try {
+    await refuseOldServer(redis)
     await work({ redis, prefix, dataDir })
   } finally {
     redis.disconnect()

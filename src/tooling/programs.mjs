@@ -2,8 +2,10 @@
  * Finds the programs that the lab and the tests start, such as Redis, and installs a missing one with the system's package
  * manager. If that is not possible or not allowed, the error names the line to run by hand.
  */
+
 import { accessSync, constants, statSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
+import { describeOldServer, findServer, isTooOld, serverNames } from '../engine/store/redis-server.mjs'
 import { lastLines, step } from './children.mjs'
 import { Fault } from './fault.mjs'
 import { findNtfy, installNtfy } from './ntfy.mjs'
@@ -12,7 +14,7 @@ import { requestSudo } from './sudo.mjs'
 /** Programs that npm cannot install. `packages`: their names for each package manager, the usual one first. */
 const programs = {
   redis: {
-    names: ['redis-server', 'valkey-server'],
+    names: serverNames,
     otherwise: 'redis-server (or valkey-server)',
     packages: {
       'apt-get': ['redis-server', 'valkey-server'],
@@ -64,8 +66,13 @@ const programs = {
 }
 
 const managers = {
-  'apt-get': { refresh: 'update -qq', install: 'install -y -qq --no-install-recommends -o DPkg::Lock::Timeout=120' },
-  dnf: { install: 'install -y -q' },
+  'apt-get': {
+    refresh: 'update -qq',
+    install: 'install -y -qq --no-install-recommends -o DPkg::Lock::Timeout=120',
+    query: 'apt-cache policy',
+    versionPattern: /Candidate: (?:\d+:)?([\d.]+)/,
+  },
+  dnf: { install: 'install -y -q', query: 'dnf info -q', versionPattern: /^Version +: ([\d.]+)/m },
   apk: { install: 'add --no-cache -q' },
   pacman: { install: '-Sy --noconfirm --needed' },
   brew: { install: 'install -q', asRoot: false },
@@ -109,22 +116,59 @@ async function findCommandPrefix(manager, question) {
 export async function ensureProgram(name) {
   if (name === 'ntfy') return findNtfy() ?? installNtfy(findProgram(['micromamba']))
 
+  if (!findProgram(programs[name].names)) await installProgram(name)
+
+  const server = name === 'redis' ? findServer() : undefined
+  if (isTooOld(server?.version)) throw new Fault(describeOldServer(server.path, server.version))
+}
+
+/**
+ * Leaves out the packages of Redis that are too old, as that of Ubuntu 22.04 is.
+ * @param {keyof typeof programs} name
+ * @param {keyof typeof managers} manager
+ * @returns {Promise<string[]>}
+ * @throws Fault if the system is known to offer only those
+ */
+async function listUsablePackages(name, manager) {
+  const candidates = programs[name].packages[manager]
+  const { query, versionPattern } = managers[manager]
+  if (name !== 'redis' || !query) return candidates
+
+  const offers = []
+  for (const candidate of candidates) {
+    const { output } = await step('env', ['LC_ALL=C', ...query.split(' '), candidate])
+    const version = versionPattern.exec(output)?.[1]
+    if (version) offers.push({ candidate, version })
+  }
+  // A new container has no lists of packages yet.
+  if (offers.length === 0) return candidates
+
+  const usable = offers.filter(({ version }) => !isTooOld(version)).map(({ candidate }) => candidate)
+  if (usable.length > 0) return usable
+  throw new Fault(describeOldServer(`this system's package ${offers[0].candidate}`, offers[0].version))
+}
+
+/**
+ * @param {keyof typeof programs} name
+ * @returns {Promise<void>}
+ */
+async function installProgram(name) {
   const { names, otherwise, packages } = programs[name]
-  if (findProgram(names)) return
   const manager = Object.keys(managers).find((candidate) => packages[candidate] && findProgram([candidate]))
+  const [usual] = manager ? await listUsablePackages(name, manager) : []
   const verb = manager && `${manager === 'brew' ? '' : 'sudo '}${manager} ${managers[manager].install.split(' ')[0]}`
-  const hint = manager ? `, for example with "${verb} ${packages[manager][0]}"` : ''
+  const hint = manager ? `, for example with "${verb} ${usual}"` : ''
   const missing = `This machine lacks ${otherwise}: install it${hint}, and run this again.`
-  const question = manager && `This machine lacks ${otherwise}. Run "${verb} ${packages[manager][0]}"?`
+  const question = manager && `This machine lacks ${otherwise}. Run "${verb} ${usual}"?`
   const prefix = manager && (await findCommandPrefix(manager, question))
   if (!prefix) throw new Fault(missing)
 
-  console.log(`Installing ${packages[manager][0]} (${manager}) …`)
   const start = [...prefix, 'env', 'DEBIAN_FRONTEND=noninteractive', findProgram([manager])]
   const call = (words) => step(start[0], [...start.slice(1), ...words.split(' ')])
   let said = ''
   if (managers[manager].refresh) said = (await call(managers[manager].refresh)).output
-  for (const candidate of packages[manager]) {
+  for (const candidate of await listUsablePackages(name, manager)) {
+    console.log(`Installing ${candidate} (${manager}) …`)
     said = (await call(`${managers[manager].install} ${candidate}`)).output || said
     if (findProgram(names)) return
   }

@@ -1,14 +1,26 @@
-import { execFile } from 'node:child_process'
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import {
+  chmodSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { CheckResult } from '../../src/app/check/result.ts'
+import { lineWith } from '../bench/installation.ts'
 import { plantCommonFaults } from '../features/health/common-faults.ts'
 import { followGuide } from '../fixtures/guides.ts'
-import { isWholeRun } from '../sample.ts'
+import { Chat } from '../fixtures/web-chat.ts'
+import { inWholeRun, isWholeRun } from '../sample.ts'
 import { until } from '../until.ts'
 import { asRoot, runQuorumCheck, startWatchedSim, trusting } from './check/run-quorum-check.ts'
 import { manualPages } from './manual-pages.ts'
@@ -93,3 +105,66 @@ test.each(['slack', 'discord'] as const)(
     expect(chat.violations).toEqual([])
   },
 )
+
+/** A home and a shell as ssh gives them: the user is not root, and the language is not installed. Its home begins the PATH. */
+function openOrdinaryAccount() {
+  const home = mkdtempSync(join(prefix, 'home-'))
+  chmodSync(prefix, 0o755)
+  chmodSync(home, 0o777)
+
+  const nobody = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {}
+  const env = { PATH: `${home}:${process.env.PATH}`, HOME: home, LANG: 'qu_EC.UTF-8', LC_ALL: 'qu_EC.UTF-8' }
+  return { cwd: home, env, ...nobody }
+}
+
+const writeOldServer = (path: string) =>
+  writeFileSync(path, '#!/bin/sh\necho "Redis server v=6.0.16 sha=00000000:0"\n', { mode: 0o755 })
+
+const condaServers = inWholeRun('redis-server=6.2', 'redis-server=7', 'redis-server=8', 'valkey-server=9')
+
+test.each(["the system's server", ...condaServers])(
+  'the installed lab creates a VM for an ordinary user on %s',
+  async (server) => {
+    const account = openOrdinaryAccount()
+    const [program = '', version = ''] = server.split('=')
+    if (version) {
+      const folder = join(account.cwd, 'conda')
+      await promisify(execFile)('micromamba', [
+        'create',
+        '-qy',
+        '-p',
+        folder,
+        '--override-channels',
+        '-c',
+        'conda-forge',
+        server,
+      ])
+      symlinkSync(join(folder, 'bin', program), join(account.cwd, program))
+    }
+    // Valkey is taken in place of a Redis that is too old.
+    if (program === 'valkey-server') writeOldServer(join(account.cwd, 'redis-server'))
+
+    const lab = spawn(join(prefix, 'bin/quorum'), ['lab', '--port', '0', '--speed', '20'], {
+      ...account,
+      stdio: ['ignore', 'pipe', 'inherit'],
+    })
+    const exit = once(lab, 'exit')
+    onTestFinished(async () => void (lab.kill() && (await exit)))
+
+    const chat = new Chat(/http:\S+/.exec(await lineWith(lab, 'Open'))![0])
+    await chat.say('admin', 'vm create name:web1 iso:debian-12.iso')
+    await chat.card(({ title, state }) => state === 'ok' && title.includes('(web1) created'), 'the new VM')
+    expect(readFileSync(join(account.cwd, '.quorum/lab/redis/redis.log'), 'utf8')).toContain(`version=${version}`)
+  },
+)
+
+test('a server that is too old gets one sentence, and nothing is stored', async () => {
+  const account = openOrdinaryAccount()
+  for (const program of ['redis-server', 'valkey-server']) writeOldServer(join(account.cwd, program))
+
+  await expect(promisify(execFile)(join(prefix, 'bin/quorum'), ['lab'], account)).rejects.toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/^Quorum needs Redis 6\.2 or newer.* is version 6\.0\.16: install .*\n$/),
+  })
+  expect(existsSync(join(account.cwd, '.quorum'))).toBe(false)
+})

@@ -68,7 +68,7 @@ const topicOrder: Readonly<Record<string, readonly string[]>> = {
   ],
   dialog: [looseFiles, 'conversation', 'help', 'resolver', 'buttons'],
   cluster: ['backups', 'nodes', 'ha', 'ceph', 'guests', 'hosts', 'storage', 'access'],
-  engine: ['audit', 'jobs', 'messaging', 'store'],
+  engine: ['audit', 'jobs', 'messaging', 'loops', 'store'],
   orders: [looseFiles],
   proxmox: ['tasks', looseFiles, 'calls', 'http', 'replies', 'errors'],
   config: [looseFiles],
@@ -288,9 +288,12 @@ function strayPackages(module: Module): string[] {
 const readsEnvironment = (module: Module): boolean =>
   module.readsEnvironment && module.path !== 'src/config.ts' && !module.path.startsWith('test/')
 
+/** The scripts of npm share this file, and run before anything is compiled. */
+const plainJavaScript = 'src/engine/store/redis-server.mjs'
+
 const wrongEndings = (module: Module): string[] =>
   module.imports
-    .filter(({ kind, to }) => kind === 'own' && !to.endsWith('.ts'))
+    .filter(({ kind, to }) => kind === 'own' && !to.endsWith('.ts') && to !== plainJavaScript)
     .map(({ specifier }) => `${module.path} imports ${specifier}`)
 
 const isNamelessPiece = (module: Module): boolean =>

@@ -17,7 +17,9 @@ function createRepository(checks: string) {
   }
   const git = (...args: string[]) => execFileSync('git', args, { cwd: folder, encoding: 'utf8' }).trim()
 
-  cpSync('src/tooling', join(folder, 'src/tooling'), { recursive: true })
+  for (const path of ['src/tooling', 'src/engine/store/redis-server.mjs']) {
+    cpSync(path, join(folder, path), { recursive: true })
+  }
   const identity = { name: 'quorum', version: '0.9.0' }
   write('package.json', JSON.stringify({ ...identity, scripts: { build: 'true' } }))
   write('package-lock.json', JSON.stringify({ ...identity, lockfileVersion: 3, packages: { '': identity } }))

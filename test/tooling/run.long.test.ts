@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
+  chmodSync,
   cpSync,
   existsSync,
   mkdirSync,
@@ -39,7 +40,7 @@ console.log(\`\${name} runs with Redis \${process.env.REDIS_URL ?? 'private'}\`)
 
 beforeAll(() => {
   project = mkdtempSync(join(tmpdir(), 'quorum-setup-'))
-  for (const path of ['src/tooling/run.mjs', 'src/tooling', 'package.json', 'package-lock.json']) {
+  for (const path of ['src/engine/store/redis-server.mjs', 'src/tooling', 'package.json', 'package-lock.json']) {
     cpSync(join(root, path), join(project, path), { recursive: true })
   }
   mkdirSync(join(project, 'node_modules'))
@@ -82,6 +83,15 @@ describe('what cannot run says so in one sentence', () => {
       `Unknown command "${args[0] ?? ''}": use one of lab, test, test:long, bench, proof, pictures, build, release.\n`,
     )
   })
+})
+
+test('a Redis that is too old stops the lab before anything is installed or built', async () => {
+  write('old/redis-server', '#!/bin/sh\necho "Redis server v=6.0.16 sha=00000000:0"\n')
+  chmodSync(join(project, 'old/redis-server'), 0o755)
+  symlinkSync('redis-server', join(project, 'old/valkey-server'))
+
+  const child = setUp(['lab'], { PATH: `${project}/old:${process.env.PATH}` })
+  expect(await text(child.stderr)).toMatch(/^Quorum needs Redis 6\.2 or newer.* is version 6\.0\.16: install .*\n$/)
 })
 
 describe('the build', () => {

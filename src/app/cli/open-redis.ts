@@ -3,6 +3,7 @@ import { loadConfig, loadKey, readEnvironment } from '../../config.ts'
 import { refuseNewerFormat } from '../../engine/store/format.ts'
 import { RecordCrypto } from '../../engine/store/record-crypto.ts'
 import { connect, waitUntilConnected } from '../../engine/store/redis.ts'
+import { refuseOldServer } from '../../engine/store/redis-info.ts'
 import { CliError } from '../cli-error.ts'
 
 const answerTimeoutMs = 3000
@@ -16,7 +17,6 @@ export async function openRedis() {
   if (!address) throw new CliError('REDIS_URL is not set: give the address of the Redis that the bot uses.')
 
   const config = loadConfig({ role: 'tool' })
-  const key = loadKey({ dataDir })
   const redis = connect(address, 'request', () => {})
 
   const timeout = delay(answerTimeoutMs, 'timed-out', { ref: false })
@@ -25,6 +25,9 @@ export async function openRedis() {
     throw new CliError('Redis does not answer at REDIS_URL. Nothing was changed.')
   }
 
+  await refuseOldServer(redis)
   await refuseNewerFormat(redis, config.redis.prefix)
+
+  const key = loadKey({ dataDir })
   return { config, redis, recordCrypto: new RecordCrypto(key), key, dataDir }
 }

@@ -1,4 +1,5 @@
 /** Starts what surrounds the lab's bot and worker: the simulator, a simulated UPS, and a private Redis unless REDIS_URL is set. */
+
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -6,6 +7,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { loadConfig, readEnvironment } from '../../config.ts'
 import { startPrivateRedis } from '../../engine/store/private-redis.ts'
+import { refuseOldServerAt } from '../../engine/store/redis-info.ts'
 import { nextUpdates } from '../../simulator/model/packages.ts'
 import type { UpsSettings } from '../../simulator/model/ups.ts'
 import { type RunningSim, type SimOptions, startSim } from '../../simulator/sim.ts'
@@ -33,9 +35,11 @@ export async function startLabSite(simulator: SimOptions): Promise<LabSite> {
   const environment = readEnvironment()
   const config = loadConfig({ role: 'lab' })
   const folder = join(environment.dataDir, 'lab')
+
+  if (environment.redis) await refuseOldServerAt(environment.redis)
+  const redis = environment.redis ? undefined : await startPrivateRedis({ dir: folder, kind: 'lab' })
   mkdirSync(folder, { recursive: true, mode: 0o700 })
 
-  const redis = environment.redis ? undefined : await startPrivateRedis({ dir: folder, kind: 'lab' })
   const sim = await startSim({ ...simulator, grant: 'setup-with-screens' })
   for (const node of sim.cluster.nodes) node.updates = nextUpdates(sim.cluster, node)
   const ups = await startUps(sim.cluster, battery)

@@ -7,6 +7,7 @@
  * With the data folder `/var/lib/quorum`, the server listens on `/var/lib/quorum/redis/redis.sock`, and the owning
  * process answers with its id on `claim.sock` next to it.
  */
+
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -16,6 +17,14 @@ import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { isSocketListening, launchRedis, NoPrivateRedis } from './redis-process.ts'
+import {
+  describeOldServer,
+  findNewerServerSource,
+  findServer,
+  isTooOld,
+  minRedisVersion,
+  serverNames,
+} from './redis-server.mjs'
 
 export { NoPrivateRedis }
 
@@ -50,9 +59,10 @@ const maxSocketPathBytes = 99
 
 /**
  * Starts a server and resolves when it answers PING. The server stops with this process, also after a crash.
- * @throws NoPrivateRedis when the folder is in use, no server is installed, or it does not start
+ * @throws NoPrivateRedis when the folder is in use, no recent server is installed, or it does not start
  */
 export async function startPrivateRedis(options: PrivateRedisOptions): Promise<PrivateRedis> {
+  const binary = requireServer(options.binary === undefined ? serverNames : [options.binary])
   const folder = resolve(options.dir, 'redis')
   const socketFolder = chooseSocketFolder(folder)
   await makePrivate(folder)
@@ -60,7 +70,7 @@ export async function startPrivateRedis(options: PrivateRedisOptions): Promise<P
 
   const socketPath = join(socketFolder, 'redis.sock')
   const claim = await claimFolder(join(socketFolder, 'claim.sock'), folder)
-  const { binary, warn = console.error } = options
+  const { warn = console.error } = options
   const start = () => launchRedis({ folder, socketPath, binary, warn })
   let server = await start().catch(async (error) => {
     await releaseClaim(claim)
@@ -85,6 +95,17 @@ export async function startPrivateRedis(options: PrivateRedisOptions): Promise<P
       server = await start()
     },
   }
+}
+
+function requireServer(names: readonly string[]): string {
+  const server = findServer(names)
+  if (!server) {
+    throw new NoPrivateRedis(
+      `Neither redis-server nor valkey-server is installed: install one (apt install redis-server, brew install redis), or set REDIS_URL to a Redis that runs. If your system's package is older than ${minRedisVersion}: ${findNewerServerSource()}`,
+    )
+  }
+  if (isTooOld(server.version)) throw new NoPrivateRedis(describeOldServer(server.path, server.version))
+  return resolve(server.path)
 }
 
 const getSocketPath = (dir: string): string => join(chooseSocketFolder(resolve(dir, 'redis')), 'redis.sock')

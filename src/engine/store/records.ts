@@ -232,6 +232,12 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   'health-brief': defineRecord({ cluster: text, target: text, when: text, cronPattern: text, language, tz: text }),
 
   // What processes tell each other. It expires within minutes.
+  process: defineRecord({
+    role: text,
+    host: text,
+    loops: listOf({ name: text, state: text, failureId: text }),
+    unneededSecrets: listOf({ name: text, belongsIn: text }),
+  }),
   rights: { schema: z.union([object, z.literal(true)]) },
   'guest-counters': defineRecord({ rows: z.array(z.unknown()) }),
   membership: { schema: remoteAnswer },

@@ -16,8 +16,6 @@ import { Redis } from 'ioredis'
 import { bestEffort } from '../../core/observed.ts'
 import { describeAofDamage, repairAof } from './aof-repair.ts'
 
-/** The guard exits with this code, as shells do, if it finds no server program. */
-const commandNotFoundCode = 127
 const logTailLines = 5
 
 /** The private Redis cannot be used. The message says what to do. */
@@ -41,17 +39,16 @@ const probeIntervalMs = 25
 
 /**
  * A shell that starts the server and stops it when this process ends. It reads from a pipe that only this process holds
- * open: the kernel closes it, even after a SIGKILL. Arguments: program (or empty), log file, arguments of the server.
+ * open: the kernel closes it, even after a SIGKILL. Arguments: program, log file, arguments of the server.
  * Prints the process id of the server, and exits with its code.
+ *
+ * From version 7.2 on, Redis exits if the shell's locale is not installed, which is usual over ssh.
  */
 const guardScript = `
 umask 077
+export LC_ALL=C PATH="$PATH:/usr/bin:/bin"
 program=$1 log=$2
 shift 2
-if [ -z "$program" ]; then
-  PATH="$PATH:/usr/bin:/usr/sbin:/usr/local/bin:/opt/homebrew/bin"
-  program=$(command -v redis-server || command -v valkey-server) || exit 127
-fi
 exec 3<&0 </dev/null
 "$program" "$@" 3<&- >"$log" 2>&1 &
 server=$!
@@ -88,10 +85,10 @@ function buildServerArguments(folder: string, socketPath: string): string[] {
 export async function launchRedis(options: {
   folder: string
   socketPath: string
-  binary: string | undefined
+  binary: string
   warn(line: string): void
 }): Promise<RedisProcess> {
-  const { folder, socketPath, binary = '' } = options
+  const { folder, socketPath, binary } = options
   await waitUntilSocketIsFree(socketPath, folder)
 
   const repair = await repairAof(folder)
@@ -183,10 +180,6 @@ async function kill9(pid: number, guard: ChildProcess, end: () => Promise<void>)
 }
 
 async function describeExit(code: number | null, logPath: string): Promise<string> {
-  if (code === commandNotFoundCode) {
-    return 'Neither redis-server nor valkey-server is installed: install one (apt install redis-server, brew install redis), or set REDIS_URL to a Redis that runs.'
-  }
-
   const logText = await bestEffort(readFile(logPath, 'utf8'), 'the log only adds detail to a failure', '')
   const logTail = logText.trim().split('\n').slice(-logTailLines).join('\n')
   return `The private Redis ended with code ${code}; the end of ${logPath}:\n${logTail}`

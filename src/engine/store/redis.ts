@@ -93,12 +93,15 @@ export function connect(address: RedisAddress, mode: 'queue' | 'request', onErro
 }
 
 /** For a backup or restore: a command may take a minute, and is never sent again. Rejects if Redis does not answer. */
-export async function connectOnce(address: RedisAddress): Promise<Redis> {
+export async function connectOnce(
+  address: RedisAddress,
+  { silenceMs = 60_000 }: { silenceMs?: number } = {},
+): Promise<Redis> {
   const neverRetry = (): null => null
   const singleAttempt = {
     lazyConnect: true,
     connectTimeout: 3000,
-    socketTimeout: 60_000,
+    socketTimeout: silenceMs,
     retryStrategy: neverRetry,
     sentinelRetryStrategy: neverRetry,
   }

@@ -5,13 +5,12 @@
  * Redis is Quorum's database and not a cache. It holds the job queue and the record of what each job has already sent
  * to Proxmox, so settings that suit a cache can lose jobs. Each bad result comes with a next step.
  */
+
 import type { RedisAddress } from '../../config/redis-url.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { RedisInfo } from '../../engine/store/redis-info.ts'
+import { findNewerServerSource, isTooOld, minRedisVersion } from '../../engine/store/redis-server.mjs'
 import { type CheckResult, result, summarizeError, type Translate } from './say.ts'
-
-/** The oldest version that BullMQ supports. */
-const minVersion = { major: 6, minor: 2 }
 
 /**
  * @param isLocal whether Redis runs on this machine
@@ -62,12 +61,17 @@ function checkVersion(address: RedisAddress, info: RedisInfo['info'], translate:
     name: info.valkey_version ? 'Valkey' : 'Redis',
     version,
     where: formatAddress(address),
-    oldest: `${minVersion.major}.${minVersion.minor}`,
+    oldest: minRedisVersion,
   }
 
-  const [major = 0, minor = 0] = version.split('.').map(Number)
-  const isTooOld = major < minVersion.major || (major === minVersion.major && minor < minVersion.minor)
-  if (isTooOld) return result('fail', 'Redis', translate('redisOld', values), 'apt install redis-server')
+  if (isTooOld(version)) {
+    return result(
+      'fail',
+      'Redis',
+      translate('redisOld', values),
+      translate('redisNewer', { source: findNewerServerSource() }),
+    )
+  }
   return result('pass', 'Redis', translate('redisPass', values))
 }
 

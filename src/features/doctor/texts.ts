@@ -23,10 +23,15 @@ const en = {
   keyOther: 'the data in Redis was signed with another key and cannot be opened',
   keyRestore:
     '# Set QUORUM_KEY in quorum.env to the earlier key: from the old quorum.env, or the file key in the old data folder',
+  loops: 'Background work',
+  secrets: 'Secrets of the {role}',
+  secretsUnneeded: 'it gets {names}, which only another process needs',
+  secretsMove: '# Move {names} to {file}, and restart Quorum',
   keyShared: 'Redis is on another machine. If Quorum runs on several machines, all need the same QUORUM_KEY.',
 
   redisPass: '{name} {version} at {where}',
   redisOld: '{name} {version} at {where}: too old, {oldest} or newer needed',
+  redisNewer: '# Install a newer one ({source}), or set REDIS_URL to a newer server',
   redisGone: '{where} does not answer: {why}',
   redisUnset: 'not checked: quorum start has not run here yet, and REDIS_URL is not set',
   redisCa:
@@ -153,7 +158,7 @@ const en = {
   tokenUndated: '{token} is valid; its expiry date could not be read, which needs Sys.Audit on /access/groups',
   tokenRefused: '{token} is not valid: expired, deleted, or with a new secret',
   tokenUnreachable: 'requests with {token} fail: {raw}',
-  tokenRetry: '# If the endpoints answer, check the secret in quorum.env, or run: quorum setup',
+  tokenRetry: '# If the endpoints answer, check the secret in quorum.env or worker.env, or run: quorum setup',
   tokenNone: 'not configured on this machine',
   noReading: 'the token `read` is not configured on this machine',
   tokenNobody: 'unknown: no worker has reported in the last minutes',
@@ -211,11 +216,16 @@ export const strings = defineTexts({
     keyOther: 'los datos de Redis se firmaron con otra clave y no se pueden abrir',
     keyRestore:
       '# Pon la clave anterior en QUORUM_KEY de quorum.env: está en el quorum.env anterior, o en el archivo key de la carpeta de datos anterior',
+    loops: 'Trabajo en segundo plano',
+    secrets: 'Secretos del {role}',
+    secretsUnneeded: 'recibe {names}, que solo necesita otro proceso',
+    secretsMove: '# Mueve {names} a {file} y reinicia Quorum',
     keyShared:
       'Redis está en otra máquina. Si Quorum funciona en varias máquinas, todas necesitan la misma QUORUM_KEY.',
 
     redisPass: '{name} {version} en {where}',
     redisOld: '{name} {version} en {where}: muy antiguo, se necesita {oldest} o más nuevo',
+    redisNewer: '# Instala uno más nuevo ({source}), o apunta REDIS_URL a un servidor más nuevo',
     redisGone: '{where} no responde: {why}',
     redisUnset: 'sin revisar: quorum start todavía no se ejecutó aquí, y REDIS_URL no está definida',
     redisCa:
@@ -347,7 +357,7 @@ export const strings = defineTexts({
     tokenUndated: '{token} es válido; no se pudo leer su vencimiento, que requiere Sys.Audit en /access/groups',
     tokenRefused: '{token} no es válido: venció, se borró o tiene otro secreto',
     tokenUnreachable: 'las solicitudes con {token} fallan: {raw}',
-    tokenRetry: '# Si los endpoints responden, revisa el secreto en quorum.env, o ejecuta: quorum setup',
+    tokenRetry: '# Si los endpoints responden, revisa el secreto en quorum.env o worker.env, o ejecuta: quorum setup',
     tokenNone: 'no está configurado en esta máquina',
     noReading: 'el token `read` no está configurado en esta máquina',
     tokenNobody: 'desconocido: ningún worker ha informado en los últimos minutos',
