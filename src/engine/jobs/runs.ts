@@ -102,12 +102,23 @@ return 1`
 const unscheduleScript = `
 if redis.call('ZREM', KEYS[1], ARGV[1]) == 1 then redis.call('ZADD', KEYS[2], 'NX', ARGV[2], ARGV[1]) end`
 
-/** KEYS run bullLock; ARGV view hasEnded token. Returns 0 if a token was given that no longer owns the job. */
+/** KEYS run bullLock [counter]; ARGV view hasEnded token. Returns 0 if a token was given that no longer owns the job. */
 const viewScript = `
 if ARGV[3] ~= '' and redis.call('GET', KEYS[2]) ~= ARGV[3] then return 0 end
 if redis.call('HGET', KEYS[1], 'ended') == '1' then return 1 end
 redis.call('HSET', KEYS[1], 'view', ARGV[1], 'ended', ARGV[2])
+if KEYS[3] and ARGV[2] == '1' then redis.pcall('HINCRBY', KEYS[3], 'count', 1) end
 return 1`
+
+/**
+ * The counters of BullMQ's metrics, by how a job has ended. BullMQ does not count itself, because it takes a job that
+ * has reported its failure for completed.
+ */
+const countersByState: Partial<Record<View['state'], string>> = {
+  ok: 'completed',
+  warning: 'completed',
+  failed: 'failed',
+}
 
 type RunField = 'plan' | `${'step' | 'intent' | 'noted' | 'upid' | 'log'}:${string}`
 
@@ -272,7 +283,11 @@ export class Runs {
   async setView(id: string, view: View, token = ''): Promise<void> {
     const sealed = this.#recordCrypto.wrap('run view', id, view)
     const hasEnded = view.endedAt === undefined ? 0 : 1
-    const done = await this.redis.eval(viewScript, 2, this.#runKey(id), this.#bullLockKey(id), sealed, hasEnded, token)
+    const keys = [this.#runKey(id), this.#bullLockKey(id)]
+    const counter = countersByState[view.state]
+    if (counter) keys.push(`${this.prefix}:jobs:metrics:${counter}`)
+
+    const done = await this.redis.eval(viewScript, keys.length, ...keys, sealed, hasEnded, token)
     if (done === 0) throw new LostJob(`job ${id} is run by another process`)
   }
 
