@@ -1,11 +1,10 @@
 # Quorum with a Redis of its own: `docker compose up -d`, explained in docs/guide/running.md.
-# Needs quorum.yaml and quorum.env in this folder, which `quorum setup` writes.
+# Needs Compose 2.24 or newer, and the files of `quorum setup` in this folder: quorum.yaml, *.env and any tls/.
 name: quorum
 
 x-quorum: &quorum
   image: localhost/quorum
   pull_policy: never # only the bot builds the image, since two builds of one tag can collide
-  env_file: quorum.env
   volumes:
     - ./quorum.yaml:/config/quorum.yaml:ro
     - ./tls:/config/tls:ro
@@ -31,52 +30,33 @@ services:
     <<: *quorum
     build: .
     command: bot
+    env_file: [quorum.env, { path: bot.env, required: false }]
     environment:
       REDIS_URL: redis://redis:6379
       PORT: 8485 # where http.listen is not set: health, webhooks and one-time links, on every address of the container
-      # Secrets of quorum.env that only workers get. Add those that you have named differently.
-      PVE_ACT_SECRET: ""
-      PVE_ACCESS_SECRET: ""
-      PVE_ROOT_PASSWORD: ""
-      PVE3_ROOT_PASSWORD: ""
-      PVE3_BMC_PASSWORD: ""
-      PVE2_POWER_WEBHOOK: ""
-      PAGER_KEY: ""
-      HEARTBEAT_URL: ""
-      PUSHOVER_TOKEN: ""
-      NTFY_TOKEN: ""
-      ANA_NTFY_URL: ""
-      ANA_PUSHOVER_USER: ""
+      QUORUM_WEB_HOST: 0.0.0.0 # the same for a web chat with sign-in
     # Readiness and metrics have a port of their own, which only this container reaches: docs/guide/running.md
-    ports: ["127.0.0.1:8485:8485"]
+    ports: ["127.0.0.1:8484:8484", "127.0.0.1:8485:8485"]
     healthcheck:
       test: >-
         node -e "fetch('http://127.0.0.1:8485/healthz').then((reply) => process.exit(reply.ok ? 0 : 1))"
       start_period: 30s
 
-  # As many as wanted: `docker compose up -d --scale worker=2`. With `worker --root` it also creates and joins clusters.
+  # As many as wanted: `docker compose up -d --scale worker=2`.
+  # To let it create clusters, change the command to `worker --root` and add root.env to its files.
   worker:
     <<: *quorum
     command: worker
+    env_file: [quorum.env, { path: worker.env, required: false }]
     environment:
       REDIS_URL: redis://redis:6379
-      # Secrets that only the bot gets.
-      SLACK_BOT_TOKEN: ""
-      SLACK_APP_TOKEN: ""
-      SLACK_SIGNING_SECRET: ""
-      DISCORD_TOKEN: ""
-      PROXMOX_HOOK_SECRET: ""
-      PAGER_HOOK_SECRET: ""
-      PVE3_ROOT_HASH: ""
-      # Delete these lines for `worker --root`.
-      PVE_ROOT_PASSWORD: ""
-      PVE3_ROOT_PASSWORD: ""
 
-  # For commands that end by themselves, with all secrets: `docker compose run --rm cli doctor`.
+  # For commands that end by themselves: `docker compose run --rm cli doctor`.
   cli:
     <<: *quorum
     profiles: [cli]
     command: doctor
+    env_file: [quorum.env, { path: bot.env, required: false }, { path: worker.env, required: false }]
     restart: "no"
     environment:
       REDIS_URL: redis://redis:6379

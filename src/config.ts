@@ -9,11 +9,13 @@
  * Every kind of process reads the same file but gets only the secrets that it uses. The bot, for example, never reads
  * root's password. The "lab" is Quorum on a simulated cluster, and needs no file.
  */
+
+import { statSync } from 'node:fs'
 import { dirname, relative, resolve } from 'node:path'
 import type { Config } from './config/assemble.ts'
 import { assemble } from './config/assemble.ts'
 import { crossChecks } from './config/cross-checks.ts'
-import { readEnvFile } from './config/env-file.ts'
+import { type EnvRole, readEnvFiles } from './config/env-file.ts'
 import { examineEnvironment, readEnvironment as read } from './config/environment.ts'
 import { ConfigFaults, createExternalFault, type Fault, type Finding, pathText } from './config/faults.ts'
 import { issueToFaults } from './config/issues.ts'
@@ -24,6 +26,7 @@ import type { ProcessRole } from './config/secret-places.ts'
 import { expandShorthands } from './config/shorthands.ts'
 import { readSource, type Source } from './config/source.ts'
 import { describeFileProblem, readTextFile } from './config/text-file.ts'
+import { assignVariables, type VariableFiles } from './config/unneeded-secrets.ts'
 
 export type { Config } from './config/assemble.ts'
 export type { Environment } from './config/environment.ts'
@@ -56,7 +59,7 @@ export function loadConfig({ role, env = process.env, path }: LoadOptions): Conf
   faults.push(...parsed.faults)
 
   if (faults.length > 0 || !('contents' in parsed)) throw new ConfigFaults(faults, formatPath(file))
-  return assemble(parsed.contents, { file, role, port: environment.port })
+  return assemble(parsed.contents, { file, role, port: environment.port, webHost: environment.webHost })
 }
 
 /** The configuration of a lab without a file: it connects to the chats whose tokens are set. */
@@ -127,9 +130,20 @@ export const loadKey = ({ env = process.env, dataDir }: { env?: Env | undefined;
 export const locateKey = ({ env = process.env, dataDir }: { env?: Env | undefined; dataDir: string }) =>
   locate({ env, dataDir })
 
-/** Adds the variables of quorum.env to the environment of this process. @throws ConfigFaults */
-export function applyEnvFile(): void {
-  Object.assign(process.env, readEnvFile(process.env))
+/** Adds the variables of its files to the environment of this process, and returns warnings. @throws ConfigFaults */
+export function applyEnvFiles(roles: readonly EnvRole[]): string[] {
+  const { variables, warnings } = readEnvFiles(process.env, roles)
+  Object.assign(process.env, variables)
+  return warnings
+}
+
+/** It reads the file again, because a `Config` has nothing of the secrets of other processes. */
+export function readVariableFiles({ file }: Pick<Config, 'file'>): VariableFiles {
+  // A pipe can be read only once.
+  if (file === undefined || !statSync(file, { throwIfNoEntry: false })?.isFile()) return new Map()
+
+  const text = readConfigFile(file, []) ?? ''
+  return assignVariables(expandShorthands(readSource(text).source?.data ?? {}))
 }
 
 export const hasRedisUrl = (): boolean => Boolean(process.env.REDIS_URL)

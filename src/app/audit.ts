@@ -95,6 +95,7 @@ export function openAuditedJobEnds(runtime: Runtime, dataDir: string, intervalMs
     acted: actedJobs,
     now: Date.now,
     intervalMs,
+    supervise: runtime.loops.supervise({ name: 'job-ends' }),
     broken(at) {
       log.error({ entry: at }, 'the audit trail does not go on from what was read of it: quorum audit verify')
       audit.log.append({ kind: 'forged', result: 'trail-broken' }).catch((error) => report(error, { entry: at }))
@@ -124,14 +125,14 @@ async function reportLoss(runtime: Runtime, head: Head): Promise<void> {
  * At each start and each day, saves the head of the trail on this host and copies the trail to files. One process a day
  * also posts the head to the channels.
  */
-export function startAuditUpkeep({ audit, config, outbox, log, labTime }: Runtime): () => void {
+export function startAuditUpkeep({ audit, config, outbox, loops, labTime }: Runtime): void {
   const save = (at: string, head: Head) => audit.file.add(at, head)
-  const stopHeads = startSavingHeads({
+  startSavingHeads({
     head: () => audit.log.head(),
     save,
     claim: (day) => audit.log.claimOnce(day),
     now: Date.now,
-    report: (error) => log.error({ err: error }, 'the head of the audit trail could not be saved'),
+    loops,
     async post(day, head) {
       for (const { post, language } of config.channels) {
         const strings = texts[language ?? 'en']
@@ -151,21 +152,15 @@ export function startAuditUpkeep({ audit, config, outbox, log, labTime }: Runtim
   })
 
   // Each lab has a new trail, which nobody can read after it has ended.
-  if (labTime) return stopHeads
+  if (labTime) return
 
-  const stopArchive = startArchiving({
+  startArchiving({
     ...audit,
     length: () => audit.log.length(),
     append: audit.log.append,
     save,
     keepMs: config.audit.keepMs,
     now: Date.now,
-    report: (error) =>
-      log.error({ err: error }, 'the audit trail could not be copied to files, so it stays in Redis: check the disk'),
+    loops,
   })
-
-  return () => {
-    stopHeads()
-    stopArchive()
-  }
 }

@@ -7,6 +7,7 @@
  * A node that is cut off from the majority (has no quorum) still answers, but with old data. Commands must not show
  * that as the present state, while the watcher needs to see it. Hence the two kinds of read clients.
  */
+
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,6 +15,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { hostOf, isLoopback } from '../config/address.ts'
 import type { Config } from '../config.ts'
 import { steadyNow } from '../core/time.ts'
+import type { Loops } from '../engine/loops/loops.ts'
 import { withSharedResources } from '../proxmox/cache.ts'
 import { createProxmox, createProxmoxWriter, type ProxmoxOptions } from '../proxmox/client.ts'
 import { createClusters } from '../proxmox/clusters.ts'
@@ -154,17 +156,10 @@ const learnIntervalMs = 60_000
  * Reads the addresses and certificates of all nodes now and every minute, so that any of them can be asked when others
  * fail.
  */
-export function keepNodesKnown(clusters: Clusters): () => void {
-  // Errors are ignored: the watcher reports a cluster that does not answer, and the addresses known before stay.
-  const learn = () => {
-    for (const name of clusters.names) {
-      const proxmox = clusters.get(name)
-      proxmox.learnNodes().catch(() => {})
-    }
+export function keepNodesKnown({ loops }: { loops: Loops }, clusters: Clusters): void {
+  for (const cluster of clusters.names) {
+    loops.start({ name: 'node-addresses', cluster, intervalMs: learnIntervalMs }, () =>
+      clusters.get(cluster).learnNodes(),
+    )
   }
-
-  learn()
-  const timer = setInterval(learn, learnIntervalMs)
-  timer.unref()
-  return () => clearInterval(timer)
 }

@@ -5,7 +5,6 @@
  * monitor of `RecordCrypto` finds such losses. This file asks it every two seconds and reports what it has found.
  */
 import { randomUUID } from 'node:crypto'
-import { pause } from '../core/pause.ts'
 import type { LostRecord, RecordKind } from '../engine/store/record-monitor.ts'
 import { postWarning } from './post-warning.ts'
 import { type Runtime, strings } from './runtime.ts'
@@ -14,25 +13,15 @@ const checkIntervalMs = 2000
 /** Every process may notice the same loss. Within this time, each kind of record is posted once. */
 const noticeIntervalSeconds = 600
 
-/** Reports records that Redis has lost, in the log, the audit trail and the channels. Returns the function that stops it. */
-export function watchForLostRecords(runtime: Runtime): () => void {
-  const stop = new AbortController()
-  void checkUntil(stop.signal, runtime)
-  return () => stop.abort()
-}
+/** Reports records that Redis has lost, in the log, the audit trail and the channels. */
+export function watchForLostRecords(runtime: Runtime): void {
+  runtime.loops.start({ name: 'lost-records', intervalMs: checkIntervalMs }, async ({ fail }) => {
+    const lost = await runtime.recordCrypto.monitor.check()
+    if (lost.length === 0) return
 
-async function checkUntil(stop: AbortSignal, runtime: Runtime): Promise<void> {
-  const { recordCrypto, log } = runtime
-  const onError = (error: unknown) => log.error({ err: error }, 'lost records could not be reported')
-
-  while (!stop.aborted) {
-    const lost = await recordCrypto.monitor.check()
-    if (lost.length > 0) {
-      log.error({ records: lost }, 'records in Redis are missing or were replaced by an older copy')
-      await Promise.all([writeAudit(lost, runtime).catch(onError), postNotice(lost, runtime).catch(onError)])
-    }
-    await pause(checkIntervalMs, stop)
-  }
+    runtime.log.error({ records: lost }, 'records in Redis are missing or were replaced by an older copy')
+    await Promise.all([writeAudit(lost, runtime).catch(fail), postNotice(lost, runtime).catch(fail)])
+  })
 }
 
 async function writeAudit(lost: LostRecord[], { audit }: Runtime): Promise<void> {

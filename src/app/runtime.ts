@@ -14,6 +14,7 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { basename } from 'node:path'
 import type { Logger } from 'pino'
 import { Team } from '../cluster/access/team.ts'
+import type { UnneededSecret } from '../config/unneeded-secrets.ts'
 import type { Config, Environment } from '../config.ts'
 import type { Command, Group } from '../core/command.ts'
 import { defineTexts } from '../core/language.ts'
@@ -25,6 +26,8 @@ import { JobService } from '../engine/jobs/job-service.ts'
 import { Locks } from '../engine/jobs/locks.ts'
 import { Runs } from '../engine/jobs/runs.ts'
 import { SecretBox } from '../engine/jobs/secret-box.ts'
+import { Loops } from '../engine/loops/loops.ts'
+import { ProcessReports } from '../engine/loops/process-reports.ts'
 import { BullOutbox, CardStore } from '../engine/messaging/outbox.ts'
 import { PrivatePictures } from '../engine/messaging/private-pictures.ts'
 import { readLossTime } from '../engine/store/data-loss.ts'
@@ -32,6 +35,7 @@ import { showPresence } from '../engine/store/presence.ts'
 import { RecordCrypto } from '../engine/store/record-crypto.ts'
 import { readRecord } from '../engine/store/records.ts'
 import { connect, type Redis } from '../engine/store/redis.ts'
+import { refuseOldServer } from '../engine/store/redis-info.ts'
 import type { KnownNodes } from '../proxmox/http/known-nodes.ts'
 import type { Proxmox } from '../proxmox/port.ts'
 import { Catalogue } from '../syntax/catalogue.ts'
@@ -40,6 +44,7 @@ import { es } from '../text/es.ts'
 import { type Audit, openAudit, reportBadSignatures } from './audit.ts'
 import { listClusterChannels } from './cluster-channels.ts'
 import { openNodes } from './clusters.ts'
+import { createErrorExplainer } from './explain-error.ts'
 import type { LabLanguage } from './lab-language.ts'
 import { openLog } from './log.ts'
 import { migrateStore, UnreadableRecords } from './store.ts'
@@ -106,6 +111,10 @@ export interface Runtime {
   /** Jobs that have sent something to Proxmox, stored in the same way. */
   actedJobs: EndedJobs
   audit: Audit
+  loops: Loops
+  processReports: ProcessReports
+  /** The variables that this process was given, although only others use their secrets. */
+  unneededSecrets: UnneededSecret[]
   /** A random id for this process, as the holder of leases. */
   process: string
   /** Only in the lab: the simulated clock in milliseconds, which can run faster than real time. */
@@ -123,6 +132,7 @@ export interface RuntimeOptions {
   environment: Environment
   key: Buffer
   membership: Membership
+  unneededSecrets?: UnneededSecret[]
   labLanguage?: LabLanguage | undefined
   labTime?: (() => number) | undefined
 }
@@ -164,6 +174,7 @@ export async function loadStore(runtime: Runtime, { labTime, key, environment }:
   const { queueRedis, subscriber, prefix, log } = runtime
   const onError = logRedisError(log)
 
+  await refuseOldServer(queueRedis)
   // Each lab begins with an empty store of its own.
   if (!labTime) await migrateStore(runtime, { key, dataDir: environment.dataDir })
   // This read waits for Redis, so that no stored job is refused because its requester's role is not known yet.
@@ -205,6 +216,10 @@ export function createRuntime(
   const teamWriter = openTeamStore({ redis: queueRedis, prefix, recordCrypto })
   const outbox = new BullOutbox(queueRedis, prefix, recordCrypto)
 
+  const explain = createErrorExplainer(config)
+  const isOutsideFault = (error: unknown): boolean =>
+    explain(error) !== undefined || (error instanceof Error && error.name === 'TimeoutError')
+
   const runtime: Runtime = {
     config: withTeam(config, team),
     log,
@@ -227,6 +242,9 @@ export function createRuntime(
     ended: new EndedJobs(environment.dataDir, Date.now),
     actedJobs: new EndedJobs(environment.dataDir, Date.now, 'acted-jobs'),
     audit,
+    loops: new Loops({ log, isOutsideFault }),
+    processReports: new ProcessReports({ redis: requestRedis, prefix, recordCrypto }),
+    unneededSecrets: options.unneededSecrets ?? [],
     process: randomUUID(),
     labTime: options.labTime,
     labLanguage: options.labLanguage,
@@ -237,6 +255,7 @@ export function createRuntime(
       return incident
     },
     async close() {
+      runtime.loops.abort()
       await outbox.close()
       resources.disconnect()
     },

@@ -5,6 +5,7 @@
  * cluster's single `token` becomes its tokens for reading and for acting. For the lab, which runs on a simulated
  * cluster, real clusters, power devices and pagers are removed, so that an experiment cannot reach them.
  */
+import { isLoopback } from './address.ts'
 import { classSizes, type FileContents } from './schema.ts'
 import { findSecretUse, type ProcessRole } from './secret-places.ts'
 
@@ -14,6 +15,7 @@ interface ConfigSource {
   role: ProcessRole
   /** `PORT`, with which some hosts say where a program must listen. */
   port: number | undefined
+  webHost: string | undefined
 }
 
 const dayMs = 24 * 3600_000
@@ -33,13 +35,14 @@ export function assemble(contents: FileContents, source: ConfigSource): Config {
 
 function normalize(
   { approvals, heartbeat, drills, health, audit, http, ...sections }: FileContents,
-  { file, role, port }: ConfigSource,
+  { file, role, port, webHost }: ConfigSource,
 ) {
   const { solo, ...approvalCounts } = approvals
   const listen = port === undefined ? { host: '127.0.0.1', port: 8485 } : { host: '0.0.0.0', port }
   return {
     ...sections,
     file,
+    chat: withWebHost(sections.chat, webHost),
     clusters: sections.clusters.map((cluster) => normalizeCluster(cluster, role)),
     hosts: sections.hosts.map((host) => ({ ...host, tls: host.tls ?? {} })),
     /** How many OTHER people must approve. */
@@ -51,6 +54,13 @@ function normalize(
     audit: { keepMs: audit.keep * dayMs },
     http: { ...http, listen: http.listen ?? listen },
   }
+}
+
+/** A chat without sign-in stays on the loopback address, because everybody who reaches it can speak as an admin. */
+function withWebHost(chat: Section<'chat'>, host: string | undefined): Section<'chat'> {
+  const { web } = chat
+  if (host === undefined || web?.signIn !== 'link' || !isLoopback(web.listen.host)) return chat
+  return { ...chat, web: { ...web, listen: { ...web.listen, host } } }
 }
 
 /** Somebody whom nobody could approve confirms twice, `soloMs` apart, or types the name of the target. */

@@ -2,8 +2,10 @@
  * Reads and validates the environment variables that configure a process, such as `REDIS_URL`. A wrong value becomes a
  * fault with a hint instead of an exception, so that all of them can be listed together with those of quorum.yaml.
  */
+
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
+import { isIP } from 'node:net'
 import { resolve } from 'node:path'
 import { closestMatches } from '../core/closest-matches.ts'
 import { hostOf, isLoopback } from './address.ts'
@@ -31,6 +33,8 @@ export interface Environment {
   color: boolean
   /** `PORT`, which hosts like Heroku set: `http.listen` on every address, unless the file has another one. */
   port?: number | undefined
+  /** `QUORUM_WEB_HOST`, which compose.yaml sets: the loopback address of a container cannot be reached from outside. */
+  webHost?: string | undefined
   /** `QUORUM_LAB_CONTROL`: the control API of the simulated cluster. Only `quorum lab` sets it. */
   labControl?: string | undefined
   /** `QUORUM_TAKEOVER_MS`, for tests: how long a silent process keeps its jobs. 10 s unless set. */
@@ -67,6 +71,7 @@ export function examineEnvironment(env: Env): { environment: Environment; faults
     logLevel: readVariable('LOG_LEVEL', parseLogLevel) ?? 'info',
     color: !env.NO_COLOR,
     port: readVariable('PORT', parsePort),
+    webHost: readVariable('QUORUM_WEB_HOST', parseWebHost),
     labControl: readVariable('QUORUM_LAB_CONTROL', parseLabControl),
     takeoverMs: readVariable('QUORUM_TAKEOVER_MS', parseTakeoverMs),
   }
@@ -95,6 +100,15 @@ function parsePort(text: string): number | Fault {
     'PORT',
     'must be a port from 0 to 65535',
     'Set PORT=8485, or unset it and write http.listen.',
+  )
+}
+
+function parseWebHost(text: string): string | Fault {
+  if (isIP(text)) return text
+  return createExternalFault(
+    'QUORUM_WEB_HOST',
+    'must be an IP address',
+    'Set it to 0.0.0.0, or unset it and write chat.web.listen.',
   )
 }
 

@@ -25,8 +25,9 @@ and \`chat.discord.commands\`, so check your own file. A key marked "required" i
 
 ## Environment
 
-Variables come from the environment, and then from \`quorum.env\` in the folder of \`quorum.yaml\`. Write \`NAME='value'\` there: without single
-quotes, \`#\` and \`$\` change a value. The lab does not read that file.
+Variables come from the environment, and then from [the process's files](../guide/running.md#keep-secrets-from-the-bot) in the folder of
+\`quorum.yaml\`, such as \`quorum.env\`. Write \`NAME='value'\` there: without single quotes, \`#\` and \`$\` change a value. Quorum names each line
+that it cannot read, and does not start if that line should set \`REDIS_URL\`, \`QUORUM_KEY\` or \`QUORUM_DATA\`. The lab reads none of these files.
 
 | Variable | Meaning | Default |
 |---|---|---|
@@ -37,6 +38,7 @@ quotes, \`#\` and \`$\` change a value. The lab does not read that file.
 | \`REDIS_CA\` | the CA certificate of a \`rediss://\` server, or its whole chain: a PEM file, or its text | the system's CAs |
 | \`QUORUM_TAKEOVER_MS\` | for tests: how long a dead process keeps its jobs, 1000 to 10000 | |
 | \`PORT\` | \`http.listen\` becomes \`0.0.0.0:PORT\`, unless the file sets it | |
+| \`QUORUM_WEB_HOST\` | for containers: the IP address that replaces a loopback address in \`chat.web.listen\`, if the chat has \`signIn: link\` | |
 | \`LOG_LEVEL\` | fatal, error, warn, info, debug, trace or silent | info |
 | \`NO_COLOR\` | no colours in the terminal | |
 `

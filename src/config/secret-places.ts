@@ -60,3 +60,9 @@ export function findSecretUse(role: ProcessRole, path: Path): SecretUse | 'never
   const place = places.find(({ parts }) => parts.length === path.length && isAtOrBelow(parts, path))
   return place ? (usesByPlace[place.name]?.[role] ?? 'never') : 'open'
 }
+
+/** Whether `role` reads the value at `path`, which may be a part of a secret, such as the `secret` of a token. */
+export function mayRead(role: ProcessRole, path: Path): boolean {
+  const place = secretPlace(path)
+  return place === undefined || usesByPlace[place]?.[role] !== undefined
+}

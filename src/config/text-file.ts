@@ -26,7 +26,7 @@ export function readTextFile(
   if (bytes.length > limitBytes) return { cause: 'too-large' }
 
   const unicode = new TextDecoder(detectEncoding(bytes)).decode(bytes)
-  const text = allowsAnsi && hasUndecodedBytes(unicode) ? decodeWindows1252(bytes) : unicode
+  const text = allowsAnsi && hasUndecodedBytes(unicode) ? decodeAnsiLines(unicode, bytes) : unicode
   return text.includes('\0') ? { cause: 'not-text' } : { text: withLineFeeds(text) }
 }
 
@@ -34,6 +34,15 @@ export const withLineFeeds = (text: string): string => text.replace(/\r\n?/g, '\
 
 /** Whether the text comes from bytes that are not valid in its encoding, such as an ñ that was saved as Windows-1252. */
 export const hasUndecodedBytes = (text: string): boolean => text.includes('\uFFFD')
+
+/** A file that two editors have written to can have lines of both encodings. */
+function decodeAnsiLines(unicode: string, bytes: Buffer): string {
+  const ansiLines = decodeWindows1252(bytes).split('\n')
+  return unicode
+    .split('\n')
+    .map((line, i) => (hasUndecodedBytes(line) ? ansiLines[i] : line))
+    .join('\n')
+}
 
 /** Without `stream`, some versions of Node decode this encoding as Latin-1, which lacks curly quotes and dashes. */
 const decodeWindows1252 = (bytes: Buffer): string => new TextDecoder('windows-1252').decode(bytes, { stream: true })

@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { loadConfig, type ProcessRole } from '../../src/config.ts'
-import { example, secrets } from '../config/files.ts'
+import { envFilesByRole } from '../../src/config/env-file.ts'
+import { loadConfig, type ProcessRole, readVariableFiles } from '../../src/config.ts'
+import { example, load, secrets, withCluster } from '../config/files.ts'
 import { program } from '../fixtures/test-installation.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -14,9 +15,10 @@ const read = (path: string) => readFileSync(join(root, path), 'utf8')
 interface Service {
   build?: string
   command: string
-  env_file?: string
+  env_file?: (string | { path: string })[]
   environment?: Record<string, string | number>
   volumes: string[]
+  ports?: string[]
   depends_on?: string[]
 }
 
@@ -29,23 +31,24 @@ function expectToStart(words: string[]): void {
   expect(stderr, words.join(' ')).toContain('REDIS_URL is not set')
 }
 
-/** The process starts without the withheld secrets of the example, and needs each of the others. */
-function expectOnlyNeededSecrets(role: ProcessRole, withheldNames: string[]): void {
-  const passed = Object.entries(secrets).filter(([name]) => !withheldNames.includes(name))
+/** The process starts with the example's secrets in these files, and needs each of them. */
+function expectOnlyNeededSecrets(role: ProcessRole, files: string[]): void {
+  const filesOfSecrets = readVariableFiles({ file: example })
+  const passed = Object.entries(secrets).filter(([name]) => files.includes(filesOfSecrets.get(name)!))
   const loadWith = (entries: typeof passed) => () =>
     loadConfig({ path: example, role, env: Object.fromEntries(entries) })
   expect(loadWith(passed)).not.toThrow()
   for (const [name] of passed) expect(loadWith(passed.filter(([other]) => other !== name))).toThrow(name)
 }
 
-function blankedByCompose(service: string): string[] {
-  const { environment } = parse(read('compose.yaml'), { merge: true }).services[service]
-  return Object.keys(environment).filter((name) => environment[name] === '')
+function passedByCompose(service: string): string[] {
+  const { env_file }: Service = parse(read('compose.yaml'), { merge: true }).services[service]
+  return env_file!.map((file) => (typeof file === 'string' ? file : file.path))
 }
 
-function unsetBySystemd(unit: string): string[] {
-  const lines = read(`examples/systemd/${unit}.service`).matchAll(/^UnsetEnvironment=(.+)$/gm)
-  return [...lines].flatMap(([, names]) => names!.split(' '))
+function passedBySystemd(unit: string): string[] {
+  const text = read('examples/systemd/quorum-.service.d/common.conf') + read(`examples/systemd/${unit}.service`)
+  return [...text.matchAll(/^EnvironmentFile=-?\/etc\/quorum\/(.+)$/gm)].map(([, file]) => file!)
 }
 
 describe('compose.yaml', () => {
@@ -59,7 +62,10 @@ describe('compose.yaml', () => {
     expect(Object.keys(ours)).toEqual(['bot', 'worker'])
     for (const { command, env_file, environment, volumes, depends_on } of Object.values(ours)) {
       expectToStart(command.split(' '))
-      expect({ env_file, depends_on }).toEqual({ env_file: 'quorum.env', depends_on: ['redis'] })
+      expect({ env_file, depends_on }).toEqual({
+        env_file: ['quorum.env', { path: `${command}.env`, required: false }],
+        depends_on: ['redis'],
+      })
       expect(environment!.REDIS_URL).toBe('redis://redis:6379')
       expect(volumes).toEqual(['./quorum.yaml:/config/quorum.yaml:ro', './tls:/config/tls:ro', 'data:/data'])
     }
@@ -72,8 +78,17 @@ describe('compose.yaml', () => {
 
   test.each(['bot', 'worker'] as const)(
     'gives the %s the secrets of the example that it needs, and no others',
-    (role) => expectOnlyNeededSecrets(role, blankedByCompose(role)),
+    (role) => expectOnlyNeededSecrets(role, passedByCompose(role)),
   )
+
+  test('lets this machine, and no other, reach the web chat that setup configures', () => {
+    const { environment, ports } = ours.bot!
+    const config = load(withCluster('chat: { web: { signIn: link } }'), 'bot', {
+      QUORUM_WEB_HOST: String(environment!.QUORUM_WEB_HOST),
+    })
+    expect(config.chat.web!.listen).toEqual({ host: '0.0.0.0', port: 8484 })
+    expect(ports).toContain('127.0.0.1:8484:8484')
+  })
 
   test('keeps the data of Redis', () => {
     expect(redis!.command).toContain('--appendonly yes')
@@ -99,14 +114,14 @@ test.each([
   ['quorum-worker', 'worker'],
   ['quorum-root', 'root-worker'],
 ] as const)('the unit %s gets the secrets of the example that it needs, and no others', (unit, role) => {
-  expectOnlyNeededSecrets(role, unsetBySystemd(unit))
+  expectOnlyNeededSecrets(role, passedBySystemd(unit))
 })
 
-test('systemd withholds the same secrets as compose.yaml, also those that the example only mentions', () => {
-  expect(unsetBySystemd('quorum-bot').sort()).toEqual(blankedByCompose('bot').sort())
-  expect(unsetBySystemd('quorum-worker').sort()).toEqual(blankedByCompose('worker').sort())
-  const botSecrets = blankedByCompose('worker').filter((name) => !name.endsWith('_ROOT_PASSWORD'))
-  expect(unsetBySystemd('quorum-root').sort()).toEqual(botSecrets.sort())
+test('systemd and compose.yaml pass the files that a process would read itself', () => {
+  const { bot, worker, tool } = envFilesByRole
+  expect(['bot', 'worker', 'cli'].map(passedByCompose)).toEqual([bot, worker, tool])
+  expect(['quorum-bot', 'quorum-worker'].map(passedBySystemd)).toEqual([bot, worker])
+  expect(passedBySystemd('quorum-root')).toEqual(envFilesByRole['root-worker'])
 })
 
 test.each(['web', 'worker'])('the process %s of the Procfile does not start with a key of its own', (type) => {

@@ -3,7 +3,6 @@ import type { AddressInfo } from 'node:net'
 import { setTimeout as wait } from 'node:timers/promises'
 import { strings } from '../../src/app/runtime.ts'
 import type { OncallPlan } from '../../src/cluster/access/oncall-plan.ts'
-import { repeat } from '../../src/core/repeat.ts'
 import { Access } from '../../src/core/roles.ts'
 import { Secret } from '../../src/core/secret.ts'
 import { CardStore } from '../../src/engine/messaging/outbox.ts'
@@ -15,6 +14,7 @@ import { OncallNotifier } from '../../src/features/incidents/oncall/oncall-notif
 import { OncallStore } from '../../src/features/incidents/oncall/oncall-store.ts'
 import { PagerSync } from '../../src/features/incidents/oncall/pager-sync.ts'
 import { pagerClient } from '../../src/features/incidents/oncall/pagerduty.ts'
+import { createLoops } from '../fixtures/loops.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
 import { type Figure, percentiles } from './figures.ts'
 
@@ -78,7 +78,6 @@ async function story(testRedis: TestRedis, url: string, accepted: ReadonlyMap<st
   }
   const updatePager = (...given: Parameters<typeof line.update>) => line.update(...given)
   const log = { error: (about: object) => console.error(about) }
-  const stop = new AbortController()
   const common = {
     redis,
     prefix,
@@ -91,10 +90,11 @@ async function story(testRedis: TestRedis, url: string, accepted: ReadonlyMap<st
     accountsOf: nobody,
     renderContextOf: nobody,
     updatePager,
-    log,
   }
   const notifier = new OncallNotifier(common)
-  const running = repeat(() => notifier.notify(), { intervalMs: 1000, signal: stop.signal, onError: log.error })
+  const running = createLoops((err) => log.error({ err })).start({ name: 'oncall', intervalMs: 1000 }, () =>
+    notifier.notify(),
+  )
   const began: [string, number][] = []
   for (let i = 0; i < incidentsMeasured; i++) {
     const at = new Date().toISOString()
@@ -110,8 +110,7 @@ async function story(testRedis: TestRedis, url: string, accepted: ReadonlyMap<st
     await wait(130)
   }
   while (began.some(([id]) => !accepted.has(`quorum-${id}`))) await wait(20)
-  stop.abort()
-  await running
+  await running.stop()
   await line.close()
   return began
 }

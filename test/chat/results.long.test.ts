@@ -1,4 +1,5 @@
 /** The result of a job whose card cannot be edited any more, through the real delivery and both carriers. */
+
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { openClients } from '../../src/chat/slack/clients.ts'
 import { Pace } from '../../src/chat/slack/pace.ts'
@@ -8,6 +9,7 @@ import { CardStage } from '../../src/core/cards/outbox.ts'
 import { Secret } from '../../src/core/secret.ts'
 import { type ChatSender, deliveryErrors, startDelivery } from '../../src/engine/messaging/delivery.ts'
 import { BullOutbox, CardStore } from '../../src/engine/messaging/outbox.ts'
+import { createLoops } from '../fixtures/loops.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
 import { textOf } from '../stand-ins/discord/index.ts'
 import { until } from '../until.ts'
@@ -29,7 +31,16 @@ async function startJob(sender: ChatSender, place: { target: string; thread?: st
   const { redis, prefix, recordCrypto } = testRedis.newKeyspace()
   const outbox = new BullOutbox(redis, prefix, recordCrypto)
   const cards = new CardStore(redis, prefix, recordCrypto)
-  const worker = startDelivery({ redis: testRedis.connection(), prefix, cards, outbox, sender, log, tempo })
+  const worker = startDelivery({
+    redis: testRedis.connection(),
+    prefix,
+    cards,
+    outbox,
+    loops: createLoops(),
+    sender,
+    log,
+    tempo,
+  })
   testRedis.onClose(() => worker.close(true))
   testRedis.onClose(() => outbox.close())
 

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { readEnvFile } from '../../src/config/env-file.ts'
+import { readEnvFiles } from '../../src/config/env-file.ts'
 import { loadConfig } from '../../src/config.ts'
 import { openBlueprints } from '../../src/features/blueprints/blueprint-files.ts'
 import { clusterWith, faultsOf, folder, load, refusal, withCluster } from './files.ts'
@@ -118,12 +118,12 @@ describe('quorum.env', () => {
 
   test('adds what the environment lacks, and keeps a quoted password whole', () => {
     save('quorum.env', "\ufeffPASSWORD='ab$cd#ef'\r\nSET=file\r\n")
-    expect(readEnvFile(env)).toEqual({ PASSWORD: 'ab$cd#ef' })
+    expect(readEnvFiles(env, ['bot']).variables).toEqual({ PASSWORD: 'ab$cd#ef' })
   })
 
   test('refuses a value that a # would cut, without showing it', () => {
     save('quorum.env', 'PASSWORD=abcd#ef\n')
-    const { message } = refusal(() => readEnvFile(env))
+    const { message } = refusal(() => readEnvFiles(env, ['bot']))
     expect(message).toContain("Use single quotes: PASSWORD='…'")
     expect(message).not.toContain('abcd')
   })

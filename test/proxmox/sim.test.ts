@@ -47,7 +47,7 @@ async function follow(upid: Upid): Promise<TaskState[]> {
           signal.addEventListener('abort', () => resume(clearTimeout(timer)), { once: true })
         }),
     }
-    const poller = new TaskPoller({ proxmox: writer, board, clock, onError: failed })
+    const poller = new TaskPoller({ proxmox: writer, board, clock, supervise: (round) => round().catch(failed) })
     poller.start()
   })
   return states

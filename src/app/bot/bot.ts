@@ -137,10 +137,10 @@ export async function startBot(options: BotOptions): Promise<Running> {
     () => volumeLists.close(),
     () => jobs.close(),
     () => featureServices.close(),
-    keepNodesKnown(readers),
-    startAuditUpkeep(runtime),
-    watchForLostRecords(runtime),
   )
+  keepNodesKnown(runtime, readers)
+  startAuditUpkeep(runtime)
+  watchForLostRecords(runtime)
 
   const ends = openAuditedJobEnds(runtime, environment.dataDir)
   closers.push(() => ends.close())
@@ -165,7 +165,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
   const extensions = extendBot(context)
 
   const folder = lab ? join(environment.dataDir, 'lab') : environment.dataDir
-  closers.push(watchForRedisRepairs(runtime, folder))
+  watchForRedisRepairs(runtime, folder)
   const lessons = options.lessons ?? (await loadConfiguredLessons(runtime))
   const router = await openRouter({ runtime, services, environment, key, folder, lessons }, membership)
   const { registry } = router
@@ -188,14 +188,14 @@ export async function startBot(options: BotOptions): Promise<Running> {
   )
 
   const deliver = (sender: ChatSender): void => {
-    const { cards, outbox } = runtime
+    const { cards, outbox, loops } = runtime
     const present = async (card: StoredCard): Promise<Message> => {
       const message = presentCard(card, sender.platform, services)
       // The web chat stores what it is sent, so it inserts a private picture when that is read.
       return sender.platform === 'web' ? message : runtime.pictures.insertInto(message)
     }
     const wrapped = extensions.wrapSender(registry?.chats.follow(sender) ?? sender)
-    const worker = startDelivery({ ...queues, cards, outbox, sender: wrapped, present, tempo, log })
+    const worker = startDelivery({ ...queues, cards, outbox, loops, sender: wrapped, present, tempo, log })
     closers.push(() => worker.close(true))
   }
 
@@ -227,7 +227,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
   const discord = discordAccess && (await openDiscord({ ...chat, readers, preferences, account: discordAccess }))
   if (discord) closers.push(() => discord.close())
 
-  const features = startFeaturesInBot({ ...context, isStoreWritable: () => alarm.outageState === 'none' })
+  const features = startFeaturesInBot(context)
   closers.push(features.close)
   const http = await openHttpServer({ runtime, jobs, alarm, slack, discord, features: features.running })
   closers.push(http.close)

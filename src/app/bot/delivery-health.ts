@@ -4,7 +4,6 @@
  * A bot can be connected and deliver nothing, and it cannot say so in the chat. One `DeliveryMonitor` for each platform
  * watches the outbox for that.
  */
-import { repeat } from '../../core/repeat.ts'
 import { DeliveryMonitor } from '../../engine/messaging/delivery-monitor.ts'
 import type { Runtime } from '../runtime.ts'
 
@@ -13,18 +12,14 @@ const checkIntervalMs = 5000
 export interface DeliveryHealth {
   /** Empty while all is well, otherwise such as `{ 'delivery:slack': false, undelivered: ['slack:C0123'] }`. */
   failingParts(): Record<string, false | string[]>
-  close(): Promise<void>
 }
 
-export function monitorDelivery({ cards, log }: Runtime, platforms: readonly string[]): DeliveryHealth {
-  const stop = new AbortController()
+export function monitorDelivery({ cards, loops }: Runtime, platforms: readonly string[]): DeliveryHealth {
   const monitors = platforms.map((platform) => new DeliveryMonitor(platform, cards))
 
-  void repeat(() => Promise.all(monitors.map((monitor) => monitor.check())), {
-    intervalMs: checkIntervalMs,
-    signal: stop.signal,
-    onError: (error) => log.warn({ error: error.message }, 'the outbox could not be checked'),
-  })
+  loops.start({ name: 'delivery-check', intervalMs: checkIntervalMs }, () =>
+    Promise.all(monitors.map((monitor) => monitor.check())),
+  )
 
   return {
     failingParts() {
@@ -37,6 +32,5 @@ export function monitorDelivery({ cards, log }: Runtime, platforms: readonly str
       if (targets.length > 0) parts.undelivered = targets
       return parts
     },
-    close: async () => stop.abort(),
   }
 }

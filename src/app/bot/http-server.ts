@@ -60,7 +60,6 @@ export async function openHttpServer(parts: Parts): Promise<Listeners> {
 
   const platforms = (['slack', 'discord'] as const).filter((platform) => parts[platform] !== undefined)
   const delivery = monitorDelivery(parts.runtime, platforms)
-  servers.push(delivery)
 
   const operatorPages = createMonitoringApp(parts, delivery)
   const publicPages = createPublicApp(parts)

@@ -7,7 +7,6 @@
  */
 import { resolve } from 'node:path'
 import { defineTexts, interpolate } from '../../core/language.ts'
-import { repeat } from '../../core/repeat.ts'
 import { announceRepairs } from '../../engine/store/aof-repair.ts'
 import { hasPrivateRedisData } from '../../engine/store/private-redis.ts'
 import { postWarning } from '../post-warning.ts'
@@ -26,21 +25,16 @@ const texts = defineTexts({
 
 const checkIntervalMs = 5000
 
-/** Returns the function that stops it. */
-export function watchForRedisRepairs(runtime: Runtime, dataDir: string): () => void {
-  const stop = new AbortController()
+export function watchForRedisRepairs(runtime: Runtime, dataDir: string): void {
+  if (!hasPrivateRedisData(dataDir)) return
+
   const post = (copyPath: string): Promise<void> =>
     postWarning(runtime, `redis-repair-${runtime.recordCrypto.name(copyPath)}`, (language) => ({
       title: texts[language].title,
       text: interpolate(texts[language].text, { copyPath }),
     }))
 
-  if (hasPrivateRedisData(dataDir)) {
-    void repeat(() => announceRepairs(resolve(dataDir, 'redis'), post), {
-      intervalMs: checkIntervalMs,
-      signal: stop.signal,
-      onError: (error) => runtime.log.warn({ error: error.message }, 'a repair of Redis could not be announced'),
-    })
-  }
-  return () => stop.abort()
+  runtime.loops.start({ name: 'redis-repairs', intervalMs: checkIntervalMs }, () =>
+    announceRepairs(resolve(dataDir, 'redis'), post),
+  )
 }

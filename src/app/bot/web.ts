@@ -13,7 +13,6 @@ import { WebSignIn } from '../../cluster/access/web-sign-in.ts'
 import type { WindowSource } from '../../cluster/hosts/spare-nodes.ts'
 import type { Config, Environment } from '../../config.ts'
 import { type Language, pickLanguage } from '../../core/language.ts'
-import { repeat } from '../../core/repeat.ts'
 import { isRoleAtLeast, roleToRequest } from '../../core/roles.ts'
 import { steadyNow } from '../../core/time.ts'
 import type { AuditedJobEnds } from '../../engine/jobs/audited-job-ends.ts'
@@ -65,21 +64,8 @@ export async function openWeb(parts: {
   const url = `http://${at.host}:${server.port}`
   runtime.log.info({ url }, 'web chat')
 
-  // Errors are ignored here, because the held messages are the very notices that Redis refuses writes.
-  const closing = new AbortController()
-  void repeat(() => channels.storeHeld(), {
-    intervalMs: storeHeldIntervalMs,
-    signal: closing.signal,
-    onError: () => {},
-  })
-
-  return {
-    url,
-    close(): Promise<void> {
-      closing.abort()
-      return server.close()
-    },
-  }
+  runtime.loops.start({ name: 'held-messages', intervalMs: storeHeldIntervalMs }, () => channels.storeHeld())
+  return { url, close: () => server.close() }
 }
 
 /** Other hosts learn of used links and ended sessions from the audit trail, through `ends`. */

@@ -6,7 +6,6 @@
  * loads the students from their files. Idle clusters are saved every ten seconds, and what came after the last save is
  * lost.
  */
-import { repeat } from '../../core/repeat.ts'
 import { steadyNow } from '../../core/time.ts'
 import { type Inbox, startInbox } from '../../engine/messaging/inbox.ts'
 import { capLeaseLua } from '../../engine/store/clock-steps.ts'
@@ -33,12 +32,11 @@ export async function hostClass(
   registry: Registry,
   classInbox: Inbox,
 ): Promise<{ close(): Promise<void> }> {
-  const { queueRedis: redis, requestRedis, recordCrypto, log, audit, process: holder } = host.runtime
+  const { queueRedis: redis, requestRedis, recordCrypto, log, audit, loops, process: holder } = host.runtime
   const { takeoverMs = takeover.lockDuration } = host.environment
   const prefix = classPrefixOf(host)
   const leaseKey = `${prefix}:host`
   const inboxOptions = { redis, prefix, takeoverMs, recordCrypto, log, audit: audit.log.append }
-  const stopping = new AbortController()
   let inbox: ReturnType<typeof startInbox> | undefined
 
   async function followLease(): Promise<void> {
@@ -55,17 +53,15 @@ export async function hostClass(
     await registry.close()
   }
 
-  const { signal } = stopping
-  const onError = ({ message }: Error): void => log.warn({ error: message }, 'classroom')
-  await followLease().catch(onError)
+  await followLease().catch(({ message }: Error) => log.warn({ error: message }, 'classroom'))
 
-  const leasing = repeat(followLease, { intervalMs: takeoverMs / 4, signal, onError })
-  void repeat(() => registry.maintain(steadyNow()), { intervalMs: saveIntervalMs, signal, onError })
+  const leasing = loops.start({ name: 'classroom', intervalMs: takeoverMs / 4 }, followLease)
+  const saving = loops.start({ name: 'classroom', intervalMs: saveIntervalMs }, () => registry.maintain(steadyNow()))
 
   return {
     async close(): Promise<void> {
-      stopping.abort()
-      await leasing
+      void saving.stop()
+      await leasing.stop()
       await stopHosting()
       // A lease of one millisecond lets the next process begin at once.
       await requestRedis.eval(holdScript, 1, leaseKey, holder, 1)

@@ -95,7 +95,8 @@ export class Registry implements Teaching {
 
   async maintain(nowMs: number): Promise<void> {
     this.#noteRecoveries()
-    await this.#forEachSeat((seat) => seat.maintain(nowMs))
+    const failedNames = await this.#forEachSeat((seat) => seat.maintain(nowMs))
+    if (failedNames.length > 0) throw new Error(`the clusters of ${failedNames.length} students could not be saved`)
   }
 
   seatOf = (identity: Identity): Seat | undefined => this.#seats.get(identity)

@@ -30,7 +30,7 @@ const texts = defineTexts({
     withKey: 'The backup contains the key. Keep it as secret as a password.',
     withoutKey:
       'The backup cannot be restored without the key, which is in {place}. Keep a copy of it, or use --with-key.',
-    settings: 'quorum.yaml and quorum.env are not included.',
+    settings: 'quorum.yaml and the .env files are not included.',
   },
   es: {
     exists: '{path} ya existe. Indica otro nombre o una carpeta.',
@@ -44,7 +44,7 @@ const texts = defineTexts({
     withKey: 'El respaldo contiene la clave. Protégelo como una contraseña.',
     withoutKey:
       'El respaldo no se puede restaurar sin la clave, que está en {place}. Guarda una copia de ella o usa --with-key.',
-    settings: 'quorum.yaml y quorum.env no están incluidos.',
+    settings: 'quorum.yaml y los archivos .env no están incluidos.',
   },
 })
 

@@ -4,7 +4,7 @@ import { runUntilSignal } from './run-until-signal.ts'
 
 export function configure(command: Command): void {
   addRequireKeyOption(command).action(async () => {
-    const settings = loadSettings('bot')
+    const settings = await loadSettings('bot', command)
     const { startBot } = await import('../bot/bot.ts')
     runUntilSignal(await startBot(settings))
   })

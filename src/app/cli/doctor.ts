@@ -4,13 +4,26 @@
  * It runs the checks of the chat command, but can take nothing for granted: the configuration may have faults, Redis
  * may be down, and the key may be missing. Each of these becomes a finding, and the other checks run with what is left.
  */
+
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import type { Command } from 'commander'
 import { Team } from '../../cluster/access/team.ts'
 import type { WindowSource } from '../../cluster/hosts/spare-nodes.ts'
-import { type Config, ConfigFaults, type Env, loadConfig, loadKey, locateKey, readEnvironment } from '../../config.ts'
+import { findMisplacedSecrets } from '../../config/unneeded-secrets.ts'
+import {
+  type Config,
+  ConfigFaults,
+  type Env,
+  loadConfig,
+  loadKey,
+  locateKey,
+  readEnvironment,
+  readVariableFiles,
+  readVariables,
+} from '../../config.ts'
 import type { Language } from '../../core/language.ts'
+import { ProcessReports } from '../../engine/loops/process-reports.ts'
 import { checkKeyFit } from '../../engine/store/key-fit.ts'
 import { RecordCrypto } from '../../engine/store/record-crypto.ts'
 import { connect, type Redis } from '../../engine/store/redis.ts'
@@ -18,6 +31,7 @@ import { inspectRedis } from '../../engine/store/redis-info.ts'
 import type { ChatInspectors } from '../../features/doctor/chat-checks.ts'
 import { createDoctor } from '../../features/doctor/doctor.ts'
 import { type Check, type Doctor, findWorstVerdict, problemsFirst } from '../../features/doctor/port.ts'
+import type { SecretsOfProcess } from '../../features/doctor/process-checks.ts'
 import { countLines, marks, nameOf, problemLines, summaryLines } from '../../features/doctor/report.ts'
 import { RightsReportStore } from '../../features/doctor/rights-board.ts'
 import { OncallStore } from '../../features/incidents/oncall/oncall-store.ts'
@@ -96,6 +110,8 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
     clusters,
     shutdowns: stored?.shutdowns,
     oncall: stored?.oncall,
+    processReports: stored?.processReports,
+    misplacedSecrets: settings && listMisplacedSecrets(settings.config, env ?? readVariables()),
     entries: settings?.config,
     chat: createChatInspectors(settings?.config.chat ?? {}),
     validateCards: settings && slackCardValidator(settings.config),
@@ -124,7 +140,13 @@ async function openStoredData(
   redis: Redis,
   key: Buffer,
   config: Config,
-): Promise<{ board: RightsReportStore; shutdowns: ShutdownStore; oncall: WindowSource; team: Team }> {
+): Promise<{
+  board: RightsReportStore
+  shutdowns: ShutdownStore
+  oncall: WindowSource
+  team: Team
+  processReports: ProcessReports
+}> {
   const { prefix } = config.redis
   const recordCrypto = new RecordCrypto(key)
   const team = new Team(config, openTeamStore({ redis, prefix, recordCrypto }))
@@ -136,7 +158,13 @@ async function openStoredData(
     // It is only read, so there is nothing to audit.
     oncall: new OncallStore({ redis, prefix, recordCrypto, plan: team.oncall, audit: async () => {}, now: Date.now }),
     team,
+    processReports: new ProcessReports({ redis, prefix, recordCrypto }),
   }
+}
+
+function listMisplacedSecrets(config: Config, env: Env): SecretsOfProcess[] {
+  const files = readVariableFiles(config)
+  return (['bot', 'worker'] as const).map((role) => ({ role, unneededSecrets: findMisplacedSecrets(files, env, role) }))
 }
 
 function catchConfigFaults<T>(read: () => T): T | ConfigFaults {

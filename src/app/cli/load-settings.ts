@@ -1,10 +1,23 @@
 import type { Command } from 'commander'
-import { loadConfig, loadKey, locateKey, type ProcessRole, readDataDir, readEnvironment } from '../../config.ts'
+import { findUnneededSecrets } from '../../config/unneeded-secrets.ts'
+import {
+  loadConfig,
+  loadKey,
+  locateKey,
+  type ProcessRole,
+  readDataDir,
+  readEnvironment,
+  readVariableFiles,
+  readVariables,
+} from '../../config.ts'
+import { refuseOldServerAt } from '../../engine/store/redis-info.ts'
 import { CliError } from '../cli-error.ts'
 import { localMembership } from '../membership.ts'
+import type { RuntimeOptions } from '../runtime.ts'
+import { listRoles } from './prepare-environment.ts'
 
 /** Configuration, environment and key of a bot or a worker. @throws CliError without REDIS_URL */
-export function loadSettings(role: ProcessRole) {
+export async function loadSettings(role: ProcessRole, command: Command): Promise<Omit<RuntimeOptions, 'labTime'>> {
   const environment = readEnvironment()
   if (!environment.redis) {
     throw new CliError(
@@ -12,8 +25,11 @@ export function loadSettings(role: ProcessRole) {
     )
   }
   const config = loadConfig({ role })
+  await refuseOldServerAt(environment.redis)
+
+  const unneededSecrets = findUnneededSecrets(readVariableFiles(config), readVariables(), listRoles(command))
   const key = loadKey({ dataDir: environment.dataDir })
-  return { config, environment, key, membership: localMembership(false) }
+  return { config, environment, key, unneededSecrets, membership: localMembership(false) }
 }
 
 /** Where the disk does not last, each start would create another key and could read nothing that was stored. */

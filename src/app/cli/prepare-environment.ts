@@ -1,10 +1,12 @@
 /**
- * Prepares the environment of a subcommand: reads quorum.env, and finds a Redis if REDIS_URL is not set.
+ * Prepares the environment of a subcommand: reads its environment files, and finds a Redis if REDIS_URL is not set.
  *
  * `quorum start` runs a private Redis in the data folder. A tool such as `quorum backup` must use that server while it
  * runs, and start it for a moment while it does not.
  */
-import { applyEnvFile, hasRedisUrl, readDataDir, setRedisUrl } from '../../config.ts'
+import type { Command } from 'commander'
+import type { EnvRole } from '../../config/env-file.ts'
+import { applyEnvFiles, hasRedisUrl, readDataDir, setRedisUrl } from '../../config.ts'
 import {
   hasPrivateRedisData,
   isPrivateRedisClaimed,
@@ -14,7 +16,6 @@ import {
 
 /** Without REDIS_URL, uses the private Redis of a `quorum start` that runs with the same data folder. */
 async function useRunningRedis(): Promise<void> {
-  applyEnvFile()
   const dataDir = readDataDir()
   if (!hasRedisUrl() && (await isPrivateRedisClaimed(dataDir))) setRedisUrl(privateRedisUrl(dataDir))
 }
@@ -37,9 +38,23 @@ async function startRedis(): Promise<void> {
 }
 
 /** What a subcommand can need before it reads its settings. Each includes the one before it. */
-export const preparations = {
-  'env-file': applyEnvFile,
+const preparations = {
+  'env-file': async (): Promise<void> => {},
   'running-redis': useRunningRedis,
   'stored-redis': useStoredRedis,
   'any-redis': useAnyRedis,
 } as const
+
+export type Preparation = keyof typeof preparations
+
+export async function prepareEnvironment(command: Command, preparation: Preparation): Promise<void> {
+  for (const warning of applyEnvFiles(listRoles(command))) console.error(warning)
+  await preparations[preparation]()
+}
+
+/** What the process of a subcommand is, and so which secrets it may have. */
+export function listRoles(command: Command): EnvRole[] {
+  const worker = command.opts().root ? 'root-worker' : 'worker'
+  const rolesByName: Record<string, EnvRole[]> = { bot: ['bot'], worker: [worker], start: ['bot', worker] }
+  return rolesByName[command.name()] ?? ['tool']
+}

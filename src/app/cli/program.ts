@@ -6,7 +6,7 @@
  */
 import { Command } from 'commander'
 import { readVersion } from '../../version.ts'
-import type { preparations } from './prepare-environment.ts'
+import type { Preparation } from './prepare-environment.ts'
 
 interface Subcommand {
   /** As it is typed, with its arguments: `[optional]`, `<required>`. Subcommands of its own are in its file. */
@@ -15,7 +15,7 @@ interface Subcommand {
   /** Adds the options and the action. Called only when this subcommand is used, so that `quorum sim` loads no chat. */
   load: () => Promise<{ configure(command: Command): void }>
   /** The lab needs nothing, so that it never gets the secrets of a real installation from quorum.env. */
-  needs: keyof typeof preparations | 'nothing'
+  needs: Preparation | 'nothing'
   /** Started by `quorum lab`, not by people. */
   isHidden?: boolean
 }
@@ -30,7 +30,7 @@ const subcommands: readonly Subcommand[] = [
   },
   {
     usage: 'setup',
-    summary: 'Connect Proxmox and a chat: writes quorum.yaml and quorum.env',
+    summary: 'Connect Proxmox and a chat: writes quorum.yaml and the files with its secrets',
     needs: 'nothing',
     load: () => import('./setup.ts'),
   },
@@ -153,7 +153,7 @@ export function createProgram(): Command {
     loaders.set(command.name(), load)
 
     if (needs === 'nothing') continue
-    command.hook('preAction', async () => (await import('./prepare-environment.ts')).preparations[needs]())
+    command.hook('preAction', async () => (await import('./prepare-environment.ts')).prepareEnvironment(command, needs))
   }
 
   // Commander calls this before it parses the options of the subcommand, so they can still be added.

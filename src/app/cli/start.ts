@@ -30,7 +30,7 @@ export function configure(command: Command): void {
     .action(start)
 }
 
-async function start({ root, language }: { root: boolean; language: Language }): Promise<void> {
+async function start({ root, language }: { root: boolean; language: Language }, command: Command): Promise<void> {
   const workerRole = root ? 'root-worker' : 'worker'
 
   // A fault in the configuration is reported before a data folder is created for it.
@@ -43,8 +43,8 @@ async function start({ root, language }: { root: boolean; language: Language }):
   ])
 
   const [bot, worker] = await Promise.all([
-    startBot(loadSettings('bot')),
-    startWorker({ ...loadSettings(workerRole), root }),
+    loadSettings('bot', command).then(startBot),
+    loadSettings(workerRole, command).then((settings) => startWorker({ ...settings, root })),
   ])
 
   runUntilSignal({

@@ -6,7 +6,7 @@ export function configure(command: Command): void {
   addRequireKeyOption(command)
     .option('--root', "also run the jobs that need root's password, such as joining a cluster")
     .action(async ({ root = false }: { root?: boolean }) => {
-      const settings = loadSettings(root ? 'root-worker' : 'worker')
+      const settings = await loadSettings(root ? 'root-worker' : 'worker', command)
       const { startWorker } = await import('../worker/worker.ts')
       runUntilSignal(await startWorker({ ...settings, root }))
     })

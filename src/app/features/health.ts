@@ -6,8 +6,9 @@
  * requests, so the workers share a lease for each cluster in Redis. If its holder crashes, the lease expires and
  * another worker begins the round again.
  */
+
 import { pause } from '../../core/pause.ts'
-import { repeat } from '../../core/repeat.ts'
+import type { Round } from '../../engine/loops/loop.ts'
 import { capExpiry } from '../../engine/store/clock-steps.ts'
 import { type Job, startQueueWorker, type Worker } from '../../engine/store/queues.ts'
 import { checkInBackground, requestPauseMs } from '../../features/health/background.ts'
@@ -16,7 +17,7 @@ import { briefId, briefQueue, type HealthStore, RedisHealthStore } from '../../f
 import type { DispatchServices } from '../../orders/events.ts'
 import type { Runtime } from '../runtime.ts'
 import { openIncidents } from './incidents/incidents.ts'
-import type { Feature } from './types.ts'
+import type { Feature, Running } from './types.ts'
 
 declare module '../../core/services.ts' {
   interface Services {
@@ -29,23 +30,21 @@ export const healthFeature = {
     health: new RedisHealthStore({ redis: queueRedis, prefix, recordCrypto, now }),
   }),
   startInWorker: ({ runtime, services }) => startBriefs(runtime, services),
-  startInWorkerProcess: ({ runtime, services, lab }) => ({ abort: startHealthChecks(runtime, services, lab) }),
+  startInWorkerProcess: ({ runtime, services, lab }) => startHealthChecks(runtime, services, lab),
 } satisfies Feature
 
 const briefPollIntervalMs = 15_000
 /** Longer than any request, so that a worker keeps its lease while it waits for an answer. */
 const leaseMs = 90_000
 
-/** Checks each cluster again and again, first after one interval. Returns a function that stops it. */
-function startHealthChecks(runtime: Runtime, services: DispatchServices, lab: boolean): () => void {
-  const { config, queueRedis: redis, prefix, log } = runtime
+/** Checks each cluster again and again, first after one interval. */
+function startHealthChecks(runtime: Runtime, services: DispatchServices, lab: boolean): Running {
+  const { config, queueRedis: redis, prefix, loops } = runtime
   const { isInBackground, intervalMs } = config.health
-  const stopping = new AbortController()
-  const { signal } = stopping
   const { posts } = openIncidents(runtime, lab)
 
   // The key exists during a round and for one interval after it, so more workers send no more requests.
-  const checkIfDue = async (cluster: string): Promise<void> => {
+  const checkIfDue = async (cluster: string, { signal, progress }: Round): Promise<void> => {
     const key = `${prefix}:health-turn:${cluster}`
     await capExpiry(redis, key, Math.max(leaseMs, intervalMs))
     const hasLease = await redis.set(key, '1', 'PX', leaseMs, 'NX')
@@ -55,6 +54,7 @@ function startHealthChecks(runtime: Runtime, services: DispatchServices, lab: bo
       await pause(requestPauseMs, signal)
       signal.throwIfAborted()
       await redis.pexpire(key, leaseMs)
+      progress()
     }
 
     const channels = posts(cluster).map(({ target, renderContext: { language, tz } }) => ({ target, language, tz }))
@@ -63,19 +63,15 @@ function startHealthChecks(runtime: Runtime, services: DispatchServices, lab: bo
   }
 
   const clustersToCheck = isInBackground ? services.clusterNames : []
+  const rhythm = { intervalMs: intervalMs / 10, startDelayMs: intervalMs, holdsBackMs: leaseMs + intervalMs }
   for (const cluster of clustersToCheck) {
-    const onError = (error: Error): void => log.warn({ cluster, error: error.message }, 'health checks')
-    void pause(intervalMs, signal).then(() =>
-      repeat(() => checkIfDue(cluster), { intervalMs: intervalMs / 10, signal, onError }),
-    )
+    loops.start({ name: 'health', cluster, ...rhythm }, (round) => checkIfDue(cluster, round))
   }
-
-  return () => stopping.abort()
+  return {}
 }
 
 /** Posts the briefs when BullMQ's job schedulers say so. The queue costs a connection, so it is served only once a brief exists. */
 function startBriefs(runtime: Runtime, services: DispatchServices): { close(): Promise<void> } {
-  const polling = new AbortController()
   const onError = (error: Error): void => runtime.log.warn({ error: error.message }, 'health briefs')
 
   const post = async (job: Job): Promise<void> => {
@@ -84,20 +80,18 @@ function startBriefs(runtime: Runtime, services: DispatchServices): { close(): P
   }
 
   let worker: Worker | undefined
-  const startIfNeeded = async (): Promise<void> => {
-    if ((await services.health.briefs()).length === 0 || polling.signal.aborted) return
+  const polling = runtime.loops.start({ name: 'briefs', intervalMs: briefPollIntervalMs }, async ({ signal }) => {
+    if (worker || (await services.health.briefs()).length === 0 || signal.aborted) return
 
-    polling.abort()
     worker = startQueueWorker(briefQueue, { redis: runtime.queueRedis, prefix: runtime.prefix }, post, {
       concurrency: 1,
       onError,
     })
-  }
-  void repeat(startIfNeeded, { intervalMs: briefPollIntervalMs, signal: polling.signal, onError })
+  })
 
   return {
     async close() {
-      polling.abort()
+      void polling.stop()
       // Another worker posts a brief that is interrupted here.
       await worker?.close(true)
     },

@@ -1,19 +1,17 @@
 /** Posts a handover, a recap of the last shift, whenever the person on call changes. */
-import { repeat } from '../../core/repeat.ts'
 import { Handovers } from '../../features/recap/handovers.ts'
 import { openIncidents } from './incidents/incidents.ts'
 import { openRecipients } from './oncall/contacts.ts'
-import type { Feature, ProcessContext } from './types.ts'
+import type { Feature, ProcessContext, Running } from './types.ts'
 
 const checkIntervalMs = 3000
 
 export const recapFeature = {
-  startInWorkerProcess: (context) => ({ abort: startHandovers(context) }),
+  startInWorkerProcess: startHandovers,
 } satisfies Feature
 
-/** Returns a function that stops the loop. */
-function startHandovers({ runtime, services, lab }: ProcessContext): () => void {
-  const { queueRedis, prefix, recordCrypto, log } = runtime
+function startHandovers({ runtime, services, lab }: ProcessContext): Running {
+  const { queueRedis, prefix, recordCrypto, loops } = runtime
   const { reachOf, renderContextOf } = openRecipients(runtime)
   const handovers = new Handovers({
     redis: queueRedis,
@@ -25,9 +23,6 @@ function startHandovers({ runtime, services, lab }: ProcessContext): () => void 
     renderContextOf,
   })
 
-  const stopping = new AbortController()
-  const onError = (error: Error): void => log.warn({ error: error.message }, 'the handover could not be posted')
-  void repeat(() => handovers.postIfDue(), { intervalMs: checkIntervalMs, signal: stopping.signal, onError })
-
-  return () => stopping.abort()
+  loops.start({ name: 'handovers', intervalMs: checkIntervalMs }, () => handovers.postIfDue())
+  return {}
 }

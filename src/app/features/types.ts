@@ -33,7 +33,7 @@ export interface Feature {
   /** Runs before the bot takes its first line or delivers its first card. */
   extendBot?(context: ProcessContext): BotExtension
   /** Runs when the bot has opened its chats, just before it opens its HTTP listeners. */
-  startInBot?(context: BotContext): RunningInBot
+  startInBot?(context: ProcessContext): RunningInBot
   /** Runs in every worker, including the one that each student's simulated cluster has inside the bot. */
   startInWorker?(context: WorkerContext): Running
   /** Runs afterwards, and not for students. Whatever calls people belongs here. */
@@ -43,10 +43,8 @@ export interface Feature {
   afterLabReset?(context: ProcessContext, language: Language): Promise<void>
 }
 
-/** A process that ends calls `abort` of all features first, and then awaits `close` of one after the other. */
+/** A process that ends stops its loops itself. `close` is for what it must wait for. */
 export interface Running {
-  /** Ends the loops that nobody needs to wait for. */
-  abort?(): void
   close?(): Promise<unknown>
 }
 
@@ -96,11 +94,6 @@ export interface ServiceContext extends BaseContext {
 
 export interface ProcessContext extends BaseContext {
   services: DispatchServices
-}
-
-export interface BotContext extends ProcessContext {
-  /** It is false from the first probe of Redis that cannot write until Redis has recovered. */
-  isStoreWritable(): boolean
 }
 
 export interface WorkerContext extends ProcessContext {

@@ -6,7 +6,6 @@
 import { join } from 'node:path'
 import { bestEffort } from '../../core/observed.ts'
 import { pause } from '../../core/pause.ts'
-import { repeat } from '../../core/repeat.ts'
 import { steadyNow } from '../../core/time.ts'
 import { waitUntilConnected } from '../../engine/store/redis.ts'
 import { findWriteRefusal, probeWrite } from '../../engine/store/write-probe.ts'
@@ -59,10 +58,9 @@ export class StoreAlarm {
    */
   async startAndLoadStore(): Promise<void> {
     const { signal } = this.#stopping
-    const onError = (err: Error): void => this.#runtime.log.error({ err }, 'Redis could not be probed')
     // The first probe waits, since the connection is still being opened.
-    void pause(probeIntervalMs, signal).then(() =>
-      repeat(() => this.#check(), { intervalMs: probeIntervalMs, signal, onError }),
+    this.#runtime.loops.start({ name: 'store-alarm', intervalMs: probeIntervalMs, startDelayMs: probeIntervalMs }, () =>
+      this.#check(),
     )
 
     while (!this.#isStoreLoaded) {

@@ -9,7 +9,6 @@ import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import type { CardClicks } from '../../orders/events.ts'
 import type { Clusters } from '../../proxmox/port.ts'
 import type {
-  BotContext,
   ClusterContext,
   Feature,
   MachineServices,
@@ -83,7 +82,7 @@ export function extendBot(context: ProcessContext): {
 
 export type BotFeatures = Closable & { running: readonly RunningInBot[] }
 
-export function startFeaturesInBot(context: BotContext): BotFeatures {
+export function startFeaturesInBot(context: ProcessContext): BotFeatures {
   return startAll((feature) => feature.startInBot?.(context))
 }
 
@@ -103,7 +102,6 @@ function startAll<Started extends Running>(
   return {
     running,
     async close() {
-      for (const started of running) started.abort?.()
       for (const started of running) await started.close?.()
     },
   }

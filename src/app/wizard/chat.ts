@@ -1,7 +1,7 @@
 /** The step of `quorum setup` that chooses the chat, and connects Quorum's own web chat if that is the choice. */
-import { identity } from '../../config/people-kinds.ts'
+import { identity, target } from '../../config/people-kinds.ts'
 import { CliError } from '../cli-error.ts'
-import type { ChatAnswers } from './chat-answers.ts'
+import { type ChatAnswers, readNameOrId } from './chat-answers.ts'
 import { askForPeople } from './colleagues.ts'
 import { type Platform, platforms, type SetupContext } from './context.ts'
 
@@ -35,10 +35,13 @@ async function choosePlatform({ flags, dialog, translate, installation }: SetupC
 }
 
 async function askForWebChat(context: SetupContext): Promise<ChatAnswers> {
-  const { translate } = context
+  const { flags, translate } = context
+  const channelId = readNameOrId(flags.channel || 'general')
+  if (!target.safeParse(`web:${channelId}`).success) throw new CliError(`--channel: ${translate('nameMalformed')}`)
+
   const people = await askForPeople('web', context, async (name) => {
     if (!identity.safeParse(`web:${name}`).success) throw new CliError(translate('nameMalformed'))
     return { id: name, names: [name] }
   })
-  return { platform: 'web', settings: { signIn: 'link' }, secrets: [], ...people, channelId: 'general' }
+  return { platform: 'web', settings: { signIn: 'link' }, secrets: [], ...people, channelId }
 }

@@ -1,7 +1,7 @@
-/** Writes the answers of `quorum setup` into the draft of quorum.yaml and quorum.env, section by section. */
+/** Writes the answers of `quorum setup` into the draft of its files, section by section. */
 import { randomBytes } from 'node:crypto'
 import { dirname, join } from 'node:path'
-import { readEnvFile } from '../../config/env-file.ts'
+import { readEnvFiles } from '../../config/env-file.ts'
 import { loadKey, locateKey, readEnvironment } from '../../config.ts'
 import { Secret } from '../../core/secret.ts'
 import type { ChatAnswers } from './chat-answers.ts'
@@ -88,7 +88,7 @@ export function draftFirstSettings(draft: Draft, solo: Solo, { translate }: Setu
 /** Stored data opens only with the key that signed it, so a key that exists is never replaced. */
 export function draftKey(draft: Draft, { installation, dialog, translate }: SetupContext): void {
   const { env, config, configPath } = installation
-  if (readEnvFile({ QUORUM_CONFIG: configPath }).QUORUM_KEY) return
+  if (readEnvFiles({ QUORUM_CONFIG: configPath }, ['tool']).variables.QUORUM_KEY) return
 
   const place = { env, dataDir: readEnvironment(env).dataDir }
   if (locateKey(place).kind !== 'none') {

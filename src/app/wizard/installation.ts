@@ -1,9 +1,16 @@
 /**
- * Reads the quorum.yaml and quorum.env that exist before `quorum setup`, which offers their values and keeps the rest.
+ * Reads the configuration and secrets that exist before `quorum setup`, which offers their values and keeps the rest.
  */
 import { accessSync, constants, existsSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
-import { readEnvFile } from '../../config/env-file.ts'
+import { dirname, resolve } from 'node:path'
+import {
+  type EnvFileName,
+  envFilesByRole,
+  hasProcessFiles,
+  locateEnvFile,
+  readEnvFiles,
+  readEnvText,
+} from '../../config/env-file.ts'
 import { readSource } from '../../config/source.ts'
 import { describeFileProblem, readTextFile } from '../../config/text-file.ts'
 import { type Config, type Env, loadConfig } from '../../config.ts'
@@ -15,11 +22,13 @@ import type { Translate } from './texts.ts'
 export interface Installation {
   configPath: string
   configText: string
-  envPath: string
-  envText: string
-  /** The variables of the shell, which win over those of quorum.env. */
+  /** quorum.env comes first. It is the only one in an installation whose processes have no files of their own. */
+  envFiles: { name: EnvFileName; path: string; text: string }[]
+  /** The lines of those files that cannot be read. */
+  warnings: string[]
+  /** The variables of the shell, which win over those of the files. */
   shellEnv: Env
-  /** The variables of the shell and of quorum.env together. */
+  /** The variables of the shell and of the files together. */
   env: Env
   config: Pick<Config, 'clusters' | 'channels' | 'people' | 'roles'> & {
     chat: Partial<Config['chat']>
@@ -39,11 +48,20 @@ export function readInstallation(shellEnv: Env, translate: Translate): Installat
     throw new CliError(translate('folderUnwritable', { folder, why: summarizeError(error) }))
   }
 
-  const envPath = join(folder, 'quorum.env')
-  const [configText = '', envText = ''] = [configPath, envPath].map((path) => (existsSync(path) ? readText(path) : ''))
-  const env = { ...shellEnv, ...readEnvFile(shellEnv) }
+  const configText = existsSync(configPath) ? readText(configPath) : ''
+  const { variables, warnings } = readEnvFiles(shellEnv, ['tool'])
+  const env = { ...shellEnv, ...variables }
+  const config = readConfig(configText, configPath, env)
 
-  return { configPath, configText, envPath, envText, shellEnv, env, config: readConfig(configText, configPath, env) }
+  // The units or the compose.yaml of an existing installation may know only quorum.env.
+  const hasOneFile = config.clusters.length > 0 && !hasProcessFiles(shellEnv)
+  const envFiles = (hasOneFile ? (['quorum.env'] as const) : envFilesByRole.tool).map((name) => {
+    const path = locateEnvFile(name, shellEnv)
+    // `readText` throws with the reason, so that a file that cannot be read is not replaced.
+    return { name, path, text: existsSync(path) ? (readEnvText(path) ?? readText(path)) : '' }
+  })
+
+  return { configPath, configText, envFiles, warnings, shellEnv, env, config }
 }
 
 export function readText(path: string): string {

@@ -1,5 +1,5 @@
 /**
- * `quorum setup` connects a Proxmox cluster and a chat, and writes quorum.yaml and quorum.env.
+ * `quorum setup` connects a Proxmox cluster and a chat, and writes quorum.yaml and the files with its secrets.
  *
  * It has two phases. The first asks every question and tests each answer, and changes nothing but for a test message.
  * The second, after one confirmation, creates Quorum's account on Proxmox and saves the files. If it fails, the changes
@@ -65,6 +65,8 @@ export async function runSetup(flags: SetupFlags, dialog: Dialog, shellEnv: Env)
 
 async function askForPlan(context: SetupContext): Promise<Plan> {
   const { flags, dialog, translate, installation } = context
+  for (const warning of installation.warnings) dialog.warn(warning)
+
   const draft = new Draft(installation)
   draftKey(draft, context)
 
@@ -152,8 +154,8 @@ function describeFailure(error: unknown, remainingLines: string[], translate: Tr
 }
 
 function reportResult({ context: { dialog, translate, installation }, chat, draft }: Plan): void {
-  const { configPath, envPath, shellEnv } = installation
-  dialog.success(translate('saved', { configPath, envPath }))
+  const { configPath, envFiles, shellEnv } = installation
+  dialog.success(translate('saved', { configPath, envPath: envFiles.map(({ path }) => path).join(', ') }))
 
   for (const [name, value] of Object.entries(draft.variables)) {
     // The key of the shell is the one that was saved, though perhaps in another encoding.

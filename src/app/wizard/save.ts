@@ -21,11 +21,11 @@ const resolveLink = (path: string): string => (existsSync(path) ? realpathSync(p
 const temporaryPathFor = (path: string): string => `${resolveLink(path)}.${process.pid}.new`
 
 /** The files get their names only when all are on disk and the configuration loads, so a full disk changes none of them. */
-export function saveDraft(draft: Draft, { configPath, envPath, env }: Installation): void {
+export function saveDraft(draft: Draft, { configPath, env }: Installation): void {
   const configMode = statSync(configPath, { throwIfNoEntry: false })?.mode ?? 0o644
   const files: DraftFile[] = [
     ...draft.otherFiles,
-    { path: envPath, text: draft.envText, mode: 0o600 },
+    ...draft.envFiles,
     { path: configPath, text: draft.configText, mode: configMode },
   ]
   const newFolders = files.map(({ path }) => dirname(path)).filter((folder) => !existsSync(folder))

@@ -86,15 +86,13 @@ export async function startWorker(
     runtime.log.warn({ error: error.message }, 'volume lists'),
   )
 
-  const stopLearning = keepNodesKnown(writers)
-  const stopAudit = startAuditUpkeep(runtime)
-  const stopMonitor = watchForLostRecords(runtime)
+  keepNodesKnown(runtime, writers)
+  startAuditUpkeep(runtime)
+  watchForLostRecords(runtime)
 
   const closeAll = async (): Promise<void> => {
     alarm.stop()
-    stopAudit()
-    stopMonitor()
-    stopLearning()
+    runtime.loops.abort()
     await features.close()
     await worker.close()
     await volumeLists.close()
@@ -151,7 +149,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
     ...openFeatureJobServices(context),
     drafts: services.drafts,
     drains: services.drains,
-    expiries: expiries.store,
+    expiries,
   }
   const jobServicesIn = (cluster: string): RunServices => ({
     ...jobServices,
@@ -214,7 +212,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
     jobServices,
     hasRunningJobs: () => runner.hasRunningJobs(),
     async close() {
-      expiries.stop()
+      runtime.loops.abort()
       await features.close()
       await runner.close()
       // Until the runner is closed it may take a job, and must then know which ones have ended.
@@ -250,7 +248,7 @@ function startTaskPollers(
       board,
       clock: { now: steadyNow, wait: pause },
       ...pace,
-      onError: (error) => runtime.log.warn({ cluster, error: String(error) }, 'task poller'),
+      supervise: runtime.loops.supervise({ name: 'tasks', cluster }),
     })
     poller.start()
     pollers.push(poller)

@@ -5,8 +5,9 @@
  * still looks intact. That is why the head (the number and signature of the newest entry) is saved on the host and
  * posted to the chat, where somebody with access to Redis cannot change it.
  */
+
 import type { Head, WriteAudit } from '../../core/audit.ts'
-import { repeat } from '../../core/repeat.ts'
+import type { Loops, RunningLoop } from '../loops/loops.ts'
 import type { Archive } from './archive.ts'
 import type { Trail } from './trail.ts'
 
@@ -16,12 +17,12 @@ const dayMs = 24 * 3600_000
 const recentMs = 30 * dayMs
 const maxRecentEntries = 200_000
 
-interface Clock {
+interface Timing {
   now(): number
-  report(error: unknown): void
+  loops: Loops
 }
 
-interface HeadPorts extends Clock {
+interface HeadPorts extends Timing {
   head(): Promise<Head>
   /** Saves the head on this host, outside of Redis. */
   save(at: string, head: Head): void
@@ -32,12 +33,12 @@ interface HeadPorts extends Clock {
 }
 
 /**
- * Saves the head of the audit trail now and then once a day. The first process of a day also posts it. Returns a function
- * that stops it.
+ * Saves the head of the audit trail now and then once a day. The first process of a day also posts it.
  */
-export function startSavingHeads(ports: HeadPorts): () => void {
+export function startSavingHeads(ports: HeadPorts): RunningLoop {
   let savedOn: string | undefined
-  return startChecks(ports, async (at) => {
+  return ports.loops.start({ name: 'audit-head', intervalMs: checkIntervalMs }, async ({ fail }) => {
+    const at = new Date(ports.now()).toISOString()
     const day = at.slice(0, 10)
     if (savedOn === day) return
     const head = await ports.head()
@@ -47,13 +48,13 @@ export function startSavingHeads(ports: HeadPorts): () => void {
       savedOn = day
     } catch (error) {
       // The disk may be full. The head is posted all the same, and the next check tries to save it again.
-      ports.report(error)
+      fail(error)
     }
     if (await ports.claim(day)) await ports.post(day, head)
   })
 }
 
-interface ArchivePorts extends Clock {
+interface ArchivePorts extends Timing {
   trail: Trail
   archive: Archive
   /** How many entries are in Redis. */
@@ -66,11 +67,12 @@ interface ArchivePorts extends Clock {
 
 /**
  * Copies the audit trail to files and deletes old entries from Redis, now and then once a day, or sooner if Redis has too
- * many. Also deletes files after their retention time. Returns a function that stops it.
+ * many. Also deletes files after their retention time.
  */
-export function startArchiving({ trail, archive, append, ...ports }: ArchivePorts): () => void {
+export function startArchiving({ trail, archive, append, ...ports }: ArchivePorts): RunningLoop {
   let archivedOn: string | undefined
-  return startChecks(ports, async (at) => {
+  return ports.loops.start({ name: 'audit-archive', intervalMs: checkIntervalMs }, async () => {
+    const at = new Date(ports.now()).toISOString()
     const day = at.slice(0, 10)
     if (archivedOn === day && (await ports.length()) <= maxRecentEntries) return
     const { head, modified } = await trail.moveToFiles({ before: ports.now() - recentMs, limit: maxRecentEntries })
@@ -81,12 +83,4 @@ export function startArchiving({ trail, archive, append, ...ports }: ArchivePort
     const deleted = await archive.deleteBefore(ports.now() - ports.keepMs)
     if (deleted > 0) await append({ kind: 'trimmed', result: String(deleted) })
   })
-}
-
-/** Calls `check` with the time (ISO 8601) now and every ten minutes. Returns a function that stops it. */
-function startChecks({ now, report }: Clock, check: (at: string) => Promise<void>): () => void {
-  const stopping = new AbortController()
-  const checkNow = () => check(new Date(now()).toISOString())
-  void repeat(checkNow, { intervalMs: checkIntervalMs, signal: stopping.signal, onError: report })
-  return () => stopping.abort()
 }

@@ -32,6 +32,8 @@ interface Options {
   now(): number
   /** How often it reads without being asked. @default 1000 */
   intervalMs?: number | undefined
+  /** Runs each of those reads, and reports them if they keep failing or hang. */
+  supervise?(round: () => Promise<void>): Promise<unknown>
   /** Called with the number of an entry that does not follow the one that was read before. */
   broken(at: number): void
   /** Called with an entry that this process has read or written, and that Redis no longer has. */
@@ -53,7 +55,8 @@ export class AuditedJobEnds {
 
   constructor(options: Options) {
     this.#options = options
-    this.#timer = setInterval(() => void this.catchUp().catch(() => {}), options.intervalMs ?? readIntervalMs)
+    const { supervise = (round) => round().catch(() => {}), intervalMs = readIntervalMs } = options
+    this.#timer = setInterval(() => void supervise(() => this.catchUp()), intervalMs)
     this.#timer.unref()
   }
 

@@ -8,10 +8,11 @@
  * A process can die after the platform has accepted a post and before its id is stored. So a card is marked as
  * `posting` first, and the next attempt asks the sender to search for the message before it posts another.
  */
+
 import { DelayedError } from 'bullmq'
 import { backoffMs } from '../../core/backoff.ts'
 import type { Message } from '../../core/message.ts'
-import { repeat } from '../../core/repeat.ts'
+import type { Loops } from '../loops/loops.ts'
 import { watchReconnect } from '../store/data-loss.ts'
 import { type Job, postpone, startQueueWorker, type Worker } from '../store/queues.ts'
 import type { Redis } from '../store/redis.ts'
@@ -67,6 +68,7 @@ export interface DeliveryOptions {
   prefix: string
   cards: CardStore
   outbox: BullOutbox
+  loops: Loops
   sender: ChatSender
   /** The message of a card as its reader gets it. Absent: as it is stored. */
   present?(card: StoredCard): Promise<Message>
@@ -108,12 +110,10 @@ export function startDelivery(options: DeliveryOptions): Worker<Delivery> {
   )
 
   // A crash between storing a card and starting its delivery leaves a lane that nobody delivers.
-  const sweep = async () => {
+  const sweeping = options.loops.start({ name: 'redelivery', intervalMs: sweepIntervalMs }, async () => {
     for (const lane of await cards.lanes(sender.platform)) await outbox.wake(lane)
-  }
-  const closing = new AbortController()
-  worker.on('closing', () => closing.abort())
-  void repeat(sweep, { intervalMs: sweepIntervalMs, signal: closing.signal, onError: () => {} })
+  })
+  worker.on('closing', () => void sweeping.stop())
 
   return worker
 }

@@ -6,6 +6,7 @@
  * instead of an error, and the other checks still run. Everything external comes in through `DoctorPorts`, so that the
  * command line and a running bot can share it.
  */
+
 import { setMaxListeners } from 'node:events'
 import { locateBot, type OwnPlace } from '../../cluster/hosts/own-place.ts'
 import { readSpareNodes, type WindowSource } from '../../cluster/hosts/spare-nodes.ts'
@@ -14,6 +15,7 @@ import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../core/evidence/second-node.ts'
 import type { Language } from '../../core/language.ts'
 import { bestEffort, observe, unobserved } from '../../core/observed.ts'
+import type { ProcessReports } from '../../engine/loops/process-reports.ts'
 import type { KeyFit } from '../../engine/store/key-fit.ts'
 import type { RedisInfo } from '../../engine/store/redis-info.ts'
 import type { CertificateInspection } from '../../proxmox/http/certificate.ts'
@@ -40,6 +42,7 @@ import { type ConfiguredEntries, entryChecks } from './entry-checks.ts'
 import { faultChecks, type InstallationFacts, installationChecks, keyFitChecks } from './installation-checks.ts'
 import { type ClusterAddresses, isRedisLocal, type Locations, locationChecks } from './location-checks.ts'
 import type { Check, Doctor } from './port.ts'
+import { processChecks, type SecretsOfProcess } from './process-checks.ts'
 import { redisChecks } from './redis-checks.ts'
 import { assignArea, type CheckResult, createTranslator, type Translate } from './say.ts'
 import { type UpsFacts, upsChecks } from './ups-check.ts'
@@ -68,6 +71,10 @@ export interface DoctorPorts extends Locations {
   shutdowns?: ShutdownStore | undefined
   /** Absent without Redis or the key. */
   oncall?: WindowSource | undefined
+  /** Absent without Redis or the key. */
+  processReports?: ProcessReports | undefined
+  /** Left out by a running bot, which reads no file of another process. */
+  misplacedSecrets?: readonly SecretsOfProcess[] | undefined
   entries?: ConfiguredEntries | undefined
   chat: ChatInspectors
   /** Absent without Slack. */
@@ -87,7 +94,8 @@ export function createDoctor(ports: DoctorPorts): Doctor {
       const selectedClusters = ports.clusters.filter(({ name }) => clusters?.includes(name) ?? true)
 
       const isLocal = await isRedisLocal(ports)
-      const [keyFit, redis, chat, cards, entries, clusterResults] = await Promise.all([
+      const [reports = [], keyFit, redis, chat, cards, entries, clusterResults] = await Promise.all([
+        ports.processReports?.list().catch(asError),
         ports.keyFit?.().catch(asError),
         redisChecks(ports.redis.at, isLocal, ports.redis.look, translate),
         chatChecks(ports.chat, translate),
@@ -107,9 +115,10 @@ export function createDoctor(ports: DoctorPorts): Doctor {
         'faults' in installationFacts
           ? faultChecks(installationFacts.faults, translate)
           : installationChecks(installationFacts, { isRedisLocal: isLocal }, translate)
+      const processes = processChecks(reports, ports.misplacedSecrets ?? [], language)
       const sites = clusterResults.map(({ site }) => site)
       return [
-        ...assignArea({ area: 'installation' }, [...installation, ...entries]),
+        ...assignArea({ area: 'installation' }, [...installation, ...entries, ...processes]),
         ...assignArea({ area: 'redis' }, [...redis, ...keyFitChecks(keyFit ?? 'unknown', translate)]),
         ...assignArea({ area: 'installation' }, await locationChecks(ports, sites, translate)),
         ...assignArea({ area: 'chat' }, [...chat, ...cards]),

@@ -9,14 +9,15 @@
  * a running job had announced. After a crash between commit and posting, `refresh` finds the incident among those not
  * shown yet and posts it.
  */
+
 import type { StartBlockerCache } from '../../cluster/ha/prediction/start-blocker-cache.ts'
 import type { WriteAudit } from '../../core/audit.ts'
 import type { Outbox } from '../../core/cards/outbox.ts'
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { type Expectation, findWholeClusterChange } from '../../core/expected.ts'
 import { pause } from '../../core/pause.ts'
-import { repeat } from '../../core/repeat.ts'
 import { steadyNow } from '../../core/time.ts'
+import { type Loops, type RunningLoop, stopAll } from '../../engine/loops/loops.ts'
 import type { EventLog } from '../watch/event-log.ts'
 import type { Severities } from '../watch/severity.ts'
 import { guestsStillDown } from './affected.ts'
@@ -93,7 +94,7 @@ export class IncidentUpdater {
   /** Set by `refresh`, so that the diagnosis loop need not read the incidents itself. */
   #hasUndiagnosedFaults = false
   #idleUntilMs = 0
-  #loopsDone: Promise<unknown> | undefined
+  #loops: RunningLoop[] = []
 
   constructor(options: Options) {
     this.#options = options
@@ -101,14 +102,13 @@ export class IncidentUpdater {
     this.#observer = new ClusterObserver({ ...options, readWatchState, signal: this.#stop.signal })
   }
 
-  start(): this {
+  start(loops: Loops): this {
     const { store, events, cluster } = this.#options
     const { signal } = this.#stop
 
     const processNext = async () => {
       const { cursor } = await store.readPosition(cluster)
-      await events.wait(cursor, signal)
-      if (!signal.aborted) await this.processEvents()
+      if ((await events.wait(cursor, signal)) === 'event') await this.processEvents()
     }
     const refreshUnlessIdle = async (): Promise<void> => {
       if (performance.now() >= this.#idleUntilMs) await this.refresh()
@@ -116,20 +116,19 @@ export class IncidentUpdater {
     const readStartBlockers = async (): Promise<void> => this.#options.startBlockers?.refresh(steadyNow(), signal)
     const readWakeAddresses = async (): Promise<void> => this.#options.power?.refresh(signal)
 
-    this.#loopsDone ??= Promise.all([
-      // A cluster that cannot be read is an incident of its own.
-      repeat(readStartBlockers, { intervalMs: startBlockersIntervalMs, signal, onError: () => {} }),
-      repeat(readWakeAddresses, { intervalMs: wakeAddressesIntervalMs, signal, onError: () => {} }),
-      repeat(processNext, { intervalMs: pauseBetweenEventsMs, signal, onError: this.#logError }),
-      repeat(() => this.diagnoseFaults(), { intervalMs: refreshIntervalMs, signal, onError: this.#logError }),
-      repeat(refreshUnlessIdle, { intervalMs: refreshIntervalMs, signal, onError: this.#logError }),
-    ])
+    this.#loops = [
+      loops.start({ name: 'start-blockers', cluster, intervalMs: startBlockersIntervalMs }, readStartBlockers),
+      loops.start({ name: 'wake-addresses', cluster, intervalMs: wakeAddressesIntervalMs }, readWakeAddresses),
+      loops.start({ name: 'incidents', cluster, intervalMs: pauseBetweenEventsMs }, processNext),
+      loops.start({ name: 'diagnoses', cluster, intervalMs: refreshIntervalMs }, () => this.diagnoseFaults()),
+      loops.start({ name: 'incidents', cluster, intervalMs: refreshIntervalMs }, refreshUnlessIdle),
+    ]
     return this
   }
 
   async stop(): Promise<void> {
     this.#stop.abort()
-    await this.#loopsDone
+    await stopAll(this.#loops)
   }
 
   #logError = (error: Error): void => {

@@ -6,11 +6,12 @@
  * guests that stayed off are reported here. And people may press the power buttons without ever running
  * `cluster start`, so the expectation is ended here once the cluster has had quorum for ten minutes.
  */
+
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { type Expectation, findWholeClusterChange } from '../../core/expected.ts'
-import { repeat } from '../../core/repeat.ts'
 import type { Expectations } from '../../engine/jobs/expectations.ts'
+import type { Loops, RunningLoop } from '../../engine/loops/loops.ts'
 import { maxAffected, type ObservedGuest } from '../incidents/affected.ts'
 import type { ReadCluster } from '../incidents/cluster-observer.ts'
 import type { EventLog } from '../watch/event-log.ts'
@@ -28,7 +29,6 @@ interface Options {
   report(events: readonly ClusterEvent[]): Promise<void>
   /** The wall clock, in milliseconds. */
   now(): number
-  onError(error: Error): void
 }
 
 const intervalMs = 5000
@@ -40,29 +40,21 @@ const restoreTimeoutMs = 20 * 60_000
 /** Runs in every worker process. It reads the watcher's stored view, and asks Proxmox only once after a start. */
 export class OutageFollower {
   readonly #options: Options
-  readonly #stop = new AbortController()
   /** Where Quorum goes down with the cluster, the watcher has not seen the outage, so earlier times prove nothing. */
   readonly #createdAtMs: number
-  #done: Promise<void> | undefined
 
   constructor(options: Options) {
     this.#options = options
     this.#createdAtMs = options.now()
   }
 
-  start(): this {
-    const { onError } = this.#options
-    this.#done ??= repeat(() => this.check(), { intervalMs, signal: this.#stop.signal, onError })
-    return this
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#done
+  start(loops: Loops): RunningLoop {
+    const { cluster } = this.#options
+    return loops.start({ name: 'after-shutdown', cluster, intervalMs }, ({ signal }) => this.check(signal))
   }
 
   /** Does what is due now. `start` calls this every five seconds. */
-  async check(): Promise<void> {
+  async check(signal: AbortSignal = new AbortController().signal): Promise<void> {
     const { cluster, expectations, events, now } = this.#options
     const [expectation, view] = await Promise.all([expectations.findWholeCluster(cluster), events.view()])
     if (!view) return
@@ -70,7 +62,7 @@ export class OutageFollower {
     const isStartOver = expectation && findWholeClusterChange(expectation) === 'comes-up' && now() >= expectation.overBy
     if (isStartOver && !expectation.areGuestsChecked) {
       // A cluster without quorum is an incident already, which says more than a list of all its guests.
-      if (view.state === 'fresh') await this.#reportUnstartedGuests(expectation, view)
+      if (view.state === 'fresh') await this.#reportUnstartedGuests(expectation, view, signal)
       await expectations.amendWholeCluster(expectation, { ...expectation, areGuestsChecked: true })
     }
 
@@ -78,12 +70,12 @@ export class OutageFollower {
     if (view.state === 'fresh' && now() - stableSinceMs >= backAfterMs) await this.#noteReturn(expectation)
   }
 
-  async #reportUnstartedGuests({ job, until }: Expectation, view: ClusterView): Promise<void> {
+  async #reportUnstartedGuests({ job, until }: Expectation, view: ClusterView, signal: AbortSignal): Promise<void> {
     const { cluster, power, readCluster, report, now } = this.#options
     const record = await power.readShutdown(cluster)
     const expectedSids = new Set(record?.guests.map(sidOf))
     const isWanted = (guest: string): boolean => expectedSids.has(guest)
-    const { guests } = await readCluster({ isWanted, wait: 'routine', signal: this.#stop.signal })
+    const { guests } = await readCluster({ isWanted, wait: 'routine', signal })
 
     const at = view.clock ?? new Date(now()).toISOString()
     const startEndedAtMs = Date.parse(at) - (now() - until)

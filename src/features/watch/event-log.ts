@@ -257,26 +257,26 @@ export class EventLog<S extends object = object> {
     }
   }
 
-  /** Resolves when there is an event after the cursor, or when the signal aborts. */
-  async wait(after: number, signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      let wakeUp = () => {}
-      const notified = new Promise<void>((resolve) => {
-        wakeUp = resolve
-      })
-      const timer = setTimeout(wakeUp, checkIntervalMs)
-      this.#eventListeners.add(wakeUp)
-      signal.addEventListener('abort', wakeUp)
+  /** Waits up to two seconds for an event after the cursor, or until the signal aborts. */
+  async wait(after: number, signal: AbortSignal): Promise<'event' | 'none'> {
+    let wakeUp = (_result: 'event' | 'none'): void => {}
+    const woken = new Promise<'event' | 'none'>((resolve) => {
+      wakeUp = resolve
+    })
+    const onEvent = (): void => wakeUp('event')
+    const giveUp = (): void => wakeUp('none')
+    const timer = setTimeout(giveUp, checkIntervalMs)
+    this.#eventListeners.add(onEvent)
+    signal.addEventListener('abort', giveUp)
 
-      try {
-        const lastCursor = await this.#redis.hget(this.#key('kept'), 'last')
-        if (Number(lastCursor ?? 0) > after) return
-        await notified
-      } finally {
-        clearTimeout(timer)
-        this.#eventListeners.delete(wakeUp)
-        signal.removeEventListener('abort', wakeUp)
-      }
+    try {
+      const lastCursor = await this.#redis.hget(this.#key('kept'), 'last')
+      if (signal.aborted) return 'none'
+      return Number(lastCursor ?? 0) > after ? 'event' : await woken
+    } finally {
+      clearTimeout(timer)
+      this.#eventListeners.delete(onEvent)
+      signal.removeEventListener('abort', giveUp)
     }
   }
 

@@ -10,7 +10,9 @@
  * `append`, it has pve2 as offline and reports nothing. Sharing the snapshot and `onUnwatched` come before `append`, so
  * they can happen twice.
  */
+
 import { pause } from '../../core/pause.ts'
+import type { Supervise } from '../../engine/loops/loops.ts'
 import type { Comparison } from './compare.ts'
 import type { EventLog, Lease, StoredState } from './event-log.ts'
 import type { ClusterSnapshot, PollTime } from './snapshot.ts'
@@ -32,7 +34,6 @@ interface WatcherOptions {
    * repeat it. Without this callback, such periods are not reported.
    */
   onUnwatched?: ((period: UnwatchedPeriod) => Promise<void>) | undefined
-  onError(error: unknown): void
   /** Somebody else has written the state in Redis: the watcher starts with a new one. */
   onForged(): void
 }
@@ -77,10 +78,11 @@ export class Watcher {
     this.#options = options
   }
 
-  start(): void {
-    if (this.#running) return
+  start(supervise: Supervise): this {
+    if (this.#running) return this
     const stop = new AbortController()
-    this.#running = { stop, ended: this.#runLoop(stop.signal) }
+    this.#running = { stop, ended: this.#runLoop(supervise, stop.signal) }
+    return this
   }
 
   /** Finishes the current poll and releases the lease. */
@@ -191,8 +193,8 @@ export class Watcher {
     return time
   }
 
-  async #runLoop(stop: AbortSignal): Promise<void> {
-    const { clock, log, onError, pollMs } = this.#options
+  async #runLoop(supervise: Supervise, stop: AbortSignal): Promise<void> {
+    const { clock, log, pollMs } = this.#options
 
     // A webhook from Proxmox wakes the watcher, which then polls before its regular time.
     let sleep = new AbortController()
@@ -207,9 +209,9 @@ export class Watcher {
     while (!stop.aborted) {
       const startedAt = clock.steady()
       isWoken = false
-      const isWatching = await this.pollOnce().catch((error) => {
-        onError(error)
-        return true
+      let isWatching = true
+      await supervise(async () => {
+        isWatching = await this.pollOnce()
       })
 
       const remainingMs = (ms: number) => Math.max(0, ms - (clock.steady() - startedAt))

@@ -42,6 +42,8 @@ export interface PollerClock {
 }
 
 export interface TaskPollerOptions {
+  /** Runs each round, and reports them if they keep failing or hang. */
+  supervise?(round: () => Promise<void>): Promise<unknown>
   proxmox: Pick<Proxmox, 'tasks' | 'task' | 'taskLog'>
   board: TaskBoard
   clock: PollerClock
@@ -49,8 +51,6 @@ export interface TaskPollerOptions {
   tempo?: number | undefined
   /** A further pause after a round without any task. A new task ends it. @default 0 */
   restMs?: number | undefined
-  /** Errors of the board, and bugs. Errors of Proxmox are part of the task states. */
-  onError?: (error: unknown) => void
 }
 
 const roundMs = 1_000
@@ -124,7 +124,8 @@ export class TaskPoller {
   async #runRounds(stop: AbortSignal): Promise<void> {
     let isIdle = false
     let hasNewTask = false
-    const { board, clock, onError, tempo = 1, restMs = 0 } = this.#options
+    const { board, clock, tempo = 1, restMs = 0 } = this.#options
+    const { supervise = (round) => round().catch(() => {}) } = this.#options
     let pause = new AbortController()
     stop.addEventListener('abort', () => pause.abort(), { once: true })
     const unsubscribe = board.onTracked(() => {
@@ -136,12 +137,10 @@ export class TaskPoller {
       isIdle = false
       hasNewTask = false
       // Not awaited: a node that answers slowly must not delay the tasks of the others.
-      void this.#runRound(() => clock.wait(roundMs / tempo / 2, stop)).then(
-        (requests) => {
-          isIdle = requests === 0
-        },
-        (error) => onError?.(error),
-      )
+      void supervise(async () => {
+        const requests = await this.#runRound(() => clock.wait(roundMs / tempo / 2, stop))
+        isIdle = requests === 0
+      })
       await clock.wait(roundMs / tempo, pause.signal)
 
       const mayRest = restMs > 0 && isIdle && !hasNewTask && this.#tasks.size === 0

@@ -11,7 +11,8 @@ import { openTerminalDialog } from '../../../src/app/wizard/terminal-dialog.ts'
 import { textsIn } from '../../../src/app/wizard/texts.ts'
 import { botScopes } from '../../../src/chat/slack/manifest.ts'
 import { describeConsoleGrant } from '../../../src/cluster/access/console.ts'
-import { type Env, loadConfig, loadKey } from '../../../src/config.ts'
+import { readEnvFiles } from '../../../src/config/env-file.ts'
+import { loadConfig, loadKey } from '../../../src/config.ts'
 import { fail } from '../../../src/simulator/base/fault.ts'
 import { type SimOptions, startSim } from '../../../src/simulator/sim.ts'
 import { Shell } from '../../fixtures/pveum.ts'
@@ -51,7 +52,7 @@ async function openSite(options: SimOptions = {}) {
   access.acl = []
   const env = { QUORUM_CONFIG: join(folder, 'quorum.yaml'), QUORUM_DATA: join(folder, 'data') }
   const read = (name: string) => readFileSync(join(folder, name), 'utf8')
-  const variables = () => parseEnv(read('quorum.env')) as Env
+  const variables = () => readEnvFiles(env, ['tool']).variables
   const login = { node: [sim.endpoints[0]!], fingerprint: sim.fingerprints, password: sim.root.password }
   async function setup(flags: Partial<SetupFlags>) {
     const lines: string[] = []
@@ -72,7 +73,8 @@ async function openSite(options: SimOptions = {}) {
     login,
     setup,
     setupFirst: (flags: Partial<SetupFlags> = {}) => setup({ ...login, ...onSlack, ...flags }),
-    config: (role: 'bot' | 'worker' = 'worker') => loadConfig({ role, env: { ...env, ...variables() } }),
+    config: (role: 'bot' | 'worker' = 'worker') =>
+      loadConfig({ role, env: { ...env, ...readEnvFiles(env, [role]).variables } }),
     state: () => ({
       access: structuredClone(access),
       files: readdirSync(folder).map((name) => (name.startsWith('quorum.') ? read(name) : name)),
@@ -99,8 +101,16 @@ test.each(['9.2', '8.4', '7.2'] as const)('one login with a second factor sets u
     oncall: { rotation: { everyone: ['ana'] } },
     approvals: { soloMs: 300_000 },
   })
-  expect(site.read('quorum.env')).toMatch(/^(\w+='[^']+'\n){5}$/)
-  expect(statSync(join(site.folder, 'quorum.env')).mode & 0o777).toBe(0o600)
+  const namesByFile = {
+    'quorum.env': ['PVE_READ_SECRET', 'QUORUM_KEY'],
+    'bot.env': ['SLACK_APP_TOKEN', 'SLACK_BOT_TOKEN'],
+    'worker.env': ['PVE_ACT_SECRET'],
+  }
+  for (const [file, names] of Object.entries(namesByFile)) {
+    expect(site.read(file)).toMatch(/^(\w+='[^']+'\n)+$/)
+    expect(Object.keys(parseEnv(site.read(file))).sort()).toEqual(names)
+    expect(statSync(join(site.folder, file)).mode & 0o777).toBe(0o600)
+  }
   for (const secret of [...Object.values(site.variables()), site.sim.root.password]) {
     expect(output + site.read('quorum.yaml')).not.toContain(secret)
   }
@@ -302,7 +312,12 @@ describe('running it again', () => {
       tls: { fingerprints: site.sim.fingerprints },
     }
     writeFileSync(site.env.QUORUM_CONFIG, JSON.stringify({ clusters: [cluster], chat: null }))
-    expect(await site.setup({ password: site.sim.root.password, chat: 'web', admin: 'ana' })).toContain('None is added')
+    expect(
+      await site.setup({ password: site.sim.root.password, chat: 'web', admin: 'ana', channel: '#ops' }),
+    ).toContain('None is added')
+    expect(site.config().channels).toMatchObject([{ post: ['web:ops'] }])
+    // Its services may know only this file.
+    expect(site.read('quorum.env')).toContain('PVE_ACT_SECRET')
     expect(site.variables().QUORUM_KEY).toBeUndefined()
     expect(site.config().clusters[0]!.tls).toEqual({ ca: join(site.folder, 'tls/home-ca.pem') })
 

@@ -1,13 +1,13 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseEnv } from 'node:util'
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { SetupFlags } from '../../../src/app/wizard/context.ts'
 import { createFlagDialog } from '../../../src/app/wizard/dialog.ts'
 import { runSetup } from '../../../src/app/wizard/run-setup.ts'
 import { textsIn } from '../../../src/app/wizard/texts.ts'
-import { type Env, loadConfig } from '../../../src/config.ts'
+import { readEnvFiles } from '../../../src/config/env-file.ts'
+import { loadConfig } from '../../../src/config.ts'
 import { startSim } from '../../../src/simulator/sim.ts'
 import { workspace } from '../../chat/slack/installation.ts'
 import { startDiscord } from '../../stand-ins/discord/index.ts'
@@ -45,7 +45,7 @@ function openSite() {
   return {
     setup,
     setupFirst: (flags: Partial<SetupFlags> = {}) => setup({ ...onSlack, ...flags }),
-    config: () => loadConfig({ role: 'bot', env: { ...env, ...(parseEnv(read('quorum.env')) as Env) } }),
+    config: () => loadConfig({ role: 'bot', env: { ...env, ...readEnvFiles(env, ['bot']).variables } }),
     state: () => read('quorum.yaml'),
   }
 }

@@ -4,13 +4,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { parseEnv } from 'node:util'
 import { parse, stringify } from 'yaml'
 import { localMembership } from '../../../src/app/membership.ts'
 import { createFlagDialog } from '../../../src/app/wizard/dialog.ts'
 import { runSetup } from '../../../src/app/wizard/run-setup.ts'
 import { textsIn } from '../../../src/app/wizard/texts.ts'
-import type { Env } from '../../../src/config.ts'
+import { readEnvFiles } from '../../../src/config/env-file.ts'
 import { startPrivateRedis } from '../../../src/engine/store/private-redis.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
@@ -66,7 +65,7 @@ export class GuidedInstallation {
 
     const redis = await startPrivateRedis({ dir: this.#folder, kind: 'test' })
     this.#running.push({ close: () => redis.stop() })
-    const variables = parseEnv(readFileSync(join(this.#folder, 'quorum.env'), 'utf8')) as Env
+    const { variables } = readEnvFiles(this.#env, ['bot', 'worker'])
     const env = { ...this.#env, ...variables, REDIS_URL: redis.url, LOG_LEVEL: 'silent' }
     const options = {
       takeoverMs: longTakeoverMs,

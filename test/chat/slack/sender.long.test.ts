@@ -7,6 +7,7 @@ import type { Message } from '../../../src/core/message.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import { type ChatSender, deliveryErrors, startDelivery, Throttled } from '../../../src/engine/messaging/delivery.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
+import { createLoops } from '../../fixtures/loops.ts'
 import { until } from '../../fixtures/test-installation.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
@@ -31,7 +32,7 @@ function office(sender: ChatSender) {
   const outbox = new BullOutbox(redis, prefix, recordCrypto)
   const cards = new CardStore(redis, prefix, recordCrypto)
   const own = testRedis.connection()
-  const worker = startDelivery({ redis: own, prefix, cards, outbox, sender, log })
+  const worker = startDelivery({ redis: own, prefix, cards, outbox, loops: createLoops(), sender, log })
   testRedis.onClose(() => worker.close(true))
   testRedis.onClose(() => outbox.close())
   const put = (key: string, message: Message, order: number, more: { thread?: string; onlyTo?: string } = {}) =>

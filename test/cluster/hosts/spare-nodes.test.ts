@@ -11,6 +11,7 @@ import { requireHealthy } from '../../../src/features/updates/cluster-checks.ts'
 import { powerOn, shutDown } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { publishUpdates } from '../../../src/simulator/model/packages.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { createLoops } from '../../fixtures/loops.ts'
 import { until } from '../../until.ts'
 import { sixNodes } from './six-nodes.ts'
 
@@ -159,9 +160,10 @@ test('a window that was opened before the shutdown lasts until the node is back'
   expect(await readEnd()).toMatch(/\d/)
   shutDown(cluster, cluster.nodes[3]!, 'shutdown')
   await cluster.clock.advance(300)
-  const loop = oncallFeature.startInWorker({ services: harness.services } as never)
-  await until(() => isOpenEnded(harness.oncall.kept.windows.at(-1)!), 'the worker to see the node off').finally(
-    loop.abort,
+  const loops = createLoops()
+  oncallFeature.startInWorker({ runtime: { loops }, services: harness.services } as never)
+  await until(() => isOpenEnded(harness.oncall.kept.windows.at(-1)!), 'the worker to see the node off').finally(() =>
+    loops.abort(),
   )
   expect(await readEnd()).toBe('the node is back')
   powerOn(cluster, cluster.nodes[3]!)

@@ -4,6 +4,7 @@ import { gunzipSync, gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Audit } from '../../../src/app/audit.ts'
 import { startArchiving } from '../../../src/engine/audit/daily.ts'
+import { createLoops } from '../../fixtures/loops.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 
 import { until } from '../../until.ts'
@@ -184,18 +185,18 @@ test('once a day a process moves old entries, and records what somebody has modi
     await redis.xadd(stream, id, ...(i === 2 ? fields.map((text) => text.replace('entry 3', 'entry 0')) : fields))
   }
   const errors: unknown[] = []
-  const stop = startArchiving({
+  const loop = startArchiving({
     ...main,
     length: () => main.log.length(),
     append: main.log.append,
     save: (at, head) => main.file.add(at, head),
     keepMs: 60 * dayMs,
     now: () => now,
-    report: (error) => void errors.push(error),
+    loops: createLoops((error) => errors.push(error)),
   })
   const kinds = async () => (await main.trail.list(({ kind }) => kind !== 'asked', 9)).map(({ record }) => record?.kind)
   await until(async () => (await kinds()).length === 2, 'both records')
-  stop()
+  await loop.stop()
   expect(await kinds()).toEqual(['forged', 'trimmed'])
   expect(errors).toEqual([])
   // The files have the original.

@@ -7,6 +7,7 @@ import { type Audit, openAudit } from '../../../src/app/audit.ts'
 import type { AuditEntry, Head } from '../../../src/core/audit.ts'
 import { startSavingHeads } from '../../../src/engine/audit/daily.ts'
 import { HeadFile } from '../../../src/engine/audit/head-file.ts'
+import { createLoops } from '../../fixtures/loops.ts'
 import { until } from '../../fixtures/test-installation.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
@@ -165,17 +166,17 @@ test('the file of heads is private, has several chains, and survives an incomple
 function daily(audits: readonly Audit[], save: (head: Head) => void) {
   const posts: string[] = []
   const faults: unknown[] = []
-  const stops = audits.map(({ log }) =>
+  const loops = audits.map(({ log }) =>
     startSavingHeads({
       head: () => log.head(),
       save: (_at, head) => save(head),
       claim: (day) => log.claimOnce(day),
       post: async (day, head) => void posts.push(`${day} ${head}`),
       now: () => Date.UTC(2026, 0, 2, 3),
-      report: (error) => void faults.push(error),
+      loops: createLoops((error) => faults.push(error)),
     }),
   )
-  return { posts, faults, stop: () => stops.forEach((stop) => void stop()) }
+  return { posts, faults, stop: () => loops.forEach((loop) => void loop.stop()) }
 }
 
 test('each process saves the head at its start, and one process a day posts it', async () => {

@@ -96,11 +96,11 @@ describe('the log of a cluster', () => {
     const waited = consumer.wait(0, new AbortController().signal)
     await watcher.append(lease, stored, { n: 1 }, [event('one')])
     await waited
-    await consumer.wait(0, new AbortController().signal)
+    expect(await consumer.wait(0, new AbortController().signal)).toBe('event')
     const stop = new AbortController()
-    const forever = consumer.wait(1, stop.signal)
+    const stopped = consumer.wait(1, stop.signal)
     stop.abort()
-    await forever
+    expect(await stopped).toBe('none')
     const woken = new Promise<void>((resolve) => watcher.onWake(resolve))
     await consumer.wake()
     await woken

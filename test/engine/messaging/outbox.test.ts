@@ -4,6 +4,7 @@ import { Gone, startDelivery, Throttled } from '../../../src/engine/messaging/de
 import { DeliveryMonitor } from '../../../src/engine/messaging/delivery-monitor.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { FakeSender } from '../../fixtures/fake-sender.ts'
+import { createLoops } from '../../fixtures/loops.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
 
@@ -32,6 +33,7 @@ function office(on = testRedis) {
       prefix,
       cards: new CardStore(own, prefix, recordCrypto),
       outbox: new BullOutbox(own, prefix, recordCrypto),
+      loops: createLoops(),
       sender,
       log: quiet,
     })

@@ -1,10 +1,12 @@
 /** Redis loses its newest writes while a process keeps running. Jobs are in test/proof/scenarios/rollback.ts. */
+
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { webSender } from '../../../src/chat/web/sender.ts'
 import { ChannelLog } from '../../../src/engine/messaging/channel-log.ts'
 import { startDelivery } from '../../../src/engine/messaging/delivery.ts'
 import { Inbox, startInbox } from '../../../src/engine/messaging/inbox.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
+import { createLoops } from '../../fixtures/loops.ts'
 import { markRedis, writeAtOnce } from '../../fixtures/redis-rollback.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
@@ -39,7 +41,7 @@ test('a message of the web chat that Redis loses before it counts as sent is wri
   const [cards, outbox] = [new CardStore(redis, prefix, recordCrypto), new BullOutbox(redis, prefix, recordCrypto)]
   await outbox.put({ key: 'a', target: 'web:general', order: 0, message })
   const sender = webSender(loseFirst(channels.write.bind(channels)))
-  const worker = startDelivery({ redis, prefix, cards, outbox, sender, log })
+  const worker = startDelivery({ redis, prefix, cards, outbox, loops: createLoops(), sender, log })
   testRedis.onClose(() => Promise.all([worker.close(true), outbox.close()]))
   await until(async () => (await cards.lanes('web')).length === 0, 'the delivery')
   expect(await channels.after('general', 0)).toMatchObject([{ id: 'a', message }])

@@ -158,18 +158,16 @@ describe('with damaged data', () => {
     for (const wanted of ['Quorum is not watching main', 'Quorum cannot update the incidents of main']) {
       await quorum.chat.card(({ title }) => title === wanted, wanted, 'alerts', 25_000)
     }
-    const reply = await fetch(`${quorum.bot.monitoring}/readyz`)
-    expect(reply.status).toBe(503)
-    expect(await reply.json()).toEqual({
-      ok: false,
-      parts: { redis: true, 'watcher:main': false, 'incidents:main': false },
-    })
+    const askReadiness = () => fetch(`${quorum.bot.monitoring}/readyz`)
+    await expect.poll(async () => (await askReadiness()).status).toBe(503)
+    await expect
+      .poll(async () => (await askReadiness()).json())
+      .toEqual({
+        ok: false,
+        parts: { redis: true, 'watcher:main': false, 'incidents:main': false },
+      })
 
-    await quorum.redis.del(
-      'quorum:incidents:live:main',
-      'quorum:watch:main:lease',
-      ...(await quorum.redis.keys('quorum:loop-errors:*')),
-    )
+    await quorum.redis.del('quorum:incidents:live:main', 'quorum:watch:main:lease')
     await quorum.chat.card(({ title }) => title === 'Quorum is watching main again', 'the recovery', 'alerts')
     await until(async () => (await fetch(`${quorum.bot.monitoring}/readyz`)).ok, 'readiness')
   })

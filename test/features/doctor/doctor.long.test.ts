@@ -14,6 +14,7 @@ import { RightsReportStore } from '../../../src/features/doctor/rights-board.ts'
 import { createTranslator } from '../../../src/features/doctor/say.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import { startSim } from '../../../src/simulator/sim.ts'
+import { createLoops } from '../../fixtures/loops.ts'
 import { Shell } from '../../fixtures/pveum.ts'
 import { forwardTo, listenAndHangUp } from '../../fixtures/tcp.ts'
 import { program } from '../../fixtures/test-installation.ts'
@@ -287,18 +288,19 @@ describe('what a process does not hold itself, others report', () => {
       auth: { token: sim.token },
       tls: { ca: sim.ca },
     })
-    const reports = reportRights({
+    const loops = createLoops((error) => expect.fail(String(error)))
+    reportRights({
       nodes: new Map(),
       config,
       board: board(),
       writers: { get: () => writer },
       access: { get: () => undefined, own: () => [] },
-      onError: (error) => expect.fail(String(error)),
+      loops,
     })
     await expect
       .poll(async () => findCheck(await examine(bare), 'Token `act`').verdict, { timeout: 15_000 })
       .toBe('pass')
-    reports.stop()
+    loops.abort()
     await writer.close()
     expect(findCheck(await examine(bare), 'vm clone')).toMatchObject({ verdict: 'pass' })
   })

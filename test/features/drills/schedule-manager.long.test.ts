@@ -13,6 +13,7 @@ import {
 import { announcedRun, announcementId } from '../../../src/features/drills/schedules/schedule-cards.ts'
 import { ScheduleManager } from '../../../src/features/drills/schedules/schedule-manager.ts'
 import { ScheduleStore } from '../../../src/features/drills/schedules/schedule-store.ts'
+import { createLoops } from '../../fixtures/loops.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
 
@@ -123,7 +124,6 @@ class World {
       store: this.store(redis),
       clusters,
       now: () => this.now,
-      log: { error: () => {} },
       actions: {
         checkConditions: async ({ id }, at) => {
           const entry = this.audit.find(({ result }) => result === id || result === `${id}@${at}`)
@@ -330,8 +330,8 @@ test('a worker that crashes at any write is followed by the next one, and the dr
 test('several workers announce a run once, and one that does not know the cluster leaves its schedules alone', async () => {
   const { world } = await addSchedule()
   world.now = first - hour
-  world.manager(undefined, ['other']).start()
-  for (let i = 0; i < 3; i++) world.manager().start()
+  world.manager(undefined, ['other']).start(createLoops(), 'drill-schedules')
+  for (let i = 0; i < 3; i++) world.manager().start(createLoops(), 'drill-schedules')
   const isStored = async () => (await world.store().get(key))?.runs[0]?.announcedAt !== undefined
   await until(isStored, 'the announcement')
   expect(world.said).toEqual([`announced ${first}`])

@@ -98,10 +98,11 @@ test('overdue HA groups are named once, on Monday from 9:00, although several wo
   const reminder = startDrillReminder(scheduler.runtime, scheduler.drills, { lab: false, now: () => now })
   onTestFinished(reminder.close)
 
-  await reminder.check()
+  const round = { fail: (error: unknown) => expect.fail(String(error)) }
+  await reminder.check(round)
   for (const mondayTime of ['08:59', '09:01', '09:01']) {
     now = Date.parse(`2027-01-04T${mondayTime}:00-05:00`)
-    await reminder.check()
+    await reminder.check(round)
   }
 
   const { message } = await world.chat.card(isReminder, 'the reminder', 'ops')

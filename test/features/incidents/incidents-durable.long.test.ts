@@ -10,6 +10,7 @@ import { IncidentService } from '../../../src/features/incidents/incident-servic
 import { IncidentUpdater } from '../../../src/features/incidents/incident-updater.ts'
 import { EventLog } from '../../../src/features/watch/event-log.ts'
 import { severityOf } from '../../../src/features/watch/severity.ts'
+import { createLoops } from '../../fixtures/loops.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
 import { Installation, killedRedis } from './installation.ts'
@@ -102,7 +103,7 @@ test('a worker that rests while nothing is open keeps a new incident up to date'
   const installation = new WatchedInstallation()
   const { updater } = installation.process(undefined, 3600_000)
   const refreshes = vi.spyOn(updater, 'refresh').mock.settledResults
-  updater.start()
+  updater.start(createLoops())
   await until(() => refreshes[0]?.type === 'fulfilled', 'the first refresh')
 
   await installation.report(failover[0]!)

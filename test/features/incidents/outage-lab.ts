@@ -203,7 +203,7 @@ export class OutageLab {
       store: store as unknown as IncidentStore,
       events: {
         read: async (after) => this.events.slice(after).map((event, i) => ({ cursor: after + i + 1, event })),
-        wait: async () => {},
+        wait: async () => 'event',
         loadState: async () => ({ state: this.#watched!.state, revision: 1, lastCursor: this.events.length }),
         lastPolledAt: async () => this.now(),
         view: async () => this.#watched?.view,

@@ -37,7 +37,6 @@ describe('what counts as an unwatched time', () => {
         poll: (_, time) => (host.isFailing ? Promise.reject(new Error('failed')) : Promise.resolve(time)),
         compare: (state, snapshot) => compareSnapshot('main', state, snapshot),
         onUnwatched: async ({ fromMs, untilMs }) => void durationsMs.push(untilMs - fromMs),
-        onError: () => {},
         onForged: () => {},
       })
     return { host, durationsMs, start }

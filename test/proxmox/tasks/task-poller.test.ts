@@ -437,7 +437,12 @@ describe('requests', () => {
 
   test('go on after the board has failed', async () => {
     const errors: unknown[] = []
-    poller = new TaskPoller({ proxmox: cluster, board, clock, onError: (error) => errors.push(error) })
+    poller = new TaskPoller({
+      proxmox: cluster,
+      board,
+      clock,
+      supervise: (round) => round().catch((error) => errors.push(error)),
+    })
     const task = cluster.add('pve1')
     board.track(task.upid)
     const { publish } = board

@@ -8,6 +8,7 @@ import { EventLog } from '../../../src/features/watch/event-log.ts'
 import type { WatchState } from '../../../src/features/watch/state.ts'
 import { createProxmox } from '../../../src/proxmox/client.ts'
 import { cutNetwork } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { createLoops } from '../../fixtures/loops.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { Caller } from '../calls.ts'
 
@@ -98,7 +99,7 @@ test('a watcher that would look in ten minutes looks when Proxmox says that it f
     clock: { now: Date.now, steady: () => performance.now() },
     warn: () => {},
   })
-  watcher.start()
+  watcher.start(createLoops().supervise({ name: 'watcher', cluster: 'main' }))
   await until(() => log.lastPolledAt(), 'the first look')
   cutNetwork(sim.cluster, nodes.find(({ name }) => name === 'pve3')!)
   await clock.advance(90)

@@ -59,6 +59,7 @@ export function openDoctor(parts: {
   chat: ChatInspectors
   shutdowns: ShutdownStore
   oncall: WindowSource
+  processReports: Runtime['processReports']
 }): Doctor & { close(): Promise<void> } {
   const { config, environment, catalogue, chat, nodes, board } = parts
   const clusters = config.clusters.map((cluster) =>
@@ -72,6 +73,7 @@ export function openDoctor(parts: {
     entries: config,
     shutdowns: parts.shutdowns,
     oncall: parts.oncall,
+    processReports: parts.processReports,
     chat,
     validateCards: slackCardValidator(config),
     ...networkOf(environment),
@@ -198,9 +200,9 @@ export function reportRights(parts: {
   writers: { get(name: string): ProxmoxWriter }
   access: ProxmoxAccessPort
   testTokens?: TokenTest | undefined
-  onError: (error: unknown) => void
-}): { stop(): void } {
-  const { config, board, writers, access } = parts
+  loops: Runtime['loops']
+}): void {
+  const { config, board, writers, access, loops, testTokens } = parts
   const explain = createErrorExplainer(config)
 
   /** A cluster that was built from `hosts:` needs no `root:` of its own, because each node keeps its password. */
@@ -229,33 +231,13 @@ export function reportRights(parts: {
     if (accessClient) await board.post(name, 'access', await readTokenRights(accessClient, codeOf))
   }
 
-  const stopping = new AbortController()
-  const { signal } = stopping
-  const clustersInTest = new Set<Cluster>()
-  const test = async (cluster: Cluster): Promise<void> => {
-    if (!parts.testTokens || clustersInTest.has(cluster)) return
+  for (const cluster of config.clusters) {
+    const loop = { name: 'tokens', cluster: cluster.name } as const
+    loops.start({ ...loop, intervalMs: reportIntervalMs }, () => report(cluster))
+    if (!testTokens) continue
 
-    clustersInTest.add(cluster)
-    const result = await parts.testTokens(cluster.name, signal).finally(() => clustersInTest.delete(cluster))
-    if (result === 'changed') await report(cluster)
+    loops.start({ ...loop, intervalMs: testTokensIntervalMs }, async ({ signal }) => {
+      if ((await testTokens(cluster.name, signal)) === 'changed') await report(cluster)
+    })
   }
-
-  // No cluster waits for another, so that a slow one delays nothing.
-  const repeatForAll = (work: (cluster: Cluster) => Promise<void>, intervalMs: number): void => {
-    const runAll = (): void => {
-      for (const cluster of config.clusters) {
-        work(cluster).catch((error) => {
-          if (!signal.aborted) parts.onError(error)
-        })
-      }
-    }
-
-    runAll()
-    const timer = setInterval(runAll, intervalMs).unref()
-    signal.addEventListener('abort', () => clearInterval(timer))
-  }
-
-  repeatForAll(report, reportIntervalMs)
-  repeatForAll(test, testTokensIntervalMs)
-  return { stop: () => stopping.abort() }
 }

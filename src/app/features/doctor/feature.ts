@@ -2,8 +2,10 @@
  * Connects `doctor`, which checks the installation itself, to the processes.
  *
  * The bot answers the command, but has only the read token of each cluster. So workers report what their own tokens may do, and
- * whether they have root's password, to a `RightsReportStore` in Redis, where the bot reads it.
+ * whether they have root's password, to a `RightsReportStore` in Redis, where the bot reads it. Each process also
+ * reports whether its background loops work.
  */
+
 import type { Services } from '../../../core/services.ts'
 import type { Doctor } from '../../../features/doctor/port.ts'
 import { RightsReportStore } from '../../../features/doctor/rights-board.ts'
@@ -12,6 +14,7 @@ import { openOncall } from '../oncall/oncall.ts'
 import type { Feature } from '../types.ts'
 import { openDoctor, reportRights } from './doctor.ts'
 import { createOwnTokenLister } from './own-tokens.ts'
+import { startSelfReport } from './self-report.ts'
 import { openTokenTest } from './tokens.ts'
 
 declare module '../../../core/services.ts' {
@@ -30,12 +33,23 @@ declare module '../../../core/services.ts' {
 export const doctorFeature = {
   services(context): Pick<Services, 'doctor' | 'ownTokens' | 'hasRootWorker'> {
     const { runtime, config, environment, chat, commandRedis: redis } = context
-    const { nodes, catalogue, prefix, recordCrypto } = runtime
+    const { nodes, catalogue, prefix, recordCrypto, processReports } = runtime
     const board = new RightsReportStore(redis, prefix, recordCrypto)
     const shutdowns = new ShutdownStore(redis, prefix, recordCrypto)
     const oncall = openOncall({ ...runtime, queueRedis: redis })
 
-    const doctor = openDoctor({ config, nodes, environment, catalogue, redis, board, shutdowns, oncall, chat })
+    const doctor = openDoctor({
+      config,
+      nodes,
+      environment,
+      catalogue,
+      redis,
+      board,
+      shutdowns,
+      oncall,
+      chat,
+      processReports,
+    })
     context.onClose(doctor.close)
 
     return {
@@ -46,15 +60,18 @@ export const doctorFeature = {
   },
 
   startInWorker({ runtime, config, services, writers, accessTokens, lab, isAlone }) {
-    const reports = reportRights({
+    reportRights({
       testTokens: isAlone ? undefined : openTokenTest(runtime, services, { writers, lab }),
       config,
       nodes: runtime.nodes,
       board: new RightsReportStore(runtime.queueRedis, runtime.prefix, runtime.recordCrypto),
       writers,
       access: accessTokens,
-      onError: (error) => runtime.log.warn({ error: String(error) }, 'the report on the acting token'),
+      loops: runtime.loops,
     })
-    return { abort: reports.stop }
+    return {}
   },
+
+  startInBot: (context) => startSelfReport(context, 'bot'),
+  startInWorkerProcess: (context) => startSelfReport(context, 'worker'),
 } satisfies Feature

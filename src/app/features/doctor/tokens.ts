@@ -13,7 +13,7 @@ import { openIncidents } from '../incidents/incidents.ts'
 export const testTokensIntervalMs = 30_000
 const confirmAfterMs = 10_000
 /** A worker keeps its lease while it runs, so two workers with different secrets do not contradict each other in the chat. */
-const leaseMs = testTokensIntervalMs + 5000
+const leaseMs = testTokensIntervalMs + confirmAfterMs + 15_000
 
 export type TokenTest = (cluster: string, signal: AbortSignal) => ReturnType<typeof checkTokens>
 

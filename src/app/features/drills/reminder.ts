@@ -6,7 +6,7 @@
  */
 
 import { CardStage } from '../../../core/cards/outbox.ts'
-import { repeat } from '../../../core/repeat.ts'
+import type { Round } from '../../../engine/loops/loop.ts'
 import { findNextCronTime } from '../../../engine/store/queues.ts'
 import type { DrillServices } from '../../../features/drills/drills.ts'
 import { overdueCard, readObstacles, readProvenGroups } from '../../../features/drills/overdue.ts'
@@ -24,7 +24,7 @@ export function startDrillReminder(
   drills: DrillServices,
   { lab, now }: { lab: boolean; now(): number },
 ) {
-  const { config, log, outbox, recordCrypto } = runtime
+  const { config, loops, outbox, recordCrypto } = runtime
   const { posts } = openIncidents(runtime, lab)
   const views = openQuorumCheckedReaders(runtime)
 
@@ -42,16 +42,14 @@ export function startDrillReminder(
     }
   }
 
-  const check = async () => {
+  const check = async ({ fail }: Pick<Round, 'fail'>): Promise<void> => {
     const monday = findNextCronTime({ pattern: mondayMorning, tz: config.oncall.tz }, now() - dayMs)
     if (monday === undefined || monday > now()) return
     for (const { name: cluster } of config.clusters) {
-      await remind(cluster, monday).catch((err) => log.error({ cluster, err }, 'no reminder of drills was posted'))
+      await remind(cluster, monday).catch((error) => fail(error, { cluster }))
     }
   }
 
-  const closing = new AbortController()
-  const onError = (err: Error) => log.error({ err }, 'no reminder of drills was posted')
-  void repeat(check, { intervalMs: checkIntervalMs, signal: closing.signal, onError })
-  return { check, close: () => closing.abort() }
+  const loop = loops.start({ name: 'drill-reminders', intervalMs: checkIntervalMs }, check)
+  return { check, close: () => void loop.stop() }
 }

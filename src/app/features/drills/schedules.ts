@@ -42,7 +42,7 @@ interface Parts {
 /** Starts the schedule manager of this worker, and the weekly reminder of drills if it is configured. */
 export function startScheduleManager(runtime: Runtime, parts: Parts): Pick<ScheduleManager, 'check' | 'close'> {
   const { config, schedules: store, lab = false, now = Date.now } = parts
-  const { access, log, outbox, recordCrypto } = runtime
+  const { access, loops, outbox, recordCrypto } = runtime
   const { posts, incidents } = openIncidents(runtime, lab)
 
   const posting = postSchedules({
@@ -54,7 +54,7 @@ export function startScheduleManager(runtime: Runtime, parts: Parts): Pick<Sched
   })
   const clusters = config.clusters.map(({ name }) => name)
   const actions = { ...posting, ...openScheduledDrills(runtime, { ...parts, incidents, now }) }
-  const manager = new ScheduleManager({ store, actions, clusters, now, log }).start()
+  const manager = new ScheduleManager({ store, actions, clusters, now }).start(loops, 'drill-schedules')
 
   const reminder =
     config.drills.remind === 'weekly' ? startDrillReminder(runtime, parts.drills, { lab, now }) : undefined

@@ -28,7 +28,6 @@ import { type Runtime, strings } from '../../runtime.ts'
 import { openOncall } from '../oncall/oncall.ts'
 import { openPower } from '../power/power.ts'
 import { startOutageReporter } from '../power/ups.ts'
-import { countLoopError } from '../watch/loop-health.ts'
 import { openSignals } from '../watch/signals.ts'
 import { openEventLog } from '../watch/watch.ts'
 import { openIncidents } from './incidents.ts'
@@ -94,12 +93,7 @@ export function createIncidentUpdater(
     now: Date.now,
     incidentNow: runtime.now,
     clusterTime: runtime.labTime,
-    log: {
-      error(about, text) {
-        log.error(about, text)
-        void countLoopError({ redis: runtime.queueRedis, prefix: runtime.prefix, cluster, pollMs }, 'incidents')
-      },
-    },
+    log,
   })
 }
 
@@ -110,7 +104,7 @@ export function startIncidentUpdaters(
   lab: boolean,
   { labControl, restMs }: { labControl?: string | undefined; restMs?: number | undefined } = {},
 ): { stop(): Promise<void> }[] {
-  const { config, log, expectations } = runtime
+  const { config, loops, expectations } = runtime
   const power = openPower(runtime)
 
   return config.clusters.flatMap(({ name: cluster, ups }) => {
@@ -123,10 +117,9 @@ export function startIncidentUpdaters(
       readCluster: (options) => readCluster(clusters.get(cluster), options),
       report: (unstarted) => updater.report(unstarted),
       now: Date.now,
-      onError: (error) => log.warn({ cluster, error: error.message }, 'the end of a shutdown could not be checked'),
     })
-    const loops = [updater.start(), follower.start()]
-    return ups ? [...loops, startOutageReporter(runtime, { cluster, lab })] : loops
+    const running = [updater.start(loops), follower.start(loops)]
+    return ups ? [...running, startOutageReporter(runtime, { cluster, lab })] : running
   })
 }
 
@@ -137,7 +130,7 @@ export function startVerdictPosters(
   lab: boolean,
 ): VerdictPoster[] {
   const { store, posts } = openIncidents(runtime, lab)
-  const { config, outbox, audit, log } = runtime
+  const { config, outbox, audit, loops } = runtime
 
   return config.clusters.map(({ name }) =>
     new VerdictPoster({
@@ -149,7 +142,6 @@ export function startVerdictPosters(
       now: steadyNow,
       incidentNow: runtime.now,
       events: runtime.labTime ? undefined : openEventLog(runtime, name),
-      log,
-    }).start(),
+    }).start(loops),
   )
 }

@@ -6,7 +6,6 @@
  * that verifies the pager's webhook, by which Quorum learns what people have done with an alert there.
  */
 
-import { repeat } from '../../../core/repeat.ts'
 import { followWindows, followWindowsIntervalMs } from '../../../features/incidents/follow-windows.ts'
 import { probeSender } from '../../../features/incidents/oncall/heartbeat.ts'
 import type { Oncall } from '../../../features/incidents/oncall/oncall.ts'
@@ -39,16 +38,12 @@ export const oncallFeature = {
   },
 
   startInWorker({ runtime, services }) {
-    const stopping = new AbortController()
     for (const cluster of services.clusterNames) {
-      void repeat(() => followWindows(services.clusters.get(cluster), services, cluster), {
-        intervalMs: followWindowsIntervalMs,
-        signal: stopping.signal,
-        onError: (error) =>
-          runtime.log.warn({ cluster, error: error.message }, 'a maintenance window could not be checked'),
-      })
+      runtime.loops.start({ name: 'maintenance', cluster, intervalMs: followWindowsIntervalMs }, () =>
+        followWindows(services.clusters.get(cluster), services, cluster),
+      )
     }
-    return { abort: () => stopping.abort() }
+    return {}
   },
 
   startInWorkerProcess: ({ runtime, lab }) => startOncall(runtime, openIncidents(runtime, lab)),

@@ -5,7 +5,10 @@
  * follows the pages that people send each other. One sends the heartbeat, a regular request to an outside monitor,
  * which raises the alarm when Quorum itself has gone silent.
  */
-import { repeat } from '../../../core/repeat.ts'
+
+import { isCritical } from '../../../engine/loops/list.ts'
+import { stopAll } from '../../../engine/loops/loops.ts'
+import { listBrokenLoops } from '../../../engine/loops/process-reports.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
 import type { Incidents } from '../../../features/incidents/incidents.ts'
 import { Heartbeat, sendHeartbeat } from '../../../features/incidents/oncall/heartbeat.ts'
@@ -51,7 +54,7 @@ const notifyIntervalMs = 1000
 
 /** Starts on-call notifications, pages, the pager and the heartbeat. Every worker runs them. */
 export function startOncall(runtime: Runtime, { incidents, posts }: IncidentParts): { close(): Promise<void> } {
-  const { log } = runtime
+  const { loops, processReports } = runtime
   const oncall = openOncall(runtime)
   const pager = openPager(runtime, incidents, oncall)
   const pages = openPages(runtime)
@@ -71,32 +74,22 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
     updatePager: pager && ((incident, context) => pager.update(incident, context)),
   })
 
-  const heartbeat = openHeartbeat(runtime)
-
-  const stop = new AbortController()
-  const { signal } = stop
-  const loops = [
-    repeat(() => notifier.notify(), {
-      intervalMs: notifyIntervalMs,
-      signal,
-      onError: (err) => log.error({ err }, 'people on call could not be notified'),
-    }),
-    repeat(() => pages.follow(pushes), {
-      intervalMs: notifyIntervalMs,
-      signal,
-      onError: (err) => log.error({ err }, 'a page could not be sent'),
-    }),
+  const running = [
+    loops.start({ name: 'oncall', intervalMs: notifyIntervalMs }, () => notifier.notify()),
+    loops.start({ name: 'pages', intervalMs: notifyIntervalMs }, () => pages.follow(pushes)),
   ]
+
+  const heartbeat = openHeartbeat(runtime)
   if (heartbeat) {
-    // Only the message is logged: other parts of the error can contain the URL, which is a secret.
-    const onError = ({ message }: Error) => log.warn({ error: message }, 'the heartbeat could not be sent')
-    loops.push(repeat(() => heartbeat.sendIfDue(), { intervalMs: heartbeat.checkIntervalMs, signal, onError }))
+    const sendIfAlertsWork = async (): Promise<void> => {
+      if (!listBrokenLoops(await processReports.list()).some(isCritical)) await heartbeat.sendIfDue()
+    }
+    running.push(loops.start({ name: 'heartbeat', intervalMs: heartbeat.checkIntervalMs }, sendIfAlertsWork))
   }
 
   return {
     async close() {
-      stop.abort()
-      await Promise.all([...loops, pager?.close()])
+      await Promise.all([stopAll(running), pager?.close()])
       await pushes.close()
     },
   }
@@ -155,7 +148,8 @@ function openHeartbeat(runtime: Runtime): Heartbeat | undefined {
     cards,
     intervalMs: config.heartbeat.intervalMs,
     watched: () => Promise.all(logs.map(async ({ log, pollMs }) => ({ polledAt: await log.lastPolledAt(), pollMs }))),
-    send: () => sendHeartbeat(url),
+    // Only the message is kept: other parts of the error can contain the URL, which is a secret.
+    send: () => sendHeartbeat(url).catch(({ message }: Error) => Promise.reject(new Error(message))),
     now: Date.now,
   })
 }

@@ -49,9 +49,8 @@ export const powerFeature = {
   clicks: () => abortClicks,
 
   startInWorker({ runtime, services, jobs, lab }) {
-    const stopStartOffers = watchForReturnedNodes(runtime, services)
-    const upsMonitors = startUpsMonitors(runtime, { enqueue: jobs.enqueue, lab })
-    return { abort: stopStartOffers, close: upsMonitors.close }
+    watchForReturnedNodes(runtime, services)
+    return startUpsMonitors(runtime, { enqueue: jobs.enqueue, lab })
   },
 
   // A lab that was reset runs, and has none of the guests that an earlier shutdown stopped.

@@ -7,8 +7,9 @@
  *
  * The state of an outage is in Redis, so after a crash any worker goes on from there.
  */
+
 import type { Enqueue } from '../../../core/order.ts'
-import { repeat } from '../../../core/repeat.ts'
+import { type RunningLoop, stopAll } from '../../../engine/loops/loops.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
 import { pagerClient } from '../../../features/incidents/oncall/pagerduty.ts'
 import { UpsObserver } from '../../../features/power/nut/observer.ts'
@@ -36,17 +37,14 @@ interface Options {
 
 /** Starts to follow the UPS of each cluster that has one. Every worker process does. */
 export function startUpsMonitors(runtime: Runtime, options: Options): { close(): Promise<unknown> } {
-  const { config, log, queueRedis, prefix, recordCrypto } = runtime
+  const { config, log, loops, queueRedis, prefix, recordCrypto } = runtime
   const clusters = config.clusters.filter(({ ups }) => ups !== undefined)
-  const stop = new AbortController()
-  const { signal } = stop
-  const loops: Promise<void>[] = []
+  const running: RunningLoop[] = []
 
   for (const { name: cluster } of clusters) {
     const store = new UpsStore(queueRedis, prefix, recordCrypto)
     const monitor = openMonitor(runtime, { ...options, cluster, store })
-    const onError = (err: Error) => log.error({ cluster, err }, 'the UPS could not be followed')
-    loops.push(repeat(() => monitor.poll(), { intervalMs: pollIntervalMs, signal, onError }))
+    running.push(loops.start({ name: 'ups', cluster, intervalMs: pollIntervalMs }, () => monitor.poll()))
 
     // The pager has a loop of its own, because it is often out of reach in a power failure.
     const send = openPagerClient(runtime)
@@ -54,15 +52,10 @@ export function startUpsMonitors(runtime: Runtime, options: Options): { close():
 
     const warn = ({ message }: Error) => log.warn({ cluster, error: message }, 'the pager was not told of the outage')
     const sync = () => resolveFormerPagerAlert({ cluster, store, send, onRefused: warn })
-    loops.push(repeat(sync, { intervalMs: pagerIntervalMs, signal, onError: warn }))
+    running.push(loops.start({ name: 'former-pager-alerts', cluster, intervalMs: pagerIntervalMs }, sync))
   }
 
-  return {
-    close() {
-      stop.abort()
-      return Promise.all(loops)
-    },
-  }
+  return { close: () => stopAll(running) }
 }
 
 function openMonitor(
@@ -117,8 +110,8 @@ function openPagerClient({ config }: Runtime): ReturnType<typeof pagerClient> | 
 export function startOutageReporter(
   runtime: Runtime,
   { cluster, lab }: { cluster: string; lab: boolean },
-): { stop(): Promise<void> } {
-  const { config, access, outbox, log, queueRedis, prefix, recordCrypto, now } = runtime
+): RunningLoop {
+  const { config, access, outbox, loops, queueRedis, prefix, recordCrypto, now } = runtime
   const { store, posts } = openIncidents(runtime, lab)
   const reporter = new OutageReporter({
     cluster,
@@ -134,15 +127,7 @@ export function startOutageReporter(
     now,
   })
 
-  const stop = new AbortController()
-  const onError = (err: Error) => log.error({ cluster, err }, 'the incident of a power cut could not be updated')
-  const loop = repeat(() => reporter.report(), { intervalMs: reportIntervalMs, signal: stop.signal, onError })
-  return {
-    stop() {
-      stop.abort()
-      return loop
-    },
-  }
+  return loops.start({ name: 'power-cuts', cluster, intervalMs: reportIntervalMs }, () => reporter.report())
 }
 
 const labTimesByRuntime = new WeakMap<Runtime, Map<number, number>>()

@@ -29,10 +29,9 @@ export const restoreTestsFeature = {
   jobServices: (context) => ({ restoreTests: openJobServices(context) }),
 
   startInWorker(context) {
-    const stopping = new AbortController()
-    const watching = watchLeftCopies(context, stopping.signal)
+    const watching = watchLeftCopies(context)
     const schedules = startTestSchedules(context)
-    return { abort: () => stopping.abort(), close: () => Promise.all([watching, schedules.close()]) }
+    return { close: () => Promise.all([watching.stop(), schedules.close()]) }
   },
 } satisfies Feature
 

@@ -4,10 +4,11 @@
  * The job runs in the name of the person who ordered the test. Its id follows from the copy and the attempt, so it exists
  * once however many workers look. After the last attempt the copy remains a finding of `health`.
  */
+
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { OrderedJob } from '../../../core/order.ts'
-import { repeat } from '../../../core/repeat.ts'
+import type { RunningLoop } from '../../../engine/loops/loops.ts'
 import type { NotedCopy } from '../../../features/restore-tests/restore-tests.ts'
 import { restoreTestTexts } from '../../../features/restore-tests/texts.ts'
 import { queueJob } from '../drills/scheduled-runs.ts'
@@ -18,18 +19,15 @@ const checkIntervalMs = 10_000
 const attemptDelaysMs = [0, 10 * 60_000, 6 * 3600_000]
 const claimSeconds = 60
 
-export function watchLeftCopies(context: WorkerContext, signal: AbortSignal): Promise<void> {
+export function watchLeftCopies(context: WorkerContext): RunningLoop {
   const { runtime, services } = context
-  const onError = (error: Error): void => runtime.log.warn({ error: error.message }, 'copies of restore tests')
-
-  const check = async (): Promise<void> => {
+  return runtime.loops.start({ name: 'restore-test-copies', intervalMs: checkIntervalMs }, async ({ fail }) => {
     for (const cluster of services.clusterNames) {
       for (const copy of await services.restoreTests.store.copies(cluster)) {
-        await orderDeletion(context, cluster, copy).catch(onError)
+        await orderDeletion(context, cluster, copy).catch(fail)
       }
     }
-  }
-  return repeat(check, { intervalMs: checkIntervalMs, signal, onError })
+  })
 }
 
 async function orderDeletion(context: WorkerContext, cluster: string, { order, ...copy }: NotedCopy): Promise<void> {

@@ -37,7 +37,10 @@ export function startTestSchedules({ runtime, config, jobs, services }: WorkerCo
 
   const clusters = config.clusters.map(({ name }) => name)
   const actions = { ...runs, ...postRuns(runtime) }
-  return new ScheduleManager({ store: openTestSchedules(runtime), actions, clusters, now, log: runtime.log }).start()
+  return new ScheduleManager({ store: openTestSchedules(runtime), actions, clusters, now }).start(
+    runtime.loops,
+    'restore-test-schedules',
+  )
 
   async function planRun(schedule: TestSchedule, at: number): Promise<PlannedRun> {
     const { cluster, language, withinMs, timeoutSeconds } = schedule

@@ -6,9 +6,8 @@
  */
 import { proxmoxHook } from '../../../chat/http/hooks.ts'
 import type { SignalStore } from '../../../features/watch/signals/signal-store.ts'
-import { openIncidents } from '../incidents/incidents.ts'
 import type { Feature, RunningInBot } from '../types.ts'
-import { monitorLoops } from './monitor-loops.ts'
+import { awaitPolls } from './await-polls.ts'
 import { isLeftOut, openSignals, startSignalMonitor } from './signals.ts'
 import { addLostStorages, openEventLog, readWatchMetrics, startWatchers } from './watch.ts'
 
@@ -29,17 +28,13 @@ export const watchFeature = {
 
   wrapReaders: addLostStorages,
 
-  startInBot({ runtime, services, lab, isStoreWritable }) {
+  startInBot({ runtime, services }) {
     // An HTTP request must fail at once while Redis does not answer.
     const failingFast = { ...runtime, queueRedis: runtime.requestRedis }
     const logs = new Map(services.clusterNames.map((name) => [name, openEventLog(failingFast, name)]))
-    const loops = monitorLoops(runtime, openIncidents(runtime, lab).posts, isStoreWritable)
+    for (const cluster of runtime.config.clusters) awaitPolls(runtime, cluster)
 
-    const running: RunningInBot = {
-      abort: loops.stop,
-      failingParts: loops.failingParts,
-      metrics: () => readWatchMetrics(logs, Date.now),
-    }
+    const running: RunningInBot = { metrics: () => readWatchMetrics(logs, Date.now) }
 
     const secret = runtime.config.http.hooks?.proxmox?.secret
     if (secret) {
@@ -51,10 +46,7 @@ export const watchFeature = {
 
   startInWorker(context) {
     const { runtime, config, readers } = context
-    const stopping = new AbortController()
-    const monitors = new Map(
-      config.clusters.map((cluster) => [cluster.name, startSignalMonitor(context, cluster, stopping.signal)]),
-    )
-    return { ...startWatchers(runtime, config, readers, monitors), abort: () => stopping.abort() }
+    const monitors = new Map(config.clusters.map((cluster) => [cluster.name, startSignalMonitor(context, cluster)]))
+    return startWatchers(runtime, config, readers, monitors)
   },
 } satisfies Feature

@@ -6,8 +6,6 @@
 
 import { listEntries } from '../../../config/entry-keys.ts'
 import type { Config } from '../../../config.ts'
-import { pause } from '../../../core/pause.ts'
-import { repeat } from '../../../core/repeat.ts'
 import { steadyNow } from '../../../core/time.ts'
 import { openProbes, type Probes } from '../../../features/drills/probes.ts'
 import { isGuestAnnounced } from '../../../features/incidents/maintenance.ts'
@@ -26,11 +24,10 @@ const scopeMaxAgeMs = 10 * 60_000
 export const openSignals = ({ queueRedis, prefix, recordCrypto, now }: Runtime): SignalStore =>
   openSignalStore({ redis: queueRedis, prefix, recordCrypto, now })
 
-/** Starts the monitor of a cluster, unless nothing is to be asked. It runs until the signal aborts. */
+/** Starts the monitor of a cluster, unless nothing is to be asked. */
 export function startSignalMonitor(
   context: WorkerContext,
   { name: cluster, pollMs }: { name: string; pollMs: number },
-  signal: AbortSignal,
 ): SignalMonitor | undefined {
   const { runtime, config, readers, services, isAlone } = context
   const { agents, probes } = config.watch
@@ -58,8 +55,9 @@ export function startSignalMonitor(
     onError,
   })
 
-  void pause(isSimulated ? 0 : startDelayMs, signal).then(() =>
-    repeat(() => monitor.takeTurn(), { intervalMs: turnMs, signal, onError }),
+  runtime.loops.start(
+    { name: 'guest-signals', cluster, intervalMs: turnMs, startDelayMs: isSimulated ? 0 : startDelayMs },
+    () => monitor.takeTurn(),
   )
   return monitor
 }

@@ -19,7 +19,6 @@ import { withLostStorages } from '../../../features/watch/with-lost-storages.ts'
 import { createClusters } from '../../../proxmox/clusters.ts'
 import type { Clusters, Proxmox } from '../../../proxmox/port.ts'
 import type { Runtime } from '../../runtime.ts'
-import { countLoopError } from './loop-health.ts'
 import { reportUnwatched } from './unwatched.ts'
 
 type Connections = Pick<Runtime, 'queueRedis' | 'subscriber' | 'prefix' | 'recordCrypto'>
@@ -48,8 +47,6 @@ export function createWatcher(parts: {
   /** The simulator's clock, in milliseconds. Without it, the clock skew is measured with the HA manager's timestamps. */
   clusterTime?: (() => number) | undefined
   warn(about: object, text: string): void
-  /** Called for each round that throws. A cluster that does not answer is an event, not such a failure. */
-  onFailure?(): void
   onUnwatched?: ((period: UnwatchedPeriod) => Promise<void>) | undefined
   /** The id of the client's token, for the advice when Proxmox refuses it. */
   token?: string | undefined
@@ -67,12 +64,10 @@ export function createWatcher(parts: {
     return previousMs === undefined ? undefined : lastClusterTimeMs! - previousMs
   }
 
-  const createErrorLog = (text: string) => throttle(clock, (error) => warn({ cluster, error }, text))
   const poller = new ClusterPoller({
     proxmox: parts.proxmox,
-    onError: createErrorLog('a request to the cluster failed'),
+    onError: throttle(clock, (error) => warn({ cluster, error }, 'a request to the cluster failed')),
   })
-  const logFailure = createErrorLog('the watcher failed and tries again')
 
   return new Watcher({
     ...parts,
@@ -83,10 +78,6 @@ export function createWatcher(parts: {
     },
     compare: (state, snapshot, earlierEvents) =>
       compareSnapshot(cluster, withClockSkew(state), snapshot, earlierEvents),
-    onError(error) {
-      logFailure(error)
-      parts.onFailure?.()
-    },
     onForged: () => warn({ cluster }, "somebody else changed the watcher's state in Redis; it starts with a new one"),
   })
 }
@@ -112,12 +103,9 @@ export function startWatchers(
       // A simulated cluster stands still while its lab is stopped, so nothing is missed there.
       onUnwatched: runtime.labTime ? undefined : (period) => reportUnwatched(runtime, name, period),
       warn: (about, text) => runtime.log.warn(about, text),
-      onFailure: () =>
-        countLoopError({ redis: runtime.queueRedis, prefix: runtime.prefix, cluster: name, pollMs }, 'watcher'),
-    }),
+    }).start(runtime.loops.supervise({ name: 'watcher', cluster: name })),
   )
 
-  for (const watcher of watchers) watcher.start()
   return { close: () => Promise.all(watchers.map((watcher) => watcher.stop())) }
 }
 

@@ -48,6 +48,7 @@ export async function checkExpiries(store: ExpiryStore, services: DispatchServic
     ({ dueAt, order }) => dueAt <= nowSeconds && services.clusterNames.includes(order.cluster),
   )
 
+  const errors: unknown[] = []
   for (const card of new Set(due.map(({ order }) => order.card))) {
     try {
       const dueForCard = due.filter(({ order }) => order.card === card)
@@ -61,9 +62,10 @@ export async function checkExpiries(store: ExpiryStore, services: DispatchServic
       for (const expiry of expiries.filter(isAnnounced)) await shutDown(expiry, store, services)
     } catch (error) {
       // A cluster that does not answer is asked again with the next check.
-      if (!services.explain(error)) services.report(error, { card })
+      if (!services.explain(error)) errors.push(error)
     }
   }
+  if (errors.length > 0) throw errors[0]
 }
 
 /** Returns the expiries whose guest is the same and still has the date in its description on Proxmox. Guests on offline nodes wait. */

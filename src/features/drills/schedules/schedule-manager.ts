@@ -8,7 +8,9 @@
  * The decision is stored before it is carried out. If a worker dies in between, its reservation expires and another one
  * carries out the same decision.
  */
-import { pause } from '../../../core/pause.ts'
+import type { LoopName } from '../../../engine/loops/list.ts'
+import type { Round } from '../../../engine/loops/loop.ts'
+import type { Loops, RunningLoop } from '../../../engine/loops/loops.ts'
 import {
   canWaitFor,
   type DrillSchedule,
@@ -22,7 +24,7 @@ import {
   skipped,
   wasAnnouncedInTime,
 } from './schedule.ts'
-import type { ScheduleStore } from './schedule-store.ts'
+import { reserveForMs, type ScheduleStore } from './schedule-store.ts'
 
 /**
  * What a schedule manager needs from the application. Each may be called several times for the same run: after a crash, and while
@@ -48,50 +50,40 @@ interface Options<S extends Schedule> {
   clusters: readonly string[]
   /** Milliseconds since 1970. */
   now(): number
-  log: { error(about: object, text: string): void }
 }
 
 const checkIntervalMs = 2000
 
 export class ScheduleManager<S extends Schedule = DrillSchedule> {
   readonly #options: Options<S>
-  readonly #stop = new AbortController()
-  #done: Promise<void> | undefined
+  #loop: RunningLoop | undefined
 
   constructor(options: Options<S>) {
     this.#options = options
   }
 
-  start(): this {
-    this.#done ??= this.#run()
+  start(loops: Loops, name: LoopName): this {
+    this.#loop ??= loops.start({ name, intervalMs: checkIntervalMs, holdsBackMs: reserveForMs }, async ({ fail }) => {
+      for (const cluster of this.#options.clusters) {
+        await this.#checkCluster(cluster, fail).catch((error) => fail(error, { cluster }))
+      }
+    })
     return this
   }
 
   async close(): Promise<void> {
-    this.#stop.abort()
-    await this.#done
+    await this.#loop?.stop()
   }
 
-  async #run(): Promise<void> {
-    const { clusters, log } = this.#options
-    while (!this.#stop.signal.aborted) {
-      for (const cluster of clusters) {
-        await this.#checkCluster(cluster).catch((err) => log.error({ cluster, err }, 'schedules were not checked'))
-      }
-      await pause(checkIntervalMs, this.#stop.signal)
-    }
-  }
-
-  async #checkCluster(cluster: string): Promise<void> {
-    const { store, now, log } = this.#options
+  async #checkCluster(cluster: string, fail: Round['fail']): Promise<void> {
+    const { store, now } = this.#options
     for (const schedule of await store.list(cluster)) {
       if (!findDueTask(schedule, now())) continue
       const isReserved = await store.reserve(schedule)
       if (!isReserved) continue
 
       // An error with one schedule must not stop the others. It is checked again when the reservation has expired.
-      const { id } = schedule
-      await this.check(schedule).catch((err) => log.error({ schedule: id, err }, 'a schedule was not checked'))
+      await this.check(schedule).catch((error) => fail(error, { schedule: schedule.id }))
     }
   }
 

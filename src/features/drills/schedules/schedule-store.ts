@@ -27,7 +27,7 @@ type ScheduleKey = Pick<Schedule, 'cluster' | 'id'>
 /** So many runs of each schedule are remembered. */
 const maxRuns = 24
 /** If the worker that has reserved a schedule crashes, another one continues after this time. */
-const reserveForMs = 60_000
+export const reserveForMs = 60_000
 
 interface Options {
   /** @default drillScheduleKind */

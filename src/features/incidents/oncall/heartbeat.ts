@@ -3,8 +3,10 @@
  * and the monitor raises the alarm when the calls stop.
  *
  * A heartbeat is sent only while the path of an alert works: every cluster is being polled, and a test message passes
- * through Redis to the bot. Every worker tries, and a Redis key with an expiry lets one of them send in each period. If
- * that worker crashes before it sends, the period has no heartbeat.
+ * through Redis to the bot. Its loop also requires that no critical loop fails.
+ *
+ * Every worker tries, and a Redis key with an expiry lets one of them send in each period. If that worker crashes
+ * before it sends, the period has no heartbeat.
  */
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import type { Secret } from '../../../core/secret.ts'

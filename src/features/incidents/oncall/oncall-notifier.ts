@@ -48,7 +48,6 @@ interface Options {
   posts(cluster: string): readonly IncidentChannel[]
   /** Sends changes of an incident to the pager, if one is configured. Returns whether none is left to send. */
   updatePager?: ((incident: Incident, context: OncallContext) => Promise<boolean>) | undefined
-  log: { error(about: object, text: string): void }
 }
 
 /** A direct message that the platform has not accepted yet. */
@@ -89,12 +88,13 @@ export class OncallNotifier {
 
   /** Sends everything that is due now. Call it every second. */
   async notify(): Promise<void> {
-    const { oncall, updatePager, log } = this.#options
+    const { oncall, updatePager, redis } = this.#options
     await this.#readChanges()
     const context = await readOncallContext(oncall)
 
+    // An error with one incident must not stop the notifications of the others, so it is thrown at the end.
+    let failure: Error | undefined
     for (const incident of this.#incidents.values()) {
-      // An error with one incident must not stop the notifications of the others.
       try {
         if (this.#outdatedIds.has(incident.id)) await this.#updateMessages(incident)
         this.#outdatedIds.delete(incident.id)
@@ -102,12 +102,17 @@ export class OncallNotifier {
         const isPagerDone = !updatePager || (await updatePager(incident, context))
         for (const page of pagesDue(incident, context)) await this.#send(page, incident.id)
         if (incident.state === 'resolved' && isPagerDone) this.#incidents.delete(incident.id)
-      } catch (error) {
-        log.error({ incident: incident.id, err: error }, 'people on call could not be notified')
+      } catch (cause) {
+        failure ??= new Error(`incident ${incident.id}`, { cause })
       }
     }
 
-    await this.#checkPending()
+    for (const [page, sealed] of Object.entries(await redis.hgetall(this.#key('pending')))) {
+      await this.#checkPage(page, sealed).catch((cause) => {
+        failure ??= new Error(`page ${page}`, { cause })
+      })
+    }
+    if (failure) throw failure
   }
 
   async #readChanges(): Promise<void> {
@@ -214,16 +219,6 @@ export class OncallNotifier {
 
     // The platform may still accept a message later, which is then recorded as delivered.
     if (tried > 0) await this.#storePending({ ...pending, failed: true })
-  }
-
-  async #checkPending(): Promise<void> {
-    const { redis, log } = this.#options
-    const sealedByPage = await redis.hgetall(this.#key('pending'))
-    for (const [page, sealed] of Object.entries(sealedByPage)) {
-      await this.#checkPage(page, sealed).catch((err) =>
-        log.error({ page, err }, 'a direct message could not be checked'),
-      )
-    }
   }
 
   async #checkPage(page: string, sealed: string): Promise<void> {

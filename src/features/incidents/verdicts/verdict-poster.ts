@@ -6,13 +6,14 @@
  * after a restart. A crash or a second worker can make the logs be read twice, but a verdict is added only if that
  * return of the node has none yet.
  */
+
 import { readVerdict } from '../../../cluster/nodes/logs/read-verdict.ts'
 import type { Verdict } from '../../../cluster/nodes/logs/verdict.ts'
 import type { AuditTrail } from '../../../core/audit.ts'
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
-import { repeat } from '../../../core/repeat.ts'
+import type { Loops, RunningLoop } from '../../../engine/loops/loops.ts'
 import type { ClusterMember, Proxmox } from '../../../proxmox/port.ts'
 import type { EventLog } from '../../watch/event-log.ts'
 import { type IncidentChannel, postIncident } from '../cards/post-incident.ts'
@@ -32,7 +33,6 @@ interface Options {
   incidentNow(): number
   /** Tells the clock with which the watcher dates events. The lab needs none: there it is `incidentNow`. */
   events?: Pick<EventLog<object>, 'lastPoll'> | undefined
-  log: { error(about: object, text: string): void }
 }
 
 /** An incident with a node that has no verdict yet. */
@@ -54,26 +54,23 @@ export class VerdictPoster {
   readonly #waiting = new Map<string, RetryState>()
   #changeSeq = 0
   #sinceSeconds: number | undefined
-  #done: Promise<void> | undefined
+  #loop: RunningLoop | undefined
 
   constructor(options: Options) {
     this.#options = options
   }
 
-  start(): this {
-    const { signal } = this.#stop
-    this.#done ??= repeat(() => this.postDue(), { intervalMs, signal, onError: this.#logError })
+  start(loops: Loops): this {
+    const { cluster } = this.#options.proxmox
+    this.#loop ??= loops.start({ name: 'verdicts', cluster, intervalMs, holdsBackMs: maxRetryDelayMs }, () =>
+      this.postDue(),
+    )
     return this
   }
 
   async stop(): Promise<void> {
     this.#stop.abort()
-    await this.#done
-  }
-
-  #logError = (error: Error): void => {
-    const { log, proxmox } = this.#options
-    if (!this.#stop.signal.aborted) log.error({ cluster: proxmox.cluster, err: error }, 'a verdict could not be made')
+    await this.#loop?.stop()
   }
 
   /** One round. While no node waits for a verdict, it asks Proxmox nothing. */
@@ -87,7 +84,8 @@ export class VerdictPoster {
 
       waiting.nextAttemptMs = now() + Math.min(intervalMs * 2 ** waiting.attempts, maxRetryDelayMs)
       waiting.attempts += 1
-      await this.#judgeNodes(id).catch(this.#logError)
+      // If this throws, the incident waits, and the next round goes on with the others.
+      await this.#judgeNodes(id)
     }
   }
 

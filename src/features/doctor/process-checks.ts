@@ -1,0 +1,60 @@
+/**
+ * The checks of `doctor` for the bots and workers themselves: background loops that fail or hang, and secrets that a
+ * process has and should not. Only a problem gets a row.
+ */
+import type { UnneededSecret } from '../../config/unneeded-secrets.ts'
+import type { Language } from '../../core/language.ts'
+import { formatLoopId, isCritical } from '../../engine/loops/list.ts'
+import { listBrokenLoops, type ProcessReport } from '../../engine/loops/process-reports.ts'
+import { describeBrokenLoop } from './loop-texts.ts'
+import { type CheckResult, createTranslator, result, summarizeError, type Translate } from './say.ts'
+
+export type SecretsOfProcess = Pick<ProcessReport, 'role' | 'unneededSecrets'>
+
+/** @param misplaced what the environment files would give to processes that need not be running */
+export function processChecks(
+  reports: readonly ProcessReport[] | Error,
+  misplaced: readonly SecretsOfProcess[],
+  language: Language,
+): CheckResult[] {
+  const translate = createTranslator(language)
+  if (reports instanceof Error) {
+    const unknown = result('unknown', translate('loops'), translate('unknown', { why: summarizeError(reports) }))
+    return [unknown, ...checkSecrets(misplaced, translate)]
+  }
+
+  const loops = listBrokenLoops(reports).map((loop) => {
+    const { title, advice } = describeBrokenLoop(loop, language)
+    return result(
+      isCritical(loop) ? 'fail' : 'warn',
+      `${translate('loops')}: ${formatLoopId(loop)}`,
+      title,
+      `# ${advice}`,
+    )
+  })
+  return [...loops, ...checkSecrets([...reports, ...misplaced], translate)]
+}
+
+function checkSecrets(processes: readonly SecretsOfProcess[], translate: Translate): CheckResult[] {
+  return (['bot', 'worker'] as const).flatMap((role) => {
+    const secrets = processes
+      .filter((process) => process.role === role)
+      .flatMap(({ unneededSecrets }) => unneededSecrets)
+    if (secrets.length === 0) return []
+
+    const moves = [...new Set(secrets.map(({ belongsIn }) => belongsIn))].map((file) =>
+      translate('secretsMove', { file, names: joinNames(secrets.filter(({ belongsIn }) => belongsIn === file)) }),
+    )
+    return [
+      result(
+        'warn',
+        translate('secrets', { role }),
+        translate('secretsUnneeded', { names: joinNames(secrets) }),
+        ...moves,
+      ),
+    ]
+  })
+}
+
+const joinNames = (secrets: readonly UnneededSecret[]): string =>
+  [...new Set(secrets.map(({ name }) => name))].join(', ')
