@@ -118,7 +118,7 @@ export function createDoctor(ports: DoctorPorts): Doctor {
       const processes = processChecks(reports, ports.misplacedSecrets ?? [], language)
       const sites = clusterResults.map(({ site }) => site)
       return [
-        ...assignArea({ area: 'installation' }, [...installation, ...entries, ...processes]),
+        ...assignArea({ area: 'installation' }, [...processes, ...installation, ...entries]),
         ...assignArea({ area: 'redis' }, [...redis, ...keyFitChecks(keyFit ?? 'unknown', translate)]),
         ...assignArea({ area: 'installation' }, await locationChecks(ports, sites, translate)),
         ...assignArea({ area: 'chat' }, [...chat, ...cards]),

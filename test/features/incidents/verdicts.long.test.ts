@@ -139,7 +139,8 @@ test('a node that was only cut off is said to be that', async () => {
 test('a verdict that a worker stored just before it crashed is posted all the same', async () => {
   const { cluster } = await startCluster()
   await cutPowerAndReturn(cluster)
-  await cluster.createVerdictPoster({ outbox: { put: () => Promise.reject(new Error('killed')) } }).postDue()
+  const poster = cluster.createVerdictPoster({ outbox: { put: () => Promise.reject(new Error('killed')) } })
+  await expect(poster.postDue()).rejects.toThrow('killed')
   expect(await listTitles(cluster)).toEqual([])
 
   const afterNextRefresh = () => cluster.pass(2).then(() => listTitles(cluster))
