@@ -38,7 +38,7 @@ const maxSuggestions = 3
 const describeNamed = ({ id, names }: Named): string => `${names[0]} (${id})`
 
 /** Only a whole name counts, and only if nobody else has it: the answer decides who becomes admin. */
-export function findByNameOrId(typed: string, candidates: Named[], translate: Translate): Named {
+export function findByNameOrId(typed: string, candidates: Named[], translate: Translate, notFoundHint?: string): Named {
   const matches = candidates.filter(({ id, names }) => id === typed || names.some((name) => isSameName(name, typed)))
 
   const [match, another] = matches
@@ -51,7 +51,8 @@ export function findByNameOrId(typed: string, candidates: Named[], translate: Tr
   const similar = closestMatches(typed, [...new Set(candidates.flatMap(({ names }) => names))], maxSuggestions).join(
     ', ',
   )
-  throw new CliError(translate(similar ? 'notFoundButSimilar' : 'notFound', { typed, similar }))
+  const notFound = translate(similar ? 'notFoundButSimilar' : 'notFound', { typed, similar })
+  throw new CliError(notFoundHint ? `${notFound} ${notFoundHint}` : notFound)
 }
 
 /** Reads the name or ID in `@ana`, `#ops`, `slack:U123` or the link to a channel. */

@@ -27,7 +27,7 @@ export async function askForDiscord(context: SetupContext): Promise<ChatAnswers>
 
   const channelId = await dialog.ask(channelQuestion('discord', context), async (typed) => {
     const channels = await listTextChannels(access, server.id).catch(refuseWith(translate, 'discordPostFailed'))
-    const { id } = findByNameOrId(readNameOrId(typed), channels, translate)
+    const { id } = findByNameOrId(readNameOrId(typed), channels, translate, translate('discordChannelHidden'))
     await postText(access, id, translate('testMessage')).catch(refuseWith(translate, 'discordPostFailed'))
     return id
   })

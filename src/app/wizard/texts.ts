@@ -105,6 +105,8 @@ const en = {
   discordPermissionsMissing: 'The bot lacks the permissions {missing}. Open the link above again and grant them.',
   discordConnected: 'Discord token tested in the server {server}',
   discordAdmin: 'Who is the admin? Username in Discord, or user ID',
+  discordChannelHidden:
+    'Discord hides a private channel from the bot. Let the bot view the channel and send messages: Edit Channel → Permissions.',
   discordPostFailed:
     'The test message failed ({why}). Let the bot view the channel and send messages: Edit Channel → Permissions.',
   webAdmin: 'Who is the admin? A name to sign in with',
@@ -251,6 +253,8 @@ const es = defineTranslation(en, {
   discordPermissionsMissing: 'Al bot le faltan los permisos {missing}. Abre otra vez el enlace de arriba y concédelos.',
   discordConnected: 'Token de Discord probado en el servidor {server}',
   discordAdmin: '¿Quién es admin? Nombre de usuario en Discord o ID de usuario',
+  discordChannelHidden:
+    'Discord le oculta al bot los canales privados. Permite que el bot vea el canal y envíe mensajes: Editar canal → Permisos.',
   discordPostFailed:
     'El mensaje de prueba falló ({why}). Permite que el bot vea el canal y envíe mensajes: Editar canal → Permisos.',
   webAdmin: '¿Quién es admin? Un nombre para iniciar sesión',

@@ -30,7 +30,10 @@ const [slack, discord] = await Promise.all([
     channels: [{ name: 'ops' }, { name: 'closed', isPrivate: true, hasBot: false }],
     scopes: [...botScopes],
   }),
-  startDiscord({ users, channels: [{ name: 'ops' }, { name: 'closed', lacks: ['view'] }] }),
+  startDiscord({
+    users,
+    channels: [{ name: 'ops' }, { name: 'closed', lacks: ['view'] }, { name: 'news', lacks: ['send'] }],
+  }),
 ])
 afterAll(() => Promise.all([slack.close(), discord.close()]))
 
@@ -191,7 +194,9 @@ describe('nothing is left half done', () => {
       [{ channel: 'closed' }, /^--channel.*\/invite @Quorum/],
       [{ ...onDiscord, discordToken: 'wrong' }, /^--discord-token.*401/],
       [{ ...onDiscord, admin: 'an' }, /^--admin: Not found/],
-      [{ ...onDiscord, channel: 'closed' }, /^--channel.*Missing Access/],
+      [{ ...onDiscord, channel: 'closed' }, /^--channel: Not found.*Let the bot view the channel/],
+      [{ ...onDiscord, channel: discord.channels.closed! }, /^--channel: Not found.*Let the bot view the channel/],
+      [{ ...onDiscord, channel: 'news' }, /^--channel.*Missing Permissions/],
     ]
     for (const [flags, message] of mistakes) await expect.soft(site.setupFirst(flags)).rejects.toThrow(message)
     expect(site.state()).toEqual(before)

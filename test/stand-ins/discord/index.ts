@@ -158,7 +158,9 @@ function ownHandlers(
     list_my_guilds: () => [{ id: guild.id, name: 'Stand-in', owner: false, permissions, features: [] }],
     list_guild_channels({ params }) {
       if (params.guild_id !== guild.id) throw new ApiError(10004)
-      return [...guild.channels.values()].filter(isTopLevel).map(guild.channelJson)
+      // Discord leaves out the channels that the bot cannot view.
+      const visible = [...guild.channels.values()].filter(({ lacks }) => !lacks.includes('view'))
+      return visible.filter(isTopLevel).map(guild.channelJson)
     },
     search_guild_members({ params, query }) {
       if (params.guild_id !== guild.id) throw new ApiError(10004)
