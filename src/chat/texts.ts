@@ -1,4 +1,4 @@
-import { defineTexts, type Language, pickLanguage } from '../core/language.ts'
+import { defineTexts, interpolate, type Language, pickLanguage } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 
 const en = {
@@ -43,6 +43,7 @@ const en = {
   editIgnored: 'Quorum does not run edited messages. To run this command, send it as a new message.',
   sentDirectly: 'This answer is private, so it goes to your direct messages with Quorum, with its files.',
   privateNotSent: 'The answer was not sent',
+  answerRefused: 'The chat refused it ({reason}). If you ordered a change, `job list` shows what became of it.',
   allowDirectMessages:
     'It is private, and Quorum could not send you a direct message. Allow direct messages from Quorum, then ask again.',
   seeDirectMessages: 'Progress, the result and any files are in your direct messages with Quorum.',
@@ -94,6 +95,7 @@ const strings = defineTexts({
     editIgnored: 'Quorum no ejecuta mensajes editados. Para ejecutar este comando, envíalo en un mensaje nuevo.',
     sentDirectly: 'Esta respuesta es privada, así que va a tus mensajes directos con Quorum, con sus archivos.',
     privateNotSent: 'No se envió la respuesta',
+    answerRefused: 'El chat la rechazó ({reason}). Si pediste un cambio, `job list` muestra qué pasó con él.',
     allowDirectMessages:
       'Es privada, y Quorum no pudo enviarte un mensaje directo. Permite los mensajes directos de Quorum y pídela de nuevo.',
     seeDirectMessages: 'El progreso, el resultado y los archivos están en tus mensajes directos con Quorum.',
@@ -111,4 +113,11 @@ export const describeUnsentAnswer = (language: Language): Message => ({
   title: strings[language].privateNotSent,
   state: 'warning',
   text: strings[language].allowDirectMessages,
+})
+
+/** Stands in for an answer that the chat refuses in every form. It repeats none of its words, which may be the reason. */
+export const describeRefusedAnswer = (reason: string, language: Language): Message => ({
+  title: strings[language].privateNotSent,
+  state: 'warning',
+  text: interpolate(strings[language].answerRefused, { reason }),
 })

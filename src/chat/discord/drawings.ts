@@ -2,14 +2,14 @@
  * Sends a card (one of Quorum's messages) in the richest form that Discord accepts.
  *
  * A "drawing" is one rendering of the card as a request body. Discord may refuse one because it is invalid or too
- * large, or because the bot may not attach files, and the same body would be refused again. So there is a list of them:
+ * large, or because the server forbids its files or words, and the same body would be refused again. So there is a list of them:
  * with files, without files, and finally a short text.
  */
 import type { RawFile } from 'discord.js'
 import type { Message } from '../../core/message.ts'
 import { type CardStyle, withNote } from '../cards.ts'
 import { translate } from '../texts.ts'
-import { Code, isCode } from './errors.ts'
+import { mayAcceptSimpler } from './errors.ts'
 import { filesOf, type Rendered, render, renderShort, withOverflowFiles, withoutFiles } from './render.ts'
 
 /** One way to show a card. */
@@ -43,10 +43,7 @@ export async function sendFirstAccepted<Body>(
   try {
     return ((await request(drawing!)) as { id: string }).id
   } catch (error) {
-    // The permission that is missing may be the one to attach files.
-    const mayLackFilePermission = drawing?.files !== undefined && isCode(error, Code.missingPermissions)
-    const isRefused = isCode(error, Code.invalidBody, Code.tooLarge) || mayLackFilePermission
-    if (!isRefused || fallbacks.length === 0) throw error
+    if (!mayAcceptSimpler(error) || fallbacks.length === 0) throw error
     return sendFirstAccepted(fallbacks, request)
   }
 }

@@ -1,6 +1,7 @@
 /**
  * Sorts Discord's errors by what the delivery of Quorum's messages should do: wait after a rate limit, give up after a
- * permanent refusal such as a deleted channel, and retry after anything else.
+ * permanent refusal such as a deleted channel, and retry after anything else. The HTTP status decides, because Discord
+ * has hundreds of error codes and adds more.
  */
 import { DiscordAPIError, RateLimitError } from 'discord.js'
 import type { DeliveryErrors } from '../cards.ts'
@@ -14,40 +15,17 @@ export const Code = {
   unknownWebhook: 10_015,
   unknownInteraction: 10_062,
   tooLarge: 40_005,
-  forumChannel: 40_058,
   alreadyAcknowledged: 40_060,
   missingAccess: 50_001,
-  cannotMessageUser: 50_007,
-  notTextChannel: 50_008,
-  missingPermissions: 50_013,
-  wrongChannelType: 50_024,
   invalidToken: 50_027,
-  invalidRecipient: 50_033,
   invalidBody: 50_035,
-  threadArchived: 50_083,
-  noMutualServer: 50_278,
   threadExists: 160_004,
-  threadLocked: 160_005,
-  tooManyThreads: 160_006,
 } as const
 
-/** After one of these, Discord will never accept the message. */
-const permanentFailureCodes: readonly number[] = [
-  Code.unknownChannel,
-  Code.unknownMessage,
-  Code.unknownUser,
-  Code.tooLarge,
-  Code.forumChannel,
-  Code.notTextChannel,
-  Code.noMutualServer,
-  Code.missingAccess,
-  Code.cannotMessageUser,
-  Code.missingPermissions,
-  Code.invalidRecipient,
-  Code.invalidBody,
-  Code.threadArchived,
-  Code.threadLocked,
-]
+/** These say nothing about the message: the token is wrong, or the request came too slowly or too soon. */
+const temporaryStatuses = [401, 408, 429]
+const tooLargeStatus = 413
+const notFoundStatus = 404
 
 /** Reads the code of an error that Discord has answered with. Other errors have none. */
 export const codeOf = (error: unknown): number | undefined =>
@@ -55,16 +33,25 @@ export const codeOf = (error: unknown): number | undefined =>
 
 export const isCode = (error: unknown, ...codes: readonly number[]): boolean => codes.includes(codeOf(error) ?? -1)
 
-export const isGone = (error: unknown): boolean => isCode(error, ...permanentFailureCodes)
+/** Discord will not accept this request, however often it is sent. An answer without a code comes from a proxy. */
+export function isGone(error: unknown): error is DiscordAPIError {
+  if (!(error instanceof DiscordAPIError) || temporaryStatuses.includes(error.status)) return false
+  return codeOf(error) !== undefined || error.status === tooLargeStatus
+}
 
-/** The channel or thread takes no message, whatever it says. */
+/** The refusal may be about what the message holds, so a simpler one is worth a try. */
+export const mayAcceptSimpler = (error: unknown): boolean => isGone(error) && error.status !== notFoundStatus
+
+/** The refusal may be about the channel or thread, so another place is worth a try. */
 export const isPlaceClosed = (error: unknown): boolean =>
-  isGone(error) && !isCode(error, Code.invalidBody, Code.tooLarge)
+  isGone(error) && error.status !== tooLargeStatus && !isCode(error, Code.invalidBody, Code.tooLarge)
+
+export const describeRefusal = (error: DiscordAPIError): string => `${codeOf(error) ?? error.status} ${error.message}`
 
 /** Translates an error for the delivery of cards. */
 export function toDeliveryError(error: unknown, errors: DeliveryErrors): unknown {
   if (error instanceof RateLimitError) {
     return errors.throttled(Math.ceil(Math.max(error.retryAfter, error.timeToReset, error.sublimitTimeout)))
   }
-  return isGone(error) ? errors.gone(`${codeOf(error)} ${(error as Error).message}`) : error
+  return isGone(error) ? errors.gone(describeRefusal(error)) : error
 }

@@ -12,7 +12,7 @@ import { type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
 import type { Message } from '../../core/message.ts'
 import type { ShownCard } from '../cards.ts'
 import { type Drawing, sendFirstAccepted } from './drawings.ts'
-import { Code, codeOf, isCode } from './errors.ts'
+import { Code, codeOf, isCode, isGone } from './errors.ts'
 import { withMentions } from './mentions.ts'
 import { ephemeral, type MessageLocation, parsePlace, threadIdOf } from './place.ts'
 import { markerId } from './render.ts'
@@ -39,16 +39,6 @@ export interface Post {
 
 /** How many messages are searched for one whose answer was lost. */
 const searchedMessageCount = 50
-
-const noThreadCodes = [
-  Code.missingPermissions,
-  Code.missingAccess,
-  Code.wrongChannelType,
-  Code.tooManyThreads,
-  Code.unknownMessage,
-  Code.threadArchived,
-  Code.threadLocked,
-]
 
 export class DiscordPoster {
   readonly #options: PosterOptions
@@ -79,7 +69,7 @@ export class DiscordPoster {
     try {
       await this.#openThread(post.card, root)
     } catch (error) {
-      if (!isCode(error, ...noThreadCodes)) throw error
+      if (!isGone(error)) throw error
       return this.postOnce(post, root.channel, { message_id: root.message, fail_if_not_exists: false })
     }
 

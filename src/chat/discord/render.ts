@@ -71,6 +71,7 @@ const limits = {
   shell: 2500,
   person: 80,
   line: 500,
+  shortSentence: 500,
   plainValues: 1500,
   button: 80,
   id: 100,
@@ -124,7 +125,7 @@ export function renderShort(
   const mention = to === undefined ? '' : `<@${to}> `
   const lines = [`${mention}${iconOf(message)} ${escaped(title, 200)}`]
   for (const sentence of [error?.says, error?.hint ?? text]) {
-    if (sentence !== undefined) lines.push(linkChannels(escaped(sentence, 500), error))
+    if (sentence !== undefined) lines.push(linkChannels(escaped(sentence, limits.shortSentence), error))
   }
 
   // With `to`, a private card is shown in a public channel, so its values are left out.
@@ -137,10 +138,18 @@ export function renderShort(
 
   if (simulated !== undefined) lines.push(footer(simulated))
 
-  // An offer keeps its buttons, unless some of its plan was left out.
-  const isWhole = plainValues(message).join('\n').length <= (to === undefined ? limits.plainValues : 0)
-  const actions = asksBack(message) && isWhole ? message.actions : []
+  const actions = keepsButtonsWhenShort(message, to) ? message.actions : []
   return asMessage([{ ...textDisplay(lines.join('\n')), id: markerId(card) }, ...buildButtonRows(actions ?? [], card)])
+}
+
+/** Nobody must agree to a plan of which something was left out. Of private cards in a channel, only an offer has buttons. */
+export function keepsButtonsWhenShort(message: Message, to?: string): boolean {
+  const hasAllValues = plainValues(message).join('\n').length <= (to === undefined ? limits.plainValues : 0)
+  if (asksBack(message)) return hasAllValues
+  if (to !== undefined) return false
+
+  const hasWholeText = (message.text ?? '').length <= limits.shortSentence
+  return message.state !== 'waiting' || (hasAllValues && hasWholeText)
 }
 
 /**

@@ -26,15 +26,15 @@ import {
   toStub,
   withNote,
 } from '../cards.ts'
-import { describeUnsentAnswer, translate } from '../texts.ts'
+import { describeRefusedAnswer, describeUnsentAnswer, translate } from '../texts.ts'
 import { asEdit, buildDrawings, type Drawing, sendFirstAccepted } from './drawings.ts'
-import { Code, isCode, isGone, isPlaceClosed, toDeliveryError } from './errors.ts'
+import { Code, describeRefusal, isCode, isGone, isPlaceClosed, toDeliveryError } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
 import { withMentions } from './mentions.ts'
 import { asNotice, ephemeral, type MessageLocation, parsePlace, threadIdOf } from './place.ts'
 import { DiscordPoster, idOf, type Post, type PosterOptions } from './poster.ts'
 import { PrivateReplies, type ReplyResult } from './private-replies.ts'
-import { filesOf, renderNotice, renderPush, renderShort } from './render.ts'
+import { filesOf, keepsButtonsWhenShort, renderNotice, renderPush, renderShort } from './render.ts'
 import type { SlashSyntax } from './syntax.ts'
 
 const maxNonceLength = 25
@@ -211,15 +211,18 @@ export class DiscordSender {
       }
     }
 
-    await this.#redraw(card, place)
+    // A refused edit has the card posted again, which is better than a question without its buttons.
+    const drawings = this.#buildDrawings(card)
+    await this.#redraw(card, place, keepsButtonsWhenShort(card.message) ? drawings : drawings.slice(0, -1))
     return posted
   }
 
   /** Answers the person's interaction, else sends a direct message, else tells them in the channel that nothing was sent. */
   async #postPrivateAnswer(post: Post, person: string): Promise<string> {
     const { card } = post
+    const interaction = await this.#privateReplies.findInteraction(card.key)
     try {
-      const reply = await this.#showPrivately(card, await this.#privateReplies.findInteraction(card.key))
+      const reply = await this.#showPrivately(card, interaction)
       if (reply.kind === 'shown') return reply.posted
     } catch (error) {
       if (!isGone(error)) throw error
@@ -240,6 +243,8 @@ export class DiscordSender {
         )
       })
 
+    if (interaction?.kind === 'reply') this.#privateReplies.removeThinking(card.key, interaction)
+
     // Such a place is never edited with the bot token, so the answer cannot replace the notice later.
     return `${ephemeral}/${parsePlace(posted).message}`
   }
@@ -249,9 +254,29 @@ export class DiscordSender {
     if (!isGone(error)) throw error
     if (card.origin) return this.#postNotice(card, card.origin, attempt)
 
-    await this.#showPrivately(card, await this.#privateReplies.findInteraction(card.key))
+    const interaction = await this.#privateReplies.findInteraction(card.key)
+    const reply = await unlessRefused(this.#showPrivately(card, interaction))
+    const isAwaited = isAnswer(card) && !isTransientState(card)
+    if (reply.kind !== 'shown' && isAwaited) await this.#tellOfRefusal(card, describeRefusal(error), interaction)
+
     // The card counts as not posted, so that its next state is tried in the channel again.
     throw error
+  }
+
+  /** If Discord takes no form of an answer, its asker learns at least that: in private, or else where they asked. */
+  async #tellOfRefusal(card: ShownCard, reason: string, interaction: OpenInteraction | undefined): Promise<void> {
+    const message = describeRefusedAnswer(reason, this.#options.lookOf(card).language)
+    const notice = { ...card, key: `${card.key}~refused`, message }
+    const reply = await unlessRefused(this.#showPrivately(notice, interaction))
+    if (reply.kind === 'shown') return
+
+    const post = {
+      card: notice,
+      drawings: this.#buildDrawings(notice),
+      nonce: computeNonce(notice.key),
+      isRetry: false,
+    }
+    await unlessRefused(this.#poster.postInPlace(post, undefined))
   }
 
   /** Offers a refused direct message where its recipient gave the order, and shows it at once if their token still works. */
@@ -279,10 +304,13 @@ export class DiscordSender {
     return this.#privateReplies.show(() => this.#buildDrawings(card), interaction)
   }
 
-  async #redraw(card: ShownCard, { channel, message }: MessageLocation): Promise<void> {
-    const drawings = this.#buildDrawings(card).map((drawing) => withMentions(drawing, card.mentions))
+  async #redraw(
+    card: ShownCard,
+    { channel, message }: MessageLocation,
+    drawings = this.#buildDrawings(card),
+  ): Promise<void> {
     await sendFirstAccepted(drawings, (drawing) =>
-      this.#options.rest.patch(Routes.channelMessage(channel, message), asEdit(drawing)),
+      this.#options.rest.patch(Routes.channelMessage(channel, message), asEdit(withMentions(drawing, card.mentions))),
     )
   }
 
@@ -356,6 +384,12 @@ export class DiscordSender {
     }
   }
 }
+
+const unlessRefused = <T>(request: Promise<T>): Promise<T | { kind: 'refused' }> =>
+  request.catch((error: unknown) => {
+    if (!isGone(error)) throw error
+    return { kind: 'refused' }
+  })
 
 const findOnlyReader = ({ onlyTo }: ShownCard): string | undefined =>
   onlyTo?.startsWith('discord:') ? idOf(onlyTo) : undefined

@@ -1,6 +1,9 @@
 /**
  * Sorts the errors of Slack's Web API by what to do about them. Slack reports a failure as a code such as
  * `channel_not_found`, and the kind of that code decides whether to wait, retry, post elsewhere or give up.
+ *
+ * A code that is not listed may be temporary, like `update_failed`. The sender tries again a few times, and only then
+ * takes it for `gone`. The card is then shown elsewhere, with its buttons.
  */
 
 /** What a failed call means for the message or the dialog that it is about. */
@@ -18,44 +21,19 @@ type FailureKind =
   /** Slack does not accept what was sent, however often it is sent. */
   | 'refused'
 
-/** By Slack's error code (docs.slack.dev/reference/methods); every other code is `refused`. */
-const kindsByCode: Readonly<Record<string, FailureKind>> = {
-  channel_not_found: 'gone',
-  is_archived: 'gone',
-  message_not_found: 'gone',
-  thread_not_found: 'gone',
-  not_in_channel: 'gone',
-  cant_update_message: 'gone',
-  edit_window_closed: 'gone',
-  user_not_in_channel: 'gone',
-  restricted_action: 'gone',
-  restricted_action_read_only_channel: 'gone',
-  restricted_action_thread_only_channel: 'gone',
-  restricted_action_thread_locked: 'gone',
-  restricted_action_non_threadable_channel: 'gone',
-  cannot_reply_to_message: 'gone',
-  is_inactive: 'gone',
-  no_permission: 'gone',
-  access_denied: 'gone',
-  team_access_not_granted: 'gone',
-  invalid_auth: 'revoked',
-  token_revoked: 'revoked',
-  token_expired: 'revoked',
-  account_inactive: 'revoked',
-  not_authed: 'revoked',
-  missing_scope: 'missing-scope',
-  internal_error: 'unavailable',
-  fatal_error: 'unavailable',
-  service_unavailable: 'unavailable',
-  request_timeout: 'unavailable',
-  rate_limited: 'unavailable',
-  ratelimited: 'unavailable',
-  message_limit_exceeded: 'unavailable',
-  team_added_to_org: 'unavailable',
-  accesslimited: 'unavailable',
-  ekm_access_denied: 'unavailable',
-  org_login_required: 'unavailable',
-}
+/**
+ * Slack's error codes (docs.slack.dev/reference/methods). A code is listed only if a few more tries would be wrong: it is
+ * sure to last, or it belongs to an outage, which the message must outlast.
+ */
+const codesByKind: readonly [FailureKind, RegExp][] = [
+  ['gone', /^(channel|message|thread)_not_found$|not_in_channel$|^restricted_action|^is_(archived|inactive)$/],
+  ['gone', /^(cant_(update|delete)_message|edit_window_closed|cannot_reply_to_message|messages_tab_disabled)$/],
+  ['refused', /blocks|too_(long|large)$|^invalid_arguments$/],
+  ['revoked', /^(invalid_auth|not_authed|token_(revoked|expired)|account_inactive)$/],
+  ['missing-scope', /^missing_scope$/],
+  ['unavailable', /^((internal|fatal)_error|service_unavailable|request_timeout|message_limit_exceeded)$|limited$/],
+  ['unavailable', /^(team_added_to_org|org_login_required|ekm_access_denied)$/],
+]
 
 /** Slack refuses a reply in the thread, and may still take a message in its channel. */
 const closedThreadCodes = [
@@ -72,6 +50,8 @@ export interface Failure {
   kind: FailureKind
   /** Slack's error code; absent if Slack did not answer with one. */
   code?: string | undefined
+  /** The code is not listed, so `kind` holds only if it comes again and again. */
+  isUnfamiliar?: boolean
   /** How long to wait after a `throttled` call. */
   retryAfterMs: number
   /** The scope that is missing. */
@@ -90,6 +70,8 @@ export function classifyFailure(error: unknown): Failure {
   if (code === 'slack_webapi_rate_limited_error') return { kind: 'throttled', retryAfterMs }
 
   const slackCode = data?.error
-  const kind = slackCode === undefined ? 'unavailable' : (kindsByCode[slackCode] ?? 'refused')
-  return { kind, code: slackCode, retryAfterMs, scope: data?.needed }
+  if (slackCode === undefined) return { kind: 'unavailable', retryAfterMs }
+
+  const [kind] = codesByKind.find(([, codes]) => codes.test(slackCode)) ?? []
+  return { kind: kind ?? 'gone', isUnfamiliar: kind === undefined, code: slackCode, retryAfterMs, scope: data?.needed }
 }

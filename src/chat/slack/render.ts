@@ -3,7 +3,7 @@
  *
  * Slack refuses a whole message if one text or the number of blocks exceeds its limit, so every part is cut. The
  * buttons and the line that says who asked are laid out first, so that a long log or table never pushes them out. If
- * Slack still refuses the blocks, `renderPlain` gives the main content as text.
+ * Slack still refuses the blocks, `renderFallbacks` gives the main content as text.
  */
 import type { ActionsBlock, Button, KnownBlock } from '@slack/types'
 import type { Language } from '../../core/language.ts'
@@ -80,15 +80,31 @@ function bodyBlocks(message: Message, language: Language, budget: TextBudget): K
   return blocks
 }
 
-/** A card as text, for when Slack refuses its blocks. */
-export function renderPlain(message: Message): Rendered {
-  const { title, text, quote, error, request } = message
+/** For when Slack refuses the blocks of a card: its text with its buttons, and then the text alone. */
+export function renderFallbacks(message: Message, card: string): Rendered[] {
+  const plain = renderPlain(message)
+  const buttons = actionBlocks(message, card)
+
+  // Nobody must agree to a plan whose end was cut off.
+  const isWhole =
+    plain.text.length <= limits.section && plain.text.startsWith(escapePlainBody(message, 2 * limits.section))
+  if (buttons.length === 0 || !isWhole) return [plain]
+  return [{ text: plain.text, blocks: [section(plain.text), ...buttons] }, plain]
+}
+
+function escapePlainBody(message: Message, maxLength: number): string {
+  const { title, text, quote, error } = message
   const lines = [`${iconOf(message)} ${title}`, error?.says, error?.hint, text, quote, ...plainValues(message)]
-  const body = lines.filter(Boolean).join('\n')
+  return linkChannels(cutEscaped(lines.filter(Boolean).join('\n'), maxLength), error)
+}
+
+/** The main content of a card, without blocks. */
+export function renderPlain(message: Message): Rendered {
+  const { request } = message
   const footer = request ? `\n${writePlainRequest(request)}` : ''
 
   for (let maxLength = limits.section; ; maxLength = Math.floor(maxLength * 0.8)) {
-    const plainBody = linkChannels(cutEscaped(body, maxLength), error) + footer
+    const plainBody = escapePlainBody(message, maxLength) + footer
     if (Buffer.byteLength(plainBody) <= maxPlainBytes) return { text: plainBody, blocks: [] }
   }
 }

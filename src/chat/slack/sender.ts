@@ -22,14 +22,15 @@ import {
   toStub,
   withNote,
 } from '../cards.ts'
-import { describeUnsentAnswer, translate } from '../texts.ts'
+import { describeRefusedAnswer, describeUnsentAnswer, translate } from '../texts.ts'
 import type { SlackClients } from './clients.ts'
 import { classifyFailure, isThreadClosed } from './failure.ts'
 import { filesAsText, listUploads, uploadFiles } from './files.ts'
 import { withMentions } from './mentions.ts'
 import type { Pace } from './pace.ts'
 import { formatPlace, type MessageLocation, parsePlace, targetOf, threadOf } from './place.ts'
-import { type Rendered, render, renderPlain } from './render.ts'
+import { type Rendered, render, renderFallbacks } from './render.ts'
+import { Retries } from './retries.ts'
 import { cutCode } from './texts.ts'
 
 interface Options {
@@ -65,6 +66,7 @@ export class SlackSender {
   readonly platform = 'slack'
   readonly passing = isTransientState
   readonly #options: Options
+  readonly #retries = new Retries()
 
   constructor(options: Options) {
     this.#options = options
@@ -96,6 +98,7 @@ export class SlackSender {
       await this.#deleteReplaced(card)
       return formatPlace(place)
     } catch (error) {
+      await this.#tellOfRefusedContent(card, error)
       throw this.#toDeliveryError(error)
     }
   }
@@ -180,7 +183,9 @@ export class SlackSender {
     try {
       const isUploaded = isRetry && (await this.#hasFile({ channel, thread, afterTs: ts }, uploads[0]!.title))
       if (isUploaded) return
-      await health.watch('files.uploadV2', channel, () => uploadFiles(final, uploads, { channel, thread }))
+      await this.#retries.run(`${card.key} upload`, () =>
+        health.watch('files.uploadV2', channel, () => uploadFiles(final, uploads, { channel, thread })),
+      )
     } catch (error) {
       const { kind, code } = classifyFailure(error)
       if (kind === 'throttled' || kind === 'unavailable' || kind === 'revoked') throw this.#toDeliveryError(error)
@@ -190,7 +195,8 @@ export class SlackSender {
       if (isOutsideChannel)
         reply.text = `${translate('noFilesInSlack', [this.#options.lookOf(card).language])}\n${reply.text}`
 
-      await this.#call('post', 'chat.postMessage', channel, () => final.chat.postMessage(reply)).catch((postError) => {
+      const postText = () => final.chat.postMessage(reply)
+      await this.#call(card, 'post', 'chat.postMessage', channel, postText).catch((postError) => {
         throw this.#toDeliveryError(postError)
       })
     }
@@ -211,6 +217,16 @@ export class SlackSender {
       if (!['gone', 'refused', 'missing-scope'].includes(classifyFailure(error).kind)) throw error
       return this.#postNote({ ...card, message: describeUnsentAnswer(language) }, person)
     }
+  }
+
+  /** If Slack takes no form of an answer, its asker learns at least that. */
+  async #tellOfRefusedContent(card: ShownCard, error: unknown): Promise<void> {
+    const { kind, code } = classifyFailure(error)
+    const caller = findOnlyReader(card) ?? this.#options.clients.responses.callerOf(card.key)
+    if (kind !== 'refused' || caller === undefined || isTransientState(card)) return
+
+    const message = describeRefusedAnswer(code!, this.#options.lookOf(card).language)
+    await bestEffort(this.#postNote({ ...card, message }, caller), 'the refusal is logged too')
   }
 
   /** Tells a person something where they have asked, also if the bot may not post there. */
@@ -316,11 +332,11 @@ export class SlackSender {
   /** False if the workspace does not allow it. */
   async #delete({ channel, ts }: MessageLocation): Promise<boolean> {
     try {
-      await this.#options.clients.final.chat.delete({ channel, ts })
+      await this.#retries.run(`${channel} ${ts} delete`, () => this.#options.clients.final.chat.delete({ channel, ts }))
       return true
     } catch (error) {
-      const { code } = classifyFailure(error)
-      if (code !== 'message_not_found' && code !== 'cant_delete_message') throw error
+      const { code, isUnfamiliar } = classifyFailure(error)
+      if (!isUnfamiliar && code !== 'message_not_found' && code !== 'cant_delete_message') throw error
       return code === 'message_not_found'
     }
   }
@@ -383,7 +399,7 @@ export class SlackSender {
     return withMentions({ ...render(message, key, this.#options.lookOf(card)), text }, mentions)
   }
 
-  /** Sends a card. If Slack refuses its blocks, plain text is sent instead. */
+  /** Sends a card. If Slack refuses its content, simpler forms are sent instead. */
   async #send<T>(
     card: ShownCard,
     kind: 'post' | 'edit',
@@ -391,17 +407,24 @@ export class SlackSender {
     call: (body: Rendered) => Promise<T>,
     channel = getChannelId(card),
   ): Promise<T> {
-    try {
-      return await this.#call(kind, method, channel, () => call(this.#render(card)))
-    } catch (error) {
-      if (classifyFailure(error).kind !== 'refused') throw error
-      return this.#call(kind, method, channel, () => call(withMentions(renderPlain(card.message), card.mentions)))
+    const send = (body: Rendered): Promise<T> => this.#call(card, kind, method, channel, () => call(body))
+    const sendSimpler = (error: unknown, [body, ...simpler] = renderFallbacks(card.message, card.key)): Promise<T> => {
+      if (classifyFailure(error).kind !== 'refused' || body === undefined) throw error
+      return send(withMentions(body, card.mentions)).catch((nextError) => sendSimpler(nextError, simpler))
     }
+    return send(this.#render(card)).catch(sendSimpler)
   }
 
-  async #call<T>(kind: 'post' | 'edit', method: string, channel: string, call: () => Promise<T>): Promise<T> {
+  async #call<T>(
+    { key }: ShownCard,
+    kind: 'post' | 'edit',
+    method: string,
+    channel: string,
+    call: () => Promise<T>,
+  ): Promise<T> {
     try {
-      return await this.#options.clients.health.watch(method, channel, call)
+      const { health } = this.#options.clients
+      return await this.#retries.run(`${key} ${method} ${channel}`, () => health.watch(method, channel, call))
     } catch (error) {
       const failure = classifyFailure(error)
       if (failure.kind === 'throttled') this.#options.pace.pause(kind, channel, failure.retryAfterMs)

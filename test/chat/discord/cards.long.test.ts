@@ -228,7 +228,7 @@ test('files that Discord refuses are left out, and a card that it refuses altoge
   const { discord, sender, card } = await adapter()
   const url = `data:image/png;base64,${Buffer.from('PNG').toString('base64')}`
   const report: Message = { title: 'Drill', state: 'ok', image: { alt: 'vm:100 was down 58 s', url } }
-  for (const [i, code] of ([50013, 50035] as const).entries()) {
+  for (const [i, code] of ([50013, 50035, 400001] as const).entries()) {
     discord.error('create_message', code)
     await sender.post(card(report, { key: `c-${i}` }), false, undefined)
     expect(textOf(discord.messages('general')[i]!)).toMatch(
@@ -239,6 +239,32 @@ test('files that Discord refuses are left out, and a card that it refuses altoge
   discord.error('create_message', 50035, 3)
   await expect(sender.post(card(report, { key: 'c-3' }), false, undefined)).rejects.toBeInstanceOf(Gone)
   isClean(discord)
+})
+
+test('whoever waits for an answer that Discord refuses in every form is told why', async () => {
+  const { discord, sender, said, card } = await adapter()
+  await discord.slash('vm start', { guest: 'web1' }, inGeneral)
+  await discord.until(() => said.length === 1)
+  discord.error('create_message', 200000, 2)
+  discord.error('update_original_webhook_message', 200000, 2)
+
+  const answer = card(done, { key: cardOf.said(said[0]!.event) })
+  await expect(sender.post(answer, false, undefined)).rejects.toBeInstanceOf(Gone)
+  expect(discord.ephemerals('ana').map(textOf)).toEqual([expect.stringContaining('automatic moderation')])
+})
+
+test('an approval whose edit is refused keeps its buttons, or is posted again if its plan would be cut', async () => {
+  const { discord, sender, card } = await adapter()
+  const approval: Message = { title: 'Delete?', state: 'waiting', actions: [{ id: 'approve', label: 'Approve' }] }
+  const posted = await sender.post(card(running), false, undefined)
+
+  discord.error('update_message', 200000)
+  await sender.edit(card(approval), posted, undefined)
+  expect(buttonsIn(discord.messages('general')[0]!.components)).toMatchObject([{ label: 'Approve' }])
+
+  discord.error('update_message', 200000)
+  const long = card({ ...approval, text: 'A warning. '.repeat(60) })
+  await expect(sender.edit(long, posted, undefined)).rejects.toBeInstanceOf(Gone)
 })
 
 describe('an offer', () => {

@@ -26,12 +26,12 @@ afterAll(async () => {
 
 const log = { info: () => {}, warn: () => {}, error: () => {} }
 
-function office(sender: ChatSender) {
+function office(sender: ChatSender, tempo = 1) {
   const { redis, prefix, recordCrypto } = testRedis.newKeyspace()
   const outbox = new BullOutbox(redis, prefix, recordCrypto)
   const cards = new CardStore(redis, prefix, recordCrypto)
   const own = testRedis.connection()
-  const worker = startDelivery({ redis: own, prefix, cards, outbox, sender, log })
+  const worker = startDelivery({ redis: own, prefix, cards, outbox, sender, log, tempo })
   testRedis.onClose(() => worker.close(true))
   testRedis.onClose(() => outbox.close())
   const put = (key: string, message: Message, order: number, more: { thread?: string; onlyTo?: string } = {}) =>
@@ -208,10 +208,53 @@ describe('a private answer with a file', () => {
 
   test('is not sent if Slack refuses the direct message, and its reader is told', async () => {
     const sender = toSlack()
-    slack.error('chat.postMessage', 'messages_tab_disabled', 2)
+    slack.error('chat.postMessage', 'messages_tab_disabled')
 
     await sender.attach(forAna('closed'), await sender.post(forAna('closed'), false, undefined), false)
     expect(read(slack.ephemerals('ana').at(-1))).toContain('The answer was not sent')
     expect(slack.messages('still')).toEqual([])
+  })
+})
+
+describe('after an error of Slack', () => {
+  test.each([
+    ['update_failed', 1],
+    ['a_new_code', 5],
+    ['invalid_blocks', 1],
+  ])('an approval keeps its buttons: %s, %i times', async (code, times) => {
+    const { put, cards } = office(toSlack(), 20)
+    const approval: Message = { title: code, state: 'waiting', actions: [{ id: 'approve', label: 'Approve' }] }
+    await put(code, { title: code, state: 'running' }, CardStage.interim)
+    await until(async () => (await cards.get(code))?.posted, 'the post')
+
+    slack.error('chat.update', code, times)
+    await put(code, approval, CardStage.waiting)
+    await until(async () => (await cards.get(code))?.sent === 2, 'the edit')
+
+    const shown = ops().filter(({ text }) => text.includes(code))
+    expect(shown.map(({ blocks }) => blocks.at(-1)?.type)).toEqual(['actions'])
+    expect(slack.violations).toEqual([])
+  })
+
+  test.each([
+    [1, 'files'],
+    [5, 'text'],
+  ] as const)('an upload with %i unknown errors arrives as %s', async (times, form) => {
+    const { put, cards } = office(toSlack(), 20)
+    const title = `Export as ${form}`
+    slack.error('files.getUploadURLExternal', 'a_new_code', times)
+    await put(form, { title, state: 'ok', files: [{ name: 'a.yaml', text: 'guests' }] }, CardStage.final)
+    await until(async () => (await cards.get(form))?.attached, 'the file')
+
+    const { replies } = ops().find(({ text }) => text.includes(title))!
+    expect(JSON.stringify(replies[0]![form])).toContain('a.yaml')
+  })
+
+  test('the reader of an answer that is refused in every form is told', async () => {
+    slack.error('chat.postEphemeral', 'msg_too_long', 2)
+    await office(toSlack()).put('long', { title: 'Long', state: 'info' }, CardStage.final, {
+      onlyTo: `slack:${slack.users.eva}`,
+    })
+    await slack.until(() => slack.ephemerals('eva').some((message) => read(message).includes('The chat refused it')))
   })
 })

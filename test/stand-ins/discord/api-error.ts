@@ -23,6 +23,8 @@ const TEXTS = {
   160004: [400, 'A thread has already been created for this message'],
   160005: [403, 'Thread is locked'],
   160006: [400, 'Maximum number of active threads reached'],
+  200000: [400, 'Message was blocked by automatic moderation'],
+  400001: [403, 'Access to file uploads has been limited for this guild'],
 } as const satisfies Record<number, readonly [status: number, message: string]>
 
 export type ApiErrorCode = keyof typeof TEXTS
