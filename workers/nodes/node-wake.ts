@@ -5,13 +5,14 @@
  * another node sends a Wake-on-LAN packet.
  *
  * A node shows no sign of the command until it has booted, so a crash right after sending can lead to a second command.
- * A BMC and Wake-on-LAN do nothing to a node that is on, but a webhook whose adapter toggles the power would switch it
- * off.
+ * A BMC and Wake-on-LAN do nothing to a node that is on. A webhook may toggle the power, so it is called again only
+ * if the node has not come up in five minutes.
  */
 import { z } from 'zod'
 import { lacksApi, readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import { requireBoot } from '../../src/cluster/nodes/boot.ts'
 import { hasPowerDevice, powerDeviceErrors, switchOnByDevice } from '../../src/cluster/nodes/power-device.ts'
+import { webhookBootMs } from '../../src/cluster/nodes/webhook-switch.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { bootLimitMs } from '../../src/core/evidence/node-boot.ts'
 import { known } from '../../src/core/observed.ts'
@@ -110,7 +111,7 @@ export default defineWorker({
           await addCardFields([{ name: 'Wake-on-LAN', value: translate('byLab', { node }) }])
         })
       },
-      appearTimeoutMs: 1000,
+      appearTimeoutMs: powerControl.restore === 'webhook' ? webhookBootMs : 1000,
     })
 
     return runStep('back', async () => {

@@ -67,7 +67,7 @@ test('node wake by its power device, and no packet is sent', async () => {
   const end = await device.carryOut('node wake pve3')
   await device.close()
   expect(end).toMatchObject({ calls: [], card: { state: 'ok' } })
-  expect([...new Set(told)]).toEqual(['pve3 on'])
+  expect(told).toEqual(['pve3 on'])
 })
 
 test('node reboot: once, and back with a younger boot', async () => {

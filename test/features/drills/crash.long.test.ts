@@ -63,6 +63,6 @@ describe.concurrent('a crash in the middle of a drill', () => {
       title: expect.stringContaining('stopped'),
     })
     expect(JSON.stringify(end.message.fields)).toMatch(/for a while Quorum could not see the cluster|was back before/)
-    expect(silent.device.told.filter((one) => one.includes('off'))).toHaveLength(1)
+    expect(silent.device.told).toEqual(['pve1 {"power":"off"}', 'pve1 {"power":"on"}'])
   })
 })

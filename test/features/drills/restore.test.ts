@@ -15,9 +15,11 @@ const aborted: Measurements = { guests: {}, timeline: [], stop: { code: 'aborted
 /** Restores pve1 after a drill, of which each look at the cluster is given. Returns how it ended and what people were asked. */
 async function restoreAfter(kind: string, means: PowerControl['restore'], looks: Partial<Snapshot>[]) {
   const asked: string[] = []
+  const poweredOnAt: number[] = []
+  let now = 0
   const context = {
     payload: { node: 'pve1', kind },
-    job: { id: 'j-1' },
+    job: { id: `j-${kind}-${means}` },
     runStep: (_: string, work: () => Promise<unknown>) => work(),
     applyOnce: (_: string, { send }: { send: () => Promise<unknown> }) => send(),
     pollUntil: async (look: () => Promise<unknown>) => {
@@ -32,14 +34,22 @@ async function restoreAfter(kind: string, means: PowerControl['restore'], looks:
     endExpectation: async () => {},
     drills: {
       powerControl: () => ({ restore: means }),
-      power: async () => {},
+      power: async () => void poweredOnAt.push(now),
+      testPower: async () => {},
       handledBy: async () => undefined,
       noteHelpAsked: async () => {},
     },
   }
-  const observer = { takeSnapshot: async () => looks.shift(), clock: { now: () => 0 } }
+  vi.useFakeTimers()
+  const takeSnapshot = async () => {
+    const look = looks.shift()!
+    vi.advanceTimersByTime((look.now! - now) * 1000)
+    now = look.now!
+    return look
+  }
+  const observer = { takeSnapshot, clock: { now: () => 0 } }
   const drill = { context, observer, baseline: { managed: [] }, guests: [] } as unknown as Drill
-  return { restored: await restore(drill, fault, aborted), asked }
+  return { restored: await restore(drill, fault, aborted), asked, poweredOnAt }
 }
 
 const online = { online: ['pve1', 'pve2'], bootedAt: 10 }
@@ -65,6 +75,16 @@ test('a person is asked at once to power on a node that nothing else can, but no
   ]
   expect((await restoreAfter('shutdown', 'person', looks())).asked).toEqual(['person'])
   expect((await restoreAfter('reboot', 'person', looks())).asked).toEqual([])
+})
+
+test.each([
+  ['power', [1000]],
+  ['shutdown', [1120]],
+  ['reboot', []],
+])('a %s drill calls a webhook at most once, when the node must be off', async (kind, expected) => {
+  const looks = [1000, 1040, 1080, 1120, 1160, 1200].map((now) => ({ ...offline, now }))
+  const { poweredOnAt } = await restoreAfter(kind, 'webhook', [...looks, { ...online, now: 1240 }])
+  expect(poweredOnAt).toEqual(expected)
 })
 
 test('while Redis fails the node is restored without it, also if the drill waits for another attempt, until it has ended', async () => {

@@ -14,7 +14,7 @@ import type { Redis } from '../../../engine/store/redis.ts'
 import type { DirectRestore } from '../drills.ts'
 import { readSnapshot } from './observe.ts'
 import { type Drill, guestsWithoutHa } from './prepare.ts'
-import { undoFault } from './restore.ts'
+import { createUnstoredUndo } from './undo-fault.ts'
 
 /** A Redis that restarts or fails over answers again within this time. */
 const redisGraceMs = 8_000
@@ -42,8 +42,9 @@ function createDirectRestore(drill: Drill): DirectRestore {
   const { payload, proxmox } = context
   const { node } = payload
   const started = new Set<string>()
+  const undoFault = createUnstoredUndo(context)
   return async () => {
-    await undoFault(context)
+    await undoFault()
     const { online, leaving } = await readSnapshot(proxmox, node)
     if (!online.includes(node) || leaving.includes(node)) return 'unfinished'
 

@@ -20,7 +20,7 @@ import { describeFailure } from '../plan-card.ts'
 import { type StopReason, stopReasonFor } from './measure.ts'
 import { readSnapshot } from './observe.ts'
 import type { Drill, DrillContext } from './prepare.ts'
-import { undoFaultOnce } from './restore.ts'
+import { undoUncertainFault } from './undo-fault.ts'
 
 /** The fault happened between `from` and `to`, in seconds on Proxmox's clock. */
 export interface InjectedFault {
@@ -131,7 +131,7 @@ async function sendFault(context: DrillContext, { from, isResumed }: Pick<Inject
     // A refusal ends the drill. After any other error the job is tried again.
     if (error instanceof UserError) {
       // A device that returns an error, or none in time, may still have obeyed.
-      if (!isByProxmox) await undoFaultOnce(context)
+      if (!isByProxmox) await undoUncertainFault(context)
       await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: from }).catch(() => {})
     }
     throw error
@@ -186,7 +186,7 @@ async function readLastHaReport({ payload: { node }, proxmox }: DrillContext): P
  */
 export async function undoUnrecordedFault(context: DrillContext): Promise<void> {
   const faultAt = await bestEffort(findUnrecordedFault(context), 'the job fails anyway, and its card reads the node')
-  if (faultAt !== undefined) await undoFaultOnce(context)
+  if (faultAt !== undefined) await undoUncertainFault(context)
 }
 
 /** Whether the node is offline or on its way down, or has lost its storage. */

@@ -6,15 +6,16 @@
  * minutes, or at once if nothing else can power it on. After 30 minutes (3 for a storage) an incident may open, and
  * after two hours the drill gives up.
  *
- * A crash repeats the unfinished wait, with its timers from zero. Repeating the power-on is harmless unless a webhook
- * toggles the power with each request.
+ * A crash repeats the unfinished wait, with its timers from zero.
  */
+import type { PowerControl } from '../../../cluster/nodes/power-device.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { defineStep } from '../../../core/steps.ts'
 import type { InjectedFault } from './inject-fault.ts'
 import type { Measurements } from './measure.ts'
 import { maxBlindMs, type Snapshot, snapshotIntervalMs } from './observe.ts'
 import type { Drill, DrillContext } from './prepare.ts'
+import { needsWebhook, type UndoResult, undoFaultAgain, undoFaultOnce } from './undo-fault.ts'
 
 /** How a drill has left its node. */
 export interface Restored {
@@ -25,9 +26,6 @@ export interface Restored {
   /** The person who said that the node is handled, which ended the waiting. */
   by?: string
 }
-
-/** `needs-person`: nothing but a person can power the node on, or its power device failed. */
-type UndoResult = 'undone' | 'needs-person'
 
 // All seconds in this file are counted on Proxmox's clock.
 const maxShutdownSeconds = 20 * 60
@@ -43,8 +41,7 @@ const maxWaitSeconds = 2 * 3600
 const nodeLimits = { retryMs: 30_000, askAfterSeconds: 5 * 60, incidentAfterSeconds: 30 * 60 }
 const storageLimits = { retryMs: 10_000, askAfterSeconds: 3 * 60, incidentAfterSeconds: 3 * 60 }
 
-/** Iterations of the step `restore`. The first one stores whether the node went down. */
-const undoIteration = 2
+/** The first iteration of `restore` stores whether the node went down, and the second undoes the fault. */
 export const returnStep = defineStep('restore', 3).returning<Restored>()
 
 /** Brings the node back. Runs however the measuring has ended. */
@@ -56,8 +53,8 @@ export async function restore(drill: Drill, fault: InjectedFault, measurements: 
   const wentDown = await runStep('restore', () => waitUntilDown(drill, fault, measurements))
   if (!wentDown) return { at: observer.clock.now(), node: 'never-down' }
 
-  const firstUndo = context.payload.kind === 'reboot' ? 'undone' : await undoFaultOnce(context)
-  return runStep(returnStep, () => waitUntilBack(drill, firstUndo))
+  const firstUndo = context.payload.kind === 'reboot' ? 'undone' : await undoFaultOnce(context, 0)
+  return runStep(returnStep, () => waitUntilBack(drill, firstUndo, measurements))
 }
 
 /** Whether the node went down. If nobody can see the cluster it counts as down, so that it is powered on. */
@@ -98,7 +95,11 @@ export const hasRebooted = ({ bootedAt = 0 }: Snapshot, fault: InjectedFault): b
  * Waits until the node is back, and undoes the fault again and again: a node that was still shutting down ignores the first
  * time. Asks a person for help if that takes too long.
  */
-async function waitUntilBack({ context, observer }: Drill, firstUndo: UndoResult): Promise<Restored> {
+async function waitUntilBack(
+  { context, observer }: Drill,
+  firstUndo: UndoResult,
+  { lostAt }: Measurements,
+): Promise<Restored> {
   const { payload, drills, job, pollUntil } = context
   const limits = payload.storage === undefined ? nodeLimits : storageLimits
   const escalate = createEscalation(context, limits)
@@ -124,9 +125,10 @@ async function waitUntilBack({ context, observer }: Drill, firstUndo: UndoResult
     const waitedSeconds = Math.max(now - (waitingSince ?? now), (performance.now() - startedAtMs) / 1000)
     if (waitedSeconds > maxWaitSeconds) return { at: now, node: 'still-down' }
 
-    if (performance.now() - lastUndoAtMs > limits.retryMs) {
+    if (lastUndo === 'too-early' || performance.now() - lastUndoAtMs > limits.retryMs) {
+      const silentSeconds = Math.max(waitedSeconds, now - (lostAt ?? now))
       lastUndoAtMs = performance.now()
-      lastUndo = await undoFault(context)
+      lastUndo = await undoFaultAgain(context, silentSeconds * 1000)
     }
     await escalate(waitedSeconds, lastUndo)
     return undefined
@@ -164,42 +166,6 @@ function isBack({ node, storage }: DrillContext['payload'], snapshot: Snapshot, 
   return snapshot.storage?.active === true && snapshot.storage.at >= since
 }
 
-/**
- * Connects the node again and powers it on. A node that is back already stays on, unless its webhook toggles the power.
- */
-export async function undoFault({ payload, drills, proxmox }: DrillContext): Promise<UndoResult> {
-  const { node, kind, storage } = payload
-  const { restore: method } = drills.powerControl(node)
-  try {
-    if (kind === 'network' || storage !== undefined) await drills.network(node, 'up', storage)
-    if (storage !== undefined) return 'undone'
-
-    if (method === 'person') return 'needs-person'
-    if (method === 'wake') await proxmox.wakeHost(node, { avoid: [node] })
-    else await drills.power(node, 'on')
-    return 'undone'
-  } catch {
-    return 'needs-person'
-  }
-}
-
-/** Undoes the fault with an entry in the audit trail, and does not repeat that after a crash. */
-export async function undoFaultOnce(context: DrillContext): Promise<UndoResult> {
-  const { node, storage } = context.payload
-  const call = storage === undefined ? `power ${node} on` : `storage ${storage} @ ${node} on`
-
-  let result: UndoResult = 'undone'
-  const send = async () => {
-    result = await undoFault(context)
-  }
-  await context.applyOnce(
-    'restore',
-    { call, id: node, isDone: async () => false, send, appearTimeoutMs: 0 },
-    undoIteration,
-  )
-  return result
-}
-
 interface HelpRequest {
   /** Counts from 1. Each iteration posts a new message; after a crash the message of the same one is edited. */
   iteration: number
@@ -216,10 +182,8 @@ async function askForHelp(context: DrillContext, { iteration, lastUndo, isRemind
   let title: string
   let instructions: string
   if (storage === undefined) {
-    const { restore: method } = drills.powerControl(node)
-    const wasWakeRefused = method === 'wake' && lastUndo === 'needs-person'
     title = translate(iteration === 1 ? 'person' : 'personAgain', values)
-    instructions = translate(`how-${wasWakeRefused ? 'refused' : method}`, values)
+    instructions = translate(`how-${chooseInstructions(context, lastUndo)}`, values)
   } else {
     title = translate('giveBack', { ...values, storage })
     instructions = translate('giveBackText', { ...values, storage })
@@ -227,4 +191,11 @@ async function askForHelp(context: DrillContext, { iteration, lastUndo, isRemind
 
   const text = `${instructions} ${translate('personText')}`
   await postInThread(`person.${iteration}`, { title, state: 'waiting', text }, { isReminder })
+}
+
+/** People are told that a webhook was asked only if it has accepted a request. */
+function chooseInstructions(context: DrillContext, lastUndo: UndoResult): PowerControl['restore'] | 'refused' {
+  const { restore: method } = context.drills.powerControl(context.payload.node)
+  if (method === 'webhook') return needsWebhook(context) && lastUndo === 'undone' ? method : 'person'
+  return method === 'wake' && lastUndo === 'needs-person' ? 'refused' : method
 }

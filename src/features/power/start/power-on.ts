@@ -2,12 +2,11 @@
  * Powers on one node of a cluster that was shut down: by its BMC (management controller, through Redfish), by a
  * webhook, or by Wake-on-LAN from another node.
  *
- * A node that is still shutting down ignores the request, so it is repeated while the node does not answer. That is
- * harmless except for a webhook, behind which a simple adapter may toggle the power. A webhook is therefore called
- * once, two minutes after the node last answered. After a crash it is called again only if the node has not come up in
- * five minutes.
+ * A node that is still shutting down ignores the request, so it is repeated while the node does not answer. A
+ * webhook is the exception, and webhook-switch.ts has its rule.
  */
 import { describeDeviceError, PowerDeviceError, switchOnByDevice } from '../../../cluster/nodes/power-device.ts'
+import { WebhookSwitch } from '../../../cluster/nodes/webhook-switch.ts'
 import { Unavailable, UserError } from '../../../core/errors.ts'
 import { steadyNow } from '../../../core/time.ts'
 import { OutcomeUnknown, PveError } from '../../../proxmox/errors/errors.ts'
@@ -23,18 +22,14 @@ export type PowerOnResult =
   | { state: 'on-its-way' | 'needs-sender' | 'by-hand' }
   | { state: 'device-failed'; why: string }
 
-/** A webhook cannot tell whether its node is off. This long after the node has last answered, it is taken to be. */
-const offAfterMs = 2 * 60_000
-/** After a crash, a webhook is called again only if its node has not come up in this time. */
-const bootTimeoutMs = 5 * 60_000
-
 export class NodeSwitch {
   readonly #context: StartContext
   readonly #node: RecordedNode
   readonly #iteration: number
   readonly #isAwake: () => Promise<boolean>
+  readonly #webhook: WebhookSwitch
   #lastSeenAtMs: number
-  #firstResult: PowerOnResult | undefined
+  #isAudited = false
 
   /** `iteration` is that of the step `nodes`. `isAwake` says whether the cluster sees the node. */
   constructor(context: StartContext, node: RecordedNode, options: { iteration: number; isAwake(): Promise<boolean> }) {
@@ -42,6 +37,7 @@ export class NodeSwitch {
     this.#node = node
     this.#iteration = options.iteration
     this.#isAwake = options.isAwake
+    this.#webhook = new WebhookSwitch(node.name)
 
     const sinceCommandMs = Math.max(0, Date.now() - (node.commandedAtMs ?? 0))
     this.#lastSeenAtMs = steadyNow() - sinceCommandMs
@@ -62,10 +58,9 @@ export class NodeSwitch {
     if (!hasSwitch && quorum === 'no-answer') return { state: 'needs-sender' }
 
     try {
-      if (method === 'webhook') return await this.#callWebhookOnce()
-
       const hasPower = method === 'redfish' && ['on', 'transitional'].includes(await drills.readPower(name))
-      if (!hasPower) await this.#sendRepeatably()
+      if (method === 'webhook') await this.#callWebhook()
+      else if (!hasPower) await this.#sendRepeatably()
       return { state: 'on-its-way' }
     } catch (error) {
       if (error instanceof PowerDeviceError) return { state: 'device-failed', why: describeDeviceError(error, strings) }
@@ -73,33 +68,24 @@ export class NodeSwitch {
     }
   }
 
-  /** A simple adapter may toggle the power with each request, so only one is sent, and only when the adapter can be reached. */
-  async #callWebhookOnce(): Promise<PowerOnResult> {
-    if (this.#firstResult) return this.#firstResult
-    if (steadyNow() - this.#lastSeenAtMs < offAfterMs) return { state: 'on-its-way' }
-
-    await this.#context.drills.testPower(this.#node.name)
-    this.#firstResult = await this.#sendAudited(bootTimeoutMs).then(
-      () => ({ state: 'on-its-way' as const }),
-      describeFailure,
-    )
-    return this.#firstResult
+  async #callWebhook(): Promise<void> {
+    await this.#webhook.powerOn(this.#context, {
+      silentMs: steadyNow() - this.#lastSeenAtMs,
+      isAwake: this.#isAwake,
+      apply: (effect) => this.#context.applyOnce('nodes', effect, this.#iteration),
+    })
   }
 
   /** A BMC, the lab and Wake-on-LAN do nothing to a node that is on. The audit trail has the first time. */
   async #sendRepeatably(): Promise<void> {
-    if (this.#firstResult) return this.#send()
+    if (this.#isAudited) return this.#send()
 
-    await this.#sendAudited(0)
-    this.#firstResult = { state: 'on-its-way' }
-  }
-
-  async #sendAudited(appearTimeoutMs: number): Promise<void> {
     const { applyOnce, drills } = this.#context
     const { name } = this.#node
     const call = drills.powerControl(name).power ? `power ${name} on` : `POST /nodes/${name}/wakeonlan`
-    const effect = { call, id: name, isDone: this.#isAwake, send: () => this.#send(), appearTimeoutMs }
+    const effect = { call, id: name, isDone: this.#isAwake, send: () => this.#send(), appearTimeoutMs: 0 }
     await applyOnce('nodes', effect, this.#iteration)
+    this.#isAudited = true
   }
 
   async #send(): Promise<void> {
