@@ -57,7 +57,8 @@ export interface Comparison {
  * 6. LRMs, guests that died or froze, the inventory of guests, silent guests, failed tasks, storages, votes, replication jobs and Ceph.
  *
  * The first snapshot of a cluster is the starting point. Of what it shows, these are reported: no quorum, offline nodes, guests
- * that HA has given up or finds no node for, frozen VMs and problems of Ceph.
+ * that HA has given up or finds no node for, frozen VMs, lost storages, a lost margin of votes, failing replication jobs
+ * and problems of Ceph.
  *
  * @param state undefined: nothing is known of this cluster yet
  * @param earlierEvents events in the log of this cluster; used only when a new state begins

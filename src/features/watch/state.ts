@@ -247,7 +247,7 @@ export interface SilentGuest {
 
 export interface StorageState {
   isAvailable: boolean
-  /** Snapshots in a row that contradict `isAvailable`. */
+  /** Snapshots in a row that show a loss which is not reported yet. */
   contradictions?: number
   isLossReported?: true
   /** Its node has lost it, and the cluster's list has not caught up, so `available` there means nothing. */

@@ -1,5 +1,5 @@
 /**
- * Reports storages that a node can no longer use, and their return.
+ * Reports storages that a node cannot use, also at first sight, and their return.
  *
  * Proxmox lists each storage once for each node, so an NFS share can be lost on pve1 and available on pve2. A loss is
  * reported only after several lists in a row. It is not reported while something else explains it: the node is offline
@@ -19,8 +19,8 @@ import type { StorageState, WatchState } from './state.ts'
 
 /** Nodes report their storages about every ten seconds, and one report may be late. */
 const lostAfterSnapshots = 3
-/** Ceph is read less often, and needs 5 s to say that its monitors are silent. */
-const cephLostAfterSnapshots = 6
+/** Ceph is read less often, and needs 5 s to say that its monitors are silent. A new storage must first be mounted. */
+const slowLostAfterSnapshots = 6
 /** A node that is back, and has booted, gets this long to connect to its storages. */
 const reconnectMs = 60_000
 
@@ -78,7 +78,7 @@ export const listStaleStorages = ({ storages }: WatchState): string[] =>
 function applyVerdict(old: StorageState, verdict: StorageVerdict, collector: EventCollector): StorageState {
   // The next list reports the return, so that one which still says `unknown` cannot report the loss again.
   if (verdict.isActive) return trustList(old)
-  if (!old.isAvailable) return old
+  if (old.isLossReported) return old
 
   collector.report('storage.lost', getStorageKey(verdict), { storage: verdict.storage, node: verdict.node })
   return { isAvailable: false, isLossReported: true, isListStale: true }
@@ -102,10 +102,10 @@ function markAvailable(old: StorageState, row: ListedStorage, collector: EventCo
 }
 
 function markUnavailable(old: StorageState, row: ListedStorage, collector: EventCollector): StorageState {
-  if (!old.isAvailable) return old
+  if (old.isLossReported) return old
 
   const contradictions = (old.contradictions ?? 0) + 1
-  const requiredSnapshots = isOnCeph(row) ? cephLostAfterSnapshots : lostAfterSnapshots
+  const requiredSnapshots = isOnCeph(row) || !old.isAvailable ? slowLostAfterSnapshots : lostAfterSnapshots
   if (contradictions < requiredSnapshots) return { ...old, contradictions }
 
   const cause = isOnCeph(row) ? 'on-ceph' : undefined

@@ -219,7 +219,7 @@ const listMigratingGuests = (tasks: readonly Task[], services: ServiceLookup): s
     .flatMap((task) => findHaGuest(task, services) ?? [])
     .sort()
 
-/** Reports replication jobs that begin to fail and that work again; the retries in between are not reported. */
+/** Reports replication jobs that fail, also at first sight, and that work again. Retries are not reported. */
 export function compareReplication(
   before: WatchState,
   { replication }: ClusterSnapshot,
@@ -228,11 +228,12 @@ export function compareReplication(
   const jobs = new Draft(before.replication)
   if (!replication) return jobs.value
 
-  for (const { id, guest, failCount, error } of replication.jobs) {
+  for (const { id, guest, failCount, error, isDisabled } of replication.jobs) {
     const old = jobs.get(id)
     const details = { node: replication.node, guest: `vm:${guest}`, values: { job: id } }
     const hasRecovered = failCount === 0 && old?.isReported
-    const hasBegunToFail = failCount !== 0 && old?.failCount === 0
+    // A disabled job keeps the count of its last runs, and no run would end its incident.
+    const hasBegunToFail = failCount !== 0 && !old?.isReported && !isDisabled
     if (hasRecovered) collector.report('replication.done', id, details)
     if (hasBegunToFail) collector.report('replication.failed', id, { ...details, raw: error, cause: findCause(error) })
 

@@ -50,7 +50,8 @@ function compareMargin(next: VotesState, snapshot: ClusterSnapshot, collector: E
   }
 
   // A cluster of two nodes never had a margin, so nothing is reported for it.
-  if (oldMargin !== undefined && oldMargin > 0) next.zeroMarginSince = snapshot.watchedMs
+  const hasLostMargin = oldMargin === undefined ? present < expected : oldMargin > 0
+  if (hasLostMargin) next.zeroMarginSince = snapshot.watchedMs
 
   const { zeroMarginSince, isZeroMarginReported } = next
   if (isZeroMarginReported || zeroMarginSince === undefined) return

@@ -168,16 +168,18 @@ export const ReplicationReply = z.array(
       id: z.string(),
       guest: Num.optional(),
       fail_count: Num.default(0),
+      disable: Flag,
       last_sync: Num.optional(),
       next_sync: Num.optional(),
       pid: Num.optional(),
       error: Text.optional(),
     })
-    .transform(({ id, guest, fail_count, last_sync, next_sync, pid, error }) =>
+    .transform(({ id, guest, fail_count, last_sync, next_sync, pid, error, disable }) =>
       omitUndefined({
         id,
         guest: guest ?? Number(id.split('-')[0]),
         failCount: fail_count,
+        isDisabled: disable || undefined,
         lastSyncSeconds: last_sync,
         nextSyncSeconds: next_sync,
         pid,

@@ -73,6 +73,27 @@ const task = (more: Partial<Task>): Task => ({
 })
 
 describe('faults that are there when watching begins', () => {
+  test('a failing replication job is reported once, unless it is disabled', () => {
+    const jobs = [
+      { id: '100-0', guest: 100, failCount: 3 },
+      { id: '101-0', guest: 101, failCount: 3, isDisabled: true as const },
+    ]
+    const events = watch().poll({ replication: { node: 'pve2', jobs } }, 5)
+    expect(events).toMatchObject([{ kind: 'replication.failed', guest: 'vm:100' }])
+  })
+
+  test('a lost storage is reported once, and so is its return', () => {
+    const { poll } = watch()
+    expect(kinds(poll(withStorage('unknown'), 60))).toEqual(['storage.lost'])
+    expect(kinds(poll(withStorage('available'), 3))).toEqual(['storage.back'])
+  })
+
+  test('that no more node may fail is reported', () => {
+    const status = { cluster: { name: 'main', quorate: true }, members: membersOf((name) => name !== 'pve3') }
+    const votes = names.map((name) => ({ name, votes: 1 }))
+    expect(kinds(watch().poll({ status, votes }, 60))).toEqual(['node.lost', 'quorum.margin'])
+  })
+
   const withOnline = (online: string[], quorate: boolean): Answers => ({
     manager: { quorate },
     status: { cluster: { name: 'main', quorate }, members: membersOf((name) => online.includes(name)) },
