@@ -5,10 +5,14 @@ import type { Json } from '../../base/reply.ts'
 import { type DriveEntry, listDisks } from '../../model/drives.ts'
 import type { GuestConfig } from '../../model/guests.ts'
 import { bit, type Context, type Params, type Routes, withCfsLock } from '../../requests/router.ts'
+import { findNextRun } from './next-run.ts'
 
 export const routes: Routes = {
   'GET /cluster/backup': (ctx) =>
-    [...ctx.config.backupJobs.keys()].map((id) => ({ ...showJob(ctx, id), 'next-run': nextRun(ctx.now) })),
+    [...ctx.config.backupJobs].map(([id, { schedule }]) => ({
+      ...showJob(ctx, id),
+      'next-run': schedule && findNextRun(String(schedule), ctx.node.timezone, ctx.now),
+    })),
   'POST /cluster/backup': (ctx) => changeJobs(ctx, () => create(ctx)),
   'GET /cluster/backup/{id}': (ctx) => showJob(ctx, ctx.str('id')),
   'PUT /cluster/backup/{id}': (ctx) => changeJobs(ctx, () => update(ctx)),
@@ -42,9 +46,6 @@ const showJob = (ctx: Context, id: string) => {
   const { 'prune-backups': prune, ...job } = ctx.config.backupJobs.get(id) ?? requireJob(ctx)
   return { id, type: 'vzdump', ...job, 'prune-backups': prune && parseProperties(String(prune)) }
 }
-
-/** Schedules are not evaluated: every job's next run is at the next full hour. */
-const nextRun = (now: number) => (Math.floor(now / 3600) + 1) * 3600
 
 function changeJobs(ctx: Context, apply: () => void) {
   const pool = ctx.optStr('pool')
