@@ -66,3 +66,11 @@ describe.each(own)('$path', ({ command }) => {
     )
   }
 })
+
+test.each(['start', 'nonsense', 'constructor'])(
+  'access grant refuses may:%s, which names no activity',
+  async (word) => {
+    const card = await harness.say(`access grant ana@pve may:${word} path:vm:100`, 'admin')
+    expect(card.error?.code).toBe('access-wish')
+  },
+)

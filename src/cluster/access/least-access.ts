@@ -38,12 +38,13 @@ export interface WantedAccess {
  */
 export function findWantedAccess(input: string, path: string, catalogue: Catalogue, major: number): WantedAccess {
   const activity = input.trim().toLowerCase()
-  const activityPrivileges = activities[activity]
-  if (activityPrivileges) return { privileges: [...activityPrivileges].sort(), elsewhere: [] }
+  if (Object.hasOwn(activities, activity)) return { privileges: activities[activity]!.toSorted(), elsewhere: [] }
 
   const group = catalogue.groupNamed(activity)?.name
   const command = catalogue.get(activity)
-  const entries = command ? [command] : catalogue.entries.filter((entry) => entry.group === group)
+  const entries = command
+    ? [command]
+    : catalogue.entries.filter((entry) => group !== undefined && entry.group === group)
   if (entries.length === 0)
     throw new UserError('access-wish', { given: input, wishes: Object.keys(activities).join(', ') })
 
