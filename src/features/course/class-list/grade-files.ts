@@ -88,11 +88,13 @@ function listGradeHeadings(lessons: readonly Lesson[], language: Language): stri
   return [exam, mean, ...challenges].map((title) => escapeFormulas(`${title.replace(/\s+/g, ' ')} (Quorum)`))
 }
 
-/** Both importers read a decimal point in any language. */
+/** Both importers read a decimal point in any language. A mean of 0 would fail a student who has no grade yet. */
 function listGrades(student: StudentRecord, lessons: readonly Lesson[]): string[] {
   const row = gradeStudent(student, lessons)
   const challenges = row.lessons.filter((_, index) => lessons[index]!.drawChallenge)
-  return [row.exam.grade, row.mean, ...challenges.map(({ grade }) => grade)].map((grade) => String(grade ?? ''))
+  const hasGrade = [row.exam, ...challenges].some(({ grade }) => grade !== undefined)
+  const mean = hasGrade ? row.mean : undefined
+  return [row.exam.grade, mean, ...challenges.map(({ grade }) => grade)].map((grade) => String(grade ?? ''))
 }
 
 /** Excel needs the byte order mark for accents. Canvas reads it as a part of the first cell, where a quote after it is an error. */

@@ -21,7 +21,7 @@ test("Moodle's file has the grades under the identifiers of the list", () => {
   expect(linesOf(writeMoodleFile(loadClass(moodleList), lessons, 'en'))).toEqual([
     `\uFEFFEmail address,ID number,Student,${gradeHeadings}`,
     'ana@example.edu,0102,Ana Pérez Mora,7.5,9,10,8',
-    'luis@example.edu,0103,Luis Vera,,0,,',
+    'luis@example.edu,0103,Luis Vera,,,,',
   ])
 })
 
@@ -30,7 +30,7 @@ test("Moodle's file has no empty identifier, which would give a row's grades to 
   const file = writeMoodleFile(loadClass(list), lessons, 'es')
 
   expect(file.keyHeading).toBe('Número de ID')
-  expect(linesOf(file).slice(1)).toEqual(['0102,Ana Pérez Mora,7.5,9,10,8', '0103,Luis Vera,,0,,'])
+  expect(linesOf(file).slice(1)).toEqual(['0102,Ana Pérez Mora,7.5,9,10,8', '0103,Luis Vera,,,,'])
 })
 
 test("Canvas's file has its headings, the points, and the identifiers of the list", () => {
@@ -38,7 +38,7 @@ test("Canvas's file has its headings, the points, and the identifiers of the lis
     `\uFEFFStudent,ID,SIS User ID,SIS Login ID,Section,${gradeHeadings}`,
     'Points Possible,,,,,10,10,10,10',
     'Ana Pérez Mora,501,0102345678,aperez,,7.5,9,10,8',
-    'Luis Vera,502,0103456789,lvera,,,0,,',
+    'Luis Vera,502,0103456789,lvera,,,,,',
   ])
 })
 

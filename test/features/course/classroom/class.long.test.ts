@@ -185,7 +185,7 @@ test('the teacher exports the listed students, learns who is left out, and remov
   }
 
   const moodle = await say('class export moodle', ({ title }) => title === 'Grades for Moodle')
-  expect(moodle.files?.[0]?.text).toContain('\r\nluis.vera2@example.edu,0104567890,Luis Vera,,0,')
+  expect(moodle.files?.[0]?.text).toContain('\r\nluis.vera2@example.edu,0104567890,Luis Vera,,,')
   expect(moodle.fields?.[1]?.value).toContain('=1+1')
 
   const removal = await say('class remove 0104567890', ({ title }) => title.includes('Remove'))
