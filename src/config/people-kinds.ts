@@ -12,7 +12,7 @@ import { leaf, oneOf, rejectValue } from './kinds.ts'
 const accountPattern = /^(?:slack:[UW][A-Z0-9]+|discord:\d{1,20}|web:[\p{L}\p{N}._@-]{1,64})$/u
 const groupPattern = /^(?:slack:group:S[A-Z0-9]+|discord:role:\d{1,20}|(?:slack|discord|web):\*)$/
 const channelPattern = /^(?:slack:[CDG][A-Z0-9]+|discord:\d{1,20}|web:[\p{L}\p{N}._-]{1,64})$/u
-const personNamePattern = /^[\p{L}\p{N}](?:[\p{L}\p{N} ._-]{0,62}[\p{L}\p{N}])?$/u
+const personNamePattern = /^[\p{L}\p{N}](?:[\p{L}\p{M}\p{N} ._'’-]{0,62}[\p{L}\p{M}\p{N}.'’])?$/u
 
 /** Text from macOS can have é as e and a combining accent. Both forms are one name, so it is kept composed (NFC). */
 const nameLeaf: typeof leaf = (expects, hint, parse) => leaf(expects, hint, (text) => parse(text.normalize('NFC')))
@@ -44,8 +44,10 @@ export const target = nameLeaf(
   (text) => (channelPattern.test(text) ? text : undefined),
 )
 
-export const name = nameLeaf('a name without ":" or "*"', 'Use letters, digits, spaces, dots or hyphens.', (text) =>
-  personNamePattern.test(text) ? text : undefined,
+export const name = nameLeaf(
+  'a name without ":" or "*"',
+  'Use letters, digits, spaces, dots, apostrophes or hyphens.',
+  (text) => (personNamePattern.test(text) ? text : undefined),
 )
 
 export const language = oneOf(...languages)

@@ -273,3 +273,6 @@ export interface PoolScope {
   guests: readonly PooledGuest[]
   pools: readonly string[]
 }
+
+/** The form in which names are compared. Phones type a curly apostrophe where a keyboard types a straight one. */
+export const foldName = (name: string): string => name.normalize('NFC').toLowerCase().replaceAll('’', "'")

@@ -11,6 +11,7 @@ import { interpolate } from '../core/language.ts'
 import type { FormField } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
 import type { Strings } from '../core/ports.ts'
+import { foldName } from '../core/roles.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
 import type { DispatchServices } from './events.ts'
 import { GuestPayload } from './order-guests.ts'
@@ -19,7 +20,7 @@ import { GuestPayload } from './order-guests.ts'
 const fieldName = 'targetName'
 
 const mentionPattern = /^<@!?(\w+)(?:\|[^<>]*)?>$/
-const typeablePattern = /^[\p{L}\p{N}][\p{L}\p{N}_.,@:/+ -]{0,79}$/u
+const typeablePattern = /^[\p{L}\p{N}][\p{L}\p{N}_.,@:/+'’ -]{0,79}$/u
 
 /** The name of the plan's guest, else the command's first argument, else the cluster. */
 export async function findTargetName(order: Order, plan: ChangePlan, services: DispatchServices): Promise<string> {
@@ -54,6 +55,6 @@ export const nameField = (name: string, { common }: Strings): FormField => ({
 
 /** The refusal for a form that does not have the name. Case does not count, because phones capitalize the first letter. */
 export function findNameFault(name: string, values: Readonly<Record<string, string>> = {}): UserError | undefined {
-  const isSame = values[fieldName]?.trim().toLowerCase() === name.toLowerCase()
+  const isSame = foldName(values[fieldName]?.trim() ?? '') === foldName(name)
   return isSame ? undefined : new UserError('solo-wrong-name', { name, arg: fieldName })
 }

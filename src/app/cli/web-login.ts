@@ -46,7 +46,7 @@ function resolveWebIdentity(name: string, people: readonly Person[]): string {
     const webId = person.ids.find((id) => id.startsWith('web:'))
     if (webId) return webId
 
-    const account = `web:${name.replaceAll(' ', '.')}`
+    const account = `web:${name.replaceAll(' ', '.').replace(/['’\p{M}]/gu, '')}`
     throw new CliError(
       `${name} has no web identity: add "${account}" to the ids under people:. Or type in the chat: team add ${account} name:"${name}"`,
     )

@@ -69,7 +69,7 @@ export const memberErrors = defineTexts({
 export const nameErrors = defineTexts({
   en: {
     'bad-name': {
-      says: 'A name has only letters, digits, spaces, dots, hyphens and underscores.',
+      says: 'A name has only letters, digits, spaces, dots, apostrophes, hyphens and underscores.',
       hint: 'help team add',
     },
     'has-name': { says: '{account} already belongs to {name}.', hint: 'Leave out the name, or see `team list`.' },
@@ -80,7 +80,7 @@ export const nameErrors = defineTexts({
   },
   es: {
     'bad-name': {
-      says: 'Un nombre solo lleva letras, dígitos, espacios, puntos, guiones y guiones bajos.',
+      says: 'Un nombre solo lleva letras, dígitos, espacios, puntos, apóstrofos, guiones y guiones bajos.',
       hint: 'help team add',
     },
     'has-name': { says: '{account} ya es de {name}.', hint: 'Omite el nombre, o revisa `team list`.' },

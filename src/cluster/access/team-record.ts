@@ -5,7 +5,7 @@
  * rebuilt from both. For example, if the chat gave Ana of the file a second account and she is later removed from
  * the file, that account loses its role too. A "rotation" is the weekly order in which people are on call.
  */
-import type { Grant, Identity, Person, Role } from '../../core/roles.ts'
+import { foldName, type Grant, type Identity, type Person, type Role } from '../../core/roles.ts'
 import type { OncallPlan, WeeklyRotation } from './oncall-plan.ts'
 
 /** What `team add` has stored about one person. */
@@ -45,8 +45,7 @@ export interface Roster {
   names: Map<Member, string>
 }
 
-export const isSameName = (a: string, b: string): boolean =>
-  a.normalize('NFC').toLowerCase() === b.normalize('NFC').toLowerCase()
+export const isSameName = (a: string, b: string): boolean => foldName(a) === foldName(b)
 
 /** Members are matched with the file by account, never by name: a namesake who is added to the file later is somebody else. */
 export function buildRoster(configured: readonly Person[], members: readonly Member[]): Roster {

@@ -39,11 +39,20 @@ describe('team add', () => {
     ['<@U77|rosa>', 'slack:U77', 'rosa'],
     ['<@42>', 'discord:42', 'discord:42'],
     ['<@!42> name:"Rosa Paz"', 'discord:42', 'Rosa Paz'],
+    [`<@42> name:"Rosa O'Brien"`, 'discord:42', "Rosa O'Brien"],
+    ['<@42> name:D’Arcy', 'discord:42', 'D’Arcy'],
+    ['<@42> name:"Luis Paz Jr."', 'discord:42', 'Luis Paz Jr.'],
     ['rosa', 'web:rosa', 'rosa'],
     ['@rosa', 'web:rosa', 'rosa'],
   ])('%s becomes a viewer at once', async (typed, identity, name) => {
     expect((await harness.say(`team add ${typed}`, 'admin')).title).toBe(`${name} now has the role viewer`)
     expect(await roleOf(identity)).toBe('viewer')
+  })
+
+  test('a name is found with either apostrophe', async () => {
+    await harness.say("team add rosa name:O'Brien", 'admin')
+    await approved('team add o’brien operator')
+    expect(await roleOf('web:rosa')).toBe('operator')
   })
 
   test('a higher role begins only when another admin has approved it, and the audit trail names both', async () => {

@@ -88,12 +88,14 @@ function findNamedPerson(typed: string, { access }: Services): Recipient | undef
       .slice(0, count)
       .join(' ')
       .replace(/[,:.]$/, '')
-    const similar = access.people.filter(({ name }) => normalizeWord(name) === normalizeWord(typedName))
+    const similar = access.people.filter(({ name }) => simplifyName(name) === simplifyName(typedName))
     const person = similar.length === 1 ? similar[0] : similar.find(({ name }) => name === typedName)
     if (person) return { person: person.name, reason: words.slice(count).join(' ') }
   }
   return undefined
 }
+
+const simplifyName = (name: string): string => normalizeWord(name).replace(/['’]|\.$/g, '')
 
 /** Somebody whom the team does not name can be paged only if they have a role, so that nobody wakes a stranger. */
 async function findByAccount(word: string, channel: Target, services: Services): Promise<string> {
