@@ -51,7 +51,8 @@ export function redisAddress(url: string, name = 'REDIS_URL'): RedisAddress | Fa
   const refuse = (says: string, hint = formsHint) => createExternalFault(name, says, hint)
 
   const [, typedScheme = '', rest = ''] = /^([a-z+]+):\/\/(.*)$/is.exec(url.trim()) ?? []
-  const readAddress = readersByScheme[typedScheme.toLowerCase()]
+  const scheme = typedScheme.toLowerCase()
+  const readAddress = Object.hasOwn(readersByScheme, scheme) ? readersByScheme[scheme] : undefined
   if (!readAddress) return refuse('is not a Redis URL')
 
   try {
