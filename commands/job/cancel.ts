@@ -1,9 +1,9 @@
 /**
- * Removes a job from the queue, or stops its Proxmox task. The job's own card then lists what is left behind.
+ * Removes a job from the queue, or keeps a running one from making further changes.
  *
  * A job is Quorum's unit of work, and may start several Proxmox tasks, each identified by a UPID. For a job that has
- * begun, this command only asks for the cancellation; the worker process that runs the job stops the task and cleans
- * up. A worker that is `unstoppable` lets its task end instead.
+ * begun, this command only asks for the cancellation, so its answer claims no stop. The worker process stops the task
+ * or follows it to its end, and the job's own card shows the result.
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
@@ -29,7 +29,8 @@ export default defineCommand({
         title: 'Cancel: {title}',
         leftQueue: 'The job was still queued. Nothing was changed.',
         unscheduled: 'The job is no longer scheduled. Nothing was changed.',
-        stopping: "The Proxmox task is being stopped. The job's own card will show what is left.",
+        seeCard: 'Its own card will show the result.',
+        unstoppableTitle: 'Too late for the current step: {title}',
         clickTask: 'Open the task {type} of node {node} in the task list at the bottom, then click "Stop"',
       },
     },
@@ -40,7 +41,8 @@ export default defineCommand({
         title: 'Cancelar: {title}',
         leftQueue: 'El trabajo todavía estaba en cola. No se cambió nada.',
         unscheduled: 'El trabajo ya no está programado. No se cambió nada.',
-        stopping: 'Se está deteniendo la tarea de Proxmox. La tarjeta del trabajo mostrará qué queda.',
+        seeCard: 'Su tarjeta mostrará el resultado.',
+        unstoppableTitle: 'Demasiado tarde para el paso actual: {title}',
         clickTask: 'Abre la tarea {type} del nodo {node} en la lista de tareas de abajo, luego clic en «Stop»',
       },
     },
@@ -62,13 +64,19 @@ export default defineCommand({
     await requireJobOperator(lookup, job, path)
     if (job.endedAt !== undefined) throw new UserError('already-ended', { job: job.id })
 
+    const { common } = services.strings[caller.language]
     const title = translate('title', { title: job.title })
+    const stoppableUpids = services.catalogue.worker(job.worker)?.unstoppable ? [] : job.upids
     // A UPID is `UPID:node:pid:pstart:starttime:type:id:user:`.
-    const tasks = job.upids.map((upid) => ({ upid, node: upid.split(':')[1] ?? '', type: upid.split(':')[5] ?? '' }))
+    const tasks = stoppableUpids.map((upid) => ({
+      upid,
+      node: upid.split(':')[1] ?? '',
+      type: upid.split(':')[5] ?? '',
+    }))
 
     return planAction({
       title,
-      fields: [{ name: services.strings[caller.language].common.job, value: job.id, short: shortJobId(job.id) }],
+      fields: [{ name: common.job, value: job.id, short: shortJobId(job.id) }],
       explain: {
         shell: tasks.map(({ upid, node }) => shellLine`pvesh delete /nodes/${node}/tasks/${upid}`),
         clicks: tasks.map(({ type, node }) => translate('clickTask', { type, node })),
@@ -76,8 +84,12 @@ export default defineCommand({
       async act() {
         const result = await services.jobs.cancel(job.id, caller.identity)
         if (result === 'ended') throw new UserError('already-ended', { job: job.id })
-        if (result === 'stopping') return { state: 'ok', title, text: translate('stopping'), job: job.id }
-        return { state: 'ok', title, text: translate(job.isScheduled ? 'unscheduled' : 'leftQueue'), job: job.id }
+        if (result === 'left-queue')
+          return { state: 'ok', title, text: translate(job.isScheduled ? 'unscheduled' : 'leftQueue'), job: job.id }
+
+        const text = `${common.cancelling[result]} ${translate('seeCard')}`
+        if (result !== 'finishing') return { state: 'ok', title, text, job: job.id }
+        return { state: 'warning', title: translate('unstoppableTitle', { title: job.title }), text, job: job.id }
       },
     })
   },

@@ -21,10 +21,10 @@ export interface Jobs {
   /** The lines of its Proxmox tasks, oldest first, at most the last `limit`. */
   log(id: string, limit: number): Promise<string[]>
   /**
-   * Cancels a job. `left-queue`: it had not started and will not. `stopping`: its worker stops the Proxmox task.
+   * Cancels a job. `left-queue`: it had not started and will not.
    * `ended`: too late.
    */
-  cancel(id: string, by: Identity): Promise<'left-queue' | 'stopping' | 'ended'>
+  cancel(id: string, by: Identity): Promise<'left-queue' | 'ended' | CancelCourse>
   /**
    * Runs a failed or cancelled job again, under a new id. There is no new job if it still runs or has succeeded.
    * @param once the id of the event that asks; the same event starts one retry, however often it is delivered
@@ -61,3 +61,9 @@ export interface KnownHost {
  */
 // biome-ignore lint/suspicious/noEmptyInterface: src/app/services.ts and the modules in src/app/features/ declare the members.
 export interface Services {}
+
+/**
+ * What a cancel does to a job that has started. `stopping`: Proxmox is asked to stop its task, if one runs. `finishing`: its
+ * latest change cannot be stopped. `restoring`: it first puts back what it has changed.
+ */
+export type CancelCourse = 'stopping' | 'finishing' | 'restoring'

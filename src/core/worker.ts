@@ -131,12 +131,17 @@ export interface RunContext<P, E extends WorkerStrings> extends RunServices {
   claim(name: string): Promise<boolean>
 
   /**
-   * Calls `read` every `intervalMs` until it gives a value. There is no result if the job is stopped or `timeoutMs` have passed. A
+   * Calls `read` every `intervalMs` until it gives a value. There is no result if `timeoutMs` have passed. A
    * failed request to Proxmox counts as "not yet", and only the error of the last call is thrown.
    */
   pollUntil<T>(
     read: () => Promise<T | undefined>,
-    times: { intervalMs: number; timeoutMs: number },
+    times: {
+      intervalMs: number
+      timeoutMs: number
+      /** For an `interruptible` worker: this wait follows something that it has sent. */
+      outlastsCancel?: true
+    },
   ): Promise<T | undefined>
   /** Waits for a task's end, showing its percent and log. Throws `UserError('task-failed')` with Proxmox's line. */
   waitForTask(name: keyof E['steps'] & string, upid: string): Promise<TaskEnd>
@@ -183,6 +188,8 @@ export interface ChangeEffect {
   isDone: () => Promise<boolean>
   /** The call itself. Sent at most once, unless the cluster shows that an earlier one did not arrive. */
   send: () => Promise<unknown>
+  /** It only puts back what an earlier change of the job has displaced, so a cancelled job sends it too. */
+  tidiesUp?: true
   /** How long a change that an earlier attempt may have sent can take to show. @default 10_000 */
   appearTimeoutMs?: number
 }
@@ -250,6 +257,13 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
   needsPerson?(payload: z.output<S>): boolean
   /** A cancel does not stop its Proxmox tasks, because an interrupted one would do more harm than a finished one. */
   unstoppable?: true
+  /**
+   * A cancel aborts its `signal` and its `pollUntil` even after it has sent something, because it waits for people or for the
+   * moment of its next change. Other workers run on until they have their result or come to their next change.
+   */
+  interruptible?: true
+  /** The step with whose first write an `interruptible` worker becomes like the others. */
+  pointOfNoReturn?: string
   /** The jobs that one of these is made of, in their order; each keeps its own rules: who may run it, what may be stopped. */
   parts?(payload: z.output<S>): readonly JobRequest[]
   /** The guests that this job takes out of service. Its plan warns if Quorum runs in one of them. */
@@ -286,6 +300,7 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
   leftovers?(
     context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox' | 'translate' | 'strings'> & {
       results: StoredSteps<keyof E['steps'] & string>
+      isCancelled?: boolean
     },
   ): Promise<Leftover[]>
   /** A request for this worker. Made of plain JSON; never a secret. */

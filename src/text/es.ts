@@ -199,7 +199,18 @@ export const es = defineTranslation(en, {
     retrying: 'reintento {attempt} de {attempts}: {reason}',
     adopted: 'continuó con la tarea que ya estaba en ejecución',
     stepOf: 'paso {step} de {of}',
-    stopping: 'deteniendo…',
+    cancelling: {
+      asked: '{who} pidió cancelar.',
+      stopping:
+        'El trabajo no empieza ningún otro cambio. Si su tarea sigue en curso, se pide a Proxmox que la detenga.',
+      finishing:
+        'Lo último que el trabajo envió a Proxmox no se puede detener. El trabajo no empieza ningún otro cambio.',
+      restoring: 'Lo que ya empezó no se puede detener. El trabajo termina antes, una vez que restaure lo que cambió.',
+      stopFailed: 'Falló la solicitud de detener la tarea: {reason}',
+      stillRuns: 'la tarea no terminó un minuto después de la orden de detenerla',
+      tooLate: '{who} pidió cancelar, pero ya no se podía detener.',
+      restSkipped: '{who} canceló los pasos restantes. Lo que ya se había enviado no se detuvo.',
+    },
     takenFromQueue: 'Todavía no había empezado. No se hizo nada.',
     stopped: 'Lo detuvo {who}.',
     left: 'Quedó en el clúster',

@@ -85,7 +85,7 @@ export default defineWorker({
 
     // The backup brings its own description, with a date that people may have changed or removed since.
     const keepExpiry = expiryChange(proxmox, guest, before.expiresAt)
-    await applyOnce('expiry', keepExpiry)
+    await applyOnce('expiry', { ...keepExpiry, tidiesUp: true })
 
     return runStep('check', async () => {
       if (!(await keepExpiry.isDone())) throw new UserError('not-there-after', { what: strings.guests.expires })

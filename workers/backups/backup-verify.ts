@@ -114,6 +114,7 @@ export default defineWorker({
   payload: TestOrder,
   permissions: [...restorePermissions, readPermissions.nodes, guestAgentPermission, ...deletePermissions],
   needsRoot,
+  interruptible: true,
   locks: () => [restoreTestLock],
   text,
   async run(context) {

@@ -85,6 +85,7 @@ type Context = RunContext<RunOrder, typeof text.en>
 export default defineWorker({
   payload: RunOrder,
   permissions: backupVerify.permissions ?? [],
+  interruptible: true,
   locks: () => [restoreTestLock],
   text,
   async run(context) {

@@ -43,6 +43,7 @@ export default defineWorker({
         waits: 'not started',
         passed: 'passed',
         failed: 'FAILED',
+        endedEarly: 'ended early',
         met: '{name} started on {to} in {seconds} s (expected: {to}, within {within} s)',
         missed: '{name}: {seen} (expected: {to}, within {within} s)',
         ran: 'started on {node} in {seconds} s',
@@ -59,6 +60,7 @@ export default defineWorker({
         waits: 'sin empezar',
         passed: 'superada',
         failed: 'FALLIDA',
+        endedEarly: 'terminada antes de tiempo',
         met: '{name} se inició en {to} en {seconds} s (esperado: {to}, en {within} s)',
         missed: '{name}: {seen} (esperado: {to}, en {within} s)',
         ran: 'se inició en {node} en {seconds} s',
@@ -68,7 +70,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, job, drills, runChild, runStep, addCardFields, translate }) {
+  async run({ payload, job, drills, runChild, runStep, readStopRequest, addCardFields, translate }) {
     const { name } = payload
     const fields: Field[] = payload.drills.map(({ title }, i) => ({
       name: numbered(title, i),
@@ -76,6 +78,7 @@ export default defineWorker({
     }))
     const warnings: string[] = []
     let passedCount = 0
+    let verdict: 'passed' | 'failed' | 'endedEarly' = 'passed'
 
     for (const [i, expected] of payload.drills.entries()) {
       const field = fields[i]!
@@ -90,7 +93,9 @@ export default defineWorker({
         i + 1,
       )
 
-      field.value = [translate(passed ? 'passed' : 'failed'), ...lines].join('\n')
+      // A cancelled drill proves nothing against the cluster.
+      if (!passed) verdict = (await readStopRequest()) ? 'endedEarly' : 'failed'
+      field.value = [translate(verdict), ...lines].join('\n')
       await addCardFields([field])
       if (!passed) {
         warnings.push(`${expected.title}: ${lines.join('; ')}`)
@@ -99,7 +104,7 @@ export default defineWorker({
       passedCount++
     }
 
-    const result = translate(warnings.length === 0 ? 'passed' : 'failed')
+    const result = translate(verdict)
     return { verified: known({ passedCount }), values: { name, result }, fields, warnings }
 
     /** Compares the report of a drill with what the blueprint expects. */

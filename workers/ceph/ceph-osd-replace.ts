@@ -40,6 +40,7 @@ export default defineWorker({
   needsRoot: ({ hasRoot }) => hasRoot,
   needsPerson: ({ hasRoot, customBucket, newDisk }) =>
     !hasRoot || customBucket !== undefined || newDisk === 'to-be-inserted',
+  interruptible: true,
   locks: () => ['ceph'],
   unstoppable: true,
   text: {

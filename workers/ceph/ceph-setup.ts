@@ -55,6 +55,8 @@ export default defineWorker({
   needsRoot: ({ hasRoot }) => hasRoot,
   needsPerson: ({ hasRoot }) => !hasRoot,
   // No other job may reboot a node while it gets its packages and OSDs.
+  interruptible: true,
+  pointOfNoReturn: 'pool',
   locks({ confirmedDisks }) {
     const disks = confirmedDisks === 'any-empty' ? [] : confirmedDisks
     return ['ceph', 'cluster', ...new Set(disks.map(({ node }) => `node:${node}`))]

@@ -24,6 +24,7 @@ export default defineWorker({
   payload: z.object({ node: z.string(), voteCount: z.int(), offline: z.array(z.string()) }),
   permissions: [readPermissions.cluster],
   // It must not wait for `cluster`: a drill that has lost its node holds that lock for hours.
+  interruptible: true,
   locks: () => ['expected-votes'],
   text: {
     en: {

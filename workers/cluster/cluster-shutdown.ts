@@ -24,6 +24,8 @@ export default defineWorker({
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
   ],
   // On battery there is no time to wait for the locks of other jobs.
+  interruptible: true,
+  pointOfNoReturn: 'nodes',
   locks: ({ orderedBy }) => (orderedBy === 'ups' ? ['power'] : ['ceph', 'cluster', 'ha', 'power']),
   text: shutdownTexts,
   run: runShutdown,

@@ -34,6 +34,8 @@ export default defineWorker({
     { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] },
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
   ],
+  interruptible: true,
+  pointOfNoReturn: 'ha',
   locks: () => ['power'],
   // A guest whose start is interrupted is killed.
   unstoppable: true,

@@ -79,6 +79,7 @@ export default defineWorker({
         'did-resume': 'resumed',
         waiting: 'is waiting for HA',
         notWorking: 'is not running normally',
+        mayStillStop: 'If its system has received the request to shut down, it may still do so.',
         late: 'HA has accepted the request but not carried it out yet. See: why {vmid}',
       },
       errors: {
@@ -102,6 +103,7 @@ export default defineWorker({
         'did-resume': 'se reanudó',
         waiting: 'espera a HA',
         notWorking: 'no funciona con normalidad',
+        mayStillStop: 'Si su sistema recibió la solicitud de apagarse, todavía puede hacerlo.',
         late: 'HA aceptó la solicitud, pero todavía no la cumplió. Mira: why {vmid}',
       },
       errors: {
@@ -229,7 +231,15 @@ export default defineWorker({
       return reading
     }
   },
-  leftovers: describeGuestNow,
+  async leftovers(context) {
+    const { payload, results, translate, isCancelled } = context
+    const lines = await describeGuestNow(context)
+
+    // The task only waits for the guest's system, which does not learn that the task was stopped.
+    const asksSystem = payload.action === 'shutdown' || payload.action === 'reboot'
+    if (isCancelled && asksSystem && results.has('find')) lines.push(translate('mayStillStop'))
+    return lines
+  },
 })
 
 /** Whether the action had no effect. A guest that was started and does not work gets a warning instead, which names its state. */

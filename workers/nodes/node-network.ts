@@ -46,6 +46,8 @@ export default defineWorker({
     change: interfaceChange,
   }),
   permissions: [readPermissions.cluster, readPermissions.guests, { path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
+  // An interrupted reload could leave the node without a network.
+  unstoppable: true,
   locks: ({ nodes }) => ['ha', ...nodes.map(({ node }) => `node:${node}`)],
   text: {
     en: {

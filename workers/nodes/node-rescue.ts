@@ -39,6 +39,7 @@ export default defineWorker({
     guests: z.array(z.object({ vmid: z.int(), kind: z.enum(['qemu', 'lxc']) })),
   }),
   permissions: [readPermissions.cluster, readPermissions.storages],
+  interruptible: true,
   locks: ({ guests }) => guests.map(({ vmid }) => `guest:${vmid}`),
   text: {
     en: {

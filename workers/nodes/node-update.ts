@@ -42,6 +42,7 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
   needsRoot: ({ usesRoot }) => usesRoot,
   needsPerson: ({ usesRoot }) => !usesRoot,
   unstoppable: true,
+  interruptible: true,
   locks: ({ nodes }) => ['ceph', 'cluster', 'ha', ...nodes.flatMap((node) => [`node:${node}`, `apt:${node}`])],
   sharesLocksWith: listWorkersForAbsentNode,
   text: updateTexts,

@@ -87,8 +87,8 @@ export async function releaseNoout(
   if (owner === 'nobody') return { fields: [], warnings: [] }
 
   const { isWhole, text } = await context.runStep('redundancy', () => waitForRedundancy(context))
-  if (owner === 'job')
-    await context.applyOnce('redundancy', buildFlagChange(context.proxmox, 'noout', 'unset'), iterations.clearFlag)
+  const clearFlag = buildFlagChange(context.proxmox, 'noout', 'unset')
+  if (owner === 'job') await context.applyOnce('redundancy', { ...clearFlag, tidiesUp: true }, iterations.clearFlag)
 
   const mayRemain =
     owner === 'job' &&

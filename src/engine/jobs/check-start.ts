@@ -6,6 +6,7 @@
  * refusing it would leave the node off. Even that job fails if it keeps crashing.
  */
 import { Cancelled, UserError } from '../../core/errors.ts'
+import { wholeJob } from './cancellation.ts'
 import { orderLifetimeMs, startedOrderLifetimeMs } from './ended-jobs.ts'
 import type { Run } from './run.ts'
 import { type JobRecord, type Runs, readyAtOf } from './runs.ts'
@@ -31,8 +32,14 @@ export async function checkStart(run: Run, dependencies: Dependencies): Promise<
   run.signal.throwIfAborted()
 
   const { starts, cancelledBy } = await dependencies.runs.countStart(record.id)
+  if (cancelledBy !== undefined) await run.cancel(cancelledBy)
+  if (run.cancellation.isRequested) {
+    // It only follows what it has sent, so neither its age nor its requester's role matters.
+    if (run.cancellation.hasSent(wholeJob) && starts <= maxStartsWithoutProgress) return
+    throw new Cancelled(record.id)
+  }
+
   const mustRestore = await run.mustRestore()
-  if (cancelledBy !== undefined && !mustRestore) throw new Cancelled(record.id)
   if (starts > maxStartsWithoutProgress) {
     // The refusal's own sentence ends with a full stop.
     const left = (await run.leftovers()).replace(/\.$/, '')

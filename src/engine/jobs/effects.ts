@@ -19,6 +19,7 @@ import type { ChangeEffect, TaskEffect } from '../../core/worker.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
 import { withSendCheck } from '../../proxmox/http/send-check.ts'
 import { takeover } from '../store/queues.ts'
+import type { Cancellation } from './cancellation.ts'
 import { findOwnTask, hostSlackSeconds } from './find-own-task.ts'
 import { mayHaveChanged } from './journal.ts'
 import type { RunOptions } from './run-options.ts'
@@ -40,6 +41,7 @@ const renewalShare = 0.2
 
 interface Options extends RunOptions {
   signal: AbortSignal
+  cancellation: Cancellation
   labelOf(step: string): string
 }
 
@@ -80,6 +82,7 @@ export class Effects {
 
     const upid = earlierUpid ?? (await this.#startTask(field, effect))
 
+    this.#options.cancellation.noteSent(field)
     await ports.runs.claimTask(record.cluster, upid, record.id)
     const auditing = this.audit('upid', { upids: [upid], effect: describeTask(field, effect) })
     await Promise.all([ports.runs.write(record.id, token, `upid:${field}`, upid), auditing])
@@ -102,10 +105,14 @@ export class Effects {
     if (await this.findAfterLoss(() => findChange(effect), effect.appearTimeoutMs)) return 'there'
     if (earlierIntent?.state === 'unanswered') throw this.#outcomeUnknown()
 
+    const purpose = effect.tidiesUp ? 'tidy-up' : 'change'
+    this.#requireAllowed(purpose)
+
     const intent = this.#newIntent(field, effect.id)
     let requestCount = 0
     try {
       await this.#send({
+        purpose,
         request: () => effect.send(),
         entry: { effect: { step: field, node: record.node, types: [effect.call], id: effect.id } },
         prepare: () => this.#storeSentIntent(field, intent),
@@ -126,7 +133,8 @@ export class Effects {
 
   /** Records in the journal that a person is about to be asked to make a change, such as by pasting a command. */
   async recordManualChange(field: string, label: string): Promise<void> {
-    const { ports, record, token } = this.#options
+    const { cancellation, ports, record, token } = this.#options
+    cancellation.throwIfRequested()
     await ports.runs.write(record.id, token, `noted:${field}`, {
       sentAt: ports.now(),
       state: 'sent',
@@ -140,6 +148,7 @@ export class Effects {
     const [, node = ''] = upid.split(':')
 
     await this.#send({
+      purpose: 'stop',
       request: () => proxmox().stopTask(upid),
       entry: { effect: { step: 'stop', node, types: [] }, upids: [upid] },
       prepare: () => ports.runs.requireOwner(record.id, token),
@@ -165,10 +174,13 @@ export class Effects {
   }
 
   async #startTask(field: string, effect: TaskEffect): Promise<string> {
+    this.#requireAllowed('change')
+
     const intent = this.#newIntent(field, effect.id || effect.node)
     let requestCount = 0
     try {
       return await this.#send({
+        purpose: 'change',
         request: () => effect.send(),
         entry: { effect: describeTask(field, effect) },
         prepare: () => this.#storeSentIntent(field, intent),
@@ -190,14 +202,8 @@ export class Effects {
    * @throws LostJob when another process owns the job by now
    * @throws Cancelled, AlreadyEnded
    */
-  async #send<T>({ request, entry, prepare, onRequest }: SendOptions<T>): Promise<T> {
-    const { endedInAudit, ports, record, signal } = this.#options
-    const isStop = entry.effect?.step === 'stop'
-    if (!isStop) {
-      signal.throwIfAborted()
-      if (endedInAudit !== undefined) throw new AlreadyEnded(endedInAudit)
-    }
-
+  async #send<T>({ purpose, request, entry, prepare, onRequest }: SendOptions<T>): Promise<T> {
+    const { cancellation, ports, record } = this.#options
     await Promise.all([this.audit('effect', entry), ports.actedJobs?.add(record.id, 'acted')])
 
     const lockMs = ports.takeoverMs ?? takeover.lockDuration
@@ -213,7 +219,7 @@ export class Effects {
       await confirmOwner()
       const minOwnedMs = minOwnedShare * lockMs
       if (ownedUntilMs - performance.now() < minOwnedMs) throw new LostJob(`job ${record.id} may be lost any moment`)
-      if (!isStop) signal.throwIfAborted()
+      if (purpose !== 'stop') this.#requireAllowed(purpose)
 
       // An effect may read before it writes, and a slow read can outlast one period of the lock.
       const renew = () => bestEffort(confirmOwner(), 'without a confirmation the time runs out, and nothing is sent')
@@ -226,6 +232,7 @@ export class Effects {
         onRequest?.()
       }
       hasBegunSending = true
+      cancellation.noteSent(entry.effect.step)
       return await withSendCheck(checkOwner, request)
     } catch (error) {
       const isUnsent = !hasBegunSending || error instanceof LostJob
@@ -234,6 +241,14 @@ export class Effects {
     } finally {
       clearInterval(renewal)
     }
+  }
+
+  /** @throws LostJob, Cancelled, AlreadyEnded */
+  #requireAllowed(purpose: 'change' | 'tidy-up'): void {
+    const { cancellation, endedInAudit, signal } = this.#options
+    signal.throwIfAborted()
+    if (purpose === 'change') cancellation.throwIfRequested()
+    if (endedInAudit !== undefined && endedInAudit !== 'cancelled') throw new AlreadyEnded(endedInAudit)
   }
 
   /** Stores how a request has failed. It returns only if Proxmox may have carried the request out all the same. */
@@ -285,18 +300,14 @@ export class Effects {
    * when the job is cancelled, because a task that is not found cannot be stopped.
    */
   async #waitForUnansweredTask(effect: TaskEffect): Promise<string | undefined> {
-    const { signal } = this.#options
-    const findTask = async () => {
-      if (signal.reason instanceof LostJob) throw signal.reason
-      return bestEffort(findOwnTask(effect, this.#options), 'without a task the outcome is reported as unknown')
-    }
-
-    const neverAborted = new AbortController().signal
-    return this.#waitFor(findTask, requestLifetimeMs, neverAborted)
+    const findTask = () =>
+      bestEffort(findOwnTask(effect, this.#options), 'without a task the outcome is reported as unknown')
+    return this.#waitFor(findTask, requestLifetimeMs)
   }
 
-  #waitFor<T>(find: () => Promise<T | undefined>, timeoutMs: number, signal = this.#options.signal) {
-    const { steadyNow: now, tempo = 1 } = this.#options.ports
+  #waitFor<T>(find: () => Promise<T | undefined>, timeoutMs: number) {
+    const { signal, ports } = this.#options
+    const { steadyNow: now, tempo = 1 } = ports
     return waitFor(find, { intervalMs: checkIntervalMs / tempo, timeoutMs }, { signal, now })
   }
 
@@ -306,9 +317,10 @@ export class Effects {
 }
 
 interface SendOptions<T> {
+  purpose: 'change' | 'tidy-up' | 'stop'
   request(): Promise<T>
   /** What the audit trail says about the request. */
-  entry: Partial<AuditEntry>
+  entry: Partial<AuditEntry> & { effect: { step: string } }
   /** Runs repeatedly until the first write leaves, and resolves with the milliseconds for which this process still owns the job. */
   prepare(): Promise<number>
   /** Is called for each write that leaves for Proxmox. */

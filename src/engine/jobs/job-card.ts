@@ -38,6 +38,7 @@ interface CardContext {
   /** What exists on the cluster because of a job that did not end well. */
   left: string
   cancelledBy: string
+  hasStoppedNothing: boolean
   /** Of the tasks that had ended before the job failed or was cancelled. */
   taskWarnings: string[]
 }
@@ -106,7 +107,9 @@ export function buildJobCard(state: ShownState, context: CardContext): Card {
     case 'cancelled':
       return show(CardStage.final, 'warning', {
         title: interpolate(common.droppedTitle, { title: record.title }),
-        text: interpolate(common.stopped, { who: context.cancelledBy }),
+        text: interpolate(context.hasStoppedNothing ? common.cancelling.restSkipped : common.stopped, {
+          who: context.cancelledBy,
+        }),
         fields: [...card.fields(), ...taskWarnings, left],
         actions: [log],
       })

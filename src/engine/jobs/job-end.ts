@@ -30,6 +30,7 @@ export async function endJob(state: EndState, run: Run, dependencies: Dependenci
       await showState(state, run, dependencies)
       break
     case 'failed': {
+      if (run.cancellation.isRequested) await run.settleTasks()
       await run.endExpectation({ succeeded: false })
       const { record, card } = run
       const strings = ports.strings[record.language]
@@ -41,7 +42,7 @@ export async function endJob(state: EndState, run: Run, dependencies: Dependenci
     }
     case 'cancelled': {
       const by = await ports.runs.read<Identity>(id, 'cancel')
-      const problems = await run.stopTasks()
+      const problems = await run.settleTasks()
       await cleanUp(run, dependencies)
       const left = [...problems, await run.leftovers()].join('\n')
       await run.requireOwner()
@@ -116,6 +117,7 @@ export async function showState(
     strings,
     left,
     cancelledBy,
+    hasStoppedNothing: run.hasStoppedNothing,
     taskWarnings: run.takeUnreportedWarnings(),
   })
   builtCard.seenAtSeconds = await run.dateButtons(builtCard.message)

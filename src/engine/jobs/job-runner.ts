@@ -21,6 +21,7 @@ import { postpone, repeatAfterReconnect, startQueueWorker } from '../store/queue
 import type { Redis } from '../store/redis.ts'
 import { acquireLocks, keepLock } from './acquire-locks.ts'
 import type { AuditedJobEnds } from './audited-job-ends.ts'
+import { wholeJob } from './cancellation.ts'
 import { checkStart } from './check-start.ts'
 import { AlreadyEnded } from './effects.ts'
 import type { EndedJobs } from './ended-jobs.ts'
@@ -181,7 +182,7 @@ export class JobRunner {
     const hasBegun = stored.hasBegun || (await mayHaveActed(id, ports))
 
     const run = new Run({ record, stored, worker, endedInAudit, hasBegun, proxmox, board, token, ports })
-    if (endedInAudit === 'cancelled') run.abort(new Cancelled(id))
+    if (endedInAudit === 'cancelled') run.cancellation.request()
     return run
   }
 
@@ -231,9 +232,10 @@ export class JobRunner {
       return { type: 'locks-acquired' }
     }
 
-    // A job that is cancelled while a process has it cannot be removed from the queue, so it ends here.
-    if (await ports.runs.read(id, 'cancel')) return { type: 'cancelled' }
-    return { type: 'lock-held', ...blocker }
+    if (!(await ports.runs.read(id, 'cancel'))) return { type: 'lock-held', ...blocker }
+
+    // A cancelled job needs no lock to follow what it has sent. Any other ends here, since it could not be removed from the queue.
+    return { type: run.cancellation.hasSent(wholeJob) ? 'locks-acquired' : 'cancelled' }
   }
 
   /** Runs the worker's code. Any error becomes an event, except LostJob. */
@@ -306,7 +308,7 @@ export class JobRunner {
 
   async #extendLock(lock: string, run: Run): Promise<void> {
     const isExtended = await keepLock(lock, run.record, { ...this.#options, runs: this.#options.ports.runs })
-    if (isExtended || (await run.mustRestore())) return
+    if (isExtended || run.cancellation.isRequested || (await run.mustRestore())) return
 
     // The process was frozen, or Redis was away. Another job may have the lock by now.
     run.abort(new LostJob(`lock ${lock} has expired`))
@@ -328,9 +330,10 @@ export class JobRunner {
   /** Anybody who reaches Redis can publish on the channel, so only a signed request counts. */
   async #cancelIfAsked(id: string): Promise<void> {
     const run = this.#runs.get(id)
-    if (!run || !(await this.#options.ports.runs.read<Identity>(id, 'cancel'))) return
-    // A job that must restore something reads the request itself, restores, and then ends.
-    if (!(await run.mustRestore())) run.abort(new Cancelled(id))
+    if (!run) return
+
+    const by = await this.#options.ports.runs.read<Identity>(id, 'cancel')
+    if (by) await run.cancel(by)
   }
 }
 

@@ -17,7 +17,7 @@ import type { Enqueue } from '../../core/order.ts'
 import type { Strings } from '../../core/ports.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
-import type { JobFilter, Jobs } from '../../core/services.ts'
+import type { CancelCourse, JobFilter, Jobs } from '../../core/services.ts'
 import { type JobView, mustRestore } from '../../core/worker.ts'
 import { notifyOfResult } from '../../orders/notify.ts'
 import { describeQueuedJob, isBeforeDue, withoutDueField } from '../../orders/schedule.ts'
@@ -25,6 +25,7 @@ import type { Catalogue } from '../../syntax/catalogue.ts'
 import { openQueue, type Queue } from '../store/queues.ts'
 import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
+import { predictCourse } from './cancellation.ts'
 import type { EndedJobs } from './ended-jobs.ts'
 import { maxJobAttempts } from './job-state.ts'
 import { isJournalComplete } from './journal.ts'
@@ -206,12 +207,14 @@ export class JobService implements Jobs {
     }
   }
 
-  async cancel(id: string, by: Identity): Promise<'left-queue' | 'stopping' | 'ended'> {
-    const { runs } = this.#options
+  async cancel(id: string, by: Identity): Promise<'left-queue' | 'ended' | CancelCourse> {
+    const { runs, catalogue } = this.#options
     const record = await runs.record(id)
     const view = await runs.view(id)
     if (!record || view.endedAt !== undefined) return 'ended'
 
+    const worker = catalogue.worker(record.worker)
+    const course = worker ? predictCourse({ worker, payload: record.payload }, await runs.open(id)) : 'stopping'
     await this.#recordCancellation(record, by)
 
     const hasLeftQueue = !(await runs.hasBegun(id)) && (await this.#removeFromQueue(id))
@@ -222,7 +225,7 @@ export class JobService implements Jobs {
 
     // Its worker ends it, and knows which tasks to stop and what is left on the cluster.
     await this.wakeNext(id)
-    return 'stopping'
+    return course
   }
 
   async #recordCancellation(record: JobRecord, by: Identity): Promise<void> {

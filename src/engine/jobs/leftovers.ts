@@ -9,7 +9,7 @@
 
 import { Unavailable } from '../../core/errors.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
-import { interpolate } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import { observe, quote, reasonTexts } from '../../core/observed.ts'
 import { jobIdOf } from '../../core/order.ts'
 import type { Template } from '../../core/placeholders.ts'
@@ -23,6 +23,7 @@ import type { JobRecord } from './runs.ts'
 interface EndedRun extends RunOptions, Pick<RunContext<unknown, WorkerStrings>, 'job' | 'translate'> {
   /** The ends of the tasks that this run has followed. */
   exitsByUpid: ReadonlyMap<string, string>
+  isCancelled: boolean
   labelOf(step: string): string
 }
 
@@ -48,11 +49,14 @@ export async function describeLeftovers(run: EndedRun): Promise<string> {
   }
 }
 
-export function describeUnknownLeftovers(cause: unknown, { record, ports }: RunOptions): string {
-  const message = cause instanceof Error ? cause.message : String(cause)
+export function describeUnknownLeftovers(cause: unknown, { record: { language }, ports }: RunOptions): string {
+  return interpolate(ports.strings[language].common.leftUnknown, { reason: describeCause(cause, language) })
+}
+
+export function describeCause(cause: unknown, language: Language): string {
   // The message of an outage lists each address that was tried.
-  const reason = cause instanceof Unavailable ? reasonTexts[record.language]['no-answer'] : quote(message)
-  return interpolate(ports.strings[record.language].common.leftUnknown, { reason })
+  if (cause instanceof Unavailable) return reasonTexts[language]['no-answer']
+  return quote(cause instanceof Error ? cause.message : String(cause))
 }
 
 const listEarlierJobs = ({ card, run = 0 }: JobRecord): string[] =>
@@ -105,6 +109,7 @@ async function askWorker({ id, payload, language }: JobRecord, run: EndedRun): P
       translate,
       proxmox: proxmox(),
       results,
+      isCancelled: run.isCancelled,
       strings: ports.strings[language],
     }
     return (await worker.leftovers?.(context)) ?? []

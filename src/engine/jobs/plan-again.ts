@@ -25,6 +25,7 @@ export async function planAgain(run: Run, planning: Planning): Promise<JobEvent 
 
   const requireStillRunning = async () => {
     run.signal.throwIfAborted()
+    run.cancellation.throwIfRequested()
     await run.requireOwner()
   }
   const planned = await planning.replan?.(run.record, requireStillRunning, run.mayHaveLostSteps ? 'lossy' : 'complete')
@@ -32,6 +33,7 @@ export async function planAgain(run: Run, planning: Planning): Promise<JobEvent 
   if (planned?.kind === 'go') {
     // Storing the plan checks that this process still owns the job.
     run.signal.throwIfAborted()
+    run.cancellation.throwIfRequested()
     await run.usePlan(planned.job)
     return { type: 'may-run' }
   }

@@ -35,6 +35,7 @@ export class RunCard {
   #progress: Progress | undefined
   #log: string[] = []
   #note: string | undefined
+  #cancelNotice: string | undefined
   #updatedAt = 0
   #timer: NodeJS.Timeout | undefined
   #hasEnded = false
@@ -68,6 +69,12 @@ export class RunCard {
 
   set note(note: string | undefined) {
     this.#note = note
+    this.#update()
+  }
+
+  /** Replaces the button Cancel with what the cancel does. */
+  showCancel(notice: string): void {
+    this.#cancelNotice = notice
     this.#update()
   }
 
@@ -180,9 +187,10 @@ export class RunCard {
       title: this.#record.title,
       state: 'running',
       fields: this.fields(),
-      actions: [{ id: 'cancel', label: strings.actions.cancel }],
     }
-    if (this.#note !== undefined) message.text = this.#note
+    const lines = [this.#cancelNotice, this.#note].filter((line) => line !== undefined)
+    if (this.#cancelNotice === undefined) message.actions = [{ id: 'cancel', label: strings.actions.cancel }]
+    if (lines.length > 0) message.text = lines.join('\n')
     if (this.#progress) message.progress = this.#progress
     if (this.#log.length > 0) message.log = this.#log
 

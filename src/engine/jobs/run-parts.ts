@@ -7,7 +7,7 @@
  * After a crash, a sequential part runs again from the top and gets its stored steps. A parallel part is itself a step,
  * so one that has ended, even with an error, is not entered again.
  */
-import { type Unavailable, UserError } from '../../core/errors.ts'
+import { Cancelled, type Unavailable, UserError } from '../../core/errors.ts'
 import { createTranslate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { Unobserved } from '../../core/observed.ts'
@@ -40,7 +40,7 @@ interface Parent {
   unverifiedParts: Unobserved[]
   takeTaskWarnings(part: number): string[]
   /** The context of this run, with the payload and the rights of a part. */
-  contextFor(request: JobRequest): Context
+  contextFor(request: JobRequest, part?: number): Context
 }
 
 /** Runs another kind of job as part `n` of this one. The card shows its steps. */
@@ -72,12 +72,22 @@ export async function runParallelParts(
   const sharedProxmox = withSharedResources(proxmox)
   let endedCount = 0
   parent.card.showCount(stepName, endedCount, requests.length)
-  return mapParallel(requests, atOnce, async (request, i) => {
+
+  const results = await mapParallel(requests, atOnce, async (request, i) => {
     const context = { ...createPartContext(parent, i + 1, request), proxmox: sharedProxmox }
-    const result = await runStep(stepName, () => tryPart(parent, request, context, i + 1), i + 1)
-    parent.card.showCount(stepName, ++endedCount, requests.length)
-    return result
+    try {
+      const result = await runStep(stepName, () => tryPart(parent, request, context, i + 1), i + 1)
+      parent.card.showCount(stepName, ++endedCount, requests.length)
+      return result
+    } catch (error) {
+      // After a crash, a later part may still have a task to follow.
+      if (error instanceof Cancelled) return 'cancelled'
+      throw error
+    }
   })
+
+  if (results.every((result) => result !== 'cancelled')) return results
+  throw new Cancelled(parent.record.id)
 }
 
 /** @throws what concerns all parts: the job was cancelled or lost, the whole cluster does not answer, a bug */
@@ -104,7 +114,7 @@ const concernsOnePart = (error: UserError | Unavailable): boolean =>
 
 /** The steps of part 2 are stored under names that begin with `2/`. */
 function createPartContext({ record, card, contextFor }: Parent, n: number, request: JobRequest): Context {
-  const context = contextFor(request)
+  const context = contextFor(request, n)
   const texts = request.worker.text[record.language] as WorkerStrings
   card.stringsByPart.set(n, texts)
 

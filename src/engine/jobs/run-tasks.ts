@@ -1,44 +1,76 @@
 /**
  * Follows the Proxmox tasks of one run of a job: shows their progress, collects their warnings, and stops them on a
- * cancel.
+ * cancel. One that cannot be stopped is followed to its end, for as long as its node answers.
  *
  * A task is Proxmox's background operation, named by a UPID. It ends with an exit text: `OK`, `WARNINGS: n` or an
  * error. Its state comes from the task board, so that one process polls Proxmox for all jobs. After a crash the job
  * follows its tasks again, also those that have ended, since their ends are not stored as steps.
  */
-import { LostJob, UserError } from '../../core/errors.ts'
+import { once } from 'node:events'
+import { Cancelled, LostJob, UserError } from '../../core/errors.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
+import { interpolate } from '../../core/language.ts'
 import { requestEach } from '../../core/parallel.ts'
+import { pause } from '../../core/pause.ts'
 import type { TaskEnd } from '../../core/worker.ts'
+import { PveError } from '../../proxmox/errors/errors.ts'
 import { readTaskError } from '../../proxmox/tasks/task-error.ts'
+import type { TaskState } from '../../proxmox/tasks/task-poller.ts'
 import { readTaskWarnings } from '../../proxmox/tasks/task-warnings.ts'
+import { type Cancellation, isStoppable, silenceTimeoutMs } from './cancellation.ts'
 import type { Effects } from './effects.ts'
+import { describeCause } from './leftovers.ts'
 import type { RunCard } from './run-card.ts'
 import type { RunOptions } from './run-options.ts'
+import { waitFor } from './wait-for.ts'
 
 interface Options extends RunOptions {
   card: RunCard
   effects: Effects
   signal: AbortSignal
+  cancellation: Cancellation
+}
+
+interface Task {
+  step: string
+  upid: string
 }
 
 /** How long a stopped task may take to end. */
 const stopTimeoutMs = 60_000
+const silenceCheckIntervalMs = 5000
 
 export class RunTasks {
   readonly exitsByUpid = new Map<string, string>()
   readonly #options: Options
   /** These are not stored, because after a crash the tasks are followed again. */
   readonly #warningsByUpid = new Map<string, { step: string; warnings: string[] }>()
+  readonly #stopFailuresByUpid = new Map<string, string>()
+  /** Why the end of a task stays unknown after a cancel. */
+  readonly #errorsByUpid = new Map<string, unknown>()
+  readonly #stopsByUpid = new Map<string, Promise<'accepted' | 'failed'>>()
+  #hasStoppedTask = false
 
   constructor(options: Options) {
     this.#options = options
   }
 
-  /** @throws UserError with the meaning of the task's last line if it failed */
+  get hasStoppedTask(): boolean {
+    return this.#hasStoppedTask
+  }
+
+  /** A sentence for each reason why a stop has failed. */
+  get stopFailures(): string[] {
+    return [...new Set(this.#stopFailuresByUpid.values())]
+  }
+
+  /**
+   * @throws UserError with the meaning of the task's last line if it failed
+   * @throws Cancelled if it was stopped or given up
+   */
   async waitForTask(step: string, upid: string): Promise<TaskEnd> {
-    const { board, card, proxmox, signal } = this.#options
-    const end = await board.follow(upid, signal, ({ exit, percent, logTail }) => {
+    const { cancellation, card, proxmox } = this.#options
+    const end = await this.#follow({ step, upid }, ({ exit, percent, logTail }) => {
       // The card shows 100 % only when the task has ended.
       const runningPercent = percent && Math.min(percent, 99)
       return card.showTask(step, exit === undefined ? runningPercent : 100, logTail)
@@ -47,7 +79,7 @@ export class RunTasks {
     const { exit, logTail, starttime, endtime } = end
     if (exit === undefined) throw new UserError('task-vanished', { upid })
 
-    this.exitsByUpid.set(upid, exit)
+    if (this.#wasStopped({ step, upid }, exit)) cancellation.throwIfRequested()
     if (!hasSucceeded({ exit })) throw await this.#explainFailure(upid, exit)
 
     const warnings = await readTaskWarnings(proxmox(), { ...end, exit })
@@ -76,33 +108,103 @@ export class RunTasks {
   }
 
   /**
-   * Stops the tasks of the job, whichever process started them, and waits for their end.
-   * @returns the error of each task that could not be stopped
+   * Stops or awaits the tasks that the worker of a cancelled job has not followed, whichever process started them.
+   * @returns the error of each task whose end is unknown
    */
-  async stopAll(): Promise<unknown[]> {
-    const { ports, record, worker } = this.#options
+  async settleAll(): Promise<unknown[]> {
+    const { ports, proxmox, record } = this.#options
     const tasks = await ports.runs.tasks(record.id)
-    const parts = worker.parts?.(record.payload) ?? []
+    const open = tasks.filter(({ upid }) => !this.exitsByUpid.has(upid) && !this.#errorsByUpid.has(upid))
 
-    const errors = await requestEach(tasks, async ({ step, upid }) => {
-      // The steps of part 2 begin with `2/`.
-      const { unstoppable } = parts[Number.parseInt(step, 10) - 1]?.worker ?? worker
+    await requestEach(open, async (task) => {
       try {
-        if (!unstoppable) await this.#stop(upid)
-        return []
+        const { exit } = await proxmox().task(task.upid)
+        if (exit === undefined) await this.#follow(task, () => {})
+        else this.exitsByUpid.set(task.upid, exit)
       } catch (error) {
         if (error instanceof LostJob) throw error
-        return [error]
+        if (!(error instanceof Cancelled)) this.#errorsByUpid.set(task.upid, error)
       }
     })
-    return errors.flat()
+    return [...this.#errorsByUpid.values()]
   }
 
-  async #stop(upid: string): Promise<void> {
-    const { board, effects, proxmox } = this.#options
-    if ((await proxmox().task(upid)).exit !== undefined) return
+  /** @throws Cancelled if the task was given up */
+  async #follow(task: Task, onChange: (state: TaskState) => void): Promise<TaskState> {
+    const { board, cancellation } = this.#options
+    const following = new AbortController()
+    const signal = AbortSignal.any([this.#options.signal, following.signal])
+    this.#watchForCancel(task, signal).catch((error: unknown) => following.abort(error))
 
-    await effects.stop(upid)
-    await board.follow(upid, AbortSignal.timeout(stopTimeoutMs), () => {})
+    try {
+      const end = await board.follow(task.upid, signal, onChange)
+      // The answer to a stop can arrive after the task's end.
+      await this.#stopsByUpid.get(task.upid)
+      if (end.exit !== undefined) {
+        this.exitsByUpid.set(task.upid, end.exit)
+        this.#hasStoppedTask ||= this.#wasStopped(task, end.exit)
+      }
+      return end
+    } catch (error) {
+      if (cancellation.isRequested && !(error instanceof LostJob)) {
+        this.#errorsByUpid.set(task.upid, error)
+        cancellation.throwIfRequested()
+      }
+      throw error
+    } finally {
+      following.abort()
+    }
+  }
+
+  /** Waits for a cancel, and then stops the task if that is allowed. @throws why the task is no longer worth following */
+  async #watchForCancel(task: Task, signal: AbortSignal): Promise<void> {
+    const { cancellation, ports, proxmox, record } = this.#options
+    if (!cancellation.isRequested) await once(cancellation.signal, 'abort', { signal })
+
+    const times = { intervalMs: silenceCheckIntervalMs / (ports.tempo ?? 1), timeoutMs: silenceTimeoutMs }
+    const readTask = () => waitFor(() => proxmox().task(task.upid), times, { signal, now: ports.steadyNow })
+
+    while ((await readTask())?.exit === undefined) {
+      signal.throwIfAborted()
+      if (this.#canStop(task) && (await this.#stopOnce(task.upid)) === 'accepted') {
+        await pause(stopTimeoutMs, signal)
+        throw new Error(ports.strings[record.language].common.cancelling.stillRuns)
+      }
+      await pause(times.intervalMs, signal)
+    }
+  }
+
+  #canStop(task: Task): boolean {
+    const { worker, record } = this.#options
+    return !this.#stopFailuresByUpid.has(task.upid) && isStoppable({ worker, payload: record.payload }, task)
+  }
+
+  /** The stop may have come from an earlier run, and each kind of task words its interruption differently. */
+  #wasStopped(task: Task, exit: string): boolean {
+    return this.#options.cancellation.isRequested && !hasSucceeded({ exit }) && this.#canStop(task)
+  }
+
+  #stopOnce(upid: string): Promise<'accepted' | 'failed'> {
+    const stopping = this.#stopsByUpid.get(upid) ?? this.#stop(upid)
+    this.#stopsByUpid.set(upid, stopping)
+    return stopping
+  }
+
+  async #stop(upid: string): Promise<'accepted' | 'failed'> {
+    const { card, effects, ports, record } = this.#options
+    try {
+      await effects.stop(upid)
+      return 'accepted'
+    } catch (error) {
+      if (error instanceof LostJob) throw error
+
+      const { stopFailed } = ports.strings[record.language].common.cancelling
+      // The whole message begins with the UPID, which leaves no room for the reason.
+      const cause = error instanceof PveError ? error.text : error
+      const failure = interpolate(stopFailed, { reason: describeCause(cause, record.language) })
+      this.#stopFailuresByUpid.set(upid, failure)
+      card.note = failure
+      return 'failed'
+    }
   }
 }

@@ -5,8 +5,8 @@
  * then returns the stored result of each finished step, and runs an unfinished one again. Changes to Proxmox go through
  * `Effects`, which finds an earlier request instead of repeating it. See docs/develop/architecture.md, "Replay".
  *
- * A run is aborted when its job is cancelled or another process takes it over. The worker notices that at its next
- * step, which throws.
+ * A run is aborted when another process takes its job over. The worker notices that at its next step, which throws.
+ * `Cancellation` decides how far a cancelled run goes on.
  */
 
 import type { AuditEntry } from '../../core/audit.ts'
@@ -34,7 +34,9 @@ import {
 import { guestsOfJob } from '../../orders/order-guests.ts'
 import type { PlannedJob } from '../../orders/replan.ts'
 import { askForSecret } from './ask-secret.ts'
+import { Cancellation, predictCourse, wholeJob } from './cancellation.ts'
 import { AlreadyEnded, Effects } from './effects.ts'
+import { parseStep } from './journal.ts'
 import { describeLeftovers, describeUnknownLeftovers } from './leftovers.ts'
 import { markUnverified, recoverFromFailedRead } from './read-back.ts'
 import { RunCard } from './run-card.ts'
@@ -53,6 +55,7 @@ const planFreshMs = 30_000
 export class Run {
   readonly record: JobRecord
   readonly card: RunCard
+  readonly cancellation: Cancellation
   readonly #options: RunOptions
   readonly #effects: Effects
   readonly #strings: WorkerStrings
@@ -69,8 +72,11 @@ export class Run {
     this.record = record
     this.#strings = worker.text[record.language] as WorkerStrings
     this.card = new RunCard(record, this.#strings, ports)
-    this.#effects = new Effects({ ...options, signal: this.signal, labelOf: this.card.labelOf })
-    this.#tasks = new RunTasks({ ...options, card: this.card, effects: this.#effects, signal: this.signal })
+    this.cancellation = new Cancellation(record.id, options.stored)
+
+    const shared = { ...options, signal: this.signal, cancellation: this.cancellation }
+    this.#effects = new Effects({ ...shared, labelOf: this.card.labelOf })
+    this.#tasks = new RunTasks({ ...shared, card: this.card, effects: this.#effects })
   }
 
   /** An earlier run of this job has stored a result, or may have sent something to Proxmox. */
@@ -94,6 +100,23 @@ export class Run {
 
   get abortReason(): Cancelled | LostJob | undefined {
     return this.signal.reason as Cancelled | LostJob | undefined
+  }
+
+  /** Acts on a person's request to cancel, and says on the card what follows from it. */
+  async cancel(by: Identity): Promise<void> {
+    const { runs, strings, nameOf } = this.#options.ports
+    // A job that must restore something reads the request itself, restores, and then ends.
+    if (!(await this.mustRestore())) this.cancellation.request()
+    if (!this.#options.worker.payload.safeParse(this.record.payload).success) return
+
+    const texts = strings[this.record.language].common.cancelling
+    const course = predictCourse(this.#request, await runs.open(this.record.id))
+    this.card.showCancel(`${interpolate(texts.asked, { who: nameOf(by) })} ${texts[course]}`)
+  }
+
+  /** Whether the job had sent changes, and the cancel has stopped none of them. */
+  get hasStoppedNothing(): boolean {
+    return this.cancellation.hasSent(wholeJob) && !this.#tasks.hasStoppedTask
   }
 
   /** True for a job that has changed something and has to put it back: it is asked to stop, never aborted. */
@@ -156,22 +179,37 @@ export class Run {
 
   /** Runs the worker's own code. @param attempt counts from 1 */
   async work(attempt: number): Promise<Outcome> {
-    const outcome = await this.#options.worker
-      .run(this.#createContext(attempt, this.#request))
-      .catch((error: unknown) => {
-        if (this.signal.aborted) throw error
-        return recoverFromFailedRead(error, { attempt, step: this.#currentStep }, this.#options)
-      })
+    const context = this.#createContext(attempt, this.#request)
+    // An interrupted worker can fail with any error, or catch it.
+    const throwIfCutShort = (): void => {
+      context.signal.throwIfAborted()
+      if (this.cancellation.hasCutShort) throw new Cancelled(this.record.id)
+    }
+
+    const outcome = await this.#options.worker.run(context).catch((error: unknown) => {
+      throwIfCutShort()
+      return recoverFromFailedRead(error, { attempt, step: this.#currentStep }, this.#options)
+    })
+    throwIfCutShort()
 
     const warnings = [...new Set([...(outcome.warnings ?? []), ...this.#tasks.takeWarnings('')])]
+    if (this.cancellation.isRequested) warnings.unshift(await this.#describeLateCancel(), ...this.#tasks.stopFailures)
+
     const combined = { ...outcome, warnings }
     if (this.#unverifiedParts[0]) combined.verified = this.#unverifiedParts[0]
     return markUnverified(combined, this.record, this.#options.ports.strings[this.record.language])
   }
 
+  async #describeLateCancel(): Promise<string> {
+    const { runs, strings, nameOf } = this.#options.ports
+    const { common } = strings[this.record.language]
+    const by = await runs.read<Identity>(this.record.id, 'cancel')
+    return interpolate(common.cancelling.tooLate, { who: by === undefined ? common.unknown : nameOf(by) })
+  }
+
   /** The warnings of tasks that no outcome has reported, since the job has failed or was cancelled. */
   takeUnreportedWarnings(): string[] {
-    return this.#tasks.takeWarnings('')
+    return [...this.#tasks.stopFailures, ...this.#tasks.takeWarnings('')]
   }
 
   /** The `seenAtSeconds` of the job's card. */
@@ -198,9 +236,9 @@ export class Run {
     await this.#options.ports.expectations.end(this.record.cluster, this.record.id, how)
   }
 
-  /** @returns a text for the card for each Proxmox task that could not be stopped */
-  async stopTasks(): Promise<string[]> {
-    return (await this.#tasks.stopAll()).map((error) => describeUnknownLeftovers(error, this.#options))
+  /** Stops or awaits the tasks of a cancelled job. @returns a text for the card for each task whose end is unknown */
+  async settleTasks(): Promise<string[]> {
+    return (await this.#tasks.settleAll()).map((error) => describeUnknownLeftovers(error, this.#options))
   }
 
   /** Lets the worker remove what is temporary. */
@@ -208,7 +246,7 @@ export class Run {
     const { worker, ports } = this.#options
     if (!worker.cleanUp) return
 
-    // An aborted run cannot send requests, so the clean-up gets a new run.
+    // A cancelled run cannot send requests, so the clean-up gets a new run.
     const run = new Run({ ...this.#options, endedInAudit: undefined })
     run.card.end()
 
@@ -232,6 +270,7 @@ export class Run {
     return describeLeftovers({
       ...this.#options,
       ...seen,
+      isCancelled: this.cancellation.isRequested,
       job: this.#describeJob(0),
       translate: createTranslate(this.#strings.strings),
     })
@@ -248,8 +287,9 @@ export class Run {
     return { id, cluster, requester, language, tz, card, target, attempt, ordered: { node, at: since }, mayHaveActed }
   }
 
-  #createContext(attempt: number, request: JobRequest): RunContext<unknown, WorkerStrings> {
-    const { record, signal } = this
+  #createContext(attempt: number, request: JobRequest, part: number = wholeJob): RunContext<unknown, WorkerStrings> {
+    const { record } = this
+    const signal = AbortSignal.any([this.signal, this.cancellation.createInterruption(part, request.worker)])
     const { ports, proxmox } = this.#options
     const clusterPorts = { ...ports, ...ports.forCluster?.(record.cluster) }
     const parent = {
@@ -258,8 +298,8 @@ export class Run {
       card: this.card,
       ports,
       unverifiedParts: this.#unverifiedParts,
-      takeTaskWarnings: (part: number) => this.#tasks.takeWarnings(`${part}/`),
-      contextFor: (job: JobRequest) => this.#createContext(attempt, job),
+      takeTaskWarnings: (n: number) => this.#tasks.takeWarnings(`${n}/`),
+      contextFor: (job: JobRequest, n?: number) => this.#createContext(attempt, job, n),
     }
 
     return {
@@ -270,8 +310,8 @@ export class Run {
       access: grantAccess(request, this.#options),
       runStep: (step, work, iteration) =>
         typeof step === 'string'
-          ? this.#runStep(step, work, iteration)
-          : this.#runStep(step.name, work, step.iteration),
+          ? this.#runStep(step, work, iteration, signal)
+          : this.#runStep(step.name, work, step.iteration, signal),
       startTaskOnce: (name, effect, iteration) => this.#startTaskOnce(name, effect, iteration),
       applyOnce: (name, effect, iteration) =>
         this.#runStep(
@@ -285,8 +325,11 @@ export class Run {
       readStopRequest: () => this.#readStopRequest(),
       // A retry runs under another id and may use what the failed run has claimed.
       claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
-      pollUntil: (read, { intervalMs, timeoutMs }) =>
-        waitFor(read, { intervalMs: intervalMs / (ports.tempo ?? 1), timeoutMs }, { signal, now: ports.steadyNow }),
+      pollUntil: (read, { intervalMs, timeoutMs, outlastsCancel }) => {
+        const times = { intervalMs: intervalMs / (ports.tempo ?? 1), timeoutMs }
+        const limitedRead = this.cancellation.limitSilence(read, ports.steadyNow)
+        return waitFor(limitedRead, times, { signal: outlastsCancel ? this.signal : signal, now: ports.steadyNow })
+      },
       waitForTask: (name, upid) => this.#waitForTask(name, upid),
       saveTaskLog: (upid, lines) => this.#saveTaskLog(upid, lines),
       runChild: (place, job) => runPart(parent, place, job),
@@ -311,14 +354,21 @@ export class Run {
     this.card.showStep(step)
   }
 
-  async #runStep<T>(name: string, work: () => Promise<T>, iteration?: number): Promise<T> {
+  async #runStep<T>(
+    name: string,
+    work: () => Promise<T>,
+    iteration?: number,
+    signal: AbortSignal = this.signal,
+  ): Promise<T> {
     this.#beginStep(name)
     const field = `step:${toStepId(name, iteration)}` as const
     const stored = this.#options.stored.read<{ result: T }>(field)
     if (stored) return stored.result
 
+    if (!this.cancellation.hasSent(parseStep(name).part)) this.cancellation.throwIfRequested()
     const result = await work()
-    this.signal.throwIfAborted()
+    // Work that was interrupted may have taken that for a result.
+    signal.throwIfAborted()
     await this.#options.ports.runs.write(this.record.id, this.#options.token, field, { result })
     return result
   }
@@ -335,12 +385,14 @@ export class Run {
     const { stored, token, endedInAudit, ports } = this.#options
     const { runs, secrets, strings } = ports
     if (!secrets) throw new Error('this process cannot ask for secrets')
+    this.cancellation.throwIfRequested()
     if (endedInAudit !== undefined) throw new AlreadyEnded(endedInAudit)
 
     const earlierNote = this.card.note
     this.card.note = interpolate(strings[this.record.language].pages.cardTitle, { label: ask.label })
     const question = { record: this.record, step, ...ask }
-    const secret = await askForSecret(question, { stored, runs, secrets, token, signal: this.signal })
+    const signal = AbortSignal.any([this.signal, this.cancellation.signal])
+    const secret = await askForSecret(question, { stored, runs, secrets, token, signal })
     this.card.note = earlierNote
     return secret
   }

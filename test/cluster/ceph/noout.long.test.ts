@@ -57,7 +57,7 @@ test('a flag that a person has set stays', async () => {
   expect(sent()).toEqual(['reboot'])
 })
 
-test('a reboot that is cancelled while the node goes down keeps noout and the expected outage, and says so', async () => {
+test('a reboot that is cancelled while the node goes down is followed until the node is back, and removes noout', async () => {
   const card = await proof.order('node reboot pve2')
   let cancelling: Promise<void> | undefined
   proof.intercept = async ({ params }, carryOut) => {
@@ -67,20 +67,9 @@ test('a reboot that is cancelled while the node goes down keeps noout and the ex
   const { message } = await proof.runToEnd(card)
   await cancelling
 
-  expect(message.title).toMatch(/cancelled/i)
-  expect(fieldOf(message, 'Left on the cluster')).toMatch(
-    /(?:is rebooting|not come back from its reboot yet).*noout stays set.*flags\/noout --value 0/s,
-  )
-  expect(sent()).toEqual(['noout=1', 'reboot'])
-
-  const expectations = new Expectations({
-    redis: proof.redis,
-    prefix: 'proof',
-    recordCrypto: proof.installation.recordCrypto,
-    now: () => 0,
-  })
-  const { from, until } = (await expectations.list('main')).find(({ job }) => job === card.message.job)!
-  expect(until - from).toBeGreaterThanOrEqual(900_000)
+  expect(message.title).toBe('Node pve2: rebooted, 3 of 3 votes present')
+  expect(JSON.stringify(message)).toContain('could no longer be stopped')
+  expect(sent()).toEqual(['noout=1', 'reboot', 'noout=0'])
 })
 
 test('a reboot that Proxmox refuses removes noout', async () => {
@@ -116,6 +105,15 @@ test('a node that does not return keeps noout, and its frozen guest can leave HA
   expect(message.error?.code).toBe('not-back')
   expect(fieldOf(message, 'Left on the cluster')).toMatch(/pve3 is offline.*node recover pve3.*noout stays set/s)
   expect(sent()).not.toContain('noout=0')
+
+  const expectations = new Expectations({
+    redis: proof.redis,
+    prefix: 'proof',
+    recordCrypto: proof.installation.recordCrypto,
+    now: () => 0,
+  })
+  const outage = (await expectations.list('main')).find(({ job }) => job === reboot.message.job)!
+  expect(outage.until - outage.from).toBeGreaterThanOrEqual(900_000)
 })
 
 test('the card names a flag that could not be removed', async () => {

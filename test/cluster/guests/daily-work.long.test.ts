@@ -345,7 +345,7 @@ describe.concurrent('many guests, and expiry dates', () => {
     })
     const card = await channel.type('vm snapshot tag:few name:s1 limit:1')
     expect(fieldOf(card, 'Left on the cluster')).toMatch(
-      /^Done: few1\nBegun, result unknown: few2\nNot begun: few3\nSteps done: Take the snapshot \(/,
+      /^Done: few1, few2\nNot begun: few3\nSteps done: Take the snapshot \(/,
     )
     expect(guest('few3').snapshots).toEqual([])
   })

@@ -1,8 +1,10 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { Unavailable } from '../../../src/core/errors.ts'
 import { OutcomeUnknown } from '../../../src/proxmox/errors/errors.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
 import { type StepHooks, startGuestWorker } from '../../fixtures/toy-workers.ts'
+import { openSituation } from '../../proof/situations.ts'
 import { until } from '../../until.ts'
 
 let testRedis: TestRedis
@@ -16,6 +18,14 @@ afterAll(() => testRedis.close())
 const installationWith = (hooks: StepHooks = {}) =>
   toyInstallation(testRedis, { workers: { start: startGuestWorker(hooks) } })
 const left = { name: 'Left on the cluster', value: 'guest 100\nFailed, perhaps done in part: Act (100)' }
+const tooLate = { value: 'web:ana asked to cancel, but it could no longer be stopped.' }
+
+function unstoppableInstallation() {
+  const start = { ...startGuestWorker(), unstoppable: true as const }
+  const installation = toyInstallation(testRedis, { workers: { start } })
+  installation.cluster.endsAtOnce = false
+  return installation
+}
 
 describe.concurrent('cancelling', () => {
   test('a job that waits takes it out of the queue: it never runs', async () => {
@@ -137,8 +147,8 @@ describe.concurrent('cancelling', () => {
     expect(cluster.writes).toEqual([{ call: 'stopTask', upid: late.upid }])
   })
 
-  test('is told what could not be stopped', async () => {
-    const { worker, order, ended, jobService, card, cluster, runs } = installationWith()
+  test('follows a task whose stop is refused, and shows the refusal with the result', async () => {
+    const { waitForCardText, worker, order, ended, jobService, card, cluster, runs } = installationWith()
     cluster.endsAtOnce = false
     cluster.before = ({ call }) => {
       if (call === 'stopTask') throw new Error('Permission check failed')
@@ -147,10 +157,55 @@ describe.concurrent('cancelling', () => {
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await until(async () => (await runs.upids(id)).length === 1, 'the task')
     await jobService.cancel(id, 'web:ana')
+    await waitForCardText(id, 'Permission check failed')
+    cluster.end(cluster.taskList[0]!, 'OK')
+
+    expect(await ended(id)).toMatchObject({ state: 'warning' })
+    expect(await card(id)).toMatchObject({
+      title: '100 runs',
+      fields: [tooLate, { value: 'The request to stop the task failed: Permission check failed' }],
+    })
+  })
+
+  test.for([
+    ['OK', { state: 'warning', title: '100 runs', fields: [tooLate] }],
+    ['got timeout', { state: 'failed', error: { raw: 'got timeout' } }],
+  ] as const)('an unstoppable task keeps its lock over a restart, and its end %s is shown', async ([exit, result]) => {
+    const { worker, order, ended, jobService, card, cluster, runs, locks, expireLocks, waitForCardText } =
+      unstoppableInstallation()
+    const first = worker()
+    const id = await order({ worker: 'start', payload: { vmid: 100 } })
+    await until(async () => (await runs.upids(id)).length === 1, 'the task')
+    await first.die()
+    expect(await jobService.cancel(id, 'web:ana')).toBe('finishing')
+    await expireLocks(id)
+    worker()
+    await waitForCardText(id, 'cannot be stopped')
+    expect(await locks.holderOf('main:guest:100')).toBe(id)
+
+    cluster.end(cluster.taskList[0]!, exit)
+    await ended(id)
+    expect(await card(id)).toMatchObject(result)
+    expect(cluster.writes.map(({ call }) => call)).toEqual(['guestPower'])
+  })
+
+  test('gives up a task whose node stays silent, and says that its result is unknown', async () => {
+    const { worker, order, ended, jobService, card, cluster, runs } = unstoppableInstallation()
+    let aheadMs = 0
+    worker({ now: () => Date.now() + aheadMs })
+    const id = await order({ worker: 'start', payload: { vmid: 100 } })
+    await until(async () => (await runs.upids(id)).length === 1, 'the task')
+    cluster.reading = () => {
+      aheadMs += 60_000
+      throw new Unavailable('node-unreachable', { service: 'Proxmox main' })
+    }
+    await jobService.cancel(id, 'web:ana')
+
     expect(await ended(id)).toMatchObject({ state: 'cancelled' })
-    expect((await card(id))?.fields).toEqual([
-      { ...left, value: 'unknown: Permission check failed\nguest 100\nPerhaps done, result unknown: Act (100)' },
-    ])
+    expect(await card(id)).toMatchObject({
+      text: expect.stringContaining('was not stopped'),
+      fields: [{ value: expect.stringMatching(/^unknown: .*Perhaps done, result unknown: Act/s) }],
+    })
   })
 
   test('that nobody of ours has wished is not believed', async () => {
@@ -168,4 +223,25 @@ describe.concurrent('cancelling', () => {
     middle.open()
     expect(await ended(id)).toMatchObject({ state: 'ok' })
   })
+})
+
+test('`job cancel` says that a rollback cannot be stopped, and the last card that it is done', async () => {
+  const proof = await openSituation('in order')
+  onTestFinished(() => proof.close())
+  const {
+    id,
+    message: { job },
+  } = await proof.order('vm rollback app1 clean')
+
+  await proof.whilePaused(async () => {
+    await proof.startWorker()
+    await until(() => proof.effects.length > 0, 'the task')
+    const { message: answer } = await proof.order(`job cancel ${job}`)
+    expect(answer).toMatchObject({ state: 'warning', text: expect.stringContaining('cannot be stopped') })
+    await until(async () => (await proof.card(id)).message.text?.includes('cannot be stopped'), 'the running card')
+  })
+
+  const { message } = await proof.endOf(id)
+  expect(message).toMatchObject({ state: 'warning', title: expect.stringMatching(/^VM 120 .*rolled back to .*clean/) })
+  expect(proof.effects.map(({ call }) => call)).toEqual(['POST /nodes/pve2/qemu/120/snapshot/clean/rollback'])
 })

@@ -54,15 +54,19 @@ describe.concurrent('a job of parts', () => {
       ['start', ['guestPower', 'stopTask']],
       ['careful', ['guestPower']],
     ] as const) {
-      const { worker, order, ended, jobService, cluster, runs, expireLocks } = installation()
+      const { worker, order, ended, jobService, cluster, runs, expireLocks, waitForCardText } = installation()
       cluster.endsAtOnce = false
       const first = worker()
-      const id = await order({ worker: 'several', payload: { kinds: [kind] } })
+      const id = await order({ worker: 'several', payload: { kinds: [kind, 'start'] } })
       await until(async () => (await runs.upids(id)).length > 0, 'the task')
       await first.die()
       await jobService.cancel(id, 'web:ana')
       await expireLocks(id)
       worker()
+      if (kind === 'careful') {
+        await waitForCardText(id, 'cannot be stopped')
+        cluster.end(cluster.taskList[0]!, 'OK')
+      }
       expect(await ended(id)).toMatchObject({ state: 'cancelled' })
       expect(cluster.writes.map(({ call }) => call)).toEqual(calls)
     }

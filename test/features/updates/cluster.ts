@@ -83,10 +83,10 @@ export async function resume(proof: ProofInstallation, id: string) {
   return (await proof.endOf(id)).message
 }
 
-/** Cancels a job. The cluster's time stands still until it has ended, since a reboot could be over before the click arrives. */
+/** Cancels a job. The cluster's time stands still until its worker knows, since a reboot could be over before the click arrives. */
 export function cancelAtOnce(proof: ProofInstallation, id: string): Promise<void> {
   return proof.whilePaused(async () => {
     await proof.bot.click('admin', id, 'cancel')
-    await proof.endOf(id)
+    await until(async () => (await proof.card(id)).message.text?.includes('asked to cancel'), 'the cancel')
   })
 }

@@ -75,7 +75,7 @@ test.each(['true', 'false'])(
   },
 )
 
-test('an update that is cancelled during the reboot keeps noout and the drain, and says that the node reboots', async () => {
+test('an update that is cancelled during the reboot waits for the node, removes noout and keeps the drain', async () => {
   proof = await openOutdatedCluster(0, { scenario: 'ceph' })
   const card = await proof.order('node update pve1')
   let cancelling: Promise<void> | undefined
@@ -85,8 +85,8 @@ test('an update that is cancelled during the reboot keeps noout and the drain, a
   }
   const { message } = await proof.runToEnd(card)
   await cancelling
-  expect(fieldOf(message, 'Left on the cluster')).toMatch(/reboot.*pve1 is still drained.*noout stays set/s)
-  expect(proof.effects.filter(({ call }) => call.endsWith('noout'))).toHaveLength(1)
+  expect(fieldOf(message, 'Left on the cluster')).toMatch(/^Node pve1 is still drained/)
+  expect(proof.effects.filter(({ call }) => call.endsWith('noout'))).toHaveLength(2)
 })
 
 test.each([

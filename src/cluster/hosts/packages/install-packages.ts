@@ -166,7 +166,11 @@ export async function requireAptFinished(
 
   const isUnlocked = await withRootClient(context, node, (root) =>
     withTerminal(root, node, { command: 'login' }, (terminal) =>
-      context.pollUntil(() => checkUnlocked(terminal), { intervalMs: checkIntervalMs, timeoutMs }),
+      context.pollUntil(() => checkUnlocked(terminal), {
+        intervalMs: checkIntervalMs,
+        timeoutMs,
+        outlastsCancel: true,
+      }),
     ),
   )
 

@@ -10,6 +10,7 @@
  *
  * A reverse proxy hides refused connections, so a node behind one seems off some seconds too early.
  */
+
 import { mayHaveArrived } from '../../../cluster/hosts/node-presence.ts'
 import {
   askNode,
@@ -19,7 +20,7 @@ import {
   waitForPowerOff,
 } from '../../../cluster/hosts/node-probe.ts'
 import { sumVotes } from '../../../cluster/hosts/quorum.ts'
-import { Unavailable } from '../../../core/errors.ts'
+import { Cancelled, Unavailable } from '../../../core/errors.ts'
 import { isAlive, judgeLiveness, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
@@ -125,7 +126,11 @@ export class NodeStopper {
   }
 
   async #commandWave(wave: readonly string[], nowSeconds: number): Promise<void> {
-    const { record } = this.#shutdown
+    const { context, record } = this.#shutdown
+    // A cancelled job sends no further command, so the record must not list one.
+    const isNewWave = record.nodes.some(({ name, commandedAtMs }) => wave.includes(name) && commandedAtMs === undefined)
+    if (isNewWave && (await context.readStopRequest())) throw new Cancelled(context.job.id)
+
     record.phase = 'down'
     for (const node of record.nodes) {
       if (!wave.includes(node.name)) continue
