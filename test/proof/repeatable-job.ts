@@ -20,6 +20,8 @@ export interface RepeatableJob {
   rewind(): Promise<void>
   /** Resolves with the job's last card. The job is cancelled once `isOverdue` holds. */
   run(isOverdue: () => boolean): Promise<Message>
+  /** Cancels the current run, and resolves with the answer once its worker has the request. */
+  cancel(): Promise<string>
   close(): Promise<void>
 }
 
@@ -58,8 +60,11 @@ export async function openRepeatableJob({ line, situation }: Typed): Promise<Rep
   }
 
   let runCount = 0
+  const nameCard = (): string => `c-${String(runCount).padStart(20, '0')}`
+
   async function run(isOverdue: () => boolean): Promise<Message> {
-    const card = `c-${String(++runCount).padStart(20, '0')}`
+    runCount++
+    const card = nameCard()
     const id = jobIdOf({ card })
     const readCard = async () => (await runtime.cards.get(card))?.message
     await jobs.enqueue({ ...record, id, card, since: Math.floor(sim.cluster.clock.now()) })
@@ -79,10 +84,20 @@ export async function openRepeatableJob({ line, situation }: Typed): Promise<Rep
     throw new Error(`${line} does not end: ${JSON.stringify(await readCard())}`)
   }
 
+  async function cancel(): Promise<string> {
+    const card = nameCard()
+    const answer = await jobs.cancel(jobIdOf({ card }), record.requester)
+    await until(async () => {
+      const shown = await runtime.cards.get(card)
+      return shown && !shown.message.actions?.some(({ id }) => id === 'cancel')
+    }, 'the card to show the cancel')
+    return answer
+  }
+
   async function close(): Promise<void> {
     for (const part of [jobs, runtime, proof]) await part.close()
   }
-  return { proof, rewind, run, close }
+  return { proof, rewind, run, cancel, close }
 }
 
 /** Returns the function that puts them back. */

@@ -1,4 +1,5 @@
 import type { Scenario } from './scenario.ts'
+import { cancelledJobs } from './scenarios/cancelled-jobs.ts'
 import { chatOutage } from './scenarios/chat-outage.ts'
 import { doubtfulReads } from './scenarios/doubtful-reads.ts'
 import { failedJobs } from './scenarios/failed-jobs.ts'
@@ -26,6 +27,7 @@ export const scenarios: readonly Scenario[] = [
   proxmoxFaults,
   doubtfulReads,
   failedJobs,
+  cancelledJobs,
   outages,
   chatOutage,
   forger,
