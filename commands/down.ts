@@ -5,6 +5,7 @@
  * a guest that crashed like one that was stopped on purpose. So a stopped guest counts as failed only if an open
  * incident names it, or if high availability (HA) wants it to run.
  */
+
 import { z } from 'zod'
 import { describeOutage, readStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
 import { vmidOfSid } from '../src/cluster/guests/ha-state.ts'
@@ -27,6 +28,7 @@ import type { Incident } from '../src/features/incidents/incidents.ts'
 import { isOnlyAboutNodes } from '../src/features/incidents/maintenance.ts'
 import { readCluster } from '../src/features/incidents/read-cluster.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
+import { warnOfLeftIgnored } from '../src/features/power/left-ignored.ts'
 
 const maxGuests = 20
 const maxIncidents = 5
@@ -157,6 +159,8 @@ export default defineCommand({
     const unreached = unknown.filter((guest) => !isLate(guest))
     const downSids = new Set(down.map(({ guest }) => guest))
     const faults = incidents.flatMap(activeFaultsOf).filter(({ fault }) => downSids.has(fault.guest))
+    const haResources = guests.map(({ guest, haState = '' }) => ({ sid: guest, requestState: haState }))
+    const [leftIgnored] = warnOfLeftIgnored(await services.power.readShutdown(cluster), haResources, caller.language)
 
     const locate = (guest: ObservedGuest) => translate('guest', { guest: guestTitle(guest), node: guest.node })
     const locateWithStatus = (guest: ObservedGuest) =>
@@ -180,6 +184,7 @@ export default defineCommand({
     if (unknownCount > 0) problems.push(translate('unknownCount', { count: unknownCount }))
     if (agentSilent.length > 0) problems.push(translate('agentSilentCount', { count: agentSilent.length }))
     if (paused.length > 0) problems.push(translate('pausedCount', { count: paused.length }))
+    if (leftIgnored) problems.push(leftIgnored.summary)
     if (!tasks.isKnown) problems.push(translate('tasksUnknown'))
     if (problems.length === 0 && incidents.length > 0)
       problems.push(translate('incidentCount', { count: incidents.length }))
@@ -200,6 +205,7 @@ export default defineCommand({
         ...tonedField(translate('unfamiliar'), listGuests(unfamiliar, locateWithStatus), 'unknown'),
         ...tonedField(translate('agentSilent'), listGuests(agentSilent), 'warning'),
         ...tonedField(translate('paused'), listGuests(paused), 'warning'),
+        ...tonedField('HA', leftIgnored?.text ?? '', 'warning'),
         ...tonedField(translate('busy'), listGuests(busy), 'busy'),
         ...tonedField(translate('inBackup'), listGuests(inBackup), 'busy'),
         ...optionalField(

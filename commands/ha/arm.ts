@@ -1,15 +1,21 @@
 /**
- * Arms HA again after it was disarmed.
+ * Arms HA again after it was disarmed, and gives it back the guests that `cluster shutdown` has taken out of it.
  *
  * While high availability (HA) is disarmed, Proxmox neither fences (resets) failed nodes nor recovers their guests.
  * Only versions that can disarm have the entry `fencing` in their HA status, so its absence is the version check.
  * Proxmox only queues the request, so workers/ha/ha-arm.ts waits for the new state.
  */
+
 import { z } from 'zod'
-import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
-import { defineCommand, planJob } from '../../src/core/command.ts'
+import { refuseWithoutQuorum, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
+import { type CommonPlanContext, defineCommand, planJob } from '../../src/core/command.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
+import { optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
+import { listLeftIgnored } from '../../src/features/power/left-ignored.ts'
+import { isPowerJob } from '../../src/features/power/planned-outage.ts'
+import { findGoneGuests } from '../../src/features/power/start/guests.ts'
+import type { HaEntry } from '../../src/proxmox/port.ts'
 import haArm from '../../workers/ha/ha-arm.ts'
 
 export default defineCommand({
@@ -26,6 +32,8 @@ export default defineCommand({
       strings: {
         title: 'Arm HA',
         running: 'Arming HA',
+        returned: 'Out of HA since the shutdown',
+        starts: '{count} guests: ignored → started',
         means: 'HA fences failed nodes and recovers their guests again, also those that failed while it was disarmed.',
       },
       errors: {
@@ -42,6 +50,8 @@ export default defineCommand({
       strings: {
         title: 'Armar HA',
         running: 'Armando HA',
+        returned: 'Fuera de HA desde el apagado',
+        starts: '{count} guests: ignored → started',
         means:
           'HA vuelve a aislar (fencing) los nodos que fallan y a recuperar sus guests, también los que fallaron mientras estaba desarmada.',
       },
@@ -65,18 +75,42 @@ export default defineCommand({
     refuseWithoutQuorum({ entries }, cluster)
 
     const fencing = entries.find(({ type }) => type === 'fencing')
-    if (!fencing) throw userError('cannot-disarm')
-    const state = fencing.armedState ?? ''
-    if (state !== 'disarmed' && state !== 'disarming') throw userError('is-armed')
+    const state = fencing?.armedState ?? ''
+    const isDisarmed = state === 'disarmed' || state === 'disarming'
+    const sids = await readOwedSids({ proxmox, services, cluster }, entries)
+    if (!isDisarmed && sids.length === 0) throw userError(fencing ? 'is-armed' : 'cannot-disarm')
 
-    return planJob(haArm.job({ to: 'armed' }), {
+    const fields = [
+      ...optionalField(ha.labels.ha, isDisarmed && `${state} → armed`),
+      ...optionalField(translate('returned'), sids.length > 0 && translate('starts', { count: sids.length })),
+    ]
+    const shell = sids.map((sid) => `ha-manager set ${sid} --state started`)
+    if (isDisarmed) shell.push('ha-manager crm-command arm-ha')
+
+    return planJob(haArm.job(sids.length > 0 ? { to: 'armed', sids } : { to: 'armed' }), {
       title: translate('title'),
       running: translate('running'),
       node: pickClockNode({ nodes }),
-      fields: [{ name: ha.labels.ha, value: `${state} → armed` }],
-      warnings: [translate('means')],
-      explain: { shell: ['ha-manager crm-command arm-ha'], clicks: [ha.clicks.noClicks] },
+      fields,
+      warnings: isDisarmed ? [translate('means')] : [],
+      explain: { shell, clicks: [ha.clicks.noClicks] },
       state: { state },
     })
   },
 })
+
+async function readOwedSids(
+  { proxmox, services, cluster }: Pick<CommonPlanContext, 'proxmox' | 'services' | 'cluster'>,
+  entries: readonly HaEntry[],
+): Promise<string[]> {
+  const record = await services.power.readShutdown(cluster)
+  const sids = listLeftIgnored(record, entries)
+  if (!record || sids.length === 0) return []
+
+  // HA would start what a running shutdown has stopped, and a running start returns the guests itself.
+  const liveJobs = await services.jobs.list({ cluster, live: true, limit: 1000 })
+  if (liveJobs.some(isPowerJob)) return []
+
+  const goneVmids = await findGoneGuests(proxmox, record)
+  return sids.filter((sid) => !goneVmids.has(vmidOfSid(sid)))
+}

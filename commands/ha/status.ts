@@ -8,6 +8,7 @@
  * HA's own status lags: it lists the guests of a failed node as started for a minute or more. So such a guest is shown
  * as running only if its node confirms that.
  */
+
 import { z } from 'zod'
 import { describeOutage, readStorageOutage } from '../../src/cluster/ceph/storage-outages.ts'
 import { describeCondition, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
@@ -38,6 +39,7 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import type { Template } from '../../src/core/placeholders.ts'
 import type { ProxmoxPort, Strings } from '../../src/core/ports.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
+import { warnOfLeftIgnored } from '../../src/features/power/left-ignored.ts'
 import type { Guest, HaEntry } from '../../src/proxmox/port.ts'
 
 /** The tones of guest states that need no attention. */
@@ -180,6 +182,9 @@ export default defineCommand({
     ])
     const guests = await withKnownNames(snapshot.guests, services, cluster)
     const status = await readStatus(proxmox, { ...snapshot, guests: [...guests] }, spares, caller.language, signal)
+    status.faults.push(
+      ...warnOfLeftIgnored(await services.power.readShutdown(cluster), status.haGuests, caller.language),
+    )
 
     const strings = services.strings[caller.language]
     const texts: Texts = { strings, translate }

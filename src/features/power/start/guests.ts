@@ -73,7 +73,10 @@ export async function startGuests(
   return obstacles
 }
 
-async function findGoneGuests(proxmox: Proxmox, { guests, seenAtSeconds }: ShutdownRecord): Promise<Set<number>> {
+export async function findGoneGuests(
+  proxmox: Proxmox,
+  { guests, seenAtSeconds }: ShutdownRecord,
+): Promise<Set<number>> {
   const resources = await proxmox.resources()
   const kindByVmid = new Map(resources.guests.map(({ vmid, kind }) => [vmid, kind]))
   const eventsByVmid = await readVmidEvents(proxmox, resources, listVmids(guests))
