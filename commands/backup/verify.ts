@@ -106,7 +106,7 @@ export default defineCommand({
     if (args.anyway) warnings.push(translate('spaceIgnored'))
 
     const payload = createTestOrder(plan, order, { timeoutSeconds: args.timeout, isSpaceIgnored: args.anyway })
-    await requireRoom(context.proxmox, order.node, payload.test.needed, args.guest)
+    await requireRoom(context.proxmox, order.node, payload.test, args.guest)
 
     const bootSteps = usesRoot ? [] : ['set VMID --delete net0', 'start VMID', 'stop VMID']
     const steps = [...bootSteps, 'destroy VMID'].map((step) => `${guestCliName(order)} ${step}`)

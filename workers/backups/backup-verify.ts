@@ -161,8 +161,8 @@ export default defineWorker({
 async function beginTest({ payload, proxmox, job, restoreTests }: Context): Promise<RestoreTest | undefined> {
   if (!payload.test) return undefined
 
-  const { subject, needed } = payload.test
-  await requireRoom(proxmox, payload.node, needed, String(subject.vmid))
+  const { subject } = payload.test
+  await requireRoom(proxmox, payload.node, payload.test, String(subject.vmid))
 
   const { id, requester, cluster } = job
   const atSeconds = await proxmox.nodeTime(payload.node)

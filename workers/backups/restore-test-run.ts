@@ -20,7 +20,7 @@ import { cleanUpCopy, deleteCopy } from '../../src/features/restore-tests/copy.t
 import { isProof } from '../../src/features/restore-tests/history.ts'
 import type { TestOrder } from '../../src/features/restore-tests/plan-test.ts'
 import { type RestoreTest, restoreTestLock } from '../../src/features/restore-tests/restore-tests.ts'
-import { requireRoom } from '../../src/features/restore-tests/room.ts'
+import { requireMemory } from '../../src/features/restore-tests/room.ts'
 import { screenButton } from '../../src/features/restore-tests/screen.ts'
 import { describeTimes, restoreTestTexts, resultCell, skipCell } from '../../src/features/restore-tests/texts.ts'
 import backupVerify from './backup-verify.ts'
@@ -139,10 +139,10 @@ async function prepare(context: Context, vmid: number): Promise<TestOrder | Skip
 
 /** Only waits. The test itself decides whether its copy fits. */
 async function waitForMemory({ proxmox, pollUntil }: Context, { node, test }: TestOrder): Promise<void> {
-  const needed = { memoryBytes: test?.needed.memoryBytes ?? 0, bytesByStorage: {} }
+  const memoryBytes = test?.needed.memoryBytes ?? 0
   const hasMemory = () =>
     bestEffort(
-      requireRoom(proxmox, node, needed, '').then(() => true),
+      requireMemory(proxmox, node, memoryBytes, '').then(() => true),
       'the test checks it again',
     )
   await pollUntil(hasMemory, { intervalMs: staleMemoryMs / 4, timeoutMs: staleMemoryMs })

@@ -1,6 +1,7 @@
 /** What storages of each type can do, from the Proxmox documentation. */
 
 import type { GuestRef, Version } from '../../proxmox/port.ts'
+import type { StorageConfig } from '../../proxmox/replies/storage.ts'
 
 const localOnlyTypes: ReadonlySet<string> = new Set(['btrfs', 'lvmthin', 'zfspool'])
 const optionallySharedTypes: ReadonlySet<string> = new Set(['dir', 'lvm'])
@@ -8,6 +9,7 @@ const fileOnlyTypes: ReadonlySet<string> = new Set(['cephfs', 'pbs'])
 const typesWithoutLinkedClones: ReadonlySet<string> = new Set([...fileOnlyTypes, 'iscsi', 'iscsidirect', 'lvm'])
 const typesWithSnapshots: ReadonlySet<string> = new Set(['btrfs', 'lvmthin', 'rbd', 'zfs', 'zfspool'])
 const typesWithImageFiles: ReadonlySet<string> = new Set(['cifs', 'dir', 'glusterfs', 'nfs'])
+const thinTypes: ReadonlySet<string> = new Set(['btrfs', 'dir', 'glusterfs', 'lvmthin', 'nfs', 'rbd'])
 
 /** Whether all nodes access the same data. With `possible`, that depends on the storage's setting `shared`. */
 export function sharingSupport(type: string): 'always' | 'possible' | 'never' {
@@ -37,4 +39,11 @@ export function prefersQcow2(key: string, type: string, { major, minor }: Pick<V
 
   const supportsQcow2TpmState = major > 9 || (major === 9 && minor >= 1)
   return key !== 'tpmstate0' || supportsQcow2TpmState
+}
+
+/** Whether a new disk takes only the space of its data. On CIFS that depends on the server, so it does not count. */
+export function isThin({ type, options }: StorageConfig, kind: GuestRef['kind']): boolean {
+  // A container's dataset has a quota, but no reservation.
+  if (type === 'zfspool') return kind === 'lxc' || options.sparse === '1'
+  return thinTypes.has(type) && !['falloc', 'full'].includes(options.preallocation ?? '')
 }

@@ -1,6 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { isTestCopy } from '../../../src/cluster/backups/test-copy.ts'
 import type { JobRequest, RunContext } from '../../../src/core/worker.ts'
+import { parseDataBytes } from '../../../src/features/restore-tests/backup-data.ts'
 import { toCsvLines } from '../../../src/features/restore-tests/csv.ts'
 import { sortByLongestUntested } from '../../../src/features/restore-tests/history.ts'
 import type { RestoreTest } from '../../../src/features/restore-tests/restore-tests.ts'
@@ -12,6 +13,7 @@ import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { done, fieldOf, runJob } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
 import { Site } from '../../guards/guard-case.ts'
+import { Caller } from '../../simulator/calls.ts'
 import { addBackup, day } from '../health/healthy-cluster.ts'
 import { MemoryRestoreTests } from './memory-restore-tests.ts'
 
@@ -294,6 +296,49 @@ describe('nothing is restored', () => {
   test('if the size of a disk is unknown', async () => {
     const { harness } = await open({ scsi1: 'Storage:vm-100-disk-1' })
     expect((await harness.say('backup verify web')).error?.code).toBe('copy-size-unknown')
+  })
+})
+
+describe('a disk that is larger than the free space', () => {
+  const GiB = 2 ** 30
+
+  test('is restored to a thin storage if the data in its backup fits', async () => {
+    const { harness, site } = await open()
+    const caller = new Caller(harness.sim)
+    await caller.begin('POST', '/nodes/pve1/qemu', { vmid: 200, name: 'thin', memory: 64, scsi0: 'local-lvm:8' })
+    await site.wait(20)
+    await done(harness, 'backup run thin')
+    site.rewrite(/storage\/[\w-]+\/status$/, () => ({ active: 1, total: 8 * GiB, avail: 8 * GiB }))
+    const refuse = async (storage: string) => (await harness.say(`backup verify thin storage:${storage}`)).error?.code
+
+    const { outcome } = await done(harness, 'backup verify thin storage:local-lvm timeout:5')
+    expect(outcome?.values).toMatchObject({ result: 'started' })
+    expect(await refuse('Storage')).toBe('no-space-for-copy')
+
+    const task = site.cluster.nodes[0]!.tasks.find(({ type }) => type === 'vzdump')!
+    const index = task.lines.findIndex((line) => line.includes('is sparse'))
+    for (const line of ['INFO: backup is sparse: 512.00 MiB (6%) total zero data', '']) {
+      task.lines[index] = line
+      expect(await refuse('local-lvm'), line).toBe('no-space-for-copy')
+    }
+  })
+
+  test.for([
+    ['qemu', 'INFO: backup is sparse: 90.00 GiB (90%) total zero data', 10],
+    ['qemu', 'INFO: backup was done incrementally, reused 99.00 GiB (99%)', 100],
+    ['lxc', `INFO: Total bytes written: ${3 * GiB} (3.0GiB, 140MiB/s)`, 5],
+    ['lxc', 'INFO: root.pxar: had to backup 47.3 MiB of 3 GiB (compressed 12.9 MiB) in 5.54 s', 5],
+    ['lxc', 'INFO: archive file size: 1MB', 100],
+  ] as const)('counts by its own part of the log: %s, %s', ([kind, line, dataGiB]) => {
+    const ofOtherGuest = ['INFO: backup is sparse: 5.00 GiB (5%) total zero data', 'INFO: Total bytes written: 9 (9B)']
+    const own = ["INFO: creating vzdump archive '/dump/new'", line, 'INFO: Finished Backup of VM 100 (00:01:00)']
+    const measure = (volid: string) =>
+      parseDataBytes(
+        [...ofOtherGuest, ...own, ...ofOtherGuest],
+        { vmid: 100, kind, volid, backupAtSeconds: 0 },
+        100 * GiB,
+      )
+    expect([measure('nas:backup/new'), measure('nas:backup/old')]).toEqual([dataGiB * GiB, 100 * GiB])
   })
 })
 
