@@ -41,6 +41,7 @@ export interface Poll {
   view: ClusterView
   /** The lost storages that Proxmox may still list as available, as `storage/node`. */
   lostStorages?: readonly string[]
+  templateVmids?: readonly number[]
 }
 
 export interface LoggedEvent {

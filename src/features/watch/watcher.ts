@@ -10,12 +10,14 @@
  * `append`, it has pve2 as offline and reports nothing. Sharing the snapshot and `onUnwatched` come before `append`, so
  * they can happen twice.
  */
+
 import { pause } from '../../core/pause.ts'
 import type { Comparison } from './compare.ts'
 import type { EventLog, Lease, StoredState } from './event-log.ts'
 import type { ClusterSnapshot, PollTime } from './snapshot.ts'
 import type { WatchState } from './state.ts'
 import { listStaleStorages } from './storages.ts'
+import { listTemplateVmids } from './templates.ts'
 import type { UnwatchedPeriod } from './unwatched.ts'
 
 interface WatcherOptions {
@@ -53,6 +55,7 @@ interface Session {
   /** `clock.steady()` and `watchedMs` at the same moment. */
   start: { clock: number; watchedMs: number }
   hasPolled: boolean
+  templateVmids: readonly number[]
 }
 
 /** The newest poll that any process has stored: its time on the wall clock, and on this process's monotonic one. */
@@ -128,7 +131,15 @@ export class Watcher {
     }
 
     const lostStorages = listStaleStorages(state)
-    const holdsLease = await log.recordPoll(lease, { at: time.at, watchedMs: time.watchedMs, view, lostStorages })
+    const templateVmids = listTemplateVmids(snapshot, session.templateVmids)
+    session.templateVmids = templateVmids
+    const holdsLease = await log.recordPoll(lease, {
+      at: time.at,
+      watchedMs: time.watchedMs,
+      view,
+      lostStorages,
+      templateVmids,
+    })
     if (!holdsLease) return this.#closeSession()
 
     session.hasPolled = true
@@ -177,7 +188,8 @@ export class Watcher {
     this.#trackLastPoll(lastPoll?.at)
     // Polls without changes store no state but count as watched.
     const watchedMs = stored.state ? Math.max(stored.state.watchedMs, lastPoll?.watchedMs ?? 0) : 0
-    this.#session = { lease, stored, start: { clock: clock.steady(), watchedMs }, hasPolled: false }
+    const templateVmids = lastPoll?.templateVmids ?? []
+    this.#session = { lease, stored, start: { clock: clock.steady(), watchedMs }, hasPolled: false, templateVmids }
     return this.#session
   }
 

@@ -1,12 +1,14 @@
 /**
- * Passes on what the watcher has learned about dead storages to whoever reads the cluster's list, in any process.
+ * Passes on what the watcher has learned about dead storages and templates to whoever reads the cluster's list, in any process.
  *
  * Asking the nodes again would cost each command 10 seconds or more, just when a storage is dead.
  */
+
 import { markLostStorages, staleStorageMs } from '../../cluster/storage/lost-storages.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import type { Poll } from './event-log.ts'
+import { markTemplates } from './templates.ts'
 
 /** The watcher itself must not use this client: it has to see when Proxmox's own list has caught up. */
 export function withLostStorages(
@@ -23,7 +25,8 @@ export function withLostStorages(
       ])
 
       const isNewerThanList = poll !== undefined && now() - poll.at < staleStorageMs
-      return isNewerThanList ? markLostStorages(resources, poll.lostStorages ?? []) : resources
+      if (!isNewerThanList) return resources
+      return markTemplates(markLostStorages(resources, poll.lostStorages ?? []), poll.templateVmids)
     },
   }
 }
