@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process'
+import { execFile, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
@@ -8,15 +8,19 @@ import { Workload } from '../workload.ts'
 
 const run = promisify(execFile)
 
-/** The commit of the previous version, and a command for which it has no worker. Update both after a release. */
-const previous = { commit: 'd245b1b', unknownCommand: 'vm create app template:debian-12-template vmid:500 start:false' }
+/** The commit of 0.3.0, since a clone need not have tags. Update it after a release. */
+const lastRelease = '9648606c'
+
+/** The last release knows every kind of job, so an older one shows that a job waits for a worker that knows it. */
+const olderRelease = 'd245b1b'
+const unknownToOlder = 'vm create app template:debian-12-template vmid:500 start:false'
 
 /** A point is a job in flight. */
 export const upgrade: Scenario = {
   name: 'upgrade',
   what: 'A worker of the previous version dies next to a new one',
   // Needs the history of the repository, and installs the packages of the previous version.
-  cases: async ({ short }) => (short ? [] : [previous.commit]),
+  cases: async ({ short }) => (short ? [] : [lastRelease, olderRelease].filter(isInHistory)),
   async run(commit) {
     const installation = await TestInstallation.start({ speed: 5 })
     try {
@@ -28,22 +32,30 @@ export const upgrade: Scenario = {
       await bot.card(({ state }) => state === 'ok', 'the first VM', 'load0', 90_000)
 
       installation.sim.cluster.clock.setSpeed(0)
-      await bot.say('operator', previous.unknownCommand)
+      await bot.say('operator', unknownToOlder)
       await jobs.order(bot, 3)
       await jobs.untilSent()
-      await bot.card(({ state }) => state === 'queued', 'the job that waits for a new worker')
+      if (commit === olderRelease)
+        await bot.card(({ state }) => state === 'queued', 'the job that waits for a new worker')
       await installation.worker('proof', withAlerts)
       await jobs.order(bot, 6)
       await jobs.untilSent()
       await oldWorker.kill9()
 
       installation.sim.cluster.clock.setSpeed(5)
-      await bot.card(({ state }) => state === 'ok', previous.unknownCommand, 'general', 90_000)
+      await bot.card(({ state }) => state === 'ok', unknownToOlder, 'general', 90_000)
       return { points: jobs.size, failures: [...(await jobs.findFailures(bot)), ...(await findFalseAlarms(bot))] }
     } finally {
       await installation.close()
     }
   },
+}
+
+function isInHistory(commit: string): boolean {
+  const isFound = spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`]).status === 0
+  if (!isFound)
+    console.error(`upgrade: ${commit} is left out, because this clone lacks it. To get it: git fetch --unshallow`)
+  return isFound
 }
 
 /** Returns the path of the program. */
