@@ -13,7 +13,7 @@ import { computeQuorum, isQdeviceFaulty, type Quorum } from '../src/cluster/host
 import { listSpareFields, readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
 import { readVotersOf } from '../src/cluster/hosts/voters.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
-import { answer, defineCommand } from '../src/core/command.ts'
+import { type Answer, answer, defineCommand } from '../src/core/command.ts'
 import { isUp } from '../src/core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../src/core/evidence/second-node.ts'
 import type { Field, State } from '../src/core/message.ts'
@@ -130,20 +130,21 @@ export default defineCommand({
     }
 
     const isAlone = quorum.quorate && !hasSecondNode(members)
-    return answer({
+    const card: Answer = {
       title: describeQuorum(quorum, strings),
       state: isAlone ? 'info' : judgeQuorum(quorum, advice),
       text: translate(isAlone ? 'loneText' : 'explained'),
       fields,
       table: tableOf([labels.node, labels.status, translate('votes'), 'IP'], rows),
-    })
+    }
+    if (quorum.assumedNodes) card.isPartlyUnknown = true
+    return answer(card)
   },
 })
 
-function judgeQuorum({ quorate, margin = 0, assumedNodes }: Quorum, advice: readonly string[]): State {
+function judgeQuorum({ quorate, margin = 0 }: Quorum, advice: readonly string[]): State {
   if (!quorate) return 'failed'
 
   const survivesNodeFailure = margin > 0
-  if (!survivesNodeFailure || advice.length > 0) return 'warning'
-  return assumedNodes ? 'info' : 'ok'
+  return survivesNodeFailure && advice.length === 0 ? 'ok' : 'warning'
 }

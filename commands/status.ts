@@ -165,7 +165,7 @@ export default defineCommand({
     if (isShuttingDown(shutdown, liveJobs)) {
       title = translate('shuttingDown', { cluster })
     } else if (problems.length === 0) {
-      state = quorum.state === 'info' ? 'info' : 'ok'
+      state = 'ok'
       title = translate('healthy', { cluster, nodes: neededNodes.length, running: counts.running })
     }
 
@@ -194,6 +194,8 @@ export default defineCommand({
         nodes.map((node) => nodeRow(node, drains, spares, strings)),
       ),
     }
+    if (quorum.state === 'info') card.isPartlyUnknown = true
+
     // An incident names guests of all pools.
     if (caller.pools || isShuttingDown(shutdown, liveJobs)) return answer(card)
 

@@ -2,9 +2,11 @@ import { z } from 'zod'
 import { timeCells } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { interpolate } from '../../src/core/language.ts'
+import { forPrograms, optionalField } from '../../src/core/message.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
+import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { incidentCard } from '../../src/features/incidents/cards/incident-card.ts'
+import { incidentCard, measureResponseTimes } from '../../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext, entryText } from '../../src/features/incidents/cards/incident-lines.ts'
 import { findIncident } from '../../src/features/incidents/incident-commands.ts'
 
@@ -50,6 +52,19 @@ export default defineCommand({
     ])
     if (incident.left) rows.push(['', interpolate(omitted, { count: incident.left })])
 
-    return answer({ ...card, table: tableOf([time, event], rows) })
+    // People read these in the card's colour and its timeline.
+    const { fields: labels, severities } = renderContext.strings.incidents
+    const { mtta } = measureResponseTimes(incident)
+    const facts = [
+      { name: labels.severity, value: severities[incident.severity] },
+      { name: labels.since, value: timestampMarkup(Date.parse(incident.openedAt), caller, 'second') },
+      ...optionalField(labels.mtta, mtta !== undefined && formatDuration(mtta)),
+    ]
+
+    return answer({
+      ...card,
+      fields: [...(card.fields ?? []), ...facts.map(forPrograms)],
+      table: tableOf([time, event], rows),
+    })
   },
 })

@@ -9,6 +9,7 @@ import { z } from 'zod'
 import { listSpareFields, readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import {
   checkNodes,
+  concernsSite,
   type Finding,
   findWorstVerdict,
   type NodeFacts,
@@ -85,10 +86,11 @@ export default defineCommand({
       host.name in offsets ? { ...host, clockOffset: offsets[host.name]! } : host,
     )
 
-    const allFindings = checkNodes({ ...facts, hosts })
-    const findings = allFindings.filter(({ node }) =>
+    const site = { ...facts, hosts }
+    const allFindings = checkNodes(site).filter(({ node }) =>
       selectedNode === undefined ? !spares.includes(node) : node === selectedNode,
     )
+    const findings = allFindings.filter((finding) => concernsSite(finding, site))
     const countFindings = (verdict: Verdict) => findings.filter((finding) => finding.verdict === verdict).length
     const counts = { fail: countFindings('fail'), warn: countFindings('warn'), unknown: countFindings('unknown') }
 
@@ -102,7 +104,11 @@ export default defineCommand({
     }
     if (spares.length > 0) card.fields = listSpareFields(spares, services.strings[caller.language])
     if (standaloneNames.length > 0) card.text = translate('outside', { names: standaloneNames.join(', ') })
-    return answer(withTextForPrograms(card))
+    if (findings.length === allFindings.length) return answer(withTextForPrograms(card))
+
+    // Programs still get the rows that do not concern a single host.
+    const table = tabulateTopics(allFindings, standaloneNames, services.strings[caller.language])
+    return answer({ ...withTextForPrograms(card), table })
   },
 })
 

@@ -3,8 +3,10 @@
  *
  * Only the guest's state and configuration are essential. Addresses, backups, snapshots, pending changes and the chart
  * are read in parallel with a short timeout, so a slow storage or guest agent delays the card only briefly. If the
- * guest's node is offline, the answer is that of `why`, except for roles that are limited to pools.
+ * guest's node is offline, people see the answer of `why`, unless their role is limited to pools. Programs also
+ * get the error.
  */
+
 import { z } from 'zod'
 import { describeBackup } from '../../src/cluster/backups/backups.ts'
 import { readGuestBackups } from '../../src/cluster/backups/ownership.ts'
@@ -25,7 +27,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { isSwitchedOff, isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { findGuest, readResources } from '../../src/core/guests/find.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'
-import { type Field, optionalField } from '../../src/core/message.ts'
+import { type Field, forPrograms, optionalField } from '../../src/core/message.ts'
 import { bestEffort, observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
@@ -42,6 +44,7 @@ import { listNotesButton, planNotes } from '../../src/features/screen/notes.ts'
 import { describeAnswers } from '../../src/features/watch/signals/describe.ts'
 import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
+import { toMessageError } from '../../src/syntax/error-message.ts'
 
 const maxAddresses = 6
 const maxShortDetailLength = 16
@@ -141,7 +144,9 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
     // `why` needs no answer of the guest's node. It may name other guests, so it is not for roles that are limited to pools.
     const isNodeOffline = error instanceof UserError && /^(?:node-offline|guest-names-unknown)/.test(error.code)
     if (!isNodeOffline || caller.pools !== undefined) throw error
-    return { card: await explainGuest(context, await readGuestContext(context), args.guest) }
+
+    const card = await explainGuest(context, await readGuestContext(context), args.guest)
+    return { card: { ...card, error: forPrograms(toMessageError(strings, {}, error)) } }
   }
   const [details, muteFields, signals] = await Promise.all([
     readDetails(context, stored, backups),

@@ -47,17 +47,25 @@ export interface Message {
   request?: Requested
   /** What people see in place of these parts, where the whole does not fit a phone. Programs go on reading the whole. */
   abridged?: Abridged
+  /** Something harmless could not be read, so people see the state `ok` as `info`. */
+  isPartlyUnknown?: true
 }
 
 export type Abridged = Pick<Message, 'text' | 'fields' | 'table' | 'actions'>
 
 /** A message as people see it. */
 export function forPeople(message: Message): Message {
-  if (!message.abridged) return message
-
   const { abridged, text: _text, fields: _fields, table: _table, ...rest } = message
-  return { ...rest, ...abridged }
+  const shown: Message = abridged ? { ...rest, ...abridged } : { ...message }
+
+  if (shown.fields) shown.fields = shown.fields.filter(({ isForPrograms }) => !isForPrograms)
+  if (shown.error?.isForPrograms) delete shown.error
+  if (shown.isPartlyUnknown && shown.state === 'ok') shown.state = 'info'
+  return shown
 }
+
+/** For a field or an error that an earlier release answered with, and that people no longer see. */
+export const forPrograms = <Part extends Field | MessageError>(part: Part): Part => ({ ...part, isForPrograms: true })
 
 /** For a card that had a `text` in an earlier release, and whose title now says it all. People do not see it twice. */
 export function withTextForPrograms(card: Message): Message {
@@ -97,6 +105,7 @@ export interface MessageError {
   fields?: Record<string, string>
   /** Proxmox's own line. */
   raw?: string
+  isForPrograms?: true
 }
 
 /** The code of a card that offers the commands which an inexact line may mean. */
@@ -167,6 +176,7 @@ export interface Field extends Mark {
   value: string
   /** Makes `value` the label of a link. Only `https:` is linked. */
   url?: string
+  isForPrograms?: true
 }
 
 /** A list with this field, or an empty one if there is no value. */

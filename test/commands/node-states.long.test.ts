@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { forPeople } from '../../src/core/message.ts'
 import { Reply } from '../../src/simulator/base/reply.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { fieldOf } from '../cluster/guests/installation.ts'
@@ -158,6 +159,15 @@ describe('five minutes after a node went off', () => {
         code: 'guest-names-unknown',
         says: expect.stringMatching(/pve3.*103/),
       })
+    },
+  )
+
+  test.each(['vm show 103', 'vm console 103'])(
+    '%s gives programs the error, and people the answer of `why`',
+    async (line) => {
+      const card = await say(line)
+      expect(card.error).toMatchObject({ code: 'node-offline', says: expect.stringContaining('pve3') })
+      expect({ ...forPeople(card), key: '' }).toEqual({ ...forPeople(await say('why 103')), key: '' })
     },
   )
 

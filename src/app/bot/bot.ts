@@ -9,6 +9,7 @@
  */
 
 import { join } from 'node:path'
+import { withFormerLabels } from '../../chat/web/former-labels.ts'
 import { HostMeasurer } from '../../cluster/nodes/host-measurements.ts'
 import { answerMembership } from '../../cluster/nodes/membership/membership-facts.ts'
 import { openRootChecks } from '../../cluster/nodes/root-access.ts'
@@ -250,7 +251,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
 /** Adapts the message of a card to a chat, and to the language of its readers. */
 function presentCard({ message, language, target }: StoredCard, platform: string, services: DispatchServices): Message {
   // Programs read the web chat's API, so there the page does the abridging.
-  const shown = platform === 'web' ? message : forPeople(message)
+  const shown = platform === 'web' ? withFormerLabels(message) : forPeople(message)
 
   // Discord writes commands in its own syntax, which is English.
   if (platform === 'discord') return shown

@@ -13,7 +13,7 @@ import { translate } from '../../chat/texts.ts'
 import { isDirectMessage } from '../../core/direct-messages.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
-import type { Message, Target } from '../../core/message.ts'
+import { forPeople, type Message, type Target } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
 import { redact } from '../../core/redact.ts'
@@ -124,7 +124,8 @@ export class HomeReader {
 
     // What `withLead` puts above the answer is not cached, so that a power cut shows at once.
     const status = await this.#readCachedStatus(order, locale)
-    return { ...status, message: await withLead(status.message, order, services) }
+    const message = await withLead(status.message, order, services)
+    return { ...status, message: { ...message, state: forPeople(message).state } }
   }
 
   async #readCachedStatus(order: Order, locale: Locale): Promise<Status> {

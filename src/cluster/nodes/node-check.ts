@@ -169,18 +169,20 @@ export const topics = Object.keys(checks) as Topic[]
 
 /** All findings, in the order of `topics`. A node that is offline is checked for `reach` only. */
 export function checkNodes(cluster: ClusterFacts): Finding[] {
-  // With a second host, even one that has not joined yet, a cluster is being built.
-  const hasSeveralHosts = hasSecondNode(cluster.hosts) || hasSecondNode(cluster.corosync ?? [])
   return topics.flatMap((topic) =>
     cluster.hosts
       .filter(({ online }) => online || topic === 'reach')
-      .filter(({ standalone }) => (hasSeveralHosts && standalone === undefined) || !clusterTopics.has(topic))
+      .filter(({ standalone }) => standalone === undefined || !clusterTopics.has(topic))
       .map((host) => ({ topic, node: host.name, ...checks[topic](host, cluster) })),
   )
 }
 
 /** Topics that make no sense for a host without a cluster. */
 const clusterTopics: ReadonlySet<Topic> = new Set(['links', 'votes'])
+
+/** A site with one host needs neither links nor votes. With a second, even one that has not joined yet, a cluster is being built. */
+export const concernsSite = ({ topic }: Finding, { hosts, corosync = [] }: ClusterFacts): boolean =>
+  hasSecondNode(hosts) || hasSecondNode(corosync) || !clusterTopics.has(topic)
 
 const severity: readonly Verdict[] = ['pass', 'unknown', 'warn', 'fail']
 

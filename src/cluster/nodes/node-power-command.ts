@@ -17,7 +17,7 @@ import { isUp } from '../../core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../core/evidence/second-node.ts'
 import { findNode, readResources } from '../../core/guests/find.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
-import type { Field } from '../../core/message.ts'
+import { type Field, forPrograms } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { readPermissions } from '../../core/permissions.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -151,12 +151,11 @@ export function nodePowerCommand(
       // The warning about one more failure says the same.
       if (usesLastSpareVote && votes.tone === 'warning' && !hasLoweredVotes(impact.before)) replacedFields.push(votes)
 
+      const clusterFields = snapshot.status.cluster ? [...quorumFields, ...lossFields(cephLoss, caller.language)] : []
       const job = planJob(worker.job({ node, action, lone: otherNodes.length === 0 }), {
         title: interpolate(power.titles[action], { node }),
         node: otherNodes[0] ?? node,
-        fields: hasOtherNodes
-          ? [...quorumFields, ...lossFields(cephLoss, caller.language), ...guestFields]
-          : guestFields,
+        fields: [...(hasOtherNodes ? clusterFields : clusterFields.map(forPrograms)), ...guestFields],
         warnings,
         explain: {
           shell: [`pvesh create /nodes/${node}/status --command ${action}`],

@@ -194,6 +194,13 @@ export function healthCard(summary: Summary, locale: Locale, scope: CardScope = 
     abridged: { fields: [...causes.fields, ...otherFields, ...unchecked], actions: causes.actions },
   }
 
+  // With one address, a QDevice's votes can never all be read. For programs, such a site stays `ok`.
+  const unknowns = summary.unknowns.filter(({ reason }) => reason !== 'out-of-reach')
+  if (card.state === 'info' && chooseState({ ...summary, unknowns }) === 'ok') {
+    card.state = 'ok'
+    card.isPartlyUnknown = true
+  }
+
   const sentences = [
     ...describeCoverage(summary, locale),
     ...describeFileSystemCoverage(summary.fileSystemReadings, checkedAtMs, locale),

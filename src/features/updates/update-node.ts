@@ -131,9 +131,10 @@ export class NodeUpdate {
         if (isRebooted && kernel !== newKernel)
           throw updateError('update-old-kernel', { node, kernel, newKernel, retryLine: payload.retryLine })
 
-        const warnings = returnPlan.stays.map((stay) =>
-          translate('notReturned', { node, ...describeStay(stay, node, strings) }),
-        )
+        const warnings = returnPlan.stays.map((stay) => {
+          const { name, value } = describeStay(stay, node, strings)
+          return translate('notReturned', { node, name, value })
+        })
         if (newKernel && !isRebooted) warnings.push(translate('rebootPending', { node, newKernel }))
         if (keptBack.length > 0) warnings.push(translate('keptBack', { node, packages: listBriefly(keptBack) }))
 

@@ -1,9 +1,11 @@
 /** Two nodes and a QDevice: what the commands say of the votes is what the simulator then does. */
+
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { readVoters } from '../../../src/cluster/hosts/voters.ts'
+import { forPeople } from '../../../src/core/message.ts'
 import { injectFault } from '../../../src/features/drills/job/inject-fault.ts'
 import { requireSpareVotes } from '../../../src/features/updates/cluster-checks.ts'
 import { createProxmox, type ProxmoxOptions } from '../../../src/proxmox/client.ts'
@@ -121,7 +123,10 @@ test('with one address, the other node is unknown: no alarm, no drill that needs
   const unknown = "The QDevice's vote on pve2 is unknown"
   // This also replaces the stored findings, which `status` shows.
   expect((await say('health votes')).state).toBe('info')
-  expect((await say('status')).state).toBe('info')
+  for (const line of ['status', 'quorum']) {
+    const card = await say(line)
+    expect([forPeople(card).state, card.state], line).toEqual(['info', 'ok'])
+  }
   expect(await textOf('status')).toContain(unknown)
   expect((await say('impact pve1')).title).toContain('quorum is unknown')
   expect(await textOf('drill run pve1')).toContain('quorum without pve1 is unknown')

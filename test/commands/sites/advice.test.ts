@@ -1,10 +1,12 @@
 /** What the owners of a lone host, and of two nodes with replicated ZFS, are told. */
+
 import { expect, onTestFinished, test } from 'vitest'
-import { forPeople } from '../../../src/core/message.ts'
+import { forPeople, type Message } from '../../../src/core/message.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { restoreCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
+import { formCluster } from '../../../src/simulator/system/hosts.ts'
 import { CommandHarness } from '../fixtures/harness.ts'
 
 async function openSite(options: SimOptions): Promise<CommandHarness> {
@@ -43,7 +45,7 @@ test('a lone host is told what its guests do, and nothing of quorum or HA', asyn
   delete harness.sim.cluster.nodes[0]!.config.guests.get(201)!.keys.onboot
 
   const impact = await harness.say('impact pve1')
-  expect(JSON.stringify(impact)).not.toMatch(/quorum|\bha\b|drill/i)
+  expect(JSON.stringify([forPeople(impact), impact.text, impact.table])).not.toMatch(/quorum|\bha\b|drill/i)
   expect(impact.table?.rows.slice(0, 2)).toEqual([
     ['dns (ct:201)', 'stays down', 'It does not start at boot. To change that: vm set 201 onboot:true'],
     ['proxy (ct:202)', 'down until pve1 is back', 'It would start at boot of pve1.'],
@@ -122,4 +124,18 @@ test('programs keep the button of Ceph and the fields of an update on a lone hos
 
   const { fields = [] } = await harness.say('node update shutdown:true', 'admin')
   expect(fields.map(({ name }) => name)).toEqual(expect.arrayContaining(['pve1', 'One node at a time']))
+})
+
+test('programs keep the fields and rows on quorum in a cluster of one node, and people do not see them', async () => {
+  const harness = await openSite({ scenario: 'single' })
+  formCluster(harness.sim.cluster.nodes, 'office')
+  await harness.sim.cluster.clock.advance(60)
+  const listLabels = ({ fields = [], table }: Message) =>
+    [...fields.map(({ name }) => name), ...(table?.rows.map(([first]) => first) ?? [])].join()
+
+  for (const line of ['impact pve1', 'node shutdown pve1', 'node reboot pve1', 'node check']) {
+    const card = await harness.say(line, 'admin')
+    expect(listLabels(card), line).toMatch(/quorum|votes/i)
+    expect(listLabels(forPeople(card)), line).not.toMatch(/quorum|votes/i)
+  }
 })

@@ -19,6 +19,7 @@ import {
   type Action,
   commandButton,
   type Field,
+  forPrograms,
   type State,
   type Table,
   type Tone,
@@ -206,8 +207,8 @@ function summarizeNodeStop(stop: NodeStop, facts: NodeFacts, context: RenderCont
 function listNodeFields(stop: NodeStop, { placement, own }: NodeFacts, { strings, language }: RenderContext): Field[] {
   const { card: labels } = strings.ha.impact
   const { impact, cephLoss } = stop
-  const isOnlyNode = stop.objections.includes('only-node')
-  const fields: Field[] = isOnlyNode ? [] : [{ name: labels.quorum, value: describeQuorumAfter(stop, strings) }]
+  const quorum: Field = { name: labels.quorum, value: describeQuorumAfter(stop, strings) }
+  const fields = [stop.objections.includes('only-node') ? forPrograms(quorum) : quorum]
   for (const value of warnOfSelfFencing(stop, placement.ha, own, strings)) {
     fields.push({ name: strings.common.warning, value, tone: 'bad' })
   }

@@ -1,0 +1,111 @@
+/**
+ * Keeps the English field labels of the first release as aliases, because programs find a field by its label.
+ *
+ * The aliases are added only on the way to the web chat, whose API programs read. People do not see them.
+ */
+import { type Field, forPrograms, type Message } from '../../core/message.ts'
+
+/** Today's label as a pattern, the former one, and the former wording of its values. */
+type Renaming = [label: string, formerLabel: string, formerWords?: [words: RegExp, former: string]]
+
+const stepValues: Renaming[2] = [/^done$/, 'already so']
+
+const renamings: Renaming[] = [
+  // Guests and storages.
+  ['(.+: )?Guests', '$1Machines'],
+  ['Uptime', 'Up for'],
+  ['Timeout', 'Patience'],
+  ['OS type', 'System'],
+  ['Start at boot', 'Starts with its node'],
+  ['Disks to delete', 'Disks that are lost'],
+  ['Data to copy', 'To copy'],
+  ['URL', 'From'],
+  ['Free space', 'Free there'],
+  ['Used by nodes', 'Seen by'],
+
+  // Nodes and the cluster.
+  ['Address to join', 'A host joins at'],
+  ['Configuration version', 'Version of its configuration'],
+  ['Hosts not in the cluster', 'Hosts not in it yet'],
+  ['Failback disabled', 'Failback set aside'],
+  ['For a longer maintenance', 'For longer'],
+  ['Pending changes on (.+)', 'Waiting on $1'],
+  ['Disk that will be ERASED', 'Disk that is ERASED'],
+  ['Missing settings', 'Not said yet'],
+
+  // HA and drills.
+  ['Requested state', 'Wanted', [/started/, 'runs']],
+  ['Max. restarts', 'Restarts tried on the same node'],
+  ['Max. relocations', 'Other nodes tried'],
+  ['Failback', 'Goes home when its node is back'],
+  ['(.+): Strict', '$1: never elsewhere'],
+  ['Affected guests', 'No longer looked after'],
+  ['Quorum then', 'Afterwards'],
+  ['Expected downtime', 'Runs again within', [/^at most /, '']],
+  ['Guests must recover within', 'Must run again within'],
+  ['Next drills', 'Next times'],
+  ['Announced before each drill', 'Announced before'],
+  ['Can start later by up to', 'May begin later by'],
+
+  // Blueprints, whose open steps have a number.
+  ['(\\d+. )?Create cluster (.+) on (.+)', '$1Cluster $2, from $3', stepValues],
+  ['(\\d+. )?Join (.+) to cluster (.+)', '$1$2 in cluster $3', stepValues],
+  ['(\\d+. )?VM (\\S+ \\(\\d+\\) on .+)', '$1Machine $2', stepValues],
+  ['(\\d+. )?HA for (.+), requested state (.+)', '$1HA: $2, wanted $3', stepValues],
+  ['(\\d+. )?HA node affinity rule (\\S+): (.+)', '$1HA: $2 prefers $3', stepValues],
+  ['Not included', 'Not in it'],
+
+  // People, incidents and help.
+  ['Roles on this path', 'Roles there'],
+  ['Roles on (/.*)', 'Holds on $1', [/^none$/, 'nothing']],
+  ['Users no longer in the directory', 'Who is gone', [/^kept$/, 'stays']],
+  ['To get a role', 'Who gives roles'],
+  ['Status', 'State'],
+  ['Since', 'Began'],
+  ['Reason', 'Work'],
+  ['Alerted in this order', 'Called in this order'],
+  ['Turn ends', 'This turn ends'],
+  ['Maintenance windows', 'Announced work'],
+  ['Effect', 'What it does'],
+  ['Next step: (.+)', 'Next: $1'],
+]
+
+/** These apply only to the card of one command, and take precedence there. */
+const renamingsByCommand: [command: RegExp, Renaming][] = [
+  [/^(?:node|host) drain /, ['(.+) \\((?:vm|ct):(\\d+)\\)', '$1 ($2)', [/it is a template/, 'a template']]],
+  [/^access realm test /, ['Users no longer in the directory', 'Who is gone', [/^kept$/, 'would stay']]],
+]
+
+const rules = [...renamingsByCommand, ...renamings.map((renaming) => [/^/, renaming] as const)].map(
+  ([command, [label, formerLabel, formerWords]]) => ({
+    command,
+    pattern: new RegExp(`^${label}$`),
+    formerLabel,
+    formerWords,
+  }),
+)
+
+/** The aliases come last, and none takes the label of a field that the card has. */
+export function withFormerLabels(message: Message): Message {
+  const { fields = [] } = message
+  const aliases = [...fields.flatMap((field) => findAlias(field, message.request?.line)), ...findVmid(message)].filter(
+    (alias) => !fields.some(({ name }) => name === alias.name),
+  )
+  return aliases.length === 0 ? message : { ...message, fields: [...fields, ...aliases.map(forPrograms)] }
+}
+
+function findAlias({ name, value }: Field, line = ''): Field[] {
+  const rule = rules.find(({ command, pattern }) => pattern.test(name) && command.test(line))
+  if (!rule) return []
+
+  const { pattern, formerLabel, formerWords } = rule
+  return [{ name: name.replace(pattern, formerLabel), value: formerWords ? value.replace(...formerWords) : value }]
+}
+
+/** These commands had the VMID as a field, which their title now names. */
+const linesWithVmid = /^(?:vm|ct) (?:cdrom|delete|reboot|reset|resume|shutdown|start|stop|suspend) /
+
+function findVmid({ title, request }: Message): Field[] {
+  const vmid = linesWithVmid.test(request?.line ?? '') ? /\b(\d+) \(/.exec(title)?.[1] : undefined
+  return vmid === undefined ? [] : [{ name: 'VMID', value: vmid }]
+}
