@@ -2,9 +2,15 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { until } from '../../until.ts'
 import { queuedLines, setPower } from './releases/history.ts'
 import { upgradeFrom } from './releases/installation.ts'
-import { taggedReleases } from './releases/tags.ts'
+import { recordedVersions } from './releases/versions.ts'
 
-const offices = ['format-1', 'format-2', 'format-1-then-2', 'format-3', ...taggedReleases.map((tag) => `${tag}-office`)]
+const offices = [
+  'format-1',
+  'format-2',
+  'format-1-then-2',
+  'format-3',
+  ...recordedVersions.map((version) => `${version}-office`),
+]
 
 describe.each(offices)('after an upgrade from %s', (fixture) => {
   let quorum: Awaited<ReturnType<typeof upgradeFrom>>
@@ -99,7 +105,7 @@ describe.each(offices)('after an upgrade from %s', (fixture) => {
   })
 })
 
-test.each(['format-1', 'format-2', 'format-3', ...taggedReleases])(
+test.each(['format-1', 'format-2', 'format-3', ...recordedVersions])(
   'jobs of many kinds that %s queued all run',
   async (format) => {
     const quorum = await upgradeFrom(`${format}-queue`)
@@ -115,8 +121,8 @@ test.each(['format-1', 'format-2', 'format-3', ...taggedReleases])(
   },
 )
 
-test.each(taggedReleases)('the restore test and the schedule that %s stored are shown', async (tag) => {
-  const quorum = await upgradeFrom(`${tag}-proofs`)
+test.each(recordedVersions)('the restore test and the schedule that %s stored are shown', async (version) => {
+  const quorum = await upgradeFrom(`${version}-proofs`)
   onTestFinished(quorum.close)
   const list = await quorum.ask('backup test list')
   expect(list).toMatch(/ha1.*started/)

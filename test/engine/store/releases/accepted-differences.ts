@@ -1,8 +1,8 @@
 /**
- * Where two releases answer differently, and no answer serves both. Repair a new difference if at all possible: `abridged` and
- * the mark `short` change what people see, and leave the JSON as it was.
+ * Where today's answer differs from that of a release. A new difference is accepted only if the old answer was wrong. Repair any
+ * other: `abridged`, `forPrograms` and the mark `short` change what people see, and leave the JSON as it was.
  */
-import { taggedReleases } from './tags.ts'
+import { recordedVersions } from './versions.ts'
 
 export interface AcceptedDifference {
   /** The newest release that answered in the earlier way. */
@@ -13,13 +13,33 @@ export interface AcceptedDifference {
 }
 
 /** The oldest first. */
-export const releases = ['d4a7ea5', 'd245b1b', '3ba1838', 'da049b8a', ...taggedReleases]
+export const releases = ['d4a7ea5', 'd245b1b', '3ba1838', 'da049b8a', ...recordedVersions]
+
+export const wrongAnswers: (AcceptedDifference & { wrongBecause: string })[] = [
+  {
+    until: 'da049b8a',
+    commands: ['doctor'],
+    difference: /^cell Result: "has ([^"]+)" is now "has .*\1/,
+    wrongBecause: 'It leaves out privileges that the command needs.',
+  },
+  {
+    until: 'd245b1b',
+    commands: ['doctor'],
+    difference: /^field Next(?: step)?: root@pam, .* is missing/,
+    wrongBecause: 'The label lists the commands that need root, and there are more of them.',
+  },
+  {
+    until: 'd4a7ea5',
+    commands: ['doctor'],
+    difference: /^field Next: Redis: "export REDIS_URL/,
+    wrongBecause: 'Quorum starts a Redis of its own, and none need listen at that address.',
+  },
+]
 
 const asksFirst = /^state: "(?:ok|queued)" is now "waiting"|^key (?:job|incident) is missing/
 
-export const acceptedDifferences: AcceptedDifference[] = [
-  { until: 'da049b8a', commands: ['doctor'], difference: /^cell Result: "has ([^"]+)" is now "has .*\1/ },
-
+/** A later release has put another value in the same place, so no answer serves both. The test looks that up in its recording. */
+export const contradictions: AcceptedDifference[] = [
   { until: '3ba1838', commands: ['class cut'], difference: /^risk: "changes" is now "endangers"/ },
   { until: '3ba1838', commands: ['cluster info'], difference: /^cell Links: "(.+)" is now "link0: \1"/ },
   { until: '3ba1838', commands: ['incident show'], difference: /^state: "waiting" is now "failed"/ },
@@ -29,11 +49,35 @@ export const acceptedDifferences: AcceptedDifference[] = [
 
   { until: 'd245b1b', commands: ['ha unrule', 'node drain', 'host drain'], difference: asksFirst },
   { until: 'd245b1b', commands: ['vm snapshot'], difference: /^code: .* is now "no-shared-snapshot-storage"/ },
-  { until: 'd245b1b', commands: ['vm show', 'doctor'], difference: /^field (?:Console|Next step):/ },
+  { until: 'd245b1b', commands: ['vm show', 'doctor'], difference: /^field (?:Console|Next step: Redis): "/ },
 
-  // d245b1b reworded nearly every label. Its own recording holds them from then on.
-  { until: 'd4a7ea5', difference: /^(?:field|column|row|cell) / },
+  // d245b1b reworded nearly every column, and many values.
+  { until: 'd4a7ea5', difference: /^(?:field|column|cell) .*" is now "|^row /s },
   { until: 'd4a7ea5', difference: /^code: "(?:gate-closed|not-paused|storage-in-use)" is now "(?!none)/ },
   { until: 'd4a7ea5', commands: ['ha relocate', 'incident resolve', 'vm create'], difference: asksFirst },
   { until: 'd4a7ea5', commands: ['incident ack'], difference: /^code: "none" is now "which-incident"/ },
 ]
+
+/** No later release has these among its examples, so the test cannot look up their contradiction. */
+export const unrecordedLines = ['help vm creat']
+
+/**
+ * The fields of the first release that the second has dropped, by command. This list is closed. Later releases show `Offline`,
+ * `Warning`, `HA manager`, `Also` and `VMID` only when there is one, so a filler would mislead their programs. The others are
+ * neither wrong nor contradicted: they have become part of the title, the text or another field.
+ */
+const droppedLabels = {
+  quorum: 'Offline|Votes|Margin',
+  impact: 'HA manager|Votes|Expected to be down',
+  why: 'Also|Now',
+  'ha migrate': 'Warning',
+  'vm create': 'VMID',
+  'vm clone': 'VMID',
+  'vm show': 'Type',
+}
+
+export const droppedFields: AcceptedDifference[] = Object.entries(droppedLabels).map(([command, labels]) => ({
+  until: 'd4a7ea5',
+  commands: [command],
+  difference: new RegExp(`^field (?:${labels}) is missing`),
+}))

@@ -27,6 +27,11 @@ const secondsPerTaskRead = 5
 /** Long enough for every guest to have booted. */
 const settleSeconds = 600
 
+/** Releases are recorded with one administrator's token for reading and acting, as `access list` and `doctor` show. */
+export function readWithActingToken({ reader, proxmox }: CommandHarness): void {
+  Object.assign(reader, proxmox, { close: reader.close })
+}
+
 /**
  * Time decides the load of guests, the HA manager and who is on call. So this cluster begins on a fixed date, its clock moves
  * only while somebody waits for a task, and `Date.now` follows it until the cluster is closed.
@@ -38,9 +43,8 @@ export async function openExampleCluster(): Promise<{ harness: CommandHarness; c
   Date.now = () => readMs()
 
   Object.defineProperty(performance, 'timeOrigin', { configurable: true, get: () => startMs - performance.now() })
-  // The releases were recorded with one administrator's token for reading and acting, as `access list` and `doctor` show.
   const harness = await CommandHarness.open({ speed: 0, grant: 'administrator' })
-  Object.assign(harness.reader, harness.proxmox, { close: harness.reader.close })
+  readWithActingToken(harness)
   Reflect.deleteProperty(performance, 'timeOrigin')
 
   const { cluster } = harness.sim

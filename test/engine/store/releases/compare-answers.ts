@@ -8,7 +8,7 @@ import type { Field, Message, Table } from '../../../../src/core/message.ts'
 const maxValueWords = 3
 
 /** These only say how people see a card. */
-const presentationKeys = ['abridged', 'marks', 'leadingColumns']
+const presentationKeys = ['abridged', 'marks', 'leadingColumns', 'isPartlyUnknown', 'isForPrograms']
 
 /** Chance decides their values: keys, load, or which of several equal nodes does a task. */
 const randomFieldPattern = /^(?:Head|Fingerprint of \w+|Load average|Node)$/

@@ -1,13 +1,13 @@
 /**
  * Records what a built release answers to the examples of its commands:
- * `node dist/test/engine/store/releases/record-answers.js TAG_OR_COMMIT RELEASE_FOLDER`.
+ * `node dist/test/engine/store/releases/record-answers.js VERSION_OR_COMMIT RELEASE_FOLDER`.
  *
  * The release's own commands and test harness answer, in front of today's simulator. So a difference from today's answer comes
  * from Quorum, and not from the cluster.
  */
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { askAll, openExampleCluster, writeRecording } from './answers.ts'
+import { askAll, openExampleCluster, readWithActingToken, writeRecording } from './answers.ts'
 
 type HarnessModule = typeof import('../../../commands/fixtures/harness.ts')
 
@@ -25,6 +25,8 @@ const ReleasedHarness = release.CommandHarness ?? release.Stage
 const today = await openExampleCluster()
 const { sim } = today.harness
 const harness = new ReleasedHarness(sim)
+// Up to 0.3.0, the harness had only one client.
+if (harness.reader) readWithActingToken(harness)
 
 // d4a7ea5 cannot read the `tokens: null` of a user without tokens, so its `access` commands would only record that fault.
 const moveClock = sim.cluster.intercept!
@@ -44,5 +46,6 @@ try {
   await writeRecording(commit, { rights, lines, answers: await askAll(harness, lines) })
 } finally {
   await harness.proxmox.close()
+  await harness.reader?.close()
   await today.close()
 }
