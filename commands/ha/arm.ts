@@ -78,7 +78,8 @@ export default defineCommand({
     const state = fencing?.armedState ?? ''
     const isDisarmed = state === 'disarmed' || state === 'disarming'
     const sids = await readOwedSids({ proxmox, services, cluster }, entries)
-    if (!isDisarmed && sids.length === 0) throw userError(fencing ? 'is-armed' : 'cannot-disarm')
+    if (!fencing && sids.length === 0) throw userError('cannot-disarm')
+    if (!isDisarmed && sids.length === 0) throw userError('is-armed')
 
     const fields = [
       ...optionalField(ha.labels.ha, isDisarmed && `${state} → armed`),
