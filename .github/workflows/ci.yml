@@ -5,7 +5,7 @@ name: CI
 on:
   push:
     branches: [main]
-    tags: ['v*']
+    tags: ["v*"]
   pull_request:
 
 permissions:
@@ -26,7 +26,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: '${{ matrix.node }}', cache: npm }
+        with: { node-version: "${{ matrix.node }}", cache: npm }
       - run: npm run check
       - run: npm test
       - name: npm run lab
@@ -57,7 +57,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: '${{ matrix.node }}', cache: npm }
+        with: { node-version: "${{ matrix.node }}", cache: npm }
       # The tests of push notifications take the ntfy server from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
       - run: npm run test:long -- --shard=${{ matrix.shard }}/4
