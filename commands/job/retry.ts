@@ -23,6 +23,10 @@ export default defineCommand({
         again: 'Started again as {id}. Its card shows the progress.',
       },
       errors: {
+        'ended-with-warning': {
+          says: 'Job {job} ended with a warning. Read it, and type the command again if needed.',
+          hint: 'job show {job}',
+        },
         'went-well': { says: 'Job {job} succeeded, so there is nothing to retry.', hint: 'job show {job}' },
       },
     },
@@ -34,6 +38,10 @@ export default defineCommand({
         again: 'Se inició otra vez como {id}. Su tarjeta muestra el avance.',
       },
       errors: {
+        'ended-with-warning': {
+          says: 'El trabajo {job} terminó con una advertencia. Léela y, si hace falta, escribe el comando otra vez.',
+          hint: 'job show {job}',
+        },
         'went-well': {
           says: 'El trabajo {job} terminó bien, así que no hay nada que reintentar.',
           hint: 'job show {job}',
@@ -61,6 +69,8 @@ export default defineCommand({
       explain: { shell: [], clicks: [] },
       async act() {
         const newJob = await services.jobs.retry(job.id, caller.identity)
+        if (!newJob && job.state === 'warning')
+          throw userError('ended-with-warning', { job: job.id }).withCode('not-ended')
         if (!newJob) throw new UserError('not-ended', { job: job.id })
         return { state: 'ok', title, text: translate('again', { id: shortJobId(newJob.id) }), job: newJob.id }
       },

@@ -23,9 +23,9 @@ export default defineWorker({
     { path: '/nodes/{node}', privileges: ['Sys.Modify', 'Sys.PowerMgmt'] },
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
   ],
-  // On battery there is no time to wait for the locks of other jobs.
   interruptible: true,
   pointOfNoReturn: 'nodes',
+  // On battery there is no time to wait for the locks of other jobs.
   locks: ({ orderedBy }) => (orderedBy === 'ups' ? ['power'] : ['ceph', 'cluster', 'ha', 'power']),
   text: shutdownTexts,
   run: runShutdown,
