@@ -5,10 +5,12 @@
  * So three nodes can lose one, and two nodes can lose none. A QDevice is an external service that adds a vote. The card
  * is green only if the cluster can lose another node and there is no advice to give.
  */
+
 import { z } from 'zod'
 import { describeUnread } from '../src/cluster/guests/prediction.ts'
 import { describeQuorum } from '../src/cluster/ha/prediction/outlook.ts'
 import { describeQdevice } from '../src/cluster/hosts/describe-qdevice.ts'
+import { listFormerQuorumFields } from '../src/cluster/hosts/former-fields.ts'
 import { computeQuorum, isQdeviceFaulty, type Quorum } from '../src/cluster/hosts/quorum.ts'
 import { listSpareFields, readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
 import { readVotersOf } from '../src/cluster/hosts/voters.ts'
@@ -107,6 +109,7 @@ export default defineCommand({
     fields.push(...listSpareFields(spares, strings))
     for (const value of advice) fields.push({ name: strings.common.warning, value })
     if (qdeviceNote?.state === 'info') fields.push({ name: 'QDevice', value: qdeviceNote.text, tone: 'unknown' })
+    fields.push(...listFormerQuorumFields(quorum, caller.language))
 
     const countVotes = (node: string): number =>
       areVotesKnown ? (votes.find(({ name }) => name === node)?.votes ?? 0) : 1

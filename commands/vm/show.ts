@@ -21,6 +21,7 @@ import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
 import { isTroubled } from '../../src/cluster/guests/troubles.ts'
 import { findUnreachableDisks } from '../../src/cluster/ha/why/why-facts.ts'
+import { describeFormerType } from '../../src/cluster/hosts/former-fields.ts'
 import { asDetail, cellToField } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand, type PlanContext } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -166,7 +167,10 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
   ]
   if (isWorking(toCurrentGuest(stored))) fields.push(...loadFields(guest, translate, strings))
 
-  const card: Answer = { title: buildTitle(context, stored), fields }
+  const card: Answer = {
+    title: buildTitle(context, stored),
+    fields: [...fields, describeFormerType(guest.kind, caller.language)],
+  }
   if (isTroubled(toCurrentGuest(stored)) || isSilent) card.state = 'warning'
   if (details.chart)
     card.image = { alt: translate('picture', { guest: guestTitle(guest) }), url: toDataUrl(details.chart) }

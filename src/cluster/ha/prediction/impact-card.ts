@@ -32,6 +32,7 @@ import { isSafeLoss, lossFields } from '../../ceph/loss.ts'
 import { impactCaveats } from '../../ceph/texts.ts'
 import { describePrediction, describeUnread, type PlacementFacts } from '../../guests/prediction.ts'
 import { describeQdevice } from '../../hosts/describe-qdevice.ts'
+import { describeFormerDowntime, listFormerVoteChange } from '../../hosts/former-fields.ts'
 import type { OwnLocation } from '../../hosts/own-place.ts'
 import { listGroupsPerhapsOn } from '../../storage/lun.ts'
 import { listStoragesLostWith } from '../../storage/storage-cut.ts'
@@ -76,6 +77,10 @@ export function nodeImpactCard(stop: NodeStop, facts: NodeFacts, context: Render
 
   card.actions = listNodeButtons(stop, facts, context)
   card.abridged = abridgeNodeCard(card, stop, facts, context)
+
+  card.fields!.push(...listFormerVoteChange(stop.impact, context.language))
+  const hasDowntime = stop.impact.predictions.some(({ outcome }) => outcome === 'moves')
+  if (hasDowntime) card.fields!.push(describeFormerDowntime(stop.impact.down, context.language))
   return card
 }
 

@@ -25,6 +25,7 @@ import { describeOutlook, outlookFields } from '../../../cluster/ha/prediction/o
 import type { ReasonCode } from '../../../cluster/ha/why/reason.ts'
 import { findReasons } from '../../../cluster/ha/why/why.ts'
 import { readWhyFacts, type WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
+import { describeFormerState } from '../../../cluster/hosts/former-fields.ts'
 import { isOwnGuest } from '../../../cluster/hosts/own-place.ts'
 import { describeBoot } from '../../../cluster/nodes/boot.ts'
 import {
@@ -179,9 +180,13 @@ async function explainSubject(context: Context, clusterFacts: ClusterFacts, subj
   }
   facts.isOwn = isOwnGuest(context.services.power.findOwnPlace(context.cluster), subject.vmid)
   const card = describeGuest(clusterFacts, subject, facts, renderContext)
-  if (!subject.guest || status === undefined || ['stopped', 'no-answer', 'unknown'].includes(status)) return card
+  if (!subject.guest || status === undefined || ['no-answer', 'unknown'].includes(status)) return card
 
   const guest = { ...subject.guest, status: status as Guest['status'] }
+  const state = describeCondition(guest, renderContext.strings)
+  const now = facts.guest?.isSilent ? [] : [describeFormerState({ state, node: guest.node }, caller.language)]
+  if (status === 'stopped') return { ...card, fields: [...(card.fields ?? []), ...now] }
+
   const signals = await services.signals?.read(context.cluster)
   const verdict = findVerdict(signals, subject.sid, guest.uptime)
   // A failure that Proxmox shows, such as a lost disk or network, is the cause of the silence and comes first.
@@ -194,7 +199,7 @@ async function explainSubject(context: Context, clusterFacts: ClusterFacts, subj
   const maySeeScreen = isRoleAtLeast(caller.role, 'operator')
   const screens = maySeeScreen ? listScreenCommands([{ guest: subject.sid }], caller.language) : []
   const actions = [...(card.actions ?? []), ...screens.map(({ line, label }) => commandButton(line, label))]
-  const fields = [...(card.fields ?? []), ...describeAnswers(signals, guest, caller)]
+  const fields = [...(card.fields ?? []), ...describeAnswers(signals, guest, caller), ...now]
   return actions.length === 0 ? { ...card, fields } : { ...card, fields, actions }
 }
 

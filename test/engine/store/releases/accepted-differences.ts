@@ -62,18 +62,16 @@ export const contradictions: AcceptedDifference[] = [
 export const unrecordedLines = ['help vm creat']
 
 /**
- * The fields of the first release that the second has dropped, by command. This list is closed. Later releases show `Offline`,
- * `Warning`, `HA manager`, `Also` and `VMID` only when there is one, so a filler would mislead their programs. The others are
- * neither wrong nor contradicted: they have become part of the title, the text or another field.
+ * The fields that the first release always had, by command. This list is closed. Later releases show each only when there is
+ * such a thing, so a filler would mislead their programs.
  */
 const droppedLabels = {
-  quorum: 'Offline|Votes|Margin',
-  impact: 'HA manager|Votes|Expected to be down',
-  why: 'Also|Now',
+  quorum: 'Offline',
+  impact: 'HA manager',
+  why: 'Also',
   'ha migrate': 'Warning',
   'vm create': 'VMID',
   'vm clone': 'VMID',
-  'vm show': 'Type',
 }
 
 export const droppedFields: AcceptedDifference[] = Object.entries(droppedLabels).map(([command, labels]) => ({
