@@ -50,7 +50,7 @@ export function describeCondition(guest: GuestFacts, strings: Strings): string {
   return condition === 'starting' ? strings.guestStates.prelaunch : describePower(guest, strings)
 }
 
-const describePower = (guest: GuestFacts, strings: Strings): string =>
+export const describePower = (guest: GuestFacts, strings: Strings): string =>
   describeStatus(isSwitchedOff(guest) ? 'stopped' : guest.status, strings)
 
 export function guestStateCell(guest: GuestFacts & Pick<Guest, 'template'>, strings: Strings): Cell {

@@ -7,7 +7,7 @@
  */
 
 import { describeOutage, findCephOutage } from '../../../cluster/ceph/storage-outages.ts'
-import { describeCondition } from '../../../cluster/guests/describe-guest.ts'
+import { describeCondition, describePower } from '../../../cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import type { WithStrings } from '../../../cluster/guests/guest-command.ts'
 import {
@@ -183,7 +183,7 @@ async function explainSubject(context: Context, clusterFacts: ClusterFacts, subj
   if (!subject.guest || status === undefined || ['no-answer', 'unknown'].includes(status)) return card
 
   const guest = { ...subject.guest, status: status as Guest['status'] }
-  const state = describeCondition(guest, renderContext.strings)
+  const state = describePower(guest, renderContext.strings)
   const now = facts.guest?.isSilent ? [] : [describeFormerState({ state, node: guest.node }, caller.language)]
   if (status === 'stopped') return { ...card, fields: [...(card.fields ?? []), ...now] }
 
