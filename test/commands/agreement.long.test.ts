@@ -179,7 +179,7 @@ test.for(['7.2', '8.4', '9.2'] as const)('a healthy Proxmox VE %s gets short gre
     expect(state, all).toBe('ok')
     expect(all).not.toMatch(/unknown|warning/i)
   }
-  expect((await say('why web')).fields).toEqual([{ name: 'What to do', value: 'Nothing to do.' }])
+  expect(forPeople(await say('why web')).fields).toEqual([{ name: 'What to do', value: 'Nothing to do.' }])
 
   const down = await say('down')
   expect(down.text).toBe('No node or guest is known to have failed.')

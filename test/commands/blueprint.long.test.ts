@@ -163,6 +163,7 @@ describe('a verdict', () => {
     const { values, fields, warnings } = await blueprintValidate.run({
       payload: { name: 'site', drills },
       job: { id: 'j-3', cluster: 'main' },
+      readStopRequest: async () => undefined,
       drills: {
         list: async () => [
           { id: 'j-3.001', ...good, ...first },

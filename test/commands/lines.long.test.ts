@@ -172,7 +172,7 @@ const outsideOfChat: Record<string, string[]> = {
   '`quorum doctor` must help in a shell, before the chat works': ['src/features/doctor/'],
   '`quorum setup` and the start of Redis come before there is a chat': [
     'src/app/wizard/',
-    'src/engine/store/redis-process.ts',
+    'src/engine/store/private-redis.ts',
   ],
   'the access token has no Sys.Modify, which creating a role needs': ['addRoleLine'],
 }
