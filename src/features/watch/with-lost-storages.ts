@@ -1,5 +1,5 @@
 /**
- * Passes on what the watcher has learned about dead storages and templates to whoever reads the cluster's list, in any process.
+ * Passes on what the watcher has learned about dead storages and templates to every reader of the cluster's list, in any process.
  *
  * Asking the nodes again would cost each command 10 seconds or more, just when a storage is dead.
  */

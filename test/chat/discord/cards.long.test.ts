@@ -241,7 +241,7 @@ test('files that Discord refuses are left out, and a card that it refuses altoge
   isClean(discord)
 })
 
-test('whoever waits for an answer that Discord refuses in every form is told why', async () => {
+test('a person who waits for an answer that Discord refuses in every form is told why', async () => {
   const { discord, sender, said, card } = await adapter()
   await discord.slash('vm start', { guest: 'web1' }, inGeneral)
   await discord.until(() => said.length === 1)
