@@ -22,6 +22,8 @@ export interface Round {
   fail(error: unknown, about?: object): void
   /** Shows that a long round does not hang. */
   progress(): void
+  /** The round has not tried its work, so it proves no recovery. */
+  skip(): void
 }
 
 export type Work = (round: Round) => Promise<unknown>
@@ -71,7 +73,7 @@ export class Loop {
 
     this.#rounds.add(round)
     try {
-      await work({ signal, fail, progress })
+      await work({ signal, fail, progress, skip: () => void verdicts.add('excused') })
     } catch (error) {
       fail(error)
     }

@@ -44,6 +44,12 @@ test('time alone proves no recovery', async () => {
   expect(loop.tick(3600_000).state).toBe('failing')
 })
 
+test('a round that is skipped proves no recovery', async () => {
+  const { run } = openLoop({ name: 'heartbeat' })
+  await run(fails, 4)
+  expect((await run(async ({ skip }) => skip(), 30)).state).toBe('failing')
+})
+
 test('an error counts although its round goes on, and although the work is then held back', async () => {
   const { run } = openLoop({ name: 'drill-schedules', holdsBackMs: 60_000 })
   for (let i = 0; i < 3; i++) {

@@ -7,6 +7,7 @@
  */
 
 import { isCritical } from '../../../engine/loops/list.ts'
+import type { Round } from '../../../engine/loops/loop.ts'
 import { stopAll } from '../../../engine/loops/loops.ts'
 import { listBrokenLoops } from '../../../engine/loops/process-reports.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
@@ -81,8 +82,11 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
 
   const heartbeat = openHeartbeat(runtime)
   if (heartbeat) {
-    const sendIfAlertsWork = async (): Promise<void> => {
-      if (!listBrokenLoops(await processReports.list()).some(isCritical)) await heartbeat.sendIfDue()
+    const sendIfAlertsWork = async ({ skip }: Round): Promise<void> => {
+      if (listBrokenLoops(await processReports.list()).some(isCritical)) return skip()
+
+      const isSent = await heartbeat.sendIfDue()
+      if (!isSent && !(await heartbeat.isWell())) skip()
     }
     running.push(loops.start({ name: 'heartbeat', intervalMs: heartbeat.checkIntervalMs }, sendIfAlertsWork))
   }
