@@ -33,7 +33,8 @@ function plantHooks(): void {
 
   vi.spyOn(Loops.prototype, 'tickIntervalMs', 'get').mockReturnValue(200)
   vi.spyOn(Loops.prototype, 'start').mockImplementation(function (this: Loops, options, work) {
-    return start.call(this, { ...options, intervalMs: Math.min(options.intervalMs, 500), startDelayMs: 0 }, work)
+    const rhythm = { intervalMs: Math.min(options.intervalMs, 500), startDelayMs: 0, holdsBackMs: 0 }
+    return start.call(this, { ...options, ...rhythm }, work)
   })
   vi.spyOn(Loop.prototype, 'run').mockImplementation(function (this: Loop, work, signal) {
     if (this.options.name === 'heartbeat') heartbeat.rounds += 1
@@ -44,7 +45,7 @@ function plantHooks(): void {
     // Errors from the start of the installation must expire too.
     if (fault?.victim !== this) return tick.call(this, tick.call(this, 0).state === 'unproven' ? 200 : 0)
 
-    const status = tick.call(this, fault.work ? fault.tickMs : 2000 + (this.options.holdsBackMs ?? 0))
+    const status = tick.call(this, fault.work ? fault.tickMs : 2000)
     if (!fault.work && status.state === 'working') fault = undefined
     return status
   })

@@ -116,9 +116,12 @@ export class Loop {
   }
 
   #findState(): LoopState {
-    const { name, limitMs = loopKinds[name].limitMinutes * 60_000 } = this.options
+    const { name, holdsBackMs = 0, limitMs = loopKinds[name].limitMinutes * 60_000 } = this.options
     if ([...this.#rounds].some(({ progressAtMs }) => this.#nowMs - progressAtMs > limitMs)) return 'hanging'
-    if (!this.#errors) return this.#hasLastRoundSucceeded ? 'working' : 'unproven'
+
+    // What failed before a restart is still held back after it.
+    const isProven = this.#hasLastRoundSucceeded && this.#nowMs >= holdsBackMs
+    if (!this.#errors) return isProven ? 'working' : 'unproven'
 
     const { rounds, firstAtMs, lastAtMs } = this.#errors
     return rounds >= failingAfter.rounds && lastAtMs - firstAtMs >= failingAfter.ms ? 'failing' : 'unproven'

@@ -59,6 +59,11 @@ test('an error counts although its round goes on, and although the work is then 
   expect((await run(works, 1)).state).toBe('failing')
 })
 
+test('after a restart, a loop that holds work back proves nothing until that work is due', async () => {
+  const { run } = openLoop({ name: 'drill-schedules', holdsBackMs: 60_000 })
+  expect([(await run(works, 29)).state, (await run(works, 1)).state]).toEqual(['unproven', 'working'])
+})
+
 test.each([
   ['health', 'unproven'],
   ['incidents', 'failing'],
