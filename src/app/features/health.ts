@@ -74,13 +74,22 @@ function startHealthChecks(runtime: Runtime, services: DispatchServices, lab: bo
 function startBriefs(runtime: Runtime, services: DispatchServices): { close(): Promise<void> } {
   const onError = (error: Error): void => runtime.log.warn({ error: error.message }, 'health briefs')
 
+  // The loop below repeats a post that has failed, so the chat hears of one that keeps failing.
+  const failedPosts = new Map<string, Job>()
   const post = async (job: Job): Promise<void> => {
-    const brief = (await services.health.briefs()).find((candidate) => briefId(candidate) === job.name)
-    if (brief && services.clusterNames.includes(brief.cluster)) await postBrief(services, brief, job.id!)
+    failedPosts.delete(job.name)
+    try {
+      const brief = (await services.health.briefs()).find((candidate) => briefId(candidate) === job.name)
+      if (brief && services.clusterNames.includes(brief.cluster)) await postBrief(services, brief, job.id!)
+    } catch (error) {
+      failedPosts.set(job.name, job)
+      throw error
+    }
   }
 
   let worker: Worker | undefined
-  const polling = runtime.loops.start({ name: 'briefs', intervalMs: briefPollIntervalMs }, async ({ signal }) => {
+  const polling = runtime.loops.start({ name: 'briefs', intervalMs: briefPollIntervalMs }, async ({ signal, fail }) => {
+    for (const job of [...failedPosts.values()]) await post(job).catch(fail)
     if (worker || (await services.health.briefs()).length === 0 || signal.aborted) return
 
     worker = startQueueWorker(briefQueue, { redis: runtime.queueRedis, prefix: runtime.prefix }, post, {

@@ -82,7 +82,7 @@ const otherLoops = {
     es: 'resolver las alertas anteriores de {cluster} en el pager',
   },
   health: { limitMinutes: 5, en: 'check the health of {cluster}', es: 'revisar la salud de {cluster}' },
-  briefs: { limitMinutes: 1, en: 'post health briefs', es: 'publicar los resúmenes de salud' },
+  briefs: { limitMinutes: 15, en: 'post health briefs', es: 'publicar los resúmenes de salud' },
   tokens: { limitMinutes: 5, en: 'test its tokens on {cluster}', es: 'probar sus tokens en {cluster}' },
   'drill-schedules': { limitMinutes: 15, en: 'start scheduled drills', es: 'iniciar los simulacros programados' },
   'drill-reminders': {
