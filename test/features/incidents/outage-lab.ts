@@ -76,6 +76,7 @@ export class OutageLab {
   #storedSignals: string | undefined
   /** What every probe gives instead of the truth. */
   probeOutcome: SignalOutcome | undefined
+  probeError: Error | undefined
   windows: OncallMaintenanceWindow[] = []
   excluded: string[] = []
   afterPoll = () => {}
@@ -248,12 +249,16 @@ export class OutageLab {
       asksAgents: true,
       probes: {
         has: (sid) => probed.includes(vmidOfSid(sid)),
-        ask: async (sid) => this.probeOutcome ?? (isServiceUp(this.sim, vmidOfSid(sid)) ? 'answer' : 'miss'),
+        ask: async (sid) => {
+          if (this.probeError) throw this.probeError
+          return this.probeOutcome ?? (isServiceUp(this.sim, vmidOfSid(sid)) ? 'answer' : 'miss')
+        },
       },
       isExcluded: (sid) => this.excluded.includes(sid),
       isAnnounced: async (guest) => isGuestAnnounced({ ...guest, cluster: 'main' }, this.windows, [], this.now()),
+      isOutsideFault: () => false,
       onError: (error) => {
-        throw error
+        if (error !== this.probeError) throw error
       },
     })
   }

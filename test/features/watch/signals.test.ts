@@ -230,6 +230,12 @@ test("probes that all fail together are one card about Quorum's own network", as
   expect(lab.incidents).toMatchObject([{ state: 'resolved' }])
 })
 
+test('probes that keep ending in an error fail the turn', async () => {
+  const lab = await startLab([100])
+  lab.probeError = new Error('a bug')
+  await expect(lab.pass(300)).rejects.toThrow('The last 3 probe questions ended in an error.')
+})
+
 test('after a failover, a guest with an agent answers again, and one without has only started', async () => {
   const lab = await OutageLab.start({ nodeCount: 3, guests: [], probed: [], pollSeconds: 6 })
   addGuest(lab.sim, { vmid: 100, name: 'web', node: 'pve1', state: 'ha', keys: { agent: '1' } })

@@ -52,6 +52,7 @@ export function startSignalMonitor(
       const running = expectations.filter(({ until }) => Date.now() < until)
       return isGuestAnnounced({ ...guest, cluster }, windows, running, services.oncall.now())
     },
+    isOutsideFault: (error) => services.explain(error) !== undefined,
     onError,
   })
 

@@ -42,6 +42,8 @@ export interface MonitorOptions {
   isExcluded(sid: string): boolean
   /** Whether a maintenance window, a mute or a running job, such as a drill, covers the guest. */
   isAnnounced(guest: { sid: string; node: string; firstSeenAtMs: number }): Promise<boolean>
+  /** Whether Proxmox or Redis has caused the error. */
+  isOutsideFault(error: unknown): boolean
   onError(error: unknown): void
 }
 
@@ -50,6 +52,8 @@ const handoverMs = 15_000
 /** Older lists may lack a lock or a task. A watcher that polls rarely gets a few polls instead. */
 const maxListAge = { ms: 60_000, polls: 4 }
 const maxOpenProbes = 50
+/** So many questions in a row that end in an error of Quorum's own mean that the guests are not watched. */
+const errorsUntilBroken = 3
 /** Probes are asked each minute, so those that lose their network together miss first within this time. */
 const failTogetherMs = 90_000
 /** The record grows with the guests, so that of 10,000 is saved only once a minute. */
@@ -61,6 +65,7 @@ export class SignalMonitor {
   readonly #agents: AgentAsker
   readonly #scope: Scope
   readonly #openProbes = new Set<string>()
+  readonly #errorsInARow: Record<SignalKind, number> = { probe: 0, agent: 0 }
   #roster: Roster | undefined
   #probeOutage: ProbeOutage | undefined
   #state: WatchState | undefined
@@ -113,6 +118,15 @@ export class SignalMonitor {
     this.#startProbes(roster)
     this.#startAgentQuestion(roster)
     await this.#saveIfDue(roster)
+    this.#requireWorkingQuestions(roster)
+  }
+
+  /** No turn waits for its questions, so a later turn fails for them. */
+  #requireWorkingQuestions({ members }: Roster): void {
+    for (const kind of signalKinds.filter((candidate) => this.#errorsInARow[candidate] >= errorsUntilBroken)) {
+      const isInUse = [...members.values()].some((member) => member.isAskable && this.#scope.hasSignal(member, kind))
+      if (isInUse) throw new Error(`The last ${this.#errorsInARow[kind]} ${kind} questions ended in an error.`)
+    }
   }
 
   #isWatcher(): boolean {
@@ -210,7 +224,9 @@ export class SignalMonitor {
         signals[kind] = { ...signals[kind], gap: outcome }
         forgetPendingMisses(signals, [kind])
       }
+      this.#errorsInARow[kind] = 0
     } catch (error) {
+      if (!this.#options.isOutsideFault(error)) this.#errorsInARow[kind] += 1
       this.#options.onError(error)
     }
 
