@@ -1,5 +1,6 @@
 import { Redis } from 'ioredis'
-import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { BullOutbox } from '../../../src/engine/messaging/outbox.ts'
 import { openQueue } from '../../../src/engine/store/queues.ts'
 import { checkInBackground } from '../../../src/features/health/background.ts'
 import { briefQueue } from '../../../src/features/health/health-store.ts'
@@ -137,7 +138,7 @@ describe('through the chat, with a root worker', () => {
     expect(await channel.done('health disks')).toMatchObject({ fields: [{ name: 'Snoozed' }] })
   })
 
-  test('a brief comes when its scheduler fires, until it is switched off', async () => {
+  test('a brief comes when its scheduler fires, even if its first post fails, until it is switched off', async () => {
     const channel = new Channel(chat)
     const redis = new Redis(installation.redis.url)
     const queue = openQueue(briefQueue, { redis, prefix: 'health' }, {})
@@ -145,8 +146,17 @@ describe('through the chat, with a root worker', () => {
     await channel.done('brief 07:00')
     await channel.done('brief 08:00')
     expect(await queue.getJobSchedulers()).toMatchObject([{ pattern: '0 8 * * *', tz: 'UTC' }])
+
+    const { put } = BullOutbox.prototype
+    let attempts = 0
+    const spy = vi.spyOn(BullOutbox.prototype, 'put').mockImplementation(function (this: BullOutbox, card) {
+      const isFirstBrief = card.message.title.startsWith('Brief for') && ++attempts === 1
+      return isFirstBrief ? Promise.reject(new Error('planted')) : put.call(this, card)
+    })
+    onTestFinished(() => spy.mockRestore())
     await queue.promoteJobs()
     const { message } = await channel.card(({ title }) => title.startsWith('Brief for main: '))
+    expect(attempts).toBe(2)
     expect(message.text).toContain('Nodes online: 3 of 3')
     await until(async () => (await queue.getDelayedCount()) === 1, 'the next brief to be scheduled')
     await channel.done('brief off')
