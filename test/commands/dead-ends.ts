@@ -1,4 +1,4 @@
-import { type Message, opensForm } from '../../src/core/message.ts'
+import { forPeople, type Message, opensForm } from '../../src/core/message.ts'
 import { linesIn } from '../syntax/suggested-lines.ts'
 import { type CommandHarness, catalogue } from './fixtures/harness.ts'
 
@@ -47,7 +47,8 @@ export class SuggestionWalk {
     if (this.#visited.has(line)) return
     this.#visited.add(line)
     const card = await this.#type(line)
-    if (card.error && card.state === 'failed') this.faults.add(`${line} fails: ${card.error.says}`)
+    const shownError = forPeople(card).error
+    if (shownError && card.state === 'failed') this.faults.add(`${line} fails: ${shownError.says}`)
     const unfilled = /(?<!\/)\{[a-z]\w*\}|\bundefined\b|\bNaN\b/.exec(textsOf(card).join(' '))
     if (unfilled) this.faults.add(`${line} shows ${unfilled[0]}`)
     // These cards list the names and the syntax of commands, which are no advice.
