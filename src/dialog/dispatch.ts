@@ -44,6 +44,8 @@ import { detectLanguage } from './resolver/interpret.ts'
 import { answerGroup, mayBeSentence, type Resolution, type Unresolved } from './resolver/resolve-line.ts'
 import { resolverTexts } from './resolver/texts.ts'
 
+const decidingActions: readonly Click['action'][] = ['confirm', 'approve', 'form.submit']
+
 /** What somebody typed or clicked, and where they get the answer if it fails. */
 interface Attempt {
   identity: Identity
@@ -205,6 +207,11 @@ export class Dispatch {
     if (pending) {
       const { target, thread } = pending.order
       return { key: clicked.card, target, thread, language: card?.language ?? language, isQuestion: true }
+    }
+
+    // The click may have just decided. Its card then has the answer, and nothing would replace a note below it.
+    if (card && decidingActions.includes(clicked.action) && (await pendingOrders.decisionOf(originalCard(card.key)))) {
+      return { key: card.key, target: card.target, language }
     }
 
     const target = card?.onlyTo === undefined ? clicked.target : card.target

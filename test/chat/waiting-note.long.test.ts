@@ -1,5 +1,7 @@
 /** The note that Quorum waits for Proxmox is public, whereas the answer that replaces it may be for one person. */
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { CommandHarness } from '../commands/fixtures/harness.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import { elementsOf, type SlackStandIn } from '../stand-ins/slack/index.ts'
@@ -71,4 +73,19 @@ test('Discord: an offer stays private and keeps its buttons, and its click gets 
   await whileHeld(() => discord.click({ user: 'eva', message: offer, button: 'confirm:' }))
   expect(discordTexts()).toEqual([expect.stringContaining('VM 101')])
   expect(discord.violations).toEqual([])
+})
+
+test('a confirmation that is slow after its decision leaves no second card', async () => {
+  const harness = await CommandHarness.open({ speed: 0 })
+  onTestFinished(() => harness.close())
+  const question = await harness.say('node reboot pve3', 'admin')
+  expect(question.state).toBe('waiting')
+
+  const { services, outbox } = harness
+  vi.spyOn(services.clusters.get('main').pace, 'isAwaited', 'get').mockReturnValue(true)
+  const remove = services.pendingOrders.remove.bind(services.pendingOrders)
+  vi.spyOn(services.pendingOrders, 'remove').mockImplementation(async (...args) => sleep(2000, await remove(...args)))
+  await harness.click(question.key, 'confirm', 'admin')
+
+  expect([...outbox.cards.values()].map(({ message }) => message.state)).toEqual(['queued'])
 })
