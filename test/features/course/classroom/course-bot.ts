@@ -5,6 +5,8 @@ import type { ListedMessage } from '../../../../src/core/message.ts'
 import { Secret } from '../../../../src/core/secret.ts'
 import { RecordCrypto } from '../../../../src/engine/store/record-crypto.ts'
 import type { RunningSim } from '../../../../src/simulator/sim.ts'
+import { en } from '../../../../src/text/en.ts'
+import { es } from '../../../../src/text/es.ts'
 import { startLocalBot } from '../../../fixtures/bot-and-worker.ts'
 import { ChannelView } from '../../../fixtures/channel-view.ts'
 import { TestRedis } from '../../../fixtures/test-redis.ts'
@@ -28,7 +30,11 @@ export function asRealCluster({ endpoints, fingerprints, token: { id, secret } }
   ]
 }
 
-const isSettled = ({ message }: ListedMessage) => message.state !== 'queued' && message.state !== 'running'
+/** During a slow click, a question keeps its state and gets this note. */
+const waitingNotes: string[] = [en, es].map(({ common }) => common.waitingForProxmox)
+
+const isSettled = ({ message: { state, fields = [] } }: ListedMessage) =>
+  state !== 'queued' && state !== 'running' && !fields.some(({ value }) => waitingNotes.includes(value))
 
 /** A refused request fails at once with its reason, since no card would follow. */
 async function readAnswer(reply: Response) {
