@@ -8,9 +8,11 @@
  * The installation medium contains a token, so it is created on the bot's machine (`quorum medium`) and not in the
  * chat.
  */
+
 import { z } from 'zod'
-import { answerKeys } from '../../src/cluster/nodes/install/answer-file.ts'
+import { answerKeys, isWholeWwn } from '../../src/cluster/nodes/install/answer-file.ts'
 import type { InstallSettings } from '../../src/cluster/nodes/install/install.ts'
+import { installEn, installEs } from '../../src/cluster/nodes/install/texts.ts'
 import { answer, defineCommand, planAction } from '../../src/core/command.ts'
 import type { UserErrorFactory } from '../../src/core/errors.ts'
 import { defineTexts } from '../../src/core/language.ts'
@@ -82,6 +84,7 @@ const text = defineTexts({
         says: 'quorum.yaml has no installation settings for "{given}". Hosts that have them: {names}',
         hint: 'In quorum.yaml, under `hosts:`, add install: and mac: (`docs/guide/cluster.md`)',
       },
+      'partial-wwn': { says: installEn.why['partial-wwn'], hint: 'Then: `node prepare {host}`' },
       'install-missing': { says: 'Settings are missing for {host}: {missing}.', hint: '{line}' },
       'install-setting': { says: '"{given}" is not valid for {arg}. Example: {example}.', hint: '{line}' },
     },
@@ -129,6 +132,7 @@ const text = defineTexts({
         says: 'quorum.yaml no tiene ajustes de instalación para «{given}». Los equipos que los tienen: {names}',
         hint: 'En quorum.yaml, bajo `hosts:`, agrega install: y mac: (`docs/es/cluster.md`)',
       },
+      'partial-wwn': { says: installEs.why['partial-wwn'], hint: 'Después: `node prepare {host}`' },
       'install-missing': { says: 'Faltan ajustes para {host}: {missing}.', hint: '{line}' },
       'install-setting': { says: '«{given}» no es válido para {arg}. Ejemplo: {example}.', hint: '{line}' },
     },
@@ -169,6 +173,7 @@ export default defineCommand({
     { input: 'node prepare pve4 open:30m mailto:admin@lab.test cidr:10.0.0.4/24', refuses: 'install-missing' },
     { input: 'node prepare pve4 open:30m mailto:nobody', refuses: 'install-setting' },
     { input: 'node prepare pve4 open:off', answers: true },
+    { input: 'node prepare raid1 open:30m', refuses: 'partial-wwn' },
     { input: 'node prepare nobody open:30m', refuses: 'not-installable' },
   ],
   plan({ args, translate, services, caller, channel, userError }) {
@@ -183,6 +188,9 @@ export default defineCommand({
     }
 
     const { name: host, disk, serial, mac, filesystem } = machine
+    const namesOneDisk = 'serial' in disk || isWholeWwn(disk.wwn)
+    if (!namesOneDisk && args.open !== 'off') throw userError('partial-wwn', { host, wwn: disk.wwn })
+
     const diskId = 'serial' in disk ? disk.serial : disk.wwn
     const settings = mergeSettings(args, machine.settings, userError)
     const missingKeys = findMissingKeys(settings)

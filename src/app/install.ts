@@ -184,7 +184,7 @@ class AnswerFileService {
 
   async #postMisfit(host: InstallableHost, state: State, { code, values }: UserError): Promise<void> {
     const { misfit, why } = texts[state.window.language]
-    const text = interpolateUnchecked(why[code as 'installer-too-old' | 'answer-misfit'], values)
+    const text = interpolateUnchecked(why[code as keyof typeof why], values)
     await this.#post(host, state, 'misfit', { title: interpolate(misfit, { host: host.name }), state: 'warning', text })
   }
 

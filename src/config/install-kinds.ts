@@ -34,7 +34,11 @@ const diskSerial = matching(
   'the serial of a disk',
   'Read it with: udevadm info --query=property DISK',
 )
-const wwn = matching(/^0x[\da-f]{16,32}$/i, 'the WWN of a disk', 'Read it with: udevadm info --query=property DISK')
+const wwn = matching(
+  /^0x[\da-f]{16,32}$/i,
+  'the WWN of a disk',
+  'Take ID_WWN_WITH_EXTENSION from: udevadm info --query=property DISK',
+)
 
 /** Settings of an unattended installation. The caller gives the kind of `hash`, since only one process requires it. */
 export const installMap = <H extends z.ZodType>(hash: H) =>

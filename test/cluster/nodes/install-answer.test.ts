@@ -47,7 +47,19 @@ describe.each(['8.3', '8.4', '9.0', '9.1', '9.2'])('for an installer of %s', (na
       buildAnswerFile({ ...install, filesystem, disk: { wwn } }, reportTo, release(name)),
     ) as Sections
     const { filesystem: _, zfs: _zfs, btrfs: _btrfs, ...selection } = answer['disk-setup']!
-    expect(selection).toEqual({ filter: { ID_WWN: wwn } })
+    expect(selection).toEqual({ filter: { ID_WWN_WITH_EXTENSION: wwn } })
+  })
+
+  test('a volume of an array is selected by all 32 digits, in lower case', () => {
+    const disk = { wwn: '0X60000000000000000E00000000010001' }
+    const answer = parse(buildAnswerFile({ ...install, disk }, reportTo, release(name))) as Sections
+    expect(answer['disk-setup']!.filter).toEqual({ ID_WWN_WITH_EXTENSION: '0x60000000000000000e00000000010001' })
+  })
+
+  test.each(['0x6000000000000000', '0x60000000000000000e00'])('the partial WWN %s gets no file', (wwn) => {
+    expect(() => buildAnswerFile({ ...install, disk: { wwn } }, reportTo, release(name))).toThrow(
+      expect.objectContaining({ code: 'partial-wwn' }),
+    )
   })
 })
 

@@ -21,6 +21,7 @@ import { installEn } from './texts.ts'
 const misfitError = createErrorFactory({
   'installer-too-old': { says: installEn.why['installer-too-old'] },
   'answer-misfit': { says: installEn.why['answer-misfit'] },
+  'partial-wwn': { says: installEn.why['partial-wwn'] },
 } as const)
 
 /** Everything that the answer file of one host contains. */
@@ -44,7 +45,7 @@ interface ReportTarget {
  * number or WWN and the network interface by its MAC, so that a host with other hardware reports an error instead of
  * erasing the wrong disk.
  * @param release absent if the installer does not report it
- * @throws UserError `installer-too-old`, and `answer-misfit` for a value that this release does not accept
+ * @throws UserError `installer-too-old`, `partial-wwn`, and `answer-misfit` for a value that this release does not accept
  */
 export function buildAnswerFile(
   install: Install,
@@ -95,11 +96,25 @@ function buildDiskSection({ filesystem, disk }: Install): Section {
   const [type, raid] = filesystem.split('-') as [string, string | undefined]
   const section: Section = {
     filesystem: type,
-    filter: 'serial' in disk ? { ID_SERIAL_SHORT: disk.serial } : { ID_WWN: disk.wwn },
+    filter: buildDiskFilter(disk),
   }
   if (raid !== undefined) section[type] = { raid }
   return section
 }
+
+/** The installer compares with udev's value, which is in lower case. */
+function buildDiskFilter(disk: Install['disk']): Record<string, string> {
+  if ('serial' in disk) return { ID_SERIAL_SHORT: disk.serial }
+
+  if (!isWholeWwn(disk.wwn)) throw misfitError('partial-wwn', { wwn: disk.wwn })
+  return { ID_WWN_WITH_EXTENSION: disk.wwn.toLowerCase() }
+}
+
+/**
+ * A WWN that begins with 6 has 32 digits, and others have 16. Of the 32, udev's `ID_WWN` has only the first half, which
+ * all volumes of a RAID controller or an array may share.
+ */
+export const isWholeWwn = (wwn: string): boolean => /^0x(?:[\da-f]{32}|(?!6)[\da-f]{16})$/i.test(wwn)
 
 function buildWebhookSection({ url, fingerprint }: ReportTarget): Section {
   const section: Section = { url }
