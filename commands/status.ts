@@ -106,7 +106,7 @@ export default defineCommand({
       observe(readVotes()),
       observe(proxmox.haStatus({ signal })),
       observe(proxmox.clusterTasks({ signal })),
-      observe(services.jobs.list({ cluster, live: true, limit: maxTasks })),
+      observe(services.work.listUnfinished(cluster).then((all) => all.slice(0, maxTasks))),
       observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
       services.drains.list(cluster),
       readSpareNodes({ proxmox, services, cluster, signal }),

@@ -109,8 +109,7 @@ async function readOwedSids(
   if (!record || sids.length === 0) return []
 
   // HA would start what a running shutdown has stopped, and a running start returns the guests itself.
-  const liveJobs = await services.jobs.list({ cluster, live: true, limit: 1000 })
-  if (liveJobs.some(isPowerJob)) return []
+  if ((await services.work.listUnfinished(cluster, isPowerJob)).length > 0) return []
 
   const goneVmids = await findGoneGuests(proxmox, record)
   return sids.filter((sid) => !goneVmids.has(vmidOfSid(sid)))

@@ -2,12 +2,11 @@ import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { byWorker } from '../../src/core/work/own-work.ts'
 import { practiceCluster } from '../../src/features/course/classroom/student.ts'
 import { changeLab } from '../../src/features/course/plans.ts'
 import { requireStudent } from '../../src/features/course/progress.ts'
 import { isDisconnected } from '../../src/features/course/run-check.ts'
-
-const maxLiveJobs = 50
 
 export default defineCommand({
   aliases: { es: ['reconectar', 'enchufar'] },
@@ -52,10 +51,8 @@ export default defineCommand({
       args.node === undefined ? cluster.nodes() : [findAnyNode(cluster.nodes(), args.node, practiceCluster)]
 
     // The old disk is of no use to a job that replaces its OSD.
-    const jobs = await services.jobs.list({ live: true, limit: maxLiveJobs })
-    const node = jobs.find(
-      (job) => job.worker === 'ceph-osd-replace' && chosen.some((one) => one.name === job.node),
-    )?.node
+    const jobs = await services.work.listUnfinished(practiceCluster, byWorker('ceph-osd-replace'))
+    const node = jobs.find((job) => chosen.some((one) => one.name === job.node))?.node
     if (node !== undefined && !chosen.some(isDisconnected)) {
       const title = translate('inserted', { node })
       return changeLab(title, async () => {

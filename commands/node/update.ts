@@ -8,6 +8,7 @@
  * An API token cannot install updates. That needs a worker process with root's password, or a person who pastes one
  * line on each node.
  */
+
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import type { ClusterModel } from '../../src/cluster/ha/cluster-model.ts'
@@ -28,6 +29,7 @@ import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { byWorker } from '../../src/core/work/own-work.ts'
 import { requireHealthy } from '../../src/features/updates/cluster-checks.ts'
 import { listStays, readRunningFacts } from '../../src/features/updates/node-guests.ts'
 import { updateError, updateTexts } from '../../src/features/updates/texts.ts'
@@ -139,8 +141,7 @@ export default defineCommand({
       readSpareNodes({ proxmox, services, cluster, signal }),
     ])
 
-    const liveJobs = await services.jobs.list({ cluster, live: true, limit: 1000 })
-    const runningUpdate = liveJobs.find(({ worker }) => worker === 'node-update')
+    const [runningUpdate] = await services.work.listUnfinished(cluster, byWorker('node-update'))
     if (runningUpdate) throw userError('update-running', { job: runningUpdate.id })
 
     // A node at which an earlier update has stopped is finished before another one is touched.

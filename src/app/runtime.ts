@@ -19,11 +19,13 @@ import type { Config, Environment } from '../config.ts'
 import type { Command, Group } from '../core/command.ts'
 import { defineTexts } from '../core/language.ts'
 import { Access, type Membership } from '../core/roles.ts'
+import type { OwnWork } from '../core/work/own-work.ts'
 import type { Worker } from '../core/worker.ts'
 import { EndedJobs } from '../engine/jobs/ended-jobs.ts'
 import { Expectations } from '../engine/jobs/expectations.ts'
 import { JobService } from '../engine/jobs/job-service.ts'
 import { Locks } from '../engine/jobs/locks.ts'
+import { StoredWork } from '../engine/jobs/own-work.ts'
 import { Runs } from '../engine/jobs/runs.ts'
 import { SecretBox } from '../engine/jobs/secret-box.ts'
 import { Loops } from '../engine/loops/loops.ts'
@@ -106,6 +108,7 @@ export interface Runtime {
   runs: Runs
   locks: Locks
   expectations: Expectations
+  work: OwnWork
   /** Stored in `QUORUM_DATA`, so that changes in Redis cannot run a job again. */
   ended: EndedJobs
   /** Jobs that have sent something to Proxmox, stored in the same way. */
@@ -214,6 +217,7 @@ export function createRuntime(
   })
   const teamReader = openTeamStore({ redis: requestRedis, prefix, recordCrypto })
   const teamWriter = openTeamStore({ redis: queueRedis, prefix, recordCrypto })
+  const runs = new Runs(queueRedis, prefix, recordCrypto)
   const outbox = new BullOutbox(queueRedis, prefix, recordCrypto)
 
   const explain = createErrorExplainer(config)
@@ -236,7 +240,8 @@ export function createRuntime(
     cards: new CardStore(queueRedis, prefix, recordCrypto),
     pictures: new PrivatePictures(queueRedis, prefix, recordCrypto),
     outbox,
-    runs: new Runs(queueRedis, prefix, recordCrypto),
+    runs,
+    work: new StoredWork(runs, catalogue),
     locks: new Locks(queueRedis, prefix),
     expectations: new Expectations({ redis: queueRedis, prefix, recordCrypto, now: Date.now }),
     ended: new EndedJobs(environment.dataDir, Date.now),

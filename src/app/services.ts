@@ -4,6 +4,7 @@
  * Core passes these services on but may not import their types, so its interfaces are empty and are filled by
  * declaration merging. Each feature adds its own members in the same way, in ./features.
  */
+
 import type { ChatAccount } from '../cluster/access/find-colleague.ts'
 import type { Team } from '../cluster/access/team.ts'
 import type { Expiry } from '../cluster/guests/expiry/expiry.ts'
@@ -17,6 +18,7 @@ import type { Values } from '../core/placeholders.ts'
 import type { Strings } from '../core/ports.ts'
 import type { Access } from '../core/roles.ts'
 import type { HostMeasurements, Jobs, KnownHost, Preferences } from '../core/services.ts'
+import type { OwnWork } from '../core/work/own-work.ts'
 import type { Proxmox } from '../proxmox/port.ts'
 import type { Catalogue } from '../syntax/catalogue.ts'
 
@@ -46,6 +48,7 @@ declare module '../core/services.ts' {
 
     // Jobs.
     jobs: Jobs
+    work: OwnWork
     trail: AuditTrail
     /** Says what a line of a task's log means, where that is known. */
     explainLine(line: string): { code: string; values?: Values } | undefined

@@ -253,6 +253,8 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
   takesIncidentOfThread?: true
   /** The workers that run its jobs. They are needed here only where no example can show them. */
   workers?: readonly Pick<Worker, 'permissions'>[]
+  /** What it changes and uses beyond what the kinds of its arguments show, such as `node:{node}`. See work/subjects.ts. */
+  subjects?: { changes?: readonly string[]; uses?: readonly string[] }
   args: S
   /** Arguments that may be given without their name, in order; at most three. */
   positionals?: readonly (keyof z.output<S> & string)[]

@@ -12,7 +12,7 @@
 import { type Answer, approvalClasses, type RunPlan } from '../core/command.ts'
 import { requireSameGuests } from '../core/guests/guest-identity.ts'
 import type { Order, OrderedJob } from '../core/order.ts'
-import type { Jobs } from '../core/services.ts'
+import type { OwnWork } from '../core/work/own-work.ts'
 import { isAgreedPlan } from './agreed-plan.ts'
 import { askToConfirm } from './approvals.ts'
 import {
@@ -55,7 +55,7 @@ export async function replan(
   requireStillRunning: () => Promise<void>,
   history: RunHistory = 'complete',
 ): Promise<Replanned> {
-  const services = { ...allServices, jobs: withoutJob(allServices.jobs, job.id) }
+  const services = { ...allServices, work: withoutJob(allServices.work, job.id) }
   const entry = services.catalogue.get(job.path)
   if (job.plan === undefined || !entry || entry.command.isPlannedOnce) return { kind: 'go', job }
 
@@ -139,13 +139,10 @@ async function askAgain(order: Order, plan: RunPlan, services: DispatchServices)
 }
 
 /** Hides a job from its own plan: a drill is refused while other jobs run, and must not count itself. */
-const withoutJob = (jobs: Jobs, hiddenId: string): Jobs => ({
-  list: async (filter) => (await jobs.list(filter)).filter((job) => job.id !== hiddenId),
-  get: (id) => jobs.get(id),
-  ofCard: (card) => jobs.ofCard(card),
-  log: (id, limit) => jobs.log(id, limit),
-  cancel: (id, by) => jobs.cancel(id, by),
-  retry: (id, by, once) => jobs.retry(id, by, once),
+const withoutJob = (work: OwnWork, hiddenId: string): OwnWork => ({
+  listUnfinished: async (...query) => (await work.listUnfinished(...query)).filter(({ id }) => id !== hiddenId),
+  listEnded: (...query) => work.listEnded(...query),
+  findByTask: (...query) => work.findByTask(...query),
 })
 
 /** The order of a job, for its next job, which does not wait for a time. */

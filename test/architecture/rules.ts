@@ -73,7 +73,7 @@ const topicOrder: Readonly<Record<string, readonly string[]>> = {
   proxmox: ['tasks', looseFiles, 'calls', 'http', 'replies', 'errors'],
   config: [looseFiles],
   syntax: [looseFiles],
-  core: ['cards', 'guests', 'evidence', 'values', looseFiles],
+  core: ['work', 'cards', 'guests', 'evidence', 'values', looseFiles],
   simulator: [
     looseFiles,
     'ups',

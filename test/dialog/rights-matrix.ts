@@ -114,6 +114,7 @@ export function startDispatch() {
       cancel: async () => acted('cancel', 'ended' as const),
       retry: async () => acted('retry', undefined),
     },
+    work: { listUnfinished: async () => [], listEnded: async () => [], findByTask: async () => undefined },
     enqueue: async (job) => ({ added: orders.push(job) > 0, position: 1 }),
     incidents: new Proxy({} as DispatchServices['incidents'], {
       get: (_, name) => (name === 'ofCard' ? async () => undefined : touch),

@@ -203,7 +203,7 @@ class SimulatedNodes extends KnownNodes {
 const maxCardsToEnd = 500
 
 async function endCards(
-  { runs, outbox }: Runtime,
+  { runs, outbox, work }: Runtime,
   { jobs, incidents }: DispatchServices,
   { identity }: StudentRecord,
   text: string,
@@ -213,7 +213,7 @@ async function endCards(
   }
 
   const lists = await Promise.all([
-    jobs.list({ live: true, limit: maxCardsToEnd }),
+    work.listUnfinished(practiceCluster),
     jobs.list({ scheduled: true, limit: maxCardsToEnd }),
   ])
   for (const { id, title } of lists.flat()) {

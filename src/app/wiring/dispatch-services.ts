@@ -67,6 +67,7 @@ export function createDispatchServices(parts: {
     channels: describeChannels(config),
     preferences: parts.preferences,
     jobs,
+    work: runtime.work,
     enqueue: jobs.enqueue,
     async audit(entry) {
       await runtime.audit.log.append(entry)

@@ -29,7 +29,7 @@ import { predictCourse } from './cancellation.ts'
 import type { EndedJobs } from './ended-jobs.ts'
 import { maxJobAttempts } from './job-state.ts'
 import { isJournalComplete } from './journal.ts'
-import type { Locks } from './locks.ts'
+import { type Locks, listJobLocks } from './locks.ts'
 import { firstJobOf, isUrgent, type JobRecord, jobCard, lockRankOf, type Runs, readyAtOf, type View } from './runs.ts'
 
 export const jobsQueue = 'jobs'
@@ -38,7 +38,6 @@ export const jobsQueue = 'jobs'
 const queueRetention = { age: 24 * 3600, count: 5000 }
 /** A list filters the newest jobs, so it reads more of them than it shows. */
 const scannedPerListedJob = 4
-const maxScannedForLiveJobs = 500
 
 interface Options {
   redis: Redis
@@ -116,9 +115,7 @@ export class JobService implements Jobs {
 
   /** The locks that a job needs, in alphabetical order. */
   lockNames(record: JobRecord): string[] {
-    const worker = this.#options.catalogue.worker(record.worker)
-    // A job with an unreadable payload never runs, and must not break the list of all jobs.
-    const names = worker?.payload.safeParse(record.payload).success ? worker.locks(record.payload) : []
+    const names = listJobLocks(record, this.#options.catalogue)
     return names.map((name) => `${record.cluster}:${name}`).sort()
   }
 
@@ -134,8 +131,8 @@ export class JobService implements Jobs {
     if (filter.scheduled) return this.#listScheduled(filter)
 
     const views: JobView[] = []
-    const scanCount = filter.live ? maxScannedForLiveJobs : filter.limit * scannedPerListedJob
-    for (const id of await this.#options.runs.ids(scanCount)) {
+    const { runs } = this.#options
+    for (const id of await (filter.live ? runs.queuedIds() : runs.ids(filter.limit * scannedPerListedJob))) {
       const view = await this.get(id)
       if (!view || (filter.cluster !== undefined && view.cluster !== filter.cluster)) continue
       if (filter.live && view.endedAt !== undefined) continue

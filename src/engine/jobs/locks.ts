@@ -2,6 +2,8 @@
  * Named locks in Redis with a fair queue. Each has two keys: a string with the id of the job that holds it, and a
  * sorted set of the jobs that wait (its "line"). Lua scripts make each check and change atomic.
  */
+import type { OrderedJob } from '../../core/order.ts'
+import type { Catalogue } from '../../syntax/catalogue.ts'
 import type { Redis } from '../store/redis.ts'
 
 /** A lock that nobody extends ends after this time, so that a job that is never run again holds up nobody for long. */
@@ -73,4 +75,10 @@ export class Locks {
   async release(name: string, jobId: string): Promise<void> {
     await this.#redis.eval(releaseScript, 2, this.#lockKey(name), this.#lineKey(name), jobId)
   }
+}
+
+/** The locks that a job's worker declares. A job with an unreadable payload never runs, and must not break a list of all jobs. */
+export function listJobLocks({ worker: name, payload }: OrderedJob, catalogue: Catalogue): string[] {
+  const worker = catalogue.worker(name)
+  return worker?.payload.safeParse(payload).success ? worker.locks(payload) : []
 }

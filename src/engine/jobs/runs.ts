@@ -102,6 +102,21 @@ return 1`
 const unscheduleScript = `
 if redis.call('ZREM', KEYS[1], ARGV[1]) == 1 then redis.call('ZADD', KEYS[2], 'NX', ARGV[2], ARGV[1]) end`
 
+/**
+ * BullMQ's lists have every unfinished job, and the index leaves out those that wait for their time.
+ * KEYS wait active delayed index. Returns the ids in one string, which is far cheaper to parse than hundreds.
+ */
+const queuedScript = `
+local ids, times = {}, {}
+for _, list in ipairs({redis.call('LRANGE', KEYS[1], 0, -1), redis.call('LRANGE', KEYS[2], 0, -1), redis.call('ZRANGE', KEYS[3], 0, -1)}) do
+  for _, id in ipairs(list) do
+    times[id] = tonumber(redis.call('ZSCORE', KEYS[4], id))
+    if times[id] then ids[#ids + 1] = id end
+  end
+end
+table.sort(ids, function(a, b) return times[a] > times[b] end)
+return table.concat(ids, ' ')`
+
 /** KEYS run bullLock [counter]; ARGV view hasEnded token. Returns 0 if a token was given that no longer owns the job. */
 const viewScript = `
 if ARGV[3] ~= '' and redis.call('GET', KEYS[2]) ~= ARGV[3] then return 0 end
@@ -177,6 +192,7 @@ export class Runs {
   #indexKey = () => `${this.prefix}:runs`
   /** Jobs that wait for their time have an index of their own, so that a thousand of them hide no job that runs. */
   #scheduledKey = () => `${this.prefix}:runs-scheduled`
+  #claimKey = (cluster: string, name: string) => `${this.prefix}:claim:${cluster}:${name}`
   #cardJobKey = (card: string) => `${this.prefix}:card-job:${card}`
 
   /** False if the job exists already; then nothing changes. */
@@ -265,6 +281,23 @@ export class Runs {
   /** Newest first, without the jobs that wait for their time. */
   async ids(limit: number): Promise<string[]> {
     return this.redis.zrevrange(this.#indexKey(), 0, limit - 1)
+  }
+
+  /** The jobs that are queued or run, newest first. One that has just ended may still be among them. */
+  async queuedIds(): Promise<string[]> {
+    const lists = ['wait', 'active', 'delayed'].map((list) => `${this.prefix}:jobs:${list}`)
+    const ids = String(await this.redis.eval(queuedScript, 4, ...lists, this.#indexKey()))
+    return ids === '' ? [] : ids.split(' ')
+  }
+
+  /** A job without its steps, in one round trip. */
+  async summary(id: string): Promise<{ record: JobRecord | undefined; view: View; cancelledBy: Identity | undefined }> {
+    const [record, plan, view, cancel] = await this.redis.hmget(this.#runKey(id), 'record', 'plan', 'view', 'cancel')
+    return {
+      record: this.#readRecord(id, record, plan),
+      view: this.#recordCrypto.unwrap<View>('run view', id, view) ?? { state: 'queued' },
+      cancelledBy: this.#recordCrypto.unwrap<{ value: Identity }>('run cancel', id, cancel)?.value,
+    }
   }
 
   async view(id: string): Promise<View> {
@@ -374,12 +407,17 @@ export class Runs {
 
   /** Reserves a name, such as `vmid:105`, for one job. False if another job has it. */
   async claim(cluster: string, name: string, id: string, forSeconds = claimForSeconds): Promise<boolean> {
-    const key = `${this.prefix}:claim:${cluster}:${name}`
+    const key = this.#claimKey(cluster, name)
     const owner = String(await this.redis.eval(claimScript, 1, key, id, forSeconds, ''))
     if (owner === id) return true
     // Once its job has ended, Proxmox alone knows whether a VMID is in use.
     if (!name.startsWith('vmid:') || !(await this.#hasOrderEnded(owner))) return false
     return (await this.redis.eval(claimScript, 1, key, id, forSeconds, owner)) === id
+  }
+
+  /** The job that has claimed a name or a task. */
+  async ownerOf(cluster: string, name: string): Promise<string | undefined> {
+    return (await this.redis.get(this.#claimKey(cluster, name))) ?? undefined
   }
 
   /** True if the job and all of its retries have ended. */

@@ -6,11 +6,14 @@
  * after a failed check shows only the sentences. The commands are kept for the last hint, so that students try by
  * themselves first.
  */
+
 import { UserError } from '../../core/errors.ts'
 import { interpolate, type Language } from '../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../core/message.ts'
 import type { Services } from '../../core/services.ts'
+import type { OwnJob } from '../../core/work/own-work.ts'
 import type { Finding } from './checks/finding.ts'
+import { practiceCluster } from './classroom/student.ts'
 import { type AnswerLetter, answerLetters, type Question } from './lesson.ts'
 import { toCardText } from './lessons/markdown.ts'
 import { courseTexts } from './texts.ts'
@@ -50,16 +53,22 @@ export function requireAnswer({ answers }: Question, letter: AnswerLetter): Ques
 export async function notDoneCard(
   title: string,
   findings: readonly Finding[],
-  { jobs }: Services,
+  services: Services,
   language: Language,
 ): Promise<Message> {
   const sentences = new Set(findings.map(({ says }) => `• ${toCardText(says[language])}`))
-  const liveJobs = await jobs.list({ live: true, limit: 3 })
+  const liveJobs = await listBusyJobs(services)
   const busy = liveJobs.map((job) => interpolate(courseTexts[language].busy, { job: job.title }))
 
   const actions = learnButtons(['check', 'hint', 'start'], language)
   return { title, state: 'warning', text: [...sentences, ...busy].join('\n'), actions }
 }
+
+const maxBusyJobs = 3
+
+/** The jobs that a card names because a student's cluster is still changing. */
+export const listBusyJobs = async ({ work }: Services): Promise<OwnJob[]> =>
+  (await work.listUnfinished(practiceCluster)).slice(0, maxBusyJobs)
 
 export const listCommands = (findings: readonly Finding[]): string[] => [
   ...new Set(findings.flatMap(({ commands }) => commands)),

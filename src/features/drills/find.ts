@@ -1,17 +1,17 @@
 /** Finds the running drill or the drill schedule that a chat command refers to. */
+
 import { UserError } from '../../core/errors.ts'
 import type { Services } from '../../core/services.ts'
-import { type JobView, partJobId } from '../../core/worker.ts'
+import { byWorker, type OwnJob } from '../../core/work/own-work.ts'
+import { partJobId } from '../../core/worker.ts'
 import type { DrillSchedule } from './schedules/schedule.ts'
 
 /** The drill that runs in a cluster, and its job. A job that validates a blueprint runs several drills, each with its own id. */
 export async function findRunningDrill(
   services: Services,
   cluster: string,
-): Promise<{ job: JobView; id: string } | undefined> {
-  const jobs = await services.jobs.list({ cluster, live: true, limit: 50 })
-  const running = jobs.filter(({ endedAt }) => endedAt === undefined)
-  const job = running.find(({ worker }) => worker === 'drill' || worker === 'blueprint-validate')
+): Promise<{ job: OwnJob; id: string } | undefined> {
+  const [job] = await services.work.listUnfinished(cluster, byWorker('drill', 'blueprint-validate'))
   if (!job) return undefined
 
   const id = job.worker === 'drill' ? job.id : partJobId(job.id, job.progress?.step ?? 1)

@@ -122,7 +122,7 @@ export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: 
 }
 
 interface FactSources {
-  jobs: Pick<Services['jobs'], 'list'>
+  work: Pick<Services['work'], 'listUnfinished'>
   incidents: Pick<Services['incidents'], 'list'>
   power: OwnPlaceSources
   drills: Pick<Services['drills'], 'powerControl' | 'refuseAmbiguousProbes'>
@@ -136,7 +136,7 @@ export async function readDrillFacts(
   const { services, cluster, node, signal } = order
   const [facts, jobs, incidents] = await Promise.all([
     readClusterFacts(proxmox, order, signal),
-    services.jobs.list({ cluster, live: true, limit: 50 }),
+    services.work.listUnfinished(cluster),
     services.incidents.list({ cluster, live: true, limit: 50 }),
   ])
 

@@ -55,9 +55,8 @@ export async function checkInBackground(
   await announceFindings(services, cluster, report, channels, beganAtMs)
 }
 
-async function listEndedJobIds({ jobs }: DispatchServices, cluster: string): Promise<string[]> {
-  const newest = await jobs.list({ cluster, limit: 100 })
-  return newest.filter(({ endedAt }) => endedAt !== undefined).map(({ id }) => id)
+async function listEndedJobIds({ work }: DispatchServices, cluster: string): Promise<string[]> {
+  return (await work.listEnded(cluster)).map(({ id }) => id)
 }
 
 async function hasUnpostedFinding({ health }: DispatchServices, cluster: string, report: Report): Promise<boolean> {
@@ -66,10 +65,10 @@ async function hasUnpostedFinding({ health }: DispatchServices, cluster: string,
 }
 
 /** During such work versions differ, reboots are pending, or HA and Ceph are held. What is left of that is posted afterwards. */
-async function isBeingMaintained({ oncall, jobs, power }: DispatchServices, cluster: string): Promise<boolean> {
+async function isBeingMaintained({ oncall, work, power }: DispatchServices, cluster: string): Promise<boolean> {
   if (listNodeWindows(await oncall.windows(), cluster, oncall.now()).length > 0) return true
   if (isUnfinished(await power.readShutdown(cluster))) return true
 
-  const liveJobs = await jobs.list({ cluster, live: true, limit: 1000 })
-  return liveJobs.some((job) => job.worker === 'node-update' || isPowerJob(job))
+  const jobs = await work.listUnfinished(cluster, (job) => job.worker === 'node-update' || isPowerJob(job))
+  return jobs.length > 0
 }

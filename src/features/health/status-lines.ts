@@ -26,7 +26,7 @@ import { describeReason, type Observed, type Unobserved } from '../../core/obser
 import type { Strings } from '../../core/ports.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import { formatSize } from '../../core/values/args.ts'
-import type { JobView } from '../../core/worker.ts'
+import type { OwnJob } from '../../core/work/own-work.ts'
 import type { Guest, HaEntry, Node, StorageOnNode, Task } from '../../proxmox/port.ts'
 import { taskTitle } from '../../proxmox/tasks/task-history.ts'
 import { describeTask } from '../../proxmox/tasks/task-titles.ts'
@@ -291,7 +291,7 @@ export function tasksLine(tasks: Observed<Task[]>, guests: readonly Guest[], tex
   return line
 }
 
-export function jobsLine(reading: Observed<JobView[]>, { translate, strings }: Texts): Line {
+export function jobsLine(reading: Observed<OwnJob[]>, { translate, strings }: Texts): Line {
   if (!reading.isKnown) return buildListLine(translate('jobs'), [], strings.common.unknown)
 
   const jobs = reading.value
@@ -324,7 +324,7 @@ export function incidentsLine(reading: Observed<Incident[]>, context: RenderCont
 /** There is no line unless a shutdown has left something to put back, and no job is at it. */
 export function owedStartLines(
   record: ShutdownRecord | undefined,
-  jobs: readonly JobView[],
+  jobs: readonly OwnJob[],
   locale: Locale,
   { translate }: Texts,
 ): Line[] {

@@ -73,7 +73,7 @@ function openScheduledDrills(
   { config, environment, drills, jobs, incidents, now }: Parts & { incidents: Incidents; now(): number },
 ): Pick<ScheduleActions, 'checkConditions' | 'start'> {
   const views = addLostStorages(runtime, openQuorumCheckedReaders(runtime))
-  const factSources = { jobs, incidents, power: openOwnPlaceSources(config, environment) }
+  const factSources = { work: runtime.work, incidents, power: openOwnPlaceSources(config, environment) }
   return openScheduledRuns(runtime, { kind: drillScheduleKind, config, jobs, views, now, planRun })
 
   async function planRun({ cluster, approved, order, language }: DrillSchedule): Promise<PlannedRun> {

@@ -5,8 +5,10 @@
  * cannot be taken back, so it waits for a confirmation. A reset brings back the same faults, but first stores the
  * damage that the student has done, so that it cannot erase a mistake.
  */
+
 import { type Answer, answer, type Plan } from '../../../core/command.ts'
 import { interpolate } from '../../../core/language.ts'
+import { listBusyJobs } from '../cards.ts'
 import type { Student } from '../classroom/student.ts'
 import type { PartContext } from '../parts/part.ts'
 import { afterConfirmation, changeLab } from '../plans.ts'
@@ -141,7 +143,7 @@ export async function planFinish(attempt: ExamAttempt, context: PartContext): Pr
   const inspection = await inspectExamCluster(scenario, student, services)
   if (inspection === 'unreadable') return answer({ ...unreadable, state: 'warning' })
 
-  const jobs = await services.jobs.list({ live: true, limit: 3 })
+  const jobs = await listBusyJobs(services)
   const warnings = jobs.map(({ title }) => interpolate(finish.busy, { job: title }))
   if (jobs.length === 0 && inspection.isSettling) warnings.push(finish.settling)
 

@@ -31,10 +31,8 @@ const offerTexts = defineTexts({
   },
 })
 
-type Services = Pick<DispatchServices, 'power' | 'jobs' | 'outbox' | 'clusters' | 'hash'>
+type Services = Pick<DispatchServices, 'power' | 'jobs' | 'work' | 'outbox' | 'clusters' | 'hash'>
 type Watch = Pick<EventLog<WatchState>, 'view' | 'loadState'>
-
-const maxLiveJobCount = 1000
 
 /** Posts the offer once, if it is due. Proxmox is asked only while the watcher sees a node that Quorum has shut down. */
 export async function offerStart(cluster: string, watch: Watch, services: Services): Promise<void> {
@@ -74,10 +72,9 @@ async function isAnySeen(nodes: readonly RecordedNode[], watch: Watch): Promise<
 async function isSomebodyElseStarting(
   cluster: string,
   record: ShutdownRecord,
-  { jobs, power }: Services,
+  { work, power }: Services,
 ): Promise<boolean> {
-  const liveJobs = await jobs.list({ cluster, live: true, limit: maxLiveJobCount })
-  if (liveJobs.some(isPowerJob)) return true
+  if ((await work.listUnfinished(cluster, isPowerJob)).length > 0) return true
 
   const isOwedByRule = record.orderedBy === 'ups' && record.phase !== 'starting'
   if (!isOwedByRule || !power.findUpsRule(cluster)) return false

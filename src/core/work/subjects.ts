@@ -1,0 +1,130 @@
+/**
+ * Says what a command is about, so that Quorum can tell which commands depend on each other.
+ *
+ * A subject is a name such as `guest:web1`, `guest:100`, `address:10.0.0.5`, `group:web`, `storage:nas` or `node:pve1`.
+ * `guests-on:pve1` stands for whatever runs on that node. A command changes some subjects and only uses others:
+ * `vm clone web1 web2` uses `guest:web1` and changes `guest:web2`. As with a read-write lock, two commands conflict if
+ * one changes what the other changes or uses.
+ *
+ * Most subjects follow from the kinds of the arguments. A command declares the rest, and a job adds what its plan has found.
+ */
+import { z } from 'zod'
+import type { Command } from '../command.ts'
+import type { OrderedJob } from '../order.ts'
+import { describeArg } from '../values/args.ts'
+
+export interface Subjects {
+  changes: readonly string[]
+  uses: readonly string[]
+}
+
+/** Whatever any job changes. */
+export const everything = '*'
+
+type Values = Readonly<Record<string, string>>
+
+/** The subjects of a line. In a declared one, `{node}` is each value of that argument, or `*` if it was left out. */
+export function listLineSubjects(command: Command, values: Values): Subjects {
+  const given = Object.keys(values).filter((name) => Object.hasOwn(command.args.shape, name))
+  const declarations = [command.subjects ?? {}, ...given.map((name) => declareArgument(name, command, values))]
+
+  const fill = (patterns: readonly string[] = []): string[] => patterns.flatMap((one) => fillPattern(one, values))
+  return {
+    changes: declarations.flatMap(({ changes }) => fill(changes)),
+    uses: declarations.flatMap(({ uses }) => fill(uses)),
+  }
+}
+
+const guestLists = ['guests', 'vmids']
+const copiedGuests = ['source', 'template']
+
+function declareArgument(name: string, { args }: Command, values: Values): Partial<Subjects> {
+  const { kind, names, lists } = describeArg(args.shape[name] as z.ZodType)
+  const changes = (prefix: string): Partial<Subjects> => ({ changes: [`${prefix}:{${name}}`] })
+  const uses = (prefix: string): Partial<Subjects> => ({ uses: [`${prefix}:{${name}}`] })
+
+  if (guestLists.includes(name)) return changes('guest')
+  if (names === 'group') return uses('group')
+  if (lists === 'rankedNodes') return uses('member')
+
+  // In `vm stop pool:lab` the pool selects the guests, and in `vm create pool:lab` it only receives one.
+  const isSelection = 'vmids' in args.shape && values.guest === undefined
+  const selects = isSelection ? changes : uses
+  switch (kind) {
+    case 'guest':
+      return copiedGuests.includes(name) ? uses('guest') : changes('guest')
+    case 'name':
+    case 'vmid':
+      return changes('guest')
+    case 'node':
+      return selects('guests-on')
+    case 'pool':
+      return selects('pool')
+    case 'tag':
+    case 'tags':
+      return selects('tag')
+    case 'address':
+      return /\d/.test(values[name]!) ? changes('address') : {}
+    case 'storage':
+      return uses('storage')
+    case 'disk':
+      return values[name]!.includes(':') ? uses('storage') : {}
+    case 'iso':
+    case 'template':
+      return uses('file')
+    default:
+      return {}
+  }
+}
+
+function fillPattern(pattern: string, values: Values): string[] {
+  const [, kind, argument] = /^(.+):\{(\w+)\}$/.exec(pattern) ?? []
+  if (kind === undefined || argument === undefined) return [pattern]
+
+  const items = (values[argument] ?? '*').toLowerCase().split(/[,;\s]+/)
+  return items.filter(Boolean).map((item) => `${kind}:${toName(kind, item)}`)
+}
+
+/** Gives `100` for `vm:100`, `a.iso` for `nas:iso/a.iso`, `10.0.0.5` for `10.0.0.5/24`, and `pve1` for `pve1:2`. */
+function toName(kind: string, item: string): string {
+  if (kind === 'guest') return item.replace(/^(?:vm|ct):/, '')
+  if (kind === 'file') return item.replace(/\?.*/, '').split('/').at(-1)!
+  return item.split(kind === 'address' ? '/' : ':')[0]!
+}
+
+const Placement = z.object({ node: z.string().optional(), storage: z.string().optional() })
+
+/** The subjects of a job: those of its line, with what its plan has chosen in place of a `*` or a selection of guests. */
+export function listJobSubjects(job: OrderedJob, command: Command | undefined, locks: readonly string[]): Subjects {
+  const line = command ? listLineSubjects(command, job.values) : { changes: [], uses: [] }
+  const isSelection = command !== undefined && 'vmids' in command.args.shape
+
+  const changes = line.changes.filter((subject) => !isSelection || subject.startsWith('guest:'))
+  changes.push(...locks.filter((lock) => lock.startsWith('guest:')))
+
+  const { node = job.node, storage = '*' } = Placement.safeParse(job.payload).data ?? {}
+  const chosen: Record<string, string> = { 'guests-on:*': `guests-on:${node}`, 'storage:*': `storage:${storage}` }
+  return { changes, uses: line.uses.map((subject) => chosen[subject]?.toLowerCase() ?? subject) }
+}
+
+const covers = (pattern: string, subject: string): boolean =>
+  pattern === subject || (pattern.endsWith('*') && subject.startsWith(pattern.slice(0, -1)))
+
+const overlap = (some: readonly string[], others: readonly string[]): boolean =>
+  some.some((one) => others.some((other) => covers(one, other) || covers(other, one)))
+
+/** Whether the later command could end differently once the earlier one has ended. */
+export function dependsOn(later: Subjects, earlier: Subjects): boolean {
+  if (later.uses.includes(everything)) return true
+
+  const earlierUses = earlier.uses.filter((subject) => subject !== everything)
+  return (
+    overlap(later.changes, earlier.changes) ||
+    overlap(later.uses, earlier.changes) ||
+    overlap(later.changes, earlierUses)
+  )
+}
+
+/** Whether this creates or changes the guest, which it may know by either its VMID or its name. */
+export const changesGuest = ({ changes }: Subjects, { vmid, name }: { vmid: number; name: string }): boolean =>
+  changes.includes(`guest:${vmid}`) || changes.includes(`guest:${name.toLowerCase()}`)

@@ -1,0 +1,69 @@
+/**
+ * Answers for `OwnWork` from the stored jobs, and stores nothing itself.
+ *
+ * Every line that changes something asks, so the part of a job that never changes is kept in memory. A question then
+ * costs one request for the ids, and one more for each job that matches.
+ */
+import type { OwnJob, OwnOrder, OwnWork, WorkFilter } from '../../core/work/own-work.ts'
+import { listJobSubjects } from '../../core/work/subjects.ts'
+import type { Catalogue } from '../../syntax/catalogue.ts'
+import { listJobLocks } from './locks.ts'
+import type { JobRecord, Runs } from './runs.ts'
+
+/** How many of the newest jobs are searched for those that have ended. */
+const recentJobCount = 400
+const maxCachedOrders = 5000
+
+export class StoredWork implements OwnWork {
+  readonly #runs: Runs
+  readonly #catalogue: Catalogue
+  readonly #orders = new Map<string, OwnOrder>()
+
+  constructor(runs: Runs, catalogue: Catalogue) {
+    this.#runs = runs
+    this.#catalogue = catalogue
+  }
+
+  async listUnfinished(cluster: string, filter?: WorkFilter): Promise<OwnJob[]> {
+    const jobs = await this.#read(await this.#runs.queuedIds(), cluster, filter)
+    return jobs.filter(({ endedAt }) => endedAt === undefined)
+  }
+
+  async listEnded(cluster: string, filter?: WorkFilter): Promise<OwnJob[]> {
+    const jobs = await this.#read(await this.#runs.ids(recentJobCount), cluster, filter)
+    return jobs.filter(({ endedAt }) => endedAt !== undefined)
+  }
+
+  async findByTask(cluster: string, upid: string): Promise<OwnJob | undefined> {
+    const id = await this.#runs.ownerOf(cluster, upid)
+    return id === undefined ? undefined : this.#readJob(id)
+  }
+
+  async #read(ids: readonly string[], cluster: string, filter: WorkFilter = () => true): Promise<OwnJob[]> {
+    const matches = (order: OwnOrder): boolean => order.cluster === cluster && filter(order)
+    const mayMatch = (id: string): boolean => !this.#orders.has(id) || matches(this.#orders.get(id)!)
+
+    const jobs = await Promise.all(ids.filter(mayMatch).map((id) => this.#readJob(id)))
+    return jobs
+      .filter((job) => job !== undefined)
+      .filter(matches)
+      .sort((a, b) => b.createdAt - a.createdAt)
+  }
+
+  async #readJob(id: string): Promise<OwnJob | undefined> {
+    const { record, view, cancelledBy } = await this.#runs.summary(id)
+    if (!record) return undefined
+
+    const order = this.#describe(record)
+    this.#orders.set(id, order)
+    if (this.#orders.size > maxCachedOrders) this.#orders.delete(this.#orders.keys().next().value!)
+
+    return { ...order, ...view, payload: record.payload, title: record.title, node: record.node, cancelledBy }
+  }
+
+  #describe(record: JobRecord): OwnOrder {
+    const { id, card, cluster, path, values, worker, requester, requesterName = requester, createdAt } = record
+    const subjects = listJobSubjects(record, this.#catalogue.get(path)?.command, listJobLocks(record, this.#catalogue))
+    return { id, card, cluster, path, values, worker, requester, requesterName, createdAt, subjects }
+  }
+}
