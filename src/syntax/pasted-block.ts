@@ -1,0 +1,189 @@
+/**
+ * Splits a message that holds several commands into its lines: `/pve vm start web1 /pve ha add web1` has two.
+ *
+ * A block seldom arrives as it was copied. Slack and Discord take the first `/pve` for themselves, and an input of one
+ * row turns line breaks into spaces. So a `/pve` in the middle of a row can begin a line too, unless it is in quotes, a
+ * note or a sentence. In doubt it stays text, because a command that somebody only mentions must not run.
+ */
+import { closestMatches } from '../core/closest-matches.ts'
+import { normalizeWord } from '../core/normalize-word.ts'
+import type { Catalogue, Found } from './catalogue.ts'
+import { readArguments } from './parse.ts'
+import { withoutInvisible } from './pasted.ts'
+import { maxLineLength, type Token, tokenize } from './tokenize.ts'
+import { isFreeText } from './typed-value.ts'
+
+/** A longer block is refused as a whole. */
+export const maxBlockLines = 10
+
+const laterPrefix = /\S\s+[\p{Cf}`*_"'“‘«]*\/pve\s/iu
+const fence = /```(?:[\w-]+(?=\r?\n| +[/#$]))?/g
+const quotation = /"[^"]*"|'[^']*'|[“”„][^“”]*[“”]|‘[^’]*’|«[^»]*»|`[^`]*`/.source
+/** A line in bold, or a word with the quotations that `tokenize` would find in it. */
+const wordPattern = new RegExp(`\\*+/pve [^*\\n]+\\*+|(?:(?<![^\\s:=])(?:${quotation})|\\S)+`, 'gi')
+const wrappedLine = /^(?:\*+|[`"'“‘«])(\/pve\s[\s\S]*?)(?:\*+|[`"'”’»])[.,;]?$/i
+/** What stands between the lines of a list, a quotation or a shell script. */
+const separator = /^(?:>+|[-*+•◦–$;]|&&|\d{1,2}[.)])$/
+const commentMark = /^(?:#+|\/\/)$/
+/** Words that lead to a command in a sentence, and that end no command. */
+const leadingWords = new Set(
+  `and or then but not after before if when while than of about with to the does did do is was would will can cannot
+   use try type ran like vs y o luego pero despues antes cuando que de con sobre el hace usa ejecuta`.split(/\s+/),
+)
+
+interface Word {
+  text: string
+  start: number
+  beginsRow: boolean
+}
+
+/** Returns the lines of a block, without bullets and comments. Any other message is returned as it is. */
+export function splitBlock(text: string, catalogue: Catalogue): string[] {
+  if (text.length > maxLineLength || !laterPrefix.test(text)) return [text]
+
+  const isFenced = /^[\s\p{Cf}]*(?:\/pve\s+)?```/iu.test(text)
+  const lines = new BlockReader(isFenced ? text.replace(fence, ' ') : text, catalogue).read()
+  return lines.length > 1 ? lines : [text]
+}
+
+class BlockReader {
+  readonly #text: string
+  readonly #catalogue: Catalogue
+  readonly #words: readonly Word[]
+  readonly #hasRows: boolean
+  readonly #lines: string[] = []
+  #position = 0
+
+  constructor(text: string, catalogue: Catalogue) {
+    this.#text = text
+    this.#catalogue = catalogue
+    this.#words = listWords(text)
+    this.#hasRows = this.#words.slice(1).some(({ beginsRow }) => beginsRow)
+  }
+
+  /** Returns no line if the message is prose. */
+  read(): string[] {
+    for (let word = this.#words[0]; word; word = this.#words[this.#position]) {
+      const wrapped = wrappedLine.exec(word.text)?.[1]
+      if (wrapped !== undefined) {
+        this.#lines.push(wrapped)
+        this.#position += 1
+      } else if (isComment(word)) {
+        this.#skipComment()
+      } else if (separator.test(word.text) || this.#isDoubledPrefix()) {
+        this.#position += 1
+      } else {
+        const line = this.#takeLine()
+        const hasLostPrefix = (): boolean => this.#lines.length === 0 && this.#resemblesCommand(readTokens(line))
+        if (!isPrefix(word) && !hasLostPrefix()) return []
+        this.#lines.push(line)
+      }
+    }
+    return this.#lines
+  }
+
+  /** Somebody has typed `/pve` and pasted the block behind it. */
+  #isDoubledPrefix(): boolean {
+    return isPrefix(this.#words[this.#position]) && this.#isBoundary(this.#position + 1)
+  }
+
+  /** Without rows, a comment ends at the next command that it neither disables (`# /pve …`) nor mentions. */
+  #skipComment(): void {
+    for (this.#position += 1; this.#position < this.#words.length; this.#position += 1) {
+      const word = this.#words[this.#position]!
+      const before = this.#words[this.#position - 1]!
+      const isMentioned = commentMark.test(before.text) || before.text === 'run' || leadsOn(before.text)
+      if (this.#hasRows ? word.beginsRow : isPrefix(word) && !isMentioned) return
+    }
+  }
+
+  #takeLine(): string {
+    const { start } = this.#words[this.#position]!
+    let textUntil: 'end-of-row' | 'end-of-message' | undefined
+
+    for (this.#position += 1; this.#position < this.#words.length; this.#position += 1) {
+      const word = this.#words[this.#position]!
+      const isText = textUntil === 'end-of-message' || (textUntil === 'end-of-row' && !word.beginsRow)
+      if (isText || !this.#isBoundary(this.#position)) continue
+
+      const line = this.#text.slice(start, word.start).trimEnd()
+      // As in "incident note I have tried:", with the commands below it.
+      const announcesRows = word.beginsRow && line.endsWith(':')
+      if (announcesRows) textUntil = 'end-of-message'
+      else if (word.beginsRow || this.#endsInsideRow(line)) return line
+      else textUntil = 'end-of-row'
+    }
+    return this.#text.slice(start).trimEnd()
+  }
+
+  /** Whether a comment or another line seems to begin at this word, perhaps behind a few marks, as in `> 1. /pve`. */
+  #isBoundary(position: number): boolean {
+    const words = this.#words.slice(position, position + 4)
+    const word = words.find(({ text }) => !separator.test(text))
+    if (!word) return false
+
+    // The `2.` of `cores: 2.` at the end of a row numbers nothing.
+    const { beginsRow } = words[0]!
+    if (!beginsRow && words.slice(0, words.indexOf(word) + 1).some((each) => each.beginsRow)) return false
+    return isPrefix(word) || isComment(word) || (beginsRow && wrappedLine.test(word.text))
+  }
+
+  #endsInsideRow(line: string): boolean {
+    const tokens = readTokens(line)
+    const last = tokens.at(-1)
+    if (!last || (!last.endsQuoted && (leadsOn(last.text) || last.text.endsWith(':')))) return false
+
+    const isFirst = this.#lines.length === 0
+    if (isFirst && !this.#hasRows && this.#text.trimEnd().endsWith('?')) return false
+
+    const found = this.#catalogue.findExact(tokens)
+    if (found) return !continuesAsText(found)
+    return !isFirst || this.#resemblesCommand(tokens)
+  }
+
+  #resemblesCommand(tokens: readonly Token[]): boolean {
+    if (this.#catalogue.findExact(tokens)) return true
+
+    const words = tokens.map(({ text }) => normalizeWord(text))
+    if (words.length === 0 || words.some(leadsOn)) return false
+    if (this.#catalogue.groupNamed(words[0]!)) return true
+
+    const names = [words[0]!, words.slice(0, 2).join(' ')].filter((name) => name.length > 4)
+    return names.some((name) => closestMatches(name, this.#catalogue.spellings.keys(), 1).length > 0)
+  }
+}
+
+function listWords(text: string): Word[] {
+  let end = 0
+  return [...text.matchAll(wordPattern)].map(({ 0: word, index: start }) => {
+    const beginsRow = end === 0 || /[\n\r\u2028]/.test(text.slice(end, start))
+    end = start + word.length
+    return { text: withoutInvisible(word), start, beginsRow }
+  })
+}
+
+const isPrefix = (word: Word | undefined): boolean => word?.text.toLowerCase() === '/pve'
+const isComment = ({ text, beginsRow }: Word): boolean => commentMark.test(text) || (beginsRow && text.startsWith('#'))
+const leadsOn = (word: string): boolean => leadingWords.has(normalizeWord(word))
+
+/** The tokens behind `/pve`, or none if a quote is left open. */
+function readTokens(line: string): Token[] {
+  try {
+    return tokenize(line.replace(/^\p{Cf}*\/pve/iu, ''))
+  } catch {
+    return []
+  }
+}
+
+/** Whether the next word would be part of a note, of a sentence, or of `help /pve vm stop`. */
+function continuesAsText({ entry, rest }: Found): boolean {
+  if (entry.path === 'help') return rest.length === 0
+
+  const { faults, uses } = readArguments(rest, entry.command)
+  if (faults.some(({ code }) => code === 'left-over')) return true
+
+  const last = rest.at(-1)
+  const lastName = last && uses.get(last)?.argument.name
+  if (last && lastName !== undefined && isFreeText(lastName)) return !last.endsQuoted
+  return isFreeText(entry.command.positionals?.at(-1) ?? '')
+}
