@@ -5,7 +5,7 @@
  * row turns line breaks into spaces. So a `/pve` in the middle of a row can begin a line too, unless it is in quotes, a
  * note or a sentence. In doubt it stays text, because a command that somebody only mentions must not run.
  */
-import { closestMatches } from '../core/closest-matches.ts'
+import { editDistance } from '../core/closest-matches.ts'
 import { normalizeWord } from '../core/normalize-word.ts'
 import type { Catalogue, Found } from './catalogue.ts'
 import { readArguments } from './parse.ts'
@@ -18,7 +18,7 @@ export const maxBlockLines = 10
 
 const laterPrefix = /\S\s+[\p{Cf}`*_"'“‘«]*\/pve\s/iu
 const fence = /```(?:[\w-]+(?=\r?\n| +[/#$]))?/g
-const quotation = /"[^"]*"|'[^']*'|[“”„][^“”]*[“”]|‘[^’]*’|«[^»]*»|`[^`]*`/.source
+const quotation = /```[^`]*```|"[^"]*"|'[^']*'|[“”„][^“”]*[“”]|‘[^’]*’|«[^»]*»|`[^`]*`/.source
 /** A line in bold, or a word with the quotations that `tokenize` would find in it. */
 const wordPattern = new RegExp(`\\*+/pve [^*\\n]+\\*+|(?:(?<![^\\s:=])(?:${quotation})|\\S)+`, 'gi')
 const wrappedLine = /^(?:\*+|[`"'“‘«])(\/pve\s[\s\S]*?)(?:\*+|[`"'”’»])[.,;]?$/i
@@ -148,8 +148,8 @@ class BlockReader {
     if (words.length === 0 || words.some(leadsOn)) return false
     if (this.#catalogue.groupNamed(words[0]!)) return true
 
-    const names = [words[0]!, words.slice(0, 2).join(' ')].filter((name) => name.length > 4)
-    return names.some((name) => closestMatches(name, this.#catalogue.spellings.keys(), 1).length > 0)
+    const names = [words[0]!, words.slice(0, 2).join(' ')]
+    return [...this.#catalogue.spellings.keys()].some((spelling) => names.some((name) => isOneSlipFrom(name, spelling)))
   }
 }
 
@@ -165,6 +165,12 @@ function listWords(text: string): Word[] {
 const isPrefix = (word: Word | undefined): boolean => word?.text.toLowerCase() === '/pve'
 const isComment = ({ text, beginsRow }: Word): boolean => commentMark.test(text) || (beginsRow && text.startsWith('#'))
 const leadsOn = (word: string): boolean => leadingWords.has(normalizeWord(word))
+
+function isOneSlipFrom(typed: string, spelling: string): boolean {
+  // One slip leaves one of the ends as it was, which is cheaper to see than the distance.
+  const sharesEnd = typed[0] === spelling[0] || typed.at(-1) === spelling.at(-1)
+  return sharesEnd && Math.abs(typed.length - spelling.length) <= 1 && editDistance(typed, spelling) <= 1
+}
 
 /** The tokens behind `/pve`, or none if a quote is left open. */
 function readTokens(line: string): Token[] {
