@@ -105,6 +105,7 @@ export default defineCommand({
   aliases: { es: ['otorgar'] },
   role: 'admin',
   risk: 'endangers',
+  subjects: { changes: ['access:{who}'], uses: ['realm:*', 'guest:*'] },
   approval: 'access',
   permissions: [
     readPermissions.guests,

@@ -40,6 +40,7 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { newGuest } from '../../src/core/work/subjects.ts'
 import backupOverwrite from '../../workers/backups/backup-overwrite.ts'
 import backupRestore from '../../workers/backups/backup-restore.ts'
 
@@ -121,6 +122,7 @@ export default defineCommand({
   aliases: { es: ['restaurar'] },
   role: 'operator',
   risk: 'changes',
+  subjects: newGuest,
   somePlansNeed: ['approval'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: Args,

@@ -33,6 +33,7 @@ export default defineCommand({
   ...bulkCommandDefaults,
   also: [],
   aliases: { es: ['crear', 'ejecutar'] },
+  subjects: { uses: ['storage:{storage}'] },
   args: z.object({
     ...selectionArgs,
     storage: arg.storage('backup').optional(),

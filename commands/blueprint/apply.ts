@@ -6,6 +6,7 @@
  * workers/blueprints/blueprint-apply.ts runs them in order as one job, so one confirmation covers them all. The plan
  * needs an admin if one of its steps does.
  */
+
 import { z } from 'zod'
 import { getConfirmedHaState, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import type { HaChange } from '../../src/cluster/ha/changes.ts'
@@ -17,6 +18,7 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import type { Services } from '../../src/core/services.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { everything } from '../../src/core/work/subjects.ts'
 import { describeReason, numbered, stepsTable, stepTitle } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
 import { type Job, type Step, sections } from '../../src/features/blueprints/step.ts'
@@ -27,6 +29,7 @@ export default defineCommand({
   aliases: { es: ['aplicar'] },
   role: 'operator',
   risk: 'endangers',
+  subjects: { changes: [everything] },
   somePlansNeed: ['approval', 'admin'],
   isPlannedOnce: true,
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],

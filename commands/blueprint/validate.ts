@@ -7,6 +7,7 @@
  *
  * The plan checks every drill before the first one starts. workers/blueprints/blueprint-validate.ts runs them in turn.
  */
+
 import { z } from 'zod'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
@@ -14,6 +15,7 @@ import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { everything } from '../../src/core/work/subjects.ts'
 import { numbered } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
 import { type Blueprint, parseSeconds } from '../../src/features/blueprints/schema.ts'
@@ -25,6 +27,7 @@ export default defineCommand({
   aliases: { es: ['validar'] },
   role: 'operator',
   risk: 'endangers',
+  subjects: { changes: ['guests-on:*'], uses: [everything] },
   isPlannedOnce: true,
   approval: 'drill',
   // Workers are usually derived from the examples, but the simulated cluster refuses all examples of this command.

@@ -35,6 +35,7 @@ export default defineCommand({
   aliases: { es: ['instalar', 'configurar'] },
   role: 'admin',
   risk: 'endangers',
+  subjects: { changes: ['ceph', 'storage:{name}'], uses: ['member:*'] },
   somePlansNeed: ['approval'],
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [cephSetup],

@@ -7,6 +7,7 @@
  * The first node must be the host that answers Quorum's requests, because Quorum could not see a cluster on any other.
  * workers/cluster/cluster-create.ts creates it and waits for quorum; `cluster join` adds the other nodes.
  */
+
 import { z } from 'zod'
 import { refuseForeignLinks } from '../../src/cluster/nodes/membership/join-rules.ts'
 import { completeLinks, describeLinks, linkOptions, listLinks } from '../../src/cluster/nodes/membership/links.ts'
@@ -15,6 +16,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { members } from '../../src/core/work/subjects.ts'
 import clusterCreate from '../../workers/cluster/cluster-create.ts'
 
 /** The limit of Proxmox VE for cluster names. */
@@ -24,6 +26,7 @@ export default defineCommand({
   aliases: { es: ['crear'] },
   role: 'admin',
   risk: 'endangers',
+  subjects: { changes: [members, 'member:*'] },
   permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [clusterCreate],
   args: z.object({

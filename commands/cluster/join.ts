@@ -38,6 +38,7 @@ import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { HostMeasurements } from '../../src/core/services.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { members } from '../../src/core/work/subjects.ts'
 import type { CallOptions } from '../../src/proxmox/http/call-options.ts'
 import type { JoinInfo } from '../../src/proxmox/replies/cluster.ts'
 import clusterJoin from '../../workers/cluster/cluster-join.ts'
@@ -154,6 +155,7 @@ export default defineCommand({
   aliases: { es: ['unir'] },
   role: 'admin',
   risk: 'endangers',
+  subjects: { changes: [members, 'member:{host}', 'guests-on:{host}'] },
   somePlansNeed: ['approval'],
   needsPerson: true,
   permissions: [readPermissions.cluster, readPermissions.nodes],

@@ -5,6 +5,7 @@
  * the person must state with `unplugged:yes` that it cannot. workers/cluster/cluster-remove.ts repeats the checks, and
  * verifies the removal on another member.
  */
+
 import { z } from 'zod'
 import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
@@ -12,12 +13,14 @@ import { defineCommand, planJob } from '../../src/core/command.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { members } from '../../src/core/work/subjects.ts'
 import clusterRemove from '../../workers/cluster/cluster-remove.ts'
 
 export default defineCommand({
   aliases: { es: ['quitar'] },
   role: 'admin',
   risk: 'destroys',
+  subjects: { changes: [members, 'member:{node}', 'node:{node}', 'guests-on:{node}'], uses: ['ha'] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [clusterRemove],
   args: z.object({ node: arg.node(), unplugged: arg.boolean(), replication: arg.choice(['delete']).optional() }),

@@ -41,6 +41,8 @@ export default defineCommand({
   aliases: { es: ['apagar'] },
   role: 'admin',
   risk: 'destroys',
+  subjects: { changes: ['power'] },
+  overtakes: ['cluster start', 'cluster shutdown', 'blueprint apply', 'drill run'],
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: z.object({}),
   text: {

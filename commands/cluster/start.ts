@@ -73,6 +73,8 @@ export default defineCommand({
   aliases: { es: ['encender', 'iniciar'] },
   role: 'operator',
   risk: 'changes',
+  subjects: { changes: ['power', 'guests-on:*'] },
+  waitsOnlyFor: ['cluster shutdown'],
   permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [clusterStart],
   args: z.object({}),

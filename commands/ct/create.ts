@@ -5,6 +5,7 @@
  * their root user is an ordinary user on the node. In a privileged one, root can become root on the node, so that needs
  * an admin and a confirmation. workers/guests/guest-provision.ts does the work.
  */
+
 import { z } from 'zod'
 import { printOptions } from '../../src/cluster/guests/config/grammar.ts'
 import { nextVmid } from '../../src/cluster/guests/create/create-guest.ts'
@@ -17,12 +18,14 @@ import { defineCommand, planJob } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { quoteForShell, shellOptions } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { newGuest } from '../../src/core/work/subjects.ts'
 import guestProvision from '../../workers/guests/guest-provision.ts'
 
 export default defineCommand({
   aliases: { es: ['crear'] },
   role: 'operator',
   risk: 'changes',
+  subjects: newGuest,
   somePlansNeed: ['admin'],
   pools: ['pool'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],

@@ -5,11 +5,13 @@
  * fails; `drill plan` shows them all. Another person must approve it. workers/drills/drill.ts causes the fault, and
  * compares what happens with the prediction.
  */
+
 import { z } from 'zod'
 import { withSummary } from '../../src/core/cards/plan-summary.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { formatDuration } from '../../src/core/time.ts'
+import { everything, wholeNode } from '../../src/core/work/subjects.ts'
 import {
   drillArguments,
   drillArgumentTexts,
@@ -29,6 +31,7 @@ export default defineCommand({
   aliases: { es: ['ejecutar'] },
   role: 'operator',
   risk: 'endangers',
+  subjects: { changes: wholeNode.changes, uses: [everything] },
   approval: 'drill',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object(drillArguments),

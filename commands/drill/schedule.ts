@@ -119,6 +119,7 @@ export default defineCommand({
   aliases: { es: ['programar'] },
   role: 'operator',
   risk: 'endangers',
+  subjects: { changes: ['drill-schedules'], uses: ['guest:*', 'ha'] },
   approval: 'drill',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({

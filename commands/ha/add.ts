@@ -111,6 +111,7 @@ export default defineCommand({
   aliases: { es: ['agregar'] },
   role: 'operator',
   risk: 'changes',
+  subjects: { uses: ['ha'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     guest: arg.guest(),

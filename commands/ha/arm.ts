@@ -22,6 +22,7 @@ export default defineCommand({
   aliases: { es: ['activar'] },
   role: 'admin',
   risk: 'changes',
+  subjects: { changes: ['ha'] },
   permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [haArm],
   args: z.object({}),

@@ -109,6 +109,7 @@ export default defineCommand({
   aliases: { es: ['regresar'] },
   role: 'operator',
   risk: 'endangers',
+  subjects: { changes: ['guest:*'], uses: ['node:*', 'ha'] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [haFailback],
   takesIncidentOfThread: true,

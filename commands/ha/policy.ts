@@ -21,6 +21,7 @@ export default defineCommand({
   aliases: { es: ['política'] },
   role: 'operator',
   risk: 'changes',
+  subjects: { changes: ['ha'] },
   permissions: [readPermissions.cluster, readPermissions.nodes],
   args: z.object({ to: arg.choice(policies).optional() }),
   positionals: ['to'],

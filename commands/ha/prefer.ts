@@ -39,6 +39,7 @@ export default defineCommand({
   aliases: { es: ['preferir'] },
   role: 'operator',
   risk: 'changes',
+  subjects: { changes: ['group:{name}', 'ha'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     name: arg.text(),

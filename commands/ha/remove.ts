@@ -20,6 +20,8 @@ export default defineCommand({
   aliases: { es: ['quitar'] },
   role: 'operator',
   risk: 'changes',
+  subjects: { uses: ['ha'] },
+  overtakes: ['node reboot'],
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({ guest: arg.guest(), guests: arg.text().optional() }),
   positionals: ['guest'],

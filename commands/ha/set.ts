@@ -93,6 +93,8 @@ export default defineCommand({
   aliases: { es: ['ajustar'] },
   role: 'operator',
   risk: 'changes',
+  subjects: { uses: ['ha'] },
+  overtakes: ['node reboot'],
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     guest: arg.guest(),

@@ -20,6 +20,7 @@ export default defineCommand({
   aliases: { es: ['quitar-regla'] },
   role: 'operator',
   risk: 'changes',
+  subjects: { changes: ['ha'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({ rule: arg.text() }),
   positionals: ['rule'],

@@ -7,6 +7,7 @@
  * High availability (HA) knows nothing of that, and would at once move back each guest that prefers this node. So the
  * job first disables that "failback" for those guests. `node undrain` reverts both.
  */
+
 import { z } from 'zod'
 import { getConfirmedHaState, type HaSnapshot, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import type { PlacementFacts } from '../../src/cluster/guests/prediction.ts'
@@ -22,12 +23,14 @@ import { findNode, readResources } from '../../src/core/guests/find.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { wholeNode } from '../../src/core/work/subjects.ts'
 import nodeDrain from '../../workers/nodes/node-drain.ts'
 
 export default defineCommand({
   aliases: { es: ['vaciar'] },
   role: 'operator',
   risk: 'endangers',
+  subjects: wholeNode,
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: z.object({ node: arg.node(), local: arg.boolean().prefault('false') }),
   positionals: ['node'],

@@ -140,6 +140,7 @@ export default defineCommand({
   aliases: { es: ['red'] },
   role: 'admin',
   risk: 'endangers',
+  subjects: { changes: ['node:{nodes}', 'bridge:{iface?}'], uses: ['member:*'] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
   args: z.object({
     nodes: arg.text().optional(),

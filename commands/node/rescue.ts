@@ -9,6 +9,7 @@
  * If the node is only cut off, its guests still run, and a second copy would destroy their disks. So the command is
  * refused while the node answers.
  */
+
 import { z } from 'zod'
 import {
   type ClosedNodes,
@@ -34,6 +35,7 @@ import { findAnyNode, findNode } from '../../src/core/guests/find.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, GiB } from '../../src/core/values/args.ts'
+import { wholeNode } from '../../src/core/work/subjects.ts'
 import type { Guest, Node } from '../../src/proxmox/port.ts'
 import nodeRescue from '../../workers/nodes/node-rescue.ts'
 
@@ -123,6 +125,8 @@ export default defineCommand({
   aliases: { es: ['rescatar'] },
   role: 'admin',
   risk: 'endangers',
+  subjects: wholeNode,
+  waitsOnlyFor: ['node shutdown', 'node rescue'],
   needsPerson: true,
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [nodeRescue],

@@ -15,6 +15,7 @@ export default defineCommand({
   aliases: { es: ['revertir-red'] },
   role: 'admin',
   risk: 'endangers',
+  subjects: { changes: ['node:{node}'] },
   permissions: [readPermissions.nodes, readPermissions.guests],
   args: z.object({ node: arg.node() }),
   positionals: ['node'],

@@ -23,6 +23,7 @@ export default defineCommand({
   aliases: { es: ['ajustar'] },
   role: 'admin',
   risk: 'endangers',
+  subjects: { changes: ['node:{node}'] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
   args: z.object({
     node: arg.node(),

@@ -10,6 +10,7 @@ export default defineCommand({
   aliases: { es: ['sincronizar-hora'] },
   role: 'admin',
   risk: 'endangers',
+  subjects: { changes: ['node:{node}'] },
   permissions: [readPermissions.nodes, readPermissions.guests],
   args: z.object({ node: arg.node() }),
   positionals: ['node'],

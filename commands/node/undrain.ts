@@ -5,6 +5,7 @@
  * enabled it again, HA returns those guests by itself. The job migrates the others, from the list that the drain has
  * stored. A container cannot migrate live, so a plan that restarts one needs a confirmation.
  */
+
 import { z } from 'zod'
 import { getConfirmedHaState, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
@@ -17,12 +18,14 @@ import { UserError } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { wholeNode } from '../../src/core/work/subjects.ts'
 import nodeUndrain from '../../workers/nodes/node-undrain.ts'
 
 export default defineCommand({
   aliases: { es: ['reactivar'] },
   role: 'operator',
   risk: 'changes',
+  subjects: { ...wholeNode, changes: [...wholeNode.changes, 'guest:*'] },
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [nodeUndrain],
   args: z.object({ node: arg.node(), migrate: arg.boolean().prefault('true') }),

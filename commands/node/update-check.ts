@@ -16,6 +16,7 @@ export default defineCommand({
   aliases: { es: ['actualizaciones'] },
   role: 'operator',
   risk: 'changes',
+  subjects: { uses: ['node:{node}'] },
   permissions: [readPermissions.nodes, readPermissions.guests],
   args: z.object({ node: arg.node().optional() }),
   positionals: ['node'],

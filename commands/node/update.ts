@@ -50,6 +50,8 @@ export default defineCommand({
   role: 'operator',
   requesterRole: 'admin',
   risk: 'destroys',
+  subjects: { changes: ['node:{node}'], uses: ['guest:*', 'ha'] },
+  overtakes: ['node update'],
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: updateArgs,
   positionals: ['node'],

@@ -5,6 +5,7 @@
  * whole cluster is off. Wake-on-LAN does not, because Proxmox sends the packet from a node that is online.
  * workers/nodes/node-wake.ts waits until the node is back in the cluster.
  */
+
 import { z } from 'zod'
 import { hasPowerDevice, refuseAmbiguousDevice } from '../../src/cluster/nodes/power-device.ts'
 import { defineCommand, type Plan, planJob } from '../../src/core/command.ts'
@@ -13,6 +14,7 @@ import { findAnyNode } from '../../src/core/guests/find.ts'
 import { noNode } from '../../src/core/order.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { wholeNode } from '../../src/core/work/subjects.ts'
 import { Unreachable } from '../../src/proxmox/errors/errors.ts'
 import nodeWake from '../../workers/nodes/node-wake.ts'
 
@@ -26,6 +28,8 @@ export default defineCommand({
   aliases: { es: ['encender'] },
   role: 'operator',
   risk: 'changes',
+  subjects: wholeNode,
+  waitsOnlyFor: ['node shutdown'],
   permissions: [readPermissions.guests, readPermissions.nodes],
   workers: [nodeWake],
   args: z.object({ node: arg.node() }),

@@ -162,6 +162,7 @@ export default defineCommand({
   aliases: { es: ['mantenimiento'] },
   role: 'operator',
   risk: 'changes',
+  waitsOnlyFor: [],
   permissions: [readPermissions.nodes, readPermissions.guests],
   args,
   positionals: ['node'],

@@ -211,6 +211,7 @@ export default defineCommand({
   aliases: { es: ['agregar'] },
   role: 'admin',
   risk: 'endangers',
+  subjects: { changes: ['storage:{id}'], uses: ['member:*', 'storage:{base?}'] },
   somePlansNeed: ['approval'],
   permissions: [readPermissions.storages, readPermissions.nodes, readPermissions.cluster],
   args: z.object({

@@ -126,6 +126,7 @@ export default defineCommand({
   aliases: { es: ['descargar'] },
   role: 'operator',
   risk: 'changes',
+  subjects: { changes: ['file:{name?}', 'file:{url?}'], uses: ['storage:{storage}'] },
   permissions: [readPermissions.storages, readPermissions.nodes],
   args: z.object({
     url: arg.text(),

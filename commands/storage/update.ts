@@ -31,6 +31,7 @@ export default defineCommand({
   aliases: { es: ['actualizar'] },
   role: 'admin',
   risk: 'endangers',
+  subjects: { changes: ['storage:{storage}'], uses: ['guest:*'] },
   permissions: [readPermissions.storages, readPermissions.guests, readPermissions.nodes, readPermissions.cluster],
   args: z.object({
     storage: arg.storage(),

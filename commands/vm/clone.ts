@@ -5,6 +5,7 @@
  * the template. A full clone copies the disks. Proxmox can put a clone on another node only if the source's disks are
  * on shared storage. workers/guests/vm-clone.ts chooses the VMID, if none is given, and clones.
  */
+
 import { z } from 'zod'
 import { chooseNode } from '../../src/cluster/guests/create/choose-node.ts'
 import { nodesForClone, planClone } from '../../src/cluster/guests/create/clone-plan.ts'
@@ -13,6 +14,7 @@ import { type GuestFacts, readGuest, refuseRunning } from '../../src/cluster/gue
 import { type CommonPlanContext, defineCommand, planJob } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { newGuest } from '../../src/core/work/subjects.ts'
 import vmClone from '../../workers/guests/vm-clone.ts'
 
 export default defineCommand({
@@ -20,6 +22,7 @@ export default defineCommand({
   aliases: { es: ['clonar'] },
   role: 'operator',
   risk: 'changes',
+  subjects: newGuest,
   pools: ['source', 'pool'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({

@@ -40,6 +40,7 @@ import { defineTexts } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, formatSize, GiB, MiB } from '../../src/core/values/args.ts'
+import { newGuest } from '../../src/core/work/subjects.ts'
 import guestProvision from '../../workers/guests/guest-provision.ts'
 import vmCreate from '../../workers/guests/vm-create.ts'
 import vmFromTemplate from '../../workers/guests/vm-from-template.ts'
@@ -193,6 +194,7 @@ export default defineCommand({
   aliases: { es: ['crear'] },
   role: 'operator',
   risk: 'changes',
+  subjects: newGuest,
   pools: ['pool', 'template'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({

@@ -14,6 +14,7 @@ export default defineCommand({
   aliases: { en: ['sendkey'], es: ['tecla'] },
   role: 'operator',
   risk: 'changes',
+  overtakes: ['vm shutdown', 'ct shutdown', 'vm reboot', 'ct reboot'],
   pools: ['guest'],
   permissions: [readPermissions.guests, readPermissions.nodes],
   args: z.object({ guest: arg.guest(), key: arg.choice(keys, normalizeKey) }),

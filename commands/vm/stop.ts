@@ -8,6 +8,7 @@ export default powerCommand(guestPower, {
   bulk: guestBulk,
   aliases: { es: ['detener'] },
   risk: 'endangers',
+  overtakes: ['vm shutdown', 'ct shutdown', 'vm reboot', 'ct reboot'],
   text: {
     en: {
       summary: 'Stop a VM or container at once, like a power cut',

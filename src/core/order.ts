@@ -1,7 +1,7 @@
 /**
  * The data that a command becomes on its way from the chat to a worker.
  *
- * A typed line is read into an `Order`. While it waits for a form, a confirmation or an approval, it is part of a
+ * A typed line is read into an `Order`. While it waits for other work, a form, a confirmation or an approval, it is part of a
  * `PendingOrder`. Once agreed, it is queued as an `OrderedJob`, which adds what the command's plan has decided. Its
  * card is the one chat message that shows all of this.
  *
@@ -30,6 +30,8 @@ export interface Order {
   line: string
   /** The line with the values of its form, once that was sent. */
   formLine?: string
+  /** The cards of the lines before it in a pasted block. */
+  follows?: readonly string[]
   /** The person wants to see the plan only. */
   explain?: boolean
 
@@ -68,10 +70,15 @@ export interface Approved {
   approvedIn?: Record<Identity, Target>
 }
 
-/** An order that waits for a click on its card. */
+/** An order that waits for a click on its card or, with the kind `wait`, for other work. */
 export interface PendingOrder extends Approved {
-  kind: 'form' | 'confirm' | 'approve'
+  kind: 'form' | 'confirm' | 'approve' | 'wait'
   order: Order
+
+  /** The cards of the orders that it waits for. */
+  waitsFor?: readonly string[]
+  /** Its wait is over and its plan is being carried out, so only its job can still be cancelled. */
+  hasBegun?: true
 
   /** Hash of the plan that people see on the card; a form has none. */
   plan?: string
@@ -93,11 +100,17 @@ export interface Decision {
   by: Identity
   /** Milliseconds since the epoch. */
   at: number
+  /** The order has ended without being carried out. */
+  isDropped?: true
 }
 
 /** Stores the orders that wait, by card, across restarts. Entries are signed: a forged or altered one is not found. */
 export interface PendingOrders {
   find(card: string): Promise<PendingOrder | undefined>
+  /** The orders of one account that wait for a decision or for other work. */
+  listOf(requester: Identity): Promise<PendingOrder[]>
+  /** Everybody's orders that wait for other work. */
+  listWaiting(): Promise<PendingOrder[]>
   /** Stores a version if the one before it is still the newest (none, for version 1). Returns whether it was stored. */
   save(pending: PendingOrder): Promise<boolean>
   /**

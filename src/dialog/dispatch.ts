@@ -9,6 +9,7 @@
  * Events come from the inbox, which delivers them again after a crash. The key of each answer follows from the event's
  * id, so a repeat edits the same card, and a click that is not safe to repeat goes through `once`.
  */
+
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import { Unavailable, UserError } from '../core/errors.ts'
 import { readButtonTimestamp } from '../core/guests/guest-identity.ts'
@@ -21,10 +22,12 @@ import type { Identity } from '../core/roles.ts'
 import { timestampMarkup } from '../core/time.ts'
 import { originalCard } from '../orders/approvals.ts'
 import { decide } from '../orders/decisions.ts'
+import { findCreatingJob } from '../orders/dependencies.ts'
 import type { CardClick, Click, DispatchServices, TypedLine } from '../orders/events.ts'
-import { executeOrder } from '../orders/execute.ts'
+import { executeOrder, resumeOrder } from '../orders/execute.ts'
 import { jobClicks } from '../orders/job.ts'
 import { withLeadsOnError } from '../orders/lead.ts'
+import { notifyAfterWait } from '../orders/notify.ts'
 import { shortTitle } from '../orders/order-card.ts'
 import { readingOnce } from '../orders/read-once.ts'
 import { answerCardKey, readLocale, readOrder, tryReadLine } from '../orders/read-order.ts'
@@ -57,6 +60,8 @@ interface Attempt {
   line: string
   action?: ActionId
   locale: Locale
+  /** The channel has seen the card already. */
+  isPublic?: true
 }
 
 type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'offer' | 'onlyTo'>
@@ -79,7 +84,9 @@ export class Dispatch {
     const endNote = startWaitingNote(async () => ({ key: card, target, thread, language: locale.language }), services)
     let order: Order | undefined
     try {
-      await beginTurn(typed, { thread }, services)
+      const [hasWaited] = await Promise.all([this.#hasWaited(card), beginTurn(typed, { thread }, services)])
+      if (hasWaited) return
+
       const shortcut = await expandShortcut(typed, services)
       const answer = await findTypedAnswer(typed, services)
 
@@ -97,6 +104,12 @@ export class Dispatch {
       if (tryReadLine(attempt.line, services.catalogue)?.isGroupAlone) await answerGroup(order, typed, services)
       else await executeOrder(order, services)
     } catch (thrown) {
+      const job = order && thrown instanceof UserError ? await findCreatingJob(order, thrown, services) : undefined
+      if (job !== undefined) {
+        const { code, values } = thrown as UserError
+        const early = new UserError('not-there-yet', { given: String(values.given), job })
+        return await this.#answerError(early.withCode(code), attempt)
+      }
       if (mayBeSentence(thrown)) return await this.#resolve(typed, thrown, attempt)
 
       const remark = order && thrown instanceof UserError ? explainPresentRefusal(order, thrown.code) : undefined
@@ -104,6 +117,41 @@ export class Dispatch {
     } finally {
       await endNote()
     }
+  }
+
+  /** A line that is delivered again must not run if it waits, or if it was dropped or cancelled meanwhile. */
+  async #hasWaited(card: string): Promise<boolean> {
+    const { pendingOrders, outbox } = this.#services
+    const [pending, decision] = await Promise.all([pendingOrders.find(card), pendingOrders.decisionOf(card)])
+    if (pending?.kind !== 'wait') return decision?.isDropped === true
+
+    // A crash may have come between storing the order and showing its card.
+    return (await outbox.find(card))?.message.state === 'queued'
+  }
+
+  /** Takes the event that ends the wait of an order. Its answer, a refusal too, replaces the waiting card. */
+  async #endWait(card: string): Promise<void> {
+    const services = this.#services
+    const pending = await services.pendingOrders.find(card)
+    if (pending?.kind !== 'wait') return
+
+    const { requester: identity, target, thread, line, formLine, language, tz } = pending.order
+    try {
+      await resumeOrder(pending, services)
+    } catch (thrown) {
+      const locale = { language, tz }
+      await this.#answerError(thrown, {
+        identity,
+        target,
+        thread,
+        card,
+        line: formLine ?? line,
+        locale,
+        isPublic: true,
+      })
+      await services.pendingOrders.remove((await services.pendingOrders.find(card)) ?? pending)
+    }
+    await notifyAfterWait(pending.order, services)
   }
 
   /** Takes a typed "yes", "no" or name as a click. */
@@ -164,6 +212,8 @@ export class Dispatch {
 
   /** Takes a click on a card. Of several clicks the first counts; the others get a card that says who was faster. */
   async click(clicked: Click): Promise<void> {
+    if (clicked.endsWait) return this.#endWait(clicked.card)
+
     const locale = await readLocale(clicked, this.#services)
     const { identity, target, card: thread, action } = clicked
     const card = `r-${this.#services.hash(clicked.event)}`
@@ -229,6 +279,8 @@ export class Dispatch {
         ? undefined
         : await offerClicks(clicked, locale, services)
     if (onOffer) return onOffer
+    if (pending?.hasBegun && (await services.jobs.ofCard(onOriginal.card)))
+      return jobClicks(onOriginal, locale, services)
     if (pending) {
       return {
         line: pending.order.line,
@@ -284,7 +336,7 @@ export class Dispatch {
       answer.message.actions = [...buttons, ...(answer.message.actions ?? [])].sort(
         (a, b) => Number(opensForm(a.id)) - Number(opensForm(b.id)),
       )
-    if (error instanceof UserError && error.code !== 'internal') answer.onlyTo = identity
+    if (error instanceof UserError && error.code !== 'internal' && !attempt.isPublic) answer.onlyTo = identity
 
     if (read?.entry.command.lead) {
       const typed: TypedLine = { event: attempt.card, identity, target, text: line, locales: [] }

@@ -15,11 +15,12 @@ import { nameApprovers } from './approvals.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { readCurrentRole, requireRole, rightsFor, toRoleScopeWithoutPools } from './rights.ts'
 
-type Decider = 'requester' | 'requester or admin' | 'anybody' | 'anybody else'
+type Decider = 'requester' | 'requester or admin' | 'requester or operator' | 'anybody' | 'anybody else'
 
 /** The buttons of an order that waits, and who may press each; all of them must hold the command's role as well. */
 const buttons: Record<PendingOrder['kind'], Partial<Record<ActionId, Decider>>> = {
   form: { 'form.submit': 'requester', 'form.cancel': 'requester or admin' },
+  wait: { cancel: 'requester or operator' },
   confirm: { confirm: 'requester', cancel: 'requester or admin' },
   // `confirm` is for a requester who must confirm twice, and for a first confirmation that is delivered again.
   approve: { approve: 'anybody else', reject: 'anybody', cancel: 'requester or admin', confirm: 'requester' },
@@ -45,6 +46,9 @@ export async function checkDecider(
   if (decider === undefined || isOldButton) throw new UserError('not-a-decision')
 
   const role = await findClickersRole(click, pending, services)
+  // An order that waits for other work is cancelled like a job, whichever role its command needs.
+  if (decider === 'requester or operator' && (isRequester || isRoleAtLeast(role, 'operator'))) return
+
   const isOpenToOthers = decider.startsWith('anybody') || (decider === 'requester or admin' && role === 'admin')
   if (!isRequester && !isOpenToOthers) {
     throw new UserError('not-yours', { who: access.nameOf(order.requester), line: order.line })

@@ -32,14 +32,16 @@ import {
 } from './approvals.ts'
 import { checkDecider, validApprovals } from './deciders.ts'
 import type { Click, DispatchServices } from './events.ts'
-import { actNow, followPlan, startJob } from './execute.ts'
+import { actNow, followPlan, planOrWait, startJob } from './execute.ts'
 import { formCard } from './form.ts'
 import { type Agreement, shortTitle, showChange, showOnCard } from './order-card.ts'
 import { checkWaitingOrder } from './order-guests.ts'
-import { auditOrder, planForReaders, planOrder } from './planning.ts'
+import { auditOrder, planOrder } from './planning.ts'
 import { describeRequest, formatFormLine } from './request.ts'
 import { locateOrder, requireRequesterRole } from './rights.ts'
 import { findNameFault } from './typed-name.ts'
+
+type Decider = Pick<Click, 'identity' | 'target' | 'action'>
 
 /**
  * Takes a click on an order that waits. Of several clicks at once the first counts.
@@ -61,7 +63,7 @@ export async function decide(
   await checkDecider(click, pending, language, services)
 
   const { action } = click
-  if (action === 'cancel' || action === 'form.cancel' || action === 'reject') return drop(click, pending, services)
+  if (action === 'cancel' || action === 'form.cancel' || action === 'reject') return dropOrder(click, pending, services)
   if (pending.kind === 'form') return submitForm(click, pending, services)
   await confirmOrApprove(click, pending, services)
 }
@@ -78,9 +80,11 @@ async function expire(pending: PendingOrder, services: DispatchServices): Promis
 }
 
 /** Ends an order that was cancelled or rejected. Nothing is done, and all its cards say so. */
-async function drop(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
+export async function dropOrder(click: Decider, pending: PendingOrder, services: DispatchServices): Promise<void> {
   const { order } = pending
-  const isFirstClick = await services.pendingOrders.remove(pending, toDecision(click, services))
+  if (pending.hasBegun) throw new UserError('just-begun', { job: jobIdOf(order) })
+
+  const isFirstClick = await services.pendingOrders.remove(pending, { ...toDecision(click, services), isDropped: true })
   if (!isFirstClick) throw new UserError('nothing-waits')
 
   const isRejected = click.action === 'reject'
@@ -109,8 +113,8 @@ async function submitForm(click: Click, pending: PendingOrder, services: Dispatc
     refuseAll(faults)
   }
 
-  const order = await locateOrder({ ...filled, formLine: formatFormLine(filled) }, services)
-  await followPlan(await planForReaders(order, services), services, pending)
+  const planned = await planOrWait({ ...filled, formLine: formatFormLine(filled) }, services, pending)
+  if (planned !== 'waits') await followPlan(planned, services, pending)
 
   // The form is removed last, so that a click that is delivered again after a crash finds it. If a confirmation
   // has replaced it by now, this does nothing.
@@ -307,9 +311,9 @@ function titleForReaders(
   return isOrdersLanguage ? plan.title : shortTitle(describeRequest(order).line)
 }
 
-const toDecision = ({ identity }: Click, { now }: DispatchServices): Decision => ({ by: identity, at: now() })
+const toDecision = ({ identity }: Decider, { now }: DispatchServices): Decision => ({ by: identity, at: now() })
 
-const clickedBy = ({ identity, target, action }: Click) => ({ who: identity, target, action })
+const clickedBy = ({ identity, target, action }: Decider) => ({ who: identity, target, action })
 
 /** Two accounts that may belong to one person are one approval. */
 const onePerPerson = (access: Access, identities: Identity[]): Identity[] =>

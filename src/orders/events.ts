@@ -27,6 +27,8 @@ export interface TypedLine {
   /** Set by earlier releases for a direct message in Discord, whose target did not show that. */
   isDirect?: boolean
   text: string
+  /** The events of the lines before it in a pasted block. */
+  follows?: readonly string[] | undefined
   /** Language tags of this person on the platform (`es-EC`), the preferred one first. */
   locales: string[]
 }
@@ -47,6 +49,8 @@ export interface Click {
   countdown?: { version: number }
   /** Nobody has clicked: the wait of a requester who decides alone has ended, at this time. See solo-wait.ts. */
   soloFrom?: number
+  /** Nobody has clicked: the work that this card's order waits for has ended. See wait.ts. */
+  endsWait?: true
   locales: string[]
 }
 

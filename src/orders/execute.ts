@@ -1,13 +1,15 @@
 /**
  * Takes an order (a command that a person has typed) as far as it can go without further input.
  *
- * Missing arguments open a form. Otherwise the command makes a plan, which only reads the cluster. A plan is one of
+ * Missing arguments open a form, and an order that depends on unfinished work waits for it (wait.ts).
+ * Otherwise the command makes a plan, which only reads the cluster. A plan is one of
  * three kinds: `answer` is shown on the order's card (its chat message), `act` is a change that is made at once, and
  * `run` becomes a job for a worker. A risky change first waits for a confirmation; decisions.ts continues from there.
  *
  * After a crash the same line is handled again. The key of the card and the id of the job follow from the chat's event
  * id, so that gives the same card and the same job.
  */
+
 import type { AuditEntry } from '../core/audit.ts'
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import { type ActPlan, approvalClasses, type ChangePlan, type Plan, type RunPlan } from '../core/command.ts'
@@ -17,10 +19,12 @@ import type { Locale } from '../core/language.ts'
 import type { Field, Message } from '../core/message.ts'
 import { jobIdOf, type Order, type OrderedJob, type PendingOrder } from '../core/order.ts'
 import { isForRoot } from '../core/permissions.ts'
+import { roleToRequest } from '../core/roles.ts'
 import { pinDay } from '../core/values/pin-day.ts'
 import { convertArguments, listMissingArguments } from '../syntax/parse.ts'
 import { hashEssentials, isAgreedPlan } from './agreed-plan.ts'
 import { approvalsNeeded, askToConfirm } from './approvals.ts'
+import { findDependencies } from './dependencies.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { askForArguments } from './form.ts'
 import { withLead } from './lead.ts'
@@ -29,9 +33,10 @@ import { bindToSeenGuests, readPlannedGuests } from './order-guests.ts'
 import { auditOrder, planForReaders, planHash, readPlanClock, withProgress } from './planning.ts'
 import { readingOnce } from './read-once.ts'
 import { readOrder } from './read-order.ts'
-import { locateOrder } from './rights.ts'
+import { locateOrder, requireRequesterRole } from './rights.ts'
 import { describeQueuedJob, dueFields } from './schedule.ts'
 import { refuseUnseenApproval } from './unseen-approval.ts'
+import { judgeWaitEnd, waitFor } from './wait.ts'
 
 /**
  * Does what an order asks for, as far as that is possible now: opens a form if arguments are missing, else plans it and goes
@@ -40,18 +45,61 @@ import { refuseUnseenApproval } from './unseen-approval.ts'
  * @throws UserError
  */
 export async function executeOrder(order: Order, services: DispatchServices, agreedPlan?: string): Promise<void> {
-  const command = services.catalogue.commandAt(order.path)
-  const missingNames = listMissingArguments(order, command)
-  if (missingNames.length > 0) return askForArguments(order, missingNames, services)
+  const planned = await planOrWait(order, services)
+  if (planned !== 'waits') await followPlan({ ...planned, agreedPlan }, services)
+}
 
-  // Converting the values refuses wrong ones before the cluster is read.
-  convertArguments(order, command)
+/**
+ * Plans an order, unless it must first wait for its form or for other work.
+ * @param before the form or the wait that it comes from
+ */
+export function planOrWait(
+  order: Order,
+  services: DispatchServices,
+  before?: PendingOrder,
+): Promise<{ order: Order; plan: Plan } | 'waits'> {
+  return readingOnce(services, async (shared) => {
+    const command = services.catalogue.commandAt(order.path)
+    const missingNames = listMissingArguments(order, command)
+    // Converting the values refuses wrong ones before the cluster is read.
+    if (missingNames.length === 0) convertArguments(order, command)
 
-  const planned = await readingOnce(services, async (shared) => {
+    const opensFormNow = missingNames.length > 0 && order.follows === undefined
+    const dependencies = opensFormNow ? [] : await findDependencies(order, shared)
+    if (dependencies.length > 0) {
+      await waitFor(dependencies, order, services, before)
+      return 'waits'
+    }
+    if (missingNames.length > 0) {
+      await askForArguments(order, missingNames, services, before)
+      return 'waits'
+    }
+
     const located = await locateOrder(order, shared)
     return withProgress(located, services, () => planForReaders(located, shared))
   })
-  await followPlan({ ...planned, agreedPlan }, services)
+}
+
+/**
+ * Goes on with an order whose wait for other work is over.
+ * @throws UserError, after which the order is still pending
+ */
+export async function resumeOrder(pending: PendingOrder, services: DispatchServices): Promise<void> {
+  const { order } = pending
+  const { pendingOrders } = services
+  if ((await judgeWaitEnd(pending, services)) === 'dropped') return
+
+  await requireRequesterRole(order, services, roleToRequest(services.catalogue.commandAt(order.path)))
+  const planned = await planOrWait(order, services, pending)
+  if (planned === 'waits') return
+
+  // Somebody may have cancelled it during its plan.
+  const begun: PendingOrder = { ...pending, hasBegun: true, version: pending.version + 1 }
+  if (!(await pendingOrders.save(begun))) return
+
+  await followPlan(planned, services, begun)
+  // If a question has replaced it by now, this does nothing.
+  await pendingOrders.remove(begun)
 }
 
 /**
@@ -74,26 +122,26 @@ export async function executeLine(
 
 /**
  * Answers, explains, asks for a confirmation, changes something at once, or starts the job.
- * @param form the form that the order was filled in with, if it was
+ * @param before the form or the wait that the order comes from
  */
 export async function followPlan(
   { order: planned, plan, agreedPlan }: { order: Order; plan: Plan; agreedPlan?: string | undefined },
   services: DispatchServices,
-  form?: PendingOrder,
+  before?: PendingOrder,
 ): Promise<void> {
   // The name is looked up each time, because somebody else may go on with an order, such as an update that has stopped.
   const order = { ...planned, requesterName: services.access.nameOf(planned.requester) }
   if (plan.kind === 'answer') {
     const { isPrivate, ...message } = plan.answer
     const addressed = isPrivate ? toRequesterOnly(order) : order
-    return showAnswer(addressed, await withLead({ state: 'info', ...message }, order, services), services, form)
+    return showAnswer(addressed, await withLead({ state: 'info', ...message }, order, services), services, before)
   }
   if (order.explain)
-    return showAnswer(order, explainedCard(order, plan, services.strings[order.language]), services, form)
+    return showAnswer(order, explainedCard(order, plan, services.strings[order.language]), services, before)
 
-  if (form && order.seen) await requireSameGuests(services.clusters.get(order.cluster), order.seen)
+  if (before && order.seen) await requireSameGuests(services.clusters.get(order.cluster), order.seen)
 
-  const submission: Partial<AuditEntry> = form ? { action: 'form.submit' } : {}
+  const submission: Partial<AuditEntry> = before?.kind === 'form' ? { action: 'form.submit' } : {}
   await auditOrder('asked', order, services, { changePlan: plan, ...submission })
   const command = services.catalogue.commandAt(order.path)
   if (command.risk !== 'reads') await services.alerts?.traceChange(order)
@@ -105,7 +153,7 @@ export async function followPlan(
   // A request for approvals begins as a stored confirmation.
   const isConfirmed = needsConfirmation && isAgreed && approvalsNeeded(order, plan, services) === 0
   if (isChanged || (needsConfirmation && !isConfirmed)) {
-    return requestConfirmation(order, plan, services, { after: form, isChanged })
+    return requestConfirmation(order, plan, services, { after: before, isChanged })
   }
 
   const agreement = isConfirmed ? { approvedBy: [] } : undefined
@@ -123,10 +171,10 @@ async function showAnswer(
   order: Order & Pick<Card, 'onlyTo'>,
   message: Message,
   services: DispatchServices,
-  form?: PendingOrder,
+  before?: PendingOrder,
 ): Promise<void> {
   let stage: number = CardStage.waiting
-  if (form) stage = CardStage.decided
+  if (before) stage = CardStage.decided
   else if (message.state === 'running') stage = CardStage.interim
 
   await showOnCard(order, message, stage, services)

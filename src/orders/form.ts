@@ -14,7 +14,7 @@ import { findGuest } from '../core/guests/find.ts'
 import { interpolate, type Language } from '../core/language.ts'
 import type { FormField, Message } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
-import type { Order } from '../core/order.ts'
+import type { Order, PendingOrder } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
 import { type ArgFacts, describeArg } from '../core/values/args.ts'
 import { type Choice, choices } from '../syntax/complete.ts'
@@ -29,14 +29,19 @@ import { limitToPools, requesterRights } from './rights.ts'
 import { withYesAndNo } from './yes-no-fields.ts'
 
 /** Asks for the missing arguments with a form on the card, filled with what was typed and the defaults. */
-export const askForArguments = (order: Order, missing: string[], services: DispatchServices): Promise<void> =>
-  showForm(order, services, describeMissing(order, missing, services))
+export const askForArguments = (
+  order: Order,
+  missing: string[],
+  services: DispatchServices,
+  before?: PendingOrder,
+): Promise<void> => showForm(order, services, describeMissing(order, missing, services), before)
 
 /** Shows the form of an order on its card, also if no argument is missing. `text` is the sentence above it. */
 export async function showForm(
   order: Order,
   services: DispatchServices,
   text: string = describeMissing(order, [], services),
+  before?: PendingOrder,
 ): Promise<void> {
   const command = services.catalogue.commandAt(order.path)
 
@@ -44,7 +49,7 @@ export async function showForm(
   const faults = argumentFaults(order, command).filter(({ code }) => code !== 'missing-argument')
 
   await askOnCard(
-    createPendingOrder('form', order, services),
+    createPendingOrder('form', order, services, before),
     await formCard(order, services, { text, faults }),
     services,
   )

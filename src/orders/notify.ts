@@ -21,11 +21,13 @@ const texts = defineTexts({
   en: {
     approve: '{asker} needs your approval: {title}',
     confirmAgain: 'The plan has changed and needs your confirmation: {title}',
+    answer: 'Needs your answer now: {title}',
     failed: 'Failed: {title}',
   },
   es: {
     approve: '{asker} necesita tu aprobación: {title}',
     confirmAgain: 'El plan cambió y necesita tu confirmación: {title}',
+    answer: 'Ahora necesita tu respuesta: {title}',
     failed: 'Falló: {title}',
   },
 })
@@ -94,6 +96,21 @@ export async function notifyApprovers(
 export function notifyOfChangedPlan(order: Order, title: string, outbox: Outbox): Promise<void> {
   const message: Message = { title: interpolate(texts[order.language].confirmAgain, { title }), state: 'info' }
   return notify(order, { reason: `changed-${order.run}`, people: [order.requester], message }, outbox)
+}
+
+/** After this time the requester has probably stopped looking at the card. */
+export const unwatchedAfterMs = 60_000
+
+/** Notifies the requester if an order that has long waited for other work now asks a question, or has not run. */
+export async function notifyAfterWait(order: Order, { outbox, now }: DispatchServices): Promise<void> {
+  const shown = now() - order.askedAt < unwatchedAfterMs ? undefined : (await outbox.find(order.card))?.message
+  if (!shown || (shown.state !== 'waiting' && !shown.error)) return
+
+  const question = interpolate(texts[order.language].answer, { title: shown.title })
+  const message: Message = shown.error
+    ? { title: shown.title, state: 'warning', text: shown.error.says }
+    : { title: question, state: 'info' }
+  await notify(order, { reason: 'waited', people: [order.requester], message }, outbox)
 }
 
 export function notifyOfDueQuestion(order: Order, title: string, outbox: Outbox): Promise<void> {

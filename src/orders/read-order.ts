@@ -72,6 +72,7 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
     ...locale,
   }
   if (thread !== undefined) order.thread = thread
+  if (typed.follows) order.follows = typed.follows.map((event) => answerCardKey({ event }, services))
   if (at !== undefined) order.dueAtMs = readDueAtMs(at, order, services)
   return order
 }

@@ -141,6 +141,8 @@ async function askAgain(order: Order, plan: RunPlan, services: DispatchServices)
 /** Hides a job from its own plan: a drill is refused while other jobs run, and must not count itself. */
 const withoutJob = (work: OwnWork, hiddenId: string): OwnWork => ({
   listUnfinished: async (...query) => (await work.listUnfinished(...query)).filter(({ id }) => id !== hiddenId),
+  listOrders: async (cluster) => (await work.listOrders(cluster)).filter(({ id }) => id !== hiddenId),
+  find: (id) => work.find(id),
   listEnded: (...query) => work.listEnded(...query),
   findByTask: (...query) => work.findByTask(...query),
 })

@@ -82,7 +82,7 @@ export async function requesterRights(
 }
 
 /** @throws UserError unless the requester holds the command's role, or the one given, where the order acts */
-export async function requireRequesterRole(order: Order, services: Services, needs?: Role): Promise<void> {
+export async function requireRequesterRole(order: Order, services: Services, needs?: RequiredRole): Promise<void> {
   const { role } = await requesterRights(order, services)
   const requirement = {
     command: order.path,

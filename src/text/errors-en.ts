@@ -2,6 +2,12 @@
 export const errorsEn = {
   empty: { says: 'The message is empty.', hint: 'help' },
   'too-long': { says: 'The message has {length} characters; the limit is {most}.', hint: 'Send a shorter message.' },
+  'long-block': {
+    says: 'The message has {count} commands; the limit is {most}. None was run.',
+    hint: 'Send them in smaller blocks.',
+  },
+  'not-there-yet': { says: '"{given}" is not available, because this job has not ended: {job}', hint: 'job list' },
+  'just-begun': { says: 'This command is starting right now. Cancel it again in a moment.', hint: 'job cancel {job}' },
   'open-quote': { says: 'The quote {quote} is not closed.', hint: 'Close or remove it.' },
   'unknown-command': { says: 'Unknown command: {given}', hint: 'help' },
   'unknown-command-near': { says: 'Unknown command: {given}. Did you mean {near}?', hint: '{first}' },

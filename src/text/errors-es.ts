@@ -4,6 +4,12 @@ import { errorsEn } from './errors-en.ts'
 export const errorsEs = translateErrors(errorsEn, {
   empty: 'El mensaje está vacío.',
   'too-long': { says: 'El mensaje tiene {length} caracteres; el límite es {most}.', hint: 'Envía uno más corto.' },
+  'long-block': {
+    says: 'El mensaje tiene {count} comandos; el límite es {most}. No se ejecutó ninguno.',
+    hint: 'Envíalos en bloques más pequeños.',
+  },
+  'not-there-yet': '«{given}» no está disponible, porque este trabajo no ha terminado: {job}',
+  'just-begun': 'Este comando está comenzando justo ahora. Cancélalo de nuevo en un momento.',
   'open-quote': { says: 'La comilla {quote} no está cerrada.', hint: 'Ciérrala o quítala.' },
   'unknown-command': 'Comando desconocido: {given}',
   'unknown-command-near': 'Comando desconocido: {given}. ¿Quisiste decir {near}?',

@@ -114,7 +114,13 @@ export function startDispatch() {
       cancel: async () => acted('cancel', 'ended' as const),
       retry: async () => acted('retry', undefined),
     },
-    work: { listUnfinished: async () => [], listEnded: async () => [], findByTask: async () => undefined },
+    work: {
+      find: async () => undefined,
+      listOrders: async () => [],
+      listUnfinished: async () => [],
+      listEnded: async () => [],
+      findByTask: async () => undefined,
+    },
     enqueue: async (job) => ({ added: orders.push(job) > 0, position: 1 }),
     incidents: new Proxy({} as DispatchServices['incidents'], {
       get: (_, name) => (name === 'ofCard' ? async () => undefined : touch),
@@ -132,6 +138,8 @@ export function startDispatch() {
       find: async (card) => pendingOrders.get(card),
       save: async (pending) => Boolean(pendingOrders.set(pending.order.card, pending)),
       remove: async ({ order }) => pendingOrders.delete(order.card),
+      listOf: async () => [],
+      listWaiting: async () => [],
       decisionOf: async () => undefined,
     },
     conversations: new MemoryConversations(),

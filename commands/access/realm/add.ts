@@ -24,6 +24,7 @@ export default defineCommand({
   aliases: { es: ['agregar'] },
   role: 'admin',
   risk: 'endangers',
+  subjects: { changes: ['realm:{realm}'] },
   approval: 'access',
   permissions: [readPermissions.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
   args: z.object({

@@ -18,6 +18,7 @@ export default defineCommand({
   aliases: { es: ['sincronizar'] },
   role: 'admin',
   risk: 'endangers',
+  subjects: { changes: ['realm:{realm}'] },
   approval: 'access',
   permissions: [readPermissions.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
   args: z.object({

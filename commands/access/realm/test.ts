@@ -15,6 +15,7 @@ export default defineCommand({
   aliases: { es: ['probar'] },
   role: 'admin',
   risk: 'changes',
+  subjects: { changes: ['realm:{realm}'] },
   permissions: [readPermissions.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
   args: z.object({
     realm: arg.text(),

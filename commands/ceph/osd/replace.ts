@@ -23,6 +23,7 @@ export default defineCommand({
   aliases: { es: ['reemplazar'] },
   role: 'admin',
   risk: 'destroys',
+  subjects: { changes: ['ceph'] },
   permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [cephOsdReplace],
   args: z.object({ osd: arg.word(), disk: arg.text().optional() }),

@@ -19,6 +19,7 @@ export default defineCommand({
   aliases: { en: ['add'], es: ['crear'] },
   role: 'operator',
   risk: 'changes',
+  subjects: { changes: ['group:{name}'], uses: ['ha'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     name: arg.text(),

@@ -18,6 +18,7 @@ export default defineCommand({
   aliases: { es: ['ajustar'] },
   role: 'operator',
   risk: 'changes',
+  subjects: { changes: ['group:{name}', 'ha'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     name: arg.text({ names: 'group' }),

@@ -19,6 +19,8 @@ import { forPeople, type Message } from '../../core/message.ts'
 import type { Membership } from '../../core/roles.ts'
 import { warmUpResolver } from '../../dialog/conversation/warm-up.ts'
 import { Forms } from '../../dialog/forms.ts'
+import { LineOrder } from '../../dialog/line-order.ts'
+import { openArrivals } from '../../engine/messaging/arrivals.ts'
 import { type ChatSender, startDelivery } from '../../engine/messaging/delivery.ts'
 import { HeldMessages } from '../../engine/messaging/held-messages.ts'
 import { Inbox, startInbox } from '../../engine/messaging/inbox.ts'
@@ -26,6 +28,7 @@ import type { StoredCard } from '../../engine/messaging/outbox.ts'
 import { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { notifyOfWaitEnd } from '../../orders/solo-wait.ts'
+import { sendWaitEnds, waitLoop } from '../../orders/wait.ts'
 import { spellMessage } from '../../syntax/spell-message.ts'
 import { openAuditedJobEnds, startAuditUpkeep } from '../audit.ts'
 import { withCompletionCache } from '../channels.ts'
@@ -174,8 +177,12 @@ export async function startBot(options: BotOptions): Promise<Running> {
 
   const queues = { redis: queueRedis, prefix, takeoverMs: environment.takeoverMs }
   const people = runtime.labLanguage?.observe(router, services) ?? router
+  const lines = new LineOrder(openArrivals(queueRedis, prefix, recordCrypto), services, (line) =>
+    people.handleLine(line),
+  )
+  runtime.loops.start(waitLoop, () => sendWaitEnds(services, (end) => inbox.clicked(end)))
   const dispatch = {
-    handleLine: (typed: TypedLine) => people.handleLine(typed),
+    handleLine: (typed: TypedLine) => lines.handleMessage(typed),
     click: (clicked: Click) =>
       clicked.soloFrom === undefined ? people.click(clicked) : notifyOfWaitEnd(clicked, services),
   }

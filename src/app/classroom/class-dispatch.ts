@@ -27,6 +27,8 @@ import type { Seat } from './seat.ts'
 /** A student who sends more at once would take the places of the others in the inbox. */
 const maxWaitingEvents = 15
 
+const toMovedEvent = (event: string): string => `${event}:moved`
+
 export class ClassDispatch {
   readonly #services: DispatchServices
   readonly #registry: Registry
@@ -63,6 +65,7 @@ export class ClassDispatch {
     const { thread: _thread, ...line } = {
       ...typed,
       event,
+      follows: event === typed.event ? typed.follows : typed.follows?.map(toMovedEvent),
       text: arrangeReport(expandReply(typed.text)),
       target: conversationOf(identity),
     }
@@ -111,13 +114,13 @@ export class ClassDispatch {
     await answerLine(typed, this.#services, (language) =>
       notice(code, language, { channel: target.slice('web:'.length) }),
     )
-    return `${typed.event}:moved`
+    return toMovedEvent(typed.event)
   }
 
   async #runInLab(seat: Seat, event: TypedLine | Click, run: (dispatch: Dispatch) => Promise<void>): Promise<void> {
     const services = this.#services
     const { language } = await readLocale(event, services)
-    if (seat.queue.waitingCount >= maxWaitingEvents)
+    if (seat.queue.waitingCount >= maxWaitingEvents && !('endsWait' in event))
       return refuse(event, services, 'too-many-lines', { count: maxWaitingEvents })
 
     try {

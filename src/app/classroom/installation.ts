@@ -6,6 +6,7 @@
  * cluster, channel, person or pager. It shares the catalogue of commands, the log and two Redis connections with the
  * bot, which delivers its cards.
  */
+
 import { hkdfSync } from 'node:crypto'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -23,6 +24,7 @@ import type { StudentRecord } from '../../features/course/classroom/student-file
 import type { Lesson } from '../../features/course/lesson.ts'
 import type { DrillServices } from '../../features/drills/drills.ts'
 import type { DispatchServices } from '../../orders/events.ts'
+import { sendWaitEnds, waitLoop } from '../../orders/wait.ts'
 import { KnownNodes } from '../../proxmox/http/known-nodes.ts'
 import type { RunningSim } from '../../simulator/sim.ts'
 import { openWriters } from '../clusters.ts'
@@ -86,6 +88,7 @@ export async function startInstallation(options: Options): Promise<Installation>
 
   // The chats find the card that answers an event by the host's hash. The worker plans with this same object.
   const services = Object.assign(worker.services, options.services, { hash: host.services.hash })
+  runtime.loops.start(waitLoop, () => sendWaitEnds(services, async (end) => host.services.clickLater?.(end, 0)))
   return {
     services,
     language,

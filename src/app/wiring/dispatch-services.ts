@@ -16,6 +16,7 @@ import { droppedOrderOf, RedisPendingOrders } from '../../engine/jobs/pending-or
 import { RedisConversations } from '../../engine/messaging/conversations.ts'
 import type { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { DispatchServices } from '../../orders/events.ts'
+import { withWaitingOrders } from '../../orders/waiting-jobs.ts'
 import { explainLine } from '../../proxmox/explain.ts'
 import { describeChannels, type Readers } from '../channels.ts'
 import { limitHostsTo } from '../cluster-entries.ts'
@@ -52,7 +53,7 @@ export function createDispatchServices(parts: {
     ...limitToCluster(cluster, featureServices, { runtime, environment, clients: readers }),
   })
 
-  return {
+  const services: DispatchServices = {
     ...featureServices,
     catalogue: runtime.catalogue,
     access: runtime.access,
@@ -106,4 +107,6 @@ export function createDispatchServices(parts: {
     defaultTz: config.oncall.tz,
     decisionTimeoutMs,
   }
+  services.jobs = withWaitingOrders(jobs, services)
+  return services
 }

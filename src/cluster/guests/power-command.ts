@@ -120,6 +120,7 @@ interface PowerCommand {
   action: PowerAction
   aliases: Aliases
   risk: Risk
+  overtakes?: readonly string[]
   /** The worker `guest-bulk`, if the command also takes a tag, a node or a pool. */
   bulk?: Parameters<typeof planBulkJob>[2]
   args?: { timeout?: z.ZodType<number>; force?: z.ZodType<boolean> }

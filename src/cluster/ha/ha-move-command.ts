@@ -85,6 +85,7 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
     aliases,
     role: 'operator',
     risk: 'changes',
+    subjects: { uses: ['ha'] },
     permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
     args: z.object({ guest: arg.guest(), node: arg.node() }),
     positionals: ['guest', 'node'],

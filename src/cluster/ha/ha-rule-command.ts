@@ -65,6 +65,7 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
     aliases,
     role: 'operator',
     risk: 'changes',
+    subjects: { changes: ['group:{name?}'], uses: ['ha'] },
     permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
     args: z.object({ guests: arg.text(), name: arg.text().optional() }),
     positionals: ['guests'],

@@ -22,6 +22,7 @@ import { bestEffort } from '../../core/observed.ts'
 import { readPermissions } from '../../core/permissions.ts'
 import type { Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
+import { wholeNode } from '../../core/work/subjects.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import { lossFields, requireSafeLoss } from '../ceph/loss.ts'
 import { lossErrors } from '../ceph/texts.ts'
@@ -73,6 +74,7 @@ export function nodePowerCommand(
     aliases,
     role: 'admin',
     risk: 'endangers',
+    subjects: wholeNode,
     permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
     args: z.object({ node: arg.node() }),
     positionals: ['node'],

@@ -29,6 +29,9 @@ export interface OwnJob
 export type WorkFilter = (job: OwnOrder) => boolean
 
 export interface OwnWork {
+  find(id: string): Promise<OwnJob | undefined>
+  /** Like `listUnfinished`, but without reading any job's state. One that has just ended may still be listed. */
+  listOrders(cluster: string): Promise<OwnOrder[]>
   /** The jobs that are queued or run, newest first. Those that wait for their time are left out. */
   listUnfinished(cluster: string, filter?: WorkFilter): Promise<OwnJob[]>
   /** Those of the newest jobs that have ended, newest first. */

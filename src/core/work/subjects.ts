@@ -20,11 +20,25 @@ export interface Subjects {
 
 /** Whatever any job changes. */
 export const everything = '*'
+/** Which nodes the cluster has. */
+export const members = 'members'
+/** A command that creates a guest uses this, so that a line with a VMID that does not exist yet can wait for it. */
+export const nextVmid = 'next-vmid'
+
+/** For a command that takes a node out of service or returns it. Whether it may do so depends on the other nodes and on HA. */
+export const wholeNode: Subjects = { changes: ['node:{node}', 'guests-on:{node}'], uses: ['node:*', 'member:*', 'ha'] }
+export const newGuest: Subjects = { changes: [], uses: [nextVmid, 'guests-on:{node}', 'storage:{storage}'] }
 
 type Values = Readonly<Record<string, string>>
 
-/** The subjects of a line. In a declared one, `{node}` is each value of that argument, or `*` if it was left out. */
+/**
+ * The subjects of a line. In a declared one, `{node}` is each value of that argument. If the line leaves it out, `{node}`
+ * is the wildcard `*`, and `{node?}` is nothing. A command that only reads, or needs no cluster, has no subjects.
+ */
 export function listLineSubjects(command: Command, values: Values): Subjects {
+  const isApart = command.risk === 'reads' || command.cluster === false || command.waitsOnlyFor?.length === 0
+  if (isApart) return { changes: [], uses: [] }
+
   const given = Object.keys(values).filter((name) => Object.hasOwn(command.args.shape, name))
   const declarations = [command.subjects ?? {}, ...given.map((name) => declareArgument(name, command, values))]
 
@@ -38,12 +52,34 @@ export function listLineSubjects(command: Command, values: Values): Subjects {
 const guestLists = ['guests', 'vmids']
 const copiedGuests = ['source', 'template']
 
+/** The names and VMIDs by which a line refers to guests that must exist. */
+export function listGuestReferences({ args }: Command, values: Values): string[] {
+  const isReference = (name: string): boolean =>
+    guestLists.includes(name) || describeArg(args.shape[name] as z.ZodType).kind === 'guest'
+  const given = Object.keys(values).filter((name) => Object.hasOwn(args.shape, name) && isReference(name))
+  return listNames(
+    given.flatMap((name) => fillPattern(`guest:{${name}}`, values)),
+    'guest',
+  )
+}
+
+/** The names in the subjects of some kinds: `web1` for `guest:web1`. */
+export const listNames = (subjects: readonly string[], ...kinds: string[]): string[] =>
+  subjects
+    .filter((subject) => kinds.some((kind) => subject.startsWith(`${kind}:`)) && !subject.endsWith('*'))
+    .map((subject) => subject.slice(subject.indexOf(':') + 1))
+
+/** Whether it changes guests that it does not name. */
+export const changesSelection = ({ changes }: Subjects): boolean =>
+  listNames(changes, 'guests-on', 'tag', 'pool').length > 0
+
 function declareArgument(name: string, { args }: Command, values: Values): Partial<Subjects> {
   const { kind, names, lists } = describeArg(args.shape[name] as z.ZodType)
   const changes = (prefix: string): Partial<Subjects> => ({ changes: [`${prefix}:{${name}}`] })
   const uses = (prefix: string): Partial<Subjects> => ({ uses: [`${prefix}:{${name}}`] })
 
   if (guestLists.includes(name)) return changes('guest')
+  if (name === 'bridge') return uses('bridge')
   if (names === 'group') return uses('group')
   if (lists === 'rankedNodes') return uses('member')
 
@@ -78,10 +114,10 @@ function declareArgument(name: string, { args }: Command, values: Values): Parti
 }
 
 function fillPattern(pattern: string, values: Values): string[] {
-  const [, kind, argument] = /^(.+):\{(\w+)\}$/.exec(pattern) ?? []
+  const [, kind, argument, optionalMark] = /^(.+):\{(\w+)(\??)\}$/.exec(pattern) ?? []
   if (kind === undefined || argument === undefined) return [pattern]
 
-  const items = (values[argument] ?? '*').toLowerCase().split(/[,;\s]+/)
+  const items = (values[argument] ?? (optionalMark ? '' : '*')).toLowerCase().split(/[,;\s]+/)
   return items.filter(Boolean).map((item) => `${kind}:${toName(kind, item)}`)
 }
 
@@ -99,13 +135,29 @@ export function listJobSubjects(job: OrderedJob, command: Command | undefined, l
   const line = command ? listLineSubjects(command, job.values) : { changes: [], uses: [] }
   const isSelection = command !== undefined && 'vmids' in command.args.shape
 
-  const changes = line.changes.filter((subject) => !isSelection || subject.startsWith('guest:'))
+  const changes = line.changes.filter((subject) =>
+    subject.startsWith('guest:') ? subject !== 'guest:*' : !isSelection,
+  )
   changes.push(...locks.filter((lock) => lock.startsWith('guest:')))
+  changes.push(...listNames(locks, 'file').map((volume) => `file:${toName('file', volume.toLowerCase())}`))
 
   const { node = job.node, storage = '*' } = Placement.safeParse(job.payload).data ?? {}
   const chosen: Record<string, string> = { 'guests-on:*': `guests-on:${node}`, 'storage:*': `storage:${storage}` }
-  return { changes, uses: line.uses.map((subject) => chosen[subject]?.toLowerCase() ?? subject) }
+  const uses = line.uses.map((subject) => chosen[subject]?.toLowerCase() ?? subject)
+  return { changes, uses: uses.filter((subject) => subject !== everything) }
 }
+
+/**
+ * A wildcard counts only among one person's own lines: `vm create web1` waits for their `storage add`, since they may
+ * mean that storage, but not for a colleague's.
+ */
+export const withoutWildcards = ({ changes, uses }: Subjects): Subjects => ({
+  changes: changes.filter((subject) => !subject.endsWith('*')),
+  uses: uses.filter((subject) => !subject.endsWith(':*')),
+})
+
+export const mayWaitFor = ({ waitsOnlyFor, overtakes }: Command, path: string): boolean =>
+  waitsOnlyFor?.includes(path) ?? !overtakes?.includes(path)
 
 const covers = (pattern: string, subject: string): boolean =>
   pattern === subject || (pattern.endsWith('*') && subject.startsWith(pattern.slice(0, -1)))
@@ -117,7 +169,8 @@ const overlap = (some: readonly string[], others: readonly string[]): boolean =>
 export function dependsOn(later: Subjects, earlier: Subjects): boolean {
   if (later.uses.includes(everything)) return true
 
-  const earlierUses = earlier.uses.filter((subject) => subject !== everything)
+  // `storage remove` waits for any guest that may be leaving the storage, but holds back only those that name it.
+  const earlierUses = earlier.uses.filter((subject) => subject !== 'guest:*')
   return (
     overlap(later.changes, earlier.changes) ||
     overlap(later.uses, earlier.changes) ||

@@ -43,6 +43,9 @@ export async function findOpenQuestion(
     if (turn.isAside) continue
 
     const [card, pending] = await Promise.all([services.outbox.find(turn.card), services.pendingOrders.find(turn.card)])
+    // A line that was typed ahead may be waiting for the answer to the question before it.
+    if (pending?.kind === 'wait') continue
+
     const waitsForRequester = pending !== undefined && pending.kind !== 'approve'
     const isAnswered = isLeftBehind && card?.message.error?.code === questionCode
     if (card && !isAnswered && (waitsForRequester || asksBack(card.message)))

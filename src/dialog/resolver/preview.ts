@@ -12,6 +12,7 @@ import type { Inventory } from '../../core/conversation.ts'
 import { UserError } from '../../core/errors.ts'
 import type { Locale } from '../../core/language.ts'
 import type { Order } from '../../core/order.ts'
+import { findDependencies } from '../../orders/dependencies.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { planOrder } from '../../orders/planning.ts'
 import { readOrder } from '../../orders/read-order.ts'
@@ -76,6 +77,10 @@ export async function preview(asked: Reading, inexactLine: InexactLine): Promise
 
     convertArguments(order, command)
     if (!isSafeToPlan(reading)) return { reading, kind: 'ready', order, title: summary }
+
+    // Its plan would be outdated by the work that it will wait for.
+    const mustWait = reading.isChange && (await findDependencies(order, services)).length > 0
+    if (mustWait) return { reading, kind: 'ready', order, title: summary }
 
     const located = await locateOrder(order, services)
     const plan = await planOrder(located, services)

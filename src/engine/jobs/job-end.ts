@@ -8,7 +8,7 @@
 import { LostJob } from '../../core/errors.ts'
 import type { MessageError } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
-import { notifyOfResult } from '../../orders/notify.ts'
+import { notifyOfResult, unwatchedAfterMs } from '../../orders/notify.ts'
 import { watchReconnect } from '../store/data-loss.ts'
 import { buildJobCard, buildJobView, explainError } from './job-card.ts'
 import type { JobRunnerOptions } from './job-runner.ts'
@@ -141,9 +141,6 @@ export async function showState(
   if (hasReconnected()) await publishCard()
 }
 
-/** After this time the requester has probably stopped looking at the card. */
-const longJobMs = 60_000
-
 /** Whether the requester must be told of this state, which the card alone shows only to somebody who is watching. */
 function isWorthNotifying({ name }: JobState, record: JobRecord, nowMs: number, cancelledBy?: Identity): boolean {
   if (name === 'failed') return true
@@ -154,5 +151,5 @@ function isWorthNotifying({ name }: JobState, record: JobRecord, nowMs: number, 
 
   // Nobody waits for a job that a drill schedule has started.
   const isOrderedByPerson = record.plan !== undefined
-  return hasSucceeded && isOrderedByPerson && nowMs - record.createdAt >= longJobMs
+  return hasSucceeded && isOrderedByPerson && nowMs - record.createdAt >= unwatchedAfterMs
 }

@@ -24,6 +24,16 @@ export class StoredWork implements OwnWork {
     this.#catalogue = catalogue
   }
 
+  find(id: string): Promise<OwnJob | undefined> {
+    return this.#readJob(id)
+  }
+
+  async listOrders(cluster: string): Promise<OwnOrder[]> {
+    const ids = await this.#runs.queuedIds()
+    await Promise.all(ids.filter((id) => !this.#orders.has(id)).map((id) => this.#readJob(id)))
+    return ids.flatMap((id) => this.#orders.get(id) ?? []).filter((order) => order.cluster === cluster)
+  }
+
   async listUnfinished(cluster: string, filter?: WorkFilter): Promise<OwnJob[]> {
     const jobs = await this.#read(await this.#runs.queuedIds(), cluster, filter)
     return jobs.filter(({ endedAt }) => endedAt === undefined)

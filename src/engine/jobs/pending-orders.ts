@@ -1,5 +1,5 @@
 /**
- * Stores orders (commands that a person has typed) while they wait for a confirmation or an approval.
+ * Stores orders (commands that a person has typed) while they wait for people or for other work.
  *
  * An order is stored under the key of its card, the chat message with the buttons. Two people can click at once, so
  * each write names the version that it replaces, and only the first succeeds.
@@ -17,13 +17,14 @@ import type { Redis } from '../store/redis.ts'
 const keepForSeconds = 7 * 24 * 3600
 
 /**
- * The version is also stored outside of the sealed entry, for Redis to compare.
- * KEYS entry tombstone; ARGV version next sealed seconds
+ * The version, kind and requester are also stored outside of the sealed entry, for Redis to compare.
+ * KEYS entry tombstone index; ARGV version next sealed seconds kind requester card expiresAt
  */
 const saveScript = `
 local version = redis.call('HGET', KEYS[1], 'version') or '0'
 if version ~= ARGV[1] then return 0 end
-redis.call('HSET', KEYS[1], 'version', ARGV[2], 'sealed', ARGV[3])
+redis.call('HSET', KEYS[1], 'version', ARGV[2], 'sealed', ARGV[3], 'kind', ARGV[5], 'requester', ARGV[6])
+if ARGV[5] ~= 'form' then redis.call('ZADD', KEYS[3], ARGV[8], ARGV[7]) end
 redis.call('EXPIRE', KEYS[1], ARGV[4])
 redis.call('DEL', KEYS[2])
 return 1`
@@ -34,6 +35,20 @@ if redis.call('HGET', KEYS[1], 'version') ~= ARGV[1] then return 0 end
 if ARGV[2] ~= '' then redis.call('SET', KEYS[2], ARGV[2], 'EX', ARGV[3]) end
 redis.call('SET', KEYS[3], ARGV[4], 'PX', ARGV[5])
 return redis.call('DEL', KEYS[1])`
+
+/**
+ * Returns the card and the entry of each order whose field has a value. It also clears the index of removed orders and expired questions.
+ * KEYS index; ARGV entryPrefix field value now
+ */
+const listScript = `
+local found, index = {}, redis.call('ZRANGE', KEYS[1], 0, -1, 'WITHSCORES')
+for i = 1, #index, 2 do
+  local kind, value, sealed = unpack(redis.pcall('HMGET', ARGV[1] .. index[i], 'kind', ARGV[2], 'sealed'))
+  local isOpen = kind == 'wait' or (kind and kind ~= 'form' and tonumber(index[i + 1]) >= tonumber(ARGV[4]))
+  if not isOpen then redis.call('ZREM', KEYS[1], index[i])
+  elseif value == ARGV[3] then found[#found + 1] = {index[i], sealed} end
+end
+return found`
 
 /** KEYS entry tombstone. */
 const readScript = `return {redis.call('HGET', KEYS[1], 'sealed'), redis.call('GET', KEYS[2])}`
@@ -70,6 +85,7 @@ export class RedisPendingOrders implements PendingOrders {
   }
 
   #key = (card: string) => `${this.#prefix}:pending:${card}`
+  #indexKey = () => `${this.#prefix}:pending-orders`
   #decisionKey = (card: string) => `${this.#prefix}:decision:${card}`
   #tombstoneKey = (card: string) => `${this.#key(card)}:deleted`
 
@@ -83,12 +99,27 @@ export class RedisPendingOrders implements PendingOrders {
     return hasEnded ? undefined : pending
   }
 
+  listOf(requester: string): Promise<PendingOrder[]> {
+    return this.#list('requester', requester)
+  }
+
+  listWaiting(): Promise<PendingOrder[]> {
+    return this.#list('kind', 'wait')
+  }
+
+  async #list(field: 'requester' | 'kind', value: string): Promise<PendingOrder[]> {
+    const found = await this.#redis.eval(listScript, 1, this.#indexKey(), this.#key(''), field, value, Date.now())
+    return (found as [string, string][]).flatMap(
+      ([card, sealed]) => this.#recordCrypto.unwrap<PendingOrder>('pending', card, sealed) ?? [],
+    )
+  }
+
   async save(pending: PendingOrder): Promise<boolean> {
-    const { version, order } = pending
+    const { version, order, kind, expiresAt } = pending
     const sealed = this.#recordCrypto.wrap('pending', order.card, pending)
 
-    const values = [version - 1, version, sealed, keepForSeconds]
-    const keys = [this.#key(order.card), this.#tombstoneKey(order.card)]
+    const values = [version - 1, version, sealed, keepForSeconds, kind, order.requester, order.card, expiresAt]
+    const keys = [this.#key(order.card), this.#tombstoneKey(order.card), this.#indexKey()]
     const isSaved = (await this.#redis.eval(saveScript, keys.length, ...keys, ...values)) === 1
     if (isSaved) this.#track(questionId(pending), openState)
     return isSaved

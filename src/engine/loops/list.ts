@@ -45,6 +45,11 @@ const criticalLoops = {
 
 const otherLoops = {
   heartbeat: { limitMinutes: 1, en: 'send its heartbeat', es: 'enviar su heartbeat' },
+  'waiting-lines': {
+    limitMinutes: 1,
+    en: 'start the commands that wait for others',
+    es: 'iniciar los comandos que esperan a otros',
+  },
   handovers: { limitMinutes: 15, en: 'post on-call handovers', es: 'publicar los cambios de guardia' },
   diagnoses: {
     limitMinutes: 15,

@@ -1,0 +1,142 @@
+/**
+ * Takes the lines of a message, and keeps lines that may depend on each other in the order of their arrival.
+ *
+ * Events are handled at the same time, and by several bots. A line that is still being planned is neither a job nor a
+ * question yet, so orders/dependencies.ts cannot see it. A later line therefore stays here until the earlier one has its
+ * card, which takes as long as one plan. A line keeps its place if it is delivered again after a crash.
+ */
+import { CardStage } from '../core/cards/outbox.ts'
+import { UserError } from '../core/errors.ts'
+import { pause } from '../core/pause.ts'
+import { redact } from '../core/redact.ts'
+import type { Arrival, Arrivals } from '../core/work/arrivals.ts'
+import {
+  changesSelection,
+  dependsOn,
+  listGuestReferences,
+  listLineSubjects,
+  members,
+  nextVmid,
+  type Subjects,
+  withoutWildcards,
+} from '../core/work/subjects.ts'
+import type { DispatchServices, TypedLine } from '../orders/events.ts'
+import { shortTitle } from '../orders/order-card.ts'
+import { answerCardKey, readLocale, tryReadLine } from '../orders/read-order.ts'
+import { type NotePlace, startWaitingNote } from '../orders/waiting-note.ts'
+import { errorMessage } from '../syntax/error-message.ts'
+import { readArguments } from '../syntax/parse.ts'
+import { maxBlockLines, splitBlock } from '../syntax/pasted-block.ts'
+
+const checkIntervalMs = 20
+/** Longer than a plan on a slow cluster, or than another bot needs to take over a line. */
+const maxTurnWaitMs = 90_000
+/** Lines are ordered by their time, so those of the same millisecond get fractions of it. */
+const timeStepMs = 1 / 1024
+
+export class LineOrder {
+  readonly #arrivals: Arrivals
+  readonly #services: DispatchServices
+  readonly #handleLine: (typed: TypedLine) => Promise<void>
+  #lastAtMs = 0
+
+  constructor(arrivals: Arrivals, services: DispatchServices, handleLine: (typed: TypedLine) => Promise<void>) {
+    this.#arrivals = arrivals
+    this.#services = services
+    this.#handleLine = handleLine
+  }
+
+  async handleMessage(message: TypedLine): Promise<void> {
+    const texts = splitBlock(message.text, this.#services.catalogue)
+    if (texts.length > maxBlockLines) return this.#refuseLongBlock(message, texts)
+
+    const events = texts.map((_, i) => (i === 0 ? message.event : `${message.event}#${i + 1}`))
+    const lines = texts.map((text, i) => {
+      const line: TypedLine = { ...message, text, event: events[i]!, at: this.#toDistinctTime(message.at) }
+      if (i > 0) line.follows = events.slice(0, i)
+      return { line, arrival: this.#describe(line) }
+    })
+
+    // Nothing is awaited before this, so messages take their places in the order in which the inbox has delivered them.
+    const ahead = await Promise.all(lines.map(({ arrival }) => (arrival ? this.#arrivals.enter(arrival) : [])))
+
+    for (const [i, { line, arrival }] of lines.entries()) {
+      const earlierLines = ahead[i]!.filter((earlier) => arrival && mayDependOn(arrival, earlier))
+      await (earlierLines.length === 0 ? this.#handleLine(line) : this.#handleAfter(earlierLines, line))
+      if (arrival) await this.#arrivals.leave(arrival)
+    }
+  }
+
+  #toDistinctTime(atMs: number = this.#services.now()): number {
+    this.#lastAtMs = Math.floor(this.#lastAtMs) === atMs ? this.#lastAtMs + timeStepMs : atMs
+    return this.#lastAtMs
+  }
+
+  /** Only an exact command that changes a cluster takes a place. */
+  #describe(line: TypedLine): Arrival | undefined {
+    const read = tryReadLine(line.text, this.#services.catalogue)
+    if (!read) return undefined
+
+    const { command } = read.entry
+    const { values, explain } = readArguments(read.rest, command).given
+    const subjects = listLineSubjects(command, values)
+    if (explain || subjects.changes.length + subjects.uses.length === 0) return undefined
+
+    const guests = listGuestReferences(command, values)
+    return { card: answerCardKey(line, this.#services), identity: line.identity, subjects, guests }
+  }
+
+  async #handleAfter(earlierLines: readonly Arrival[], line: TypedLine): Promise<void> {
+    const services = this.#services
+    const place = { key: answerCardKey(line, services), target: line.target, thread: line.thread }
+    const findPlace = async (): Promise<NotePlace> => ({
+      ...place,
+      language: (await readLocale(line, services)).language,
+    })
+    const endNote = startWaitingNote(findPlace, services)
+
+    try {
+      for (const earlier of earlierLines) {
+        const limit = AbortSignal.timeout(maxTurnWaitMs)
+        while (!limit.aborted && (await this.#arrivals.has(earlier))) await pause(checkIntervalMs, limit)
+        if (limit.aborted) await this.#arrivals.leave(earlier)
+      }
+      await this.#handleLine(line)
+    } finally {
+      await endNote()
+    }
+  }
+
+  async #refuseLongBlock(typed: TypedLine, lines: readonly string[]): Promise<void> {
+    const services = this.#services
+    const { identity, target, thread } = typed
+    const { language } = await readLocale(typed, services)
+    const error = new UserError('long-block', { count: lines.length, most: maxBlockLines })
+    const message = errorMessage(services.strings[language], {}, error, { title: shortTitle(redact(`${lines[0]} …`)) })
+
+    const inThread = thread === undefined ? {} : { thread }
+    const card = { key: answerCardKey(typed, services), target, language, onlyTo: identity, ...inThread }
+    await services.audit({ kind: 'refused', who: identity, target, result: error.code })
+    await services.outbox.put({ ...card, message: { ...message, ...inThread }, order: CardStage.waiting })
+  }
+}
+
+const isVmid = (reference: string): boolean => /^\d+$/.test(reference)
+
+/** The cluster is not asked here, so a name may be any VMID, and a guest may be on any node. */
+function mayDependOn(later: Arrival, earlier: Arrival): boolean {
+  const isOwn = later.identity === earlier.identity
+  const count = (subjects: Subjects): Subjects => (isOwn ? subjects : withoutWildcards(subjects))
+  if (dependsOn(count(later.subjects), count(earlier.subjects))) return true
+
+  const mayInclude = ({ subjects }: Arrival, { guests }: Arrival): boolean =>
+    guests.length > 0 && (changesSelection(subjects) || subjects.changes.includes('ha'))
+  const changesByVmid = later.guests.some((one) => isVmid(one) && later.subjects.changes.includes(`guest:${one}`))
+  return (
+    mayInclude(later, earlier) ||
+    mayInclude(earlier, later) ||
+    later.guests.some((one) => earlier.guests.some((other) => isVmid(one) !== isVmid(other))) ||
+    (changesByVmid && earlier.subjects.uses.includes(nextVmid)) ||
+    earlier.subjects.changes.includes(members)
+  )
+}

@@ -1,0 +1,66 @@
+/**
+ * Tells how far an order (a typed command) has come, for the orders that wait for it. It sends nothing to Proxmox.
+ *
+ * An order is known by its card, because it may pass through several questions and jobs, or end without any.
+ */
+import type { JobView } from '../core/worker.ts'
+import type { DispatchServices } from './events.ts'
+import { shortTitle } from './order-card.ts'
+
+export interface OrderOutcome {
+  card: string
+  /** A `refused` order has not begun. One that was dropped, rejected or left to expire counts as `cancelled`. */
+  state: 'open' | 'done' | 'refused' | 'failed' | 'cancelled'
+  /** Its line, or else the title of its card. */
+  line: string
+  job?: string | undefined
+  /** It waits for people. */
+  isQuestion: boolean
+}
+
+export async function readOutcome(card: string, services: DispatchServices): Promise<OrderOutcome> {
+  const outcome = await readOnce(card, services)
+  // A job whose plan has changed ends as cancelled, right after it has stored the question or job that replaces it.
+  return outcome.state === 'cancelled' ? readOnce(card, services) : outcome
+}
+
+async function readOnce(card: string, services: DispatchServices): Promise<OrderOutcome> {
+  const { pendingOrders, jobs, outbox, now } = services
+  const pending = await pendingOrders.find(card)
+  const [decision, job, shown] = await Promise.all([
+    pendingOrders.decisionOf(card),
+    jobs.ofCard(card),
+    outbox.find(card),
+  ])
+  const message = shown?.message
+
+  async function judge(): Promise<OrderOutcome['state']> {
+    if (pending) return pending.expiresAt < now() ? 'cancelled' : 'open'
+    if (decision?.isDropped) return 'cancelled'
+    if (job) return judgeJob(job, services)
+
+    // Its line is still being read.
+    if (!message || message.state === 'running' || message.state === 'queued') return 'open'
+    const isRefusal = message.state === 'refused' || (message.error !== undefined && message.job === undefined)
+    return isRefusal ? 'refused' : 'done'
+  }
+
+  const line = shortTitle(message?.request?.line ?? message?.title ?? '…').replaceAll('`', "'")
+  return {
+    card,
+    state: await judge(),
+    line,
+    job: job?.id,
+    isQuestion: pending !== undefined && pending.kind !== 'wait',
+  }
+}
+
+/** A job stores its state before it shows its result, so the line that answers that card never waits for it. */
+async function judgeJob(job: JobView, { work }: DispatchServices): Promise<OrderOutcome['state']> {
+  if (job.state === 'failed' || job.state === 'cancelled') return job.state
+  if (job.state === 'ok' || job.isScheduled) return 'done'
+  if (job.state !== 'warning') return 'open'
+
+  // A job that has reached its result despite a cancel ends as a warning. Nobody wants what was to follow it.
+  return (await work.find(job.id))?.cancelledBy === undefined ? 'done' : 'cancelled'
+}

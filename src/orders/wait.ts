@@ -1,0 +1,164 @@
+/**
+ * Lets an order (a typed command) wait for the work that it depends on, as `vm start a1` does for `vm create a1`.
+ *
+ * It waits as a pending order of the kind `wait`, so it is stored and cancelled like one that waits for a confirmation.
+ * A loop finds those whose wait is over, and puts an event for each into the inbox. The order is then planned with the
+ * rights that its requester has by then, or dropped if the earlier work has not ended well. The inbox stores such an
+ * event once, however many bots send it, and delivers it again after a crash.
+ */
+import { CardStage } from '../core/cards/outbox.ts'
+import { shortJobId } from '../core/job-id.ts'
+import { defineTexts, interpolate } from '../core/language.ts'
+import { commandButton, type Message } from '../core/message.ts'
+import { jobIdOf, type Order, type PendingOrder } from '../core/order.ts'
+import { redact } from '../core/redact.ts'
+import type { Click, DispatchServices } from './events.ts'
+import { askOnCard, createPendingOrder, shortTitle, showChange } from './order-card.ts'
+import { type OrderOutcome, readOutcome } from './order-outcome.ts'
+import { auditOrder } from './planning.ts'
+import { describeRequest, formatFormLine } from './request.ts'
+
+const texts = defineTexts({
+  en: {
+    title: 'Waiting: {line}',
+    forLine: 'Waits for `{line}`.',
+    forJob: 'Waits for `{line}` (job {job}).',
+    forQuestion: 'Waits for `{line}`, which first needs an answer on its card.',
+    dropped: 'Not run: {line}',
+    refused: 'It was to follow `{line}`, which was refused.',
+    failed: 'It was to follow `{line}`, which failed.',
+    cancelled: 'It was to follow `{line}`, which was cancelled or not run.',
+    open: 'It has waited for a day, and `{line}` has not ended.',
+    done: 'It has waited for over a day since `{line}`.',
+    runAnyway: 'Run anyway',
+  },
+  es: {
+    title: 'En espera: {line}',
+    forLine: 'Espera a `{line}`.',
+    forJob: 'Espera a `{line}` (trabajo {job}).',
+    forQuestion: 'Espera a `{line}`, que primero necesita una respuesta en su tarjeta.',
+    dropped: 'No se ejecutó: {line}',
+    refused: 'Debía seguir a `{line}`, que fue rechazado.',
+    failed: 'Debía seguir a `{line}`, que falló.',
+    cancelled: 'Debía seguir a `{line}`, que se canceló o no se ejecutó.',
+    open: 'Esperó un día y `{line}` no ha terminado.',
+    done: 'Esperó más de un día desde `{line}`.',
+    runAnyway: 'Ejecutar de todos modos',
+  },
+})
+
+/** As long as a job may wait in the queue, because a backup or a migration can take hours. */
+const maxWaitMs = 24 * 3600_000
+const maxNamedDependencies = 3
+export const waitLoop = { name: 'waiting-lines', intervalMs: 200 } as const
+
+/** A line that is refused changes nothing, so it stops only its own block. */
+function findObstacle(order: Order, outcomes: readonly OrderOutcome[]): OrderOutcome | undefined {
+  const stopsBlock = ({ state, card }: OrderOutcome): boolean => state === 'refused' && !!order.follows?.includes(card)
+  return outcomes.find((one) => one.state === 'failed' || one.state === 'cancelled' || stopsBlock(one))
+}
+
+/** Programs follow and cancel a change by the id of its job, which is known before it is planned. */
+export function findComingJobId(order: Order, { catalogue }: DispatchServices): string | undefined {
+  const command = catalogue.get(order.path)?.command
+  const isChange = command !== undefined && command.risk !== 'reads' && command.cluster !== false && !order.explain
+  return isChange ? jobIdOf(order) : undefined
+}
+
+/** @param before the form or the wait that this one replaces */
+export async function waitFor(
+  dependencies: readonly OrderOutcome[],
+  typed: Order,
+  services: DispatchServices,
+  before?: PendingOrder,
+): Promise<void> {
+  const order = { ...typed, requesterName: services.access.nameOf(typed.requester) }
+  const pending: PendingOrder = {
+    ...createPendingOrder('wait', order, services, before),
+    waitsFor: dependencies.map(({ card }) => card),
+    expiresAt: order.askedAt + maxWaitMs,
+  }
+
+  const obstacle = findObstacle(order, dependencies)
+  if (obstacle) {
+    if (await services.pendingOrders.save(pending)) await drop(pending, obstacle, services)
+    return
+  }
+
+  const message: Message = {
+    title: interpolate(texts[order.language].title, { line: shortTitle(describeRequest(order).line) }),
+    state: 'queued',
+    text: dependencies
+      .slice(-maxNamedDependencies)
+      .map((dependency) => describeDependency(dependency, order))
+      .join('\n'),
+    actions: [{ id: 'cancel', label: services.strings[order.language].actions.cancel }],
+  }
+  const job = findComingJobId(order, services)
+  if (job !== undefined) message.job = job
+  await askOnCard(pending, message, services)
+}
+
+function describeDependency({ line, job, isQuestion }: OrderOutcome, { language }: Order): string {
+  const { forQuestion, forJob, forLine } = texts[language]
+  if (isQuestion) return interpolate(forQuestion, { line })
+  return job === undefined ? interpolate(forLine, { line }) : interpolate(forJob, { line, job: shortJobId(job) })
+}
+
+/** One round of the loop. */
+export async function sendWaitEnds(services: DispatchServices, send: (end: Click) => Promise<void>): Promise<void> {
+  const waiting = await services.pendingOrders.listWaiting()
+  const awaitedCards = new Set(waiting.flatMap(({ waitsFor = [] }) => waitsFor))
+  for (const { order } of waiting) awaitedCards.delete(order.card)
+  const outcomes = await Promise.all([...awaitedCards].map((card) => readOutcome(card, services)))
+
+  for (const { order, waitsFor = [], version, expiresAt, hasBegun } of waiting) {
+    const ended = outcomes.filter(({ card, state }) => waitsFor.includes(card) && state !== 'open')
+    const isOver = ended.length === new Set(waitsFor).size || findObstacle(order, ended) || expiresAt < services.now()
+    if (!isOver || hasBegun) continue
+
+    const { card, requester: identity, target, language } = order
+    // A bot of an earlier release takes this event for a click, so its action must decide nothing.
+    await send({
+      event: `wait:${card}:${version}`,
+      identity,
+      target,
+      card,
+      action: 'log',
+      locales: [language],
+      endsWait: true,
+    })
+  }
+}
+
+/** Drops an order whose earlier work has not ended well, or not in time. */
+export async function judgeWaitEnd(pending: PendingOrder, services: DispatchServices): Promise<'dropped' | 'goes-on'> {
+  const { order, waitsFor = [], expiresAt } = pending
+  const outcomes = await Promise.all(waitsFor.map((card) => readOutcome(card, services)))
+  const overdue = expiresAt < services.now() ? outcomes.at(-1) : undefined
+  const obstacle = findObstacle(order, outcomes) ?? overdue
+  if (!obstacle) return 'goes-on'
+
+  await drop(pending, obstacle, services)
+  return 'dropped'
+}
+
+async function drop(pending: PendingOrder, obstacle: OrderOutcome, services: DispatchServices): Promise<void> {
+  const { order } = pending
+  const own = texts[order.language]
+  const typedLine = shortTitle(describeRequest(order).line)
+  const error = {
+    code: 'line-dropped',
+    says: interpolate(own[obstacle.state], { line: obstacle.line }),
+    hint: typedLine,
+  }
+  const message: Message = { title: interpolate(own.dropped, { line: typedLine }), state: 'refused', error }
+
+  // A line is stored with its button, so one with a secret gets none.
+  const line = order.explain ? `${formatFormLine(order)} --explain` : formatFormLine(order)
+  if (redact(line) === line) message.actions = [commandButton(line, own.runAnyway)]
+
+  await auditOrder('refused', order, services, { result: error.code })
+  await showChange(order, message, CardStage.decided, services)
+  await services.pendingOrders.remove(pending, { by: order.requester, at: services.now(), isDropped: true })
+}
