@@ -77,6 +77,8 @@ export interface PendingOrder extends Approved {
 
   /** The cards of the orders that it waits for. */
   waitsFor?: readonly string[]
+  /** Those of them that were being cancelled already when it was typed. It runs however they end. */
+  outlives?: readonly string[]
   /** Its wait is over and its plan is being carried out, so only its job can still be cancelled. */
   hasBegun?: true
 

@@ -60,11 +60,17 @@ export class LineOrder {
     // Nothing is awaited before this, so messages take their places in the order in which the inbox has delivered them.
     const ahead = await Promise.all(lines.map(({ arrival }) => (arrival ? this.#arrivals.enter(arrival) : [])))
 
+    const cards = lines.map(({ line }) => answerCardKey(line, this.#services))
+
     for (const [i, { line, arrival }] of lines.entries()) {
-      const earlierLines = ahead[i]!.filter((earlier) => arrival && mayDependOn(arrival, earlier))
+      // After a crash, a block goes on at the last line that has a card.
+      const nextCard = cards[i + 1]
+      if (nextCard !== undefined && (await this.#services.outbox.find(nextCard))) continue
+
+      const earlierLines = ahead[i]!.filter((one) => !cards.includes(one.card) && arrival && mayDependOn(arrival, one))
       await (earlierLines.length === 0 ? this.#handleLine(line) : this.#handleAfter(earlierLines, line))
-      if (arrival) await this.#arrivals.leave(arrival)
     }
+    await Promise.all(lines.map(({ arrival }) => arrival && this.#arrivals.leave(arrival)))
   }
 
   #toDistinctTime(atMs: number = this.#services.now()): number {

@@ -6,6 +6,7 @@
  * still wait, and the lines before it in a pasted block. A question that somebody else has left open holds nobody back.
  */
 
+import type { Command } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
 import { findAnyNode, readResources } from '../core/guests/find.ts'
 import { bestEffort } from '../core/observed.ts'
@@ -19,7 +20,6 @@ import {
   listGuestReferences,
   listLineSubjects,
   listNames,
-  mayWaitFor,
   members,
   nextVmid,
   type Subjects,
@@ -93,10 +93,14 @@ function holdsBack({ kind, order: own }: PendingOrder, order: Order, { catalogue
   return isEarlier && changesNow && !isRepeated
 }
 
+/** What still waits itself cannot be overruled yet. */
+const mayWaitFor = ({ waitsOnlyFor, overtakes = [] }: Command, { path, stage }: EarlierWork): boolean =>
+  waitsOnlyFor?.includes(path) ?? (stage === 'wait' || !overtakes.includes(path))
+
 async function selectRelated(order: Order, earlier: EarlierWork[], services: DispatchServices): Promise<EarlierWork[]> {
   const command = services.catalogue.commandAt(order.path)
   const isOwn = ({ requester }: EarlierWork): boolean => services.access.samePerson(requester, order.requester)
-  const awaitable = earlier.filter((work) => work.stage === 'wait' || mayWaitFor(command, work.path))
+  const awaitable = earlier.filter((work) => mayWaitFor(command, work))
   if (awaitable.length === 0) return []
 
   const typed = listOrderSubjects(order, services)

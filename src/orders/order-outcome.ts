@@ -16,6 +16,8 @@ export interface OrderOutcome {
   job?: string | undefined
   /** It waits for people. */
   isQuestion: boolean
+  /** Somebody has asked to cancel its job. */
+  isCancelRequested: boolean
 }
 
 export async function readOutcome(card: string, services: DispatchServices): Promise<OrderOutcome> {
@@ -25,7 +27,7 @@ export async function readOutcome(card: string, services: DispatchServices): Pro
 }
 
 async function readOnce(card: string, services: DispatchServices): Promise<OrderOutcome> {
-  const { pendingOrders, jobs, outbox, now } = services
+  const { pendingOrders, jobs, work, outbox, now } = services
   const pending = await pendingOrders.find(card)
   const [decision, job, shown] = await Promise.all([
     pendingOrders.decisionOf(card),
@@ -33,11 +35,14 @@ async function readOnce(card: string, services: DispatchServices): Promise<Order
     outbox.find(card),
   ])
   const message = shown?.message
+  const isCancelRequested = job !== undefined && (await work.find(job.id))?.cancelledBy !== undefined
 
-  async function judge(): Promise<OrderOutcome['state']> {
+  function judge(): OrderOutcome['state'] {
     if (pending) return pending.expiresAt < now() ? 'cancelled' : 'open'
     if (decision?.isDropped) return 'cancelled'
-    if (job) return judgeJob(job, services)
+    // A job that has reached its result despite a cancel ends as a warning. Nobody wants what was to follow it.
+    if (job?.state === 'warning' && isCancelRequested) return 'cancelled'
+    if (job) return judgeJob(job)
 
     // Its line is still being read.
     if (!message || message.state === 'running' || message.state === 'queued') return 'open'
@@ -48,7 +53,8 @@ async function readOnce(card: string, services: DispatchServices): Promise<Order
   const line = shortTitle(message?.request?.line ?? message?.title ?? '…').replaceAll('`', "'")
   return {
     card,
-    state: await judge(),
+    state: judge(),
+    isCancelRequested,
     line,
     job: job?.id,
     isQuestion: pending !== undefined && pending.kind !== 'wait',
@@ -56,11 +62,7 @@ async function readOnce(card: string, services: DispatchServices): Promise<Order
 }
 
 /** A job stores its state before it shows its result, so the line that answers that card never waits for it. */
-async function judgeJob(job: JobView, { work }: DispatchServices): Promise<OrderOutcome['state']> {
-  if (job.state === 'failed' || job.state === 'cancelled') return job.state
-  if (job.state === 'ok' || job.isScheduled) return 'done'
-  if (job.state !== 'warning') return 'open'
-
-  // A job that has reached its result despite a cancel ends as a warning. Nobody wants what was to follow it.
-  return (await work.find(job.id))?.cancelledBy === undefined ? 'done' : 'cancelled'
+function judgeJob({ state, isScheduled }: JobView): OrderOutcome['state'] {
+  if (state === 'failed' || state === 'cancelled') return state
+  return state === 'ok' || state === 'warning' || isScheduled ? 'done' : 'open'
 }

@@ -53,9 +53,14 @@ const maxNamedDependencies = 3
 export const waitLoop = { name: 'waiting-lines', intervalMs: 200 } as const
 
 /** A line that is refused changes nothing, so it stops only its own block. */
-function findObstacle(order: Order, outcomes: readonly OrderOutcome[]): OrderOutcome | undefined {
+function findObstacle(
+  { order, outlives = [] }: PendingOrder,
+  outcomes: readonly OrderOutcome[],
+): OrderOutcome | undefined {
   const stopsBlock = ({ state, card }: OrderOutcome): boolean => state === 'refused' && !!order.follows?.includes(card)
-  return outcomes.find((one) => one.state === 'failed' || one.state === 'cancelled' || stopsBlock(one))
+  return outcomes
+    .filter(({ card }) => !outlives.includes(card))
+    .find((one) => one.state === 'failed' || one.state === 'cancelled' || stopsBlock(one))
 }
 
 /** Programs follow and cancel a change by the id of its job, which is known before it is planned. */
@@ -73,13 +78,17 @@ export async function waitFor(
   before?: PendingOrder,
 ): Promise<void> {
   const order = { ...typed, requesterName: services.access.nameOf(typed.requester) }
+  const cancelled = dependencies.filter(
+    ({ card, isCancelRequested }) => isCancelRequested && !order.follows?.includes(card),
+  )
   const pending: PendingOrder = {
     ...createPendingOrder('wait', order, services, before),
     waitsFor: dependencies.map(({ card }) => card),
+    outlives: cancelled.map(({ card }) => card),
     expiresAt: order.askedAt + maxWaitMs,
   }
 
-  const obstacle = findObstacle(order, dependencies)
+  const obstacle = findObstacle(pending, dependencies)
   if (obstacle) {
     if (await services.pendingOrders.save(pending)) await drop(pending, obstacle, services)
     return
@@ -112,9 +121,10 @@ export async function sendWaitEnds(services: DispatchServices, send: (end: Click
   for (const { order } of waiting) awaitedCards.delete(order.card)
   const outcomes = await Promise.all([...awaitedCards].map((card) => readOutcome(card, services)))
 
-  for (const { order, waitsFor = [], version, expiresAt, hasBegun } of waiting) {
+  for (const pending of waiting) {
+    const { order, waitsFor = [], version, expiresAt, hasBegun } = pending
     const ended = outcomes.filter(({ card, state }) => waitsFor.includes(card) && state !== 'open')
-    const isOver = ended.length === new Set(waitsFor).size || findObstacle(order, ended) || expiresAt < services.now()
+    const isOver = ended.length === new Set(waitsFor).size || findObstacle(pending, ended) || expiresAt < services.now()
     if (!isOver || hasBegun) continue
 
     const { card, requester: identity, target, language } = order
@@ -133,10 +143,10 @@ export async function sendWaitEnds(services: DispatchServices, send: (end: Click
 
 /** Drops an order whose earlier work has not ended well, or not in time. */
 export async function judgeWaitEnd(pending: PendingOrder, services: DispatchServices): Promise<'dropped' | 'goes-on'> {
-  const { order, waitsFor = [], expiresAt } = pending
+  const { waitsFor = [], expiresAt } = pending
   const outcomes = await Promise.all(waitsFor.map((card) => readOutcome(card, services)))
   const overdue = expiresAt < services.now() ? outcomes.at(-1) : undefined
-  const obstacle = findObstacle(order, outcomes) ?? overdue
+  const obstacle = findObstacle(pending, outcomes) ?? overdue
   if (!obstacle) return 'goes-on'
 
   await drop(pending, obstacle, services)

@@ -1,7 +1,9 @@
 /** Lines beside each other, in a real bot. Its worker is started late, so that a job stays unfinished for as long as a test needs. */
+
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { Message } from '../../src/core/message.ts'
 import { RedisPendingOrders } from '../../src/engine/jobs/pending-orders.ts'
+import { Runs } from '../../src/engine/jobs/runs.ts'
 import { fail } from '../../src/simulator/base/fault.ts'
 import { type LocalBot, TestInstallation, until } from '../fixtures/test-installation.ts'
 import { isAnswer } from '../fixtures/web-chat.ts'
@@ -152,6 +154,17 @@ describe('a line is dropped', () => {
     onTestFinished(() => void delete cluster.intercept)
 
     await withWorker(async () => expect((await cardIn(id, 'refused')).error!.says).toContain('which failed'))
+  })
+
+  test('but not if it was typed after the cancel', async () => {
+    const change = await type('vm set db1 cores:3')
+    const { redis, recordCrypto } = installation.openKeyspace(prefix)
+    await new Runs(redis, prefix, recordCrypto).askToCancel(change.job!, 'web:operator')
+    const { id, title } = await type('vm set db1 cores:2')
+    expect(title).toContain('Waiting')
+
+    await bot.click('operator', change.id, 'cancel')
+    await withWorker(() => cardIn(id, 'ok'))
   })
 
   test('after a day', async () => {

@@ -156,9 +156,6 @@ export const withoutWildcards = ({ changes, uses }: Subjects): Subjects => ({
   uses: uses.filter((subject) => !subject.endsWith(':*')),
 })
 
-export const mayWaitFor = ({ waitsOnlyFor, overtakes }: Command, path: string): boolean =>
-  waitsOnlyFor?.includes(path) ?? !overtakes?.includes(path)
-
 const covers = (pattern: string, subject: string): boolean =>
   pattern === subject || (pattern.endsWith('*') && subject.startsWith(pattern.slice(0, -1)))
 
