@@ -145,6 +145,39 @@ export const needsTypedName = (order: Order, plan: ChangePlan, services: Dispatc
 const otherChannels = ({ cluster, target }: Order, { channels }: DispatchServices): Target[] =>
   channels.posts(cluster).filter((channel) => channel !== target)
 
+/**
+ * The next version of a confirmed order, which waits for approvals. The wait of a requester who decides alone begins here.
+ * @param event the click that has confirmed it
+ */
+export async function openApproval(
+  confirmed: PendingOrder,
+  plan: ChangePlan,
+  event: string,
+  services: DispatchServices,
+): Promise<PendingOrder> {
+  const next: PendingOrder = { ...confirmed, kind: 'approve', version: confirmed.version + 1 }
+  if (mayDecideAlone(confirmed.order, services))
+    next.solo = { from: await announceSolo(confirmed, plan, services), event }
+  next.expiresAt = (next.solo?.from ?? services.now()) + services.decisionTimeoutMs
+  return next
+}
+
+/** Asks for the approvals of a plan that its requester has confirmed on an offer, without showing them the question again. */
+export async function askToApproveOffer(order: Order, plan: ChangePlan, services: DispatchServices): Promise<void> {
+  const { pendingOrders } = services
+  // The click on the offer may be delivered again.
+  const [stored, decision] = await Promise.all([pendingOrders.find(order.card), pendingOrders.decisionOf(order.card)])
+  if (decision || stored?.kind === 'confirm') return
+
+  const confirmed = {
+    ...createPendingOrder('confirm', order, services),
+    plan: planHash(order, plan, services),
+    version: 0,
+  }
+  const pending = stored ?? (await openApproval(confirmed, plan, order.card, services))
+  if (stored || (await pendingOrders.save(pending))) await askForApproval(pending, plan, services)
+}
+
 /** Asks for the missing approvals, or asks the requester to confirm a second time if nobody else could approve. */
 export async function askForApproval(
   pending: PendingOrder,
@@ -268,11 +301,7 @@ export async function closeCopies(
 }
 
 /** Announces in all channels that the requester may confirm a second time. Returns from when on, in milliseconds. */
-export async function announceSolo(
-  pending: PendingOrder,
-  plan: ChangePlan,
-  services: DispatchServices,
-): Promise<number> {
+async function announceSolo(pending: PendingOrder, plan: ChangePlan, services: DispatchServices): Promise<number> {
   const { order } = pending
   const from = services.now() + (services.soloMs ?? 0)
 

@@ -20,7 +20,6 @@ import { timestampMarkup } from '../core/time.ts'
 import { argumentFaults } from '../syntax/parse.ts'
 import { isAgreedPlan } from './agreed-plan.ts'
 import {
-  announceSolo,
   announceTypedName,
   approvalsNeeded,
   askForApproval,
@@ -28,6 +27,7 @@ import {
   closeCopies,
   mayDecideAlone,
   needsTypedName,
+  openApproval,
   possibleApprovers,
 } from './approvals.ts'
 import { checkDecider, validApprovals } from './deciders.ts'
@@ -188,13 +188,7 @@ async function confirm(
   await auditOrder('confirmed', order, services, { ...clickedBy(click), changePlan: plan, approvals: [] })
   if (approvalsNeeded(order, plan, services) === 0) return carryOut(click, pending, plan, services)
 
-  const next: PendingOrder = { ...pending, kind: 'approve', version: pending.version + 1 }
-  if (mayDecideAlone(order, services)) {
-    next.solo = { from: await announceSolo(pending, plan, services), event: click.event }
-  }
-  next.expiresAt = (next.solo?.from ?? services.now()) + services.decisionTimeoutMs
-
-  await waitForApproval(next, plan, services)
+  await waitForApproval(await openApproval(pending, plan, click.event, services), plan, services)
 }
 
 /** Takes the second confirmation of a requester who has nobody to ask. */

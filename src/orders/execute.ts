@@ -23,7 +23,7 @@ import { roleToRequest } from '../core/roles.ts'
 import { pinDay } from '../core/values/pin-day.ts'
 import { convertArguments, listMissingArguments } from '../syntax/parse.ts'
 import { hashEssentials, isAgreedPlan } from './agreed-plan.ts'
-import { approvalsNeeded, askToConfirm } from './approvals.ts'
+import { approvalsNeeded, askToApproveOffer, askToConfirm, needsTypedName } from './approvals.ts'
 import { findDependencies } from './dependencies.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { askForArguments } from './form.ts'
@@ -150,15 +150,15 @@ export async function followPlan(
   const isAgreed = agreedPlan !== undefined && isAgreedPlan(plan, agreedPlan, order, services)
   const isChanged = agreedPlan !== undefined && !isAgreed && (needsConfirmation || plan.kind === 'run')
 
-  // A request for approvals begins as a stored confirmation.
-  const isConfirmed = needsConfirmation && isAgreed && approvalsNeeded(order, plan, services) === 0
+  const isConfirmed = needsConfirmation && isAgreed && !needsTypedName(order, plan, services)
   if (isChanged || (needsConfirmation && !isConfirmed)) {
     return requestConfirmation(order, plan, services, { after: before, isChanged })
   }
 
   const agreement = isConfirmed ? { approvedBy: [] } : undefined
   if (agreement) await auditOrder('confirmed', order, services, { action: 'confirm', changePlan: plan, approvals: [] })
-  if (plan.kind === 'act') await actNow(order, plan, services, agreement)
+  if (agreement && approvalsNeeded(order, plan, services) > 0) await requestApproval(order, plan, services)
+  else if (plan.kind === 'act') await actNow(order, plan, services, agreement)
   else await startJob(order, plan, services, agreement)
 }
 
@@ -187,9 +187,17 @@ async function requestConfirmation(
   options: { after: PendingOrder | undefined; isChanged: boolean },
 ): Promise<void> {
   await askToConfirm(await withSeenGuests(order, plan, services), plan, services, options)
+  await refuseIfUnseen(order, services)
+}
 
+async function refuseIfUnseen(order: Order, services: DispatchServices): Promise<void> {
   const isPrivate = isDirectMessage({ identity: order.requester, target: order.target })
   if (isPrivate) await refuseUnseenApproval(order.card, services)
+}
+
+async function requestApproval(order: Order, plan: ChangePlan, services: DispatchServices): Promise<void> {
+  await askToApproveOffer(await withSeenGuests(order, plan, services), plan, services)
+  await refuseIfUnseen(order, services)
 }
 
 /** Records which guests the plan is about, because Proxmox may give their VMIDs to others before people click. */

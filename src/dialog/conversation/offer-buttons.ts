@@ -11,7 +11,6 @@ import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
 import { type Action, asksBack, type Message, opensForm } from '../../core/message.ts'
-import { decide } from '../../orders/decisions.ts'
 import type { CardClicks, Click, DispatchServices } from '../../orders/events.ts'
 import { executeOrder } from '../../orders/execute.ts'
 import { showForm } from '../../orders/form.ts'
@@ -127,14 +126,4 @@ async function accept(
 
   if (node !== undefined) order.values = { node, ...order.values }
   await executeOrder(order, services, plan)
-
-  // A plan that others must approve has been stored for a confirmation, which this click has given already.
-  const [pending, question] = await Promise.all([
-    services.pendingOrders.find(order.card),
-    services.outbox.find(order.card),
-  ])
-  const asksSameAgain = question?.message.actions?.some((action) => action.id === 'confirm' && action.plan === plan)
-  if (pending?.kind === 'confirm' && asksSameAgain) {
-    await decide({ ...clicked, card: order.card, plan }, pending, locale.language, services)
-  }
 }

@@ -21,7 +21,7 @@ import {
 } from '../../core/message.ts'
 import type { Template } from '../../core/placeholders.ts'
 import { redact } from '../../core/redact.ts'
-import { abridgeQuestion, confirmButton } from '../../orders/approvals.ts'
+import { abridgeQuestion, confirmButton, needsTypedName } from '../../orders/approvals.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { describeMissing } from '../../orders/form.ts'
 import { planFields, shortTitle } from '../../orders/order-card.ts'
@@ -108,8 +108,8 @@ function withPlan(
 ): Message {
   const strings = services.strings[order.language]
   const confirm = confirmButton(order, plan, services)
-  // Only a risky change is confirmed. Any other is run or scheduled.
-  if (approvalClasses(reading.entry.command, plan).length === 0)
+  // Only a risky change is confirmed. Any other is run or scheduled, and so is one whose next card asks for a name.
+  if (approvalClasses(reading.entry.command, plan).length === 0 || needsTypedName(order, plan, services))
     confirm.label = phraseOffer({ order }, order.language).label
   const actions: Action[] = [
     confirm,

@@ -1,6 +1,6 @@
 /** What memory and a typed yes must never do. */
 
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { conversationLifetimeMs } from '../../../src/core/conversation.ts'
 import { forPeople } from '../../../src/core/message.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
@@ -36,6 +36,17 @@ test('an offer shows the plan with its warnings, and one click confirms it', asy
 
   await harness.click(offer.key, 'confirm', 'admin')
   expect(harness.enqueued).toMatchObject([{ path: 'vm delete', isConfirmed: true }])
+})
+
+test('a confirmed offer asks for its approval, and never shows the confirmation again', async () => {
+  harness.services.approvals = () => 1
+  const offer = await talk('get rid of test1')
+  const put = vi.spyOn(harness.outbox, 'put')
+  onTestFinished(() => put.mockRestore())
+
+  await harness.click(offer.key, 'confirm', 'admin')
+  const buttons = put.mock.calls.flatMap(([{ message }]) => message.actions ?? []).map(({ id }) => id)
+  expect([buttons, harness.enqueued]).toEqual([['approve', 'reject', 'cancel'], []])
 })
 
 test('a program presses Run and then Confirm', async () => {
