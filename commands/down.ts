@@ -3,7 +3,7 @@
  *
  * Proxmox alone cannot answer this. Its list of guests keeps the last report of a failed node for a while, and it shows
  * a guest that crashed like one that was stopped on purpose. So a stopped guest counts as failed only if an open
- * incident names it, or if high availability (HA) wants it to run.
+ * incident names it, or if high availability (HA) wants it to run and no job of Quorum is working on it.
  */
 
 import { z } from 'zod'
@@ -18,6 +18,7 @@ import { interpolate } from '../src/core/language.ts'
 import { commandButton, type Field, optionalField, type Tone } from '../src/core/message.ts'
 import { observe } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
+import type { OwnJob } from '../src/core/work/own-work.ts'
 import { guestsStillDown, isStoppedByHa, type ObservedGuest } from '../src/features/incidents/affected.ts'
 import { incidentTitle } from '../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext, guestTitle } from '../src/features/incidents/cards/incident-lines.ts'
@@ -26,6 +27,7 @@ import { activeFaultsOf } from '../src/features/incidents/faults/guest-fault.ts'
 import { describeUnseenBeginning } from '../src/features/incidents/faults/time-ranges.ts'
 import type { Incident } from '../src/features/incidents/incidents.ts'
 import { isOnlyAboutNodes } from '../src/features/incidents/maintenance.ts'
+import { describeJob, isUnderWay, listNodeActFields, readOwnActs } from '../src/features/incidents/own-acts.ts'
 import { readCluster } from '../src/features/incidents/read-cluster.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 import { warnOfLeftIgnored } from '../src/features/power/left-ignored.ts'
@@ -71,6 +73,8 @@ export default defineCommand({
         unknown: 'State unknown: their node does not answer',
         late: 'State unknown: their node did not answer in time',
         stopped: 'Stopped, with no sign of a failure',
+        inJob: 'Not running while a job works on them',
+        requested: 'Stopped on request',
         incidents: 'Open incidents',
         guest: '{guest} on {node}',
         why: 'What to do: {name}',
@@ -106,6 +110,8 @@ export default defineCommand({
         unknown: 'Estado desconocido: su nodo no responde',
         late: 'Estado desconocido: su nodo no respondió a tiempo',
         stopped: 'Detenidos, sin señales de una falla',
+        inJob: 'Sin ejecutarse, con un trabajo en curso',
+        requested: 'Detenidos a pedido',
         incidents: 'Incidentes abiertos',
         guest: '{guest} en {node}',
         why: 'Qué hacer: {name}',
@@ -139,6 +145,15 @@ export default defineCommand({
     const incidents = openIncidents.filter((incident) => !isOnlyAboutNodes(incident, spares))
     const neededNodes = withoutSpares(nodes, spares)
     const offline = neededNodes.filter(({ answers }) => !answers).map(({ name }) => name)
+    const acts = await readOwnActs(
+      { proxmox, services, cluster, signal },
+      {
+        offlineNodes: offline,
+        sids: guests.filter(({ running }) => !running).map(({ guest }) => guest),
+        incidents,
+        tasks: tasks.isKnown ? tasks.value : [],
+      },
+    )
     const {
       running,
       failed,
@@ -152,7 +167,9 @@ export default defineCommand({
       unfamiliar,
       unknown,
       stopped,
-    } = groupGuests(guests, incidents)
+      inJob,
+      requested,
+    } = groupGuests(guests, incidents, acts.bySid)
     const down = [...frozen, ...broken, ...silent, ...failed]
     const unknownCount = unknown.length + unfamiliar.length
     const isLate = ({ node }: ObservedGuest): boolean => lateNodes.includes(node)
@@ -165,6 +182,8 @@ export default defineCommand({
     const locate = (guest: ObservedGuest) => translate('guest', { guest: guestTitle(guest), node: guest.node })
     const locateWithStatus = (guest: ObservedGuest) =>
       `${locate(guest)}: ${guest.condition === 'start-failed' ? context.strings.ha.outlook.startFailed : guest.listedStatus}`
+    const locateWithJob = (guest: ObservedGuest) =>
+      `${locate(guest)}: ${describeJob(acts.bySid.get(guest.guest)!, caller.language)}`
     const listGuests = (group: readonly ObservedGuest[], describe = locate): string => {
       const lines = group.slice(0, maxGuests).map(describe)
       const restCount = group.length - lines.length
@@ -194,6 +213,7 @@ export default defineCommand({
       title: verdict.charAt(0).toUpperCase() + verdict.slice(1),
       fields: [
         ...tonedField(translate('nodes'), offline.join(', '), 'bad'),
+        ...listNodeActFields(acts, caller.language),
         ...tonedField(translate('failed'), listGuests(failed), 'bad'),
         ...tonedField(translate('frozen'), listGuests(frozen), 'bad'),
         ...tonedField(translate('broken'), listGuests(broken, locateWithStatus), 'bad'),
@@ -207,12 +227,14 @@ export default defineCommand({
         ...tonedField(translate('paused'), listGuests(paused), 'warning'),
         ...tonedField('HA', leftIgnored?.text ?? '', 'warning'),
         ...tonedField(translate('busy'), listGuests(busy), 'busy'),
+        ...tonedField(translate('inJob'), listGuests(inJob, locateWithJob), 'busy'),
         ...tonedField(translate('inBackup'), listGuests(inBackup), 'busy'),
         ...optionalField(
           context.strings.common.warning,
           !tasks.isKnown && describeUnread(tasks.reason, context.strings),
         ),
         ...listSpareFields(spares, context.strings),
+        ...optionalField(translate('requested'), listGuests(requested, locateWithJob)).map(asDetail),
         ...optionalField(translate('stopped'), listGuests(stopped)).map(asDetail),
         ...optionalField(translate('incidents'), incidentLines.slice(0, maxIncidents).join('\n')),
       ],
@@ -256,9 +278,13 @@ const groupByCondition = {
   unknown: 'unknown',
 } as const satisfies Record<SignalledCondition, string>
 
-type Groups = Record<(typeof groupByCondition)[SignalledCondition] | 'failed', ObservedGuest[]>
+type Groups = Record<(typeof groupByCondition)[SignalledCondition] | 'failed' | 'inJob' | 'requested', ObservedGuest[]>
 
-function groupGuests(guests: readonly ObservedGuest[], incidents: readonly Incident[]): Groups {
+function groupGuests(
+  guests: readonly ObservedGuest[],
+  incidents: readonly Incident[],
+  jobsBySid: ReadonlyMap<string, OwnJob>,
+): Groups {
   const ranBefore = new Map(incidents.flatMap(guestsStillDown).map((affected) => [affected.guest, affected]))
   const withFault = new Set(incidents.flatMap(activeFaultsOf).map(({ fault }) => fault.guest))
   const groups: Groups = {
@@ -274,10 +300,13 @@ function groupGuests(guests: readonly ObservedGuest[], incidents: readonly Incid
     unfamiliar: [],
     unknown: [],
     stopped: [],
+    inJob: [],
+    requested: [],
   }
 
   for (const observed of guests) {
     const before = ranBefore.get(observed.guest)
+    const job = jobsBySid.get(observed.guest)
     const isWantedByHa = observed.haState !== undefined && observed.haState !== 'ignored' && !isStoppedByHa(observed)
     const group = groupByCondition[observed.condition ?? 'unknown']
     // A guest that has failed is backed up like any other.
@@ -287,7 +316,9 @@ function groupGuests(guests: readonly ObservedGuest[], incidents: readonly Incid
     if (group === 'unknown') groups.unknown.push({ ...observed, name: before?.name ?? observed.name })
     else if (group === 'inBackup' && hasFailed) groups.failed.push(observed)
     else if (group !== 'stopped') groups[group].push(observed)
+    else if (!hasFailed && isUnderWay(job)) groups.inJob.push(observed)
     else if (hasFailed || isWantedByHa) groups.failed.push(observed)
+    else if (job) groups.requested.push(observed)
     else groups.stopped.push(observed)
   }
   return groups

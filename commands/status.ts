@@ -10,12 +10,14 @@ import { z } from 'zod'
 import { summarizeCeph } from '../src/cluster/ceph/problems.ts'
 import { isCephType, readCeph } from '../src/cluster/ceph/read.ts'
 import { findStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
+import { sidOf } from '../src/cluster/guests/ha-state.ts'
 import { listSpareFields, readSpareNodes, withoutSpares } from '../src/cluster/hosts/spare-nodes.ts'
 import { readVotersOf } from '../src/cluster/hosts/voters.ts'
 import { describeBoot } from '../src/cluster/nodes/boot.ts'
 import { readBootingNodes, withoutAwaitedLrms } from '../src/cluster/nodes/booting-nodes.ts'
 import { nodeRow } from '../src/cluster/nodes/describe-node.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
+import { judgeGuest } from '../src/core/evidence/guest-condition.ts'
 import { isUp } from '../src/core/evidence/node-liveness.ts'
 import { readResources } from '../src/core/guests/find.ts'
 import { interpolate } from '../src/core/language.ts'
@@ -44,6 +46,7 @@ import {
 import { statusTexts } from '../src/features/health/status-texts.ts'
 import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
 import { isOnlyAboutNodes } from '../src/features/incidents/maintenance.ts'
+import { listNodeActFields, readOwnActs } from '../src/features/incidents/own-acts.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 import { isShuttingDown } from '../src/features/power/planned-outage.ts'
 
@@ -141,17 +144,26 @@ export default defineCommand({
       open.filter((incident) => !isOnlyAboutNodes(incident, spares)),
     )
     const liveJobs = jobs.isKnown ? jobs.value : []
+    const acts = await readOwnActs(
+      { proxmox, services, cluster, signal },
+      {
+        offlineNodes: [...downNodes].filter((node) => !spares.includes(node)),
+        sids: guests.filter((guest) => guest.haState !== undefined && judgeGuest(guest) === 'stopped').map(sidOf),
+        incidents: incidents.isKnown ? incidents.value : [],
+      },
+    )
+    const guestsWithoutJob = guests.filter((guest) => !acts.bySid.has(sidOf(guest)))
     const otherLines: Line[] = [
       ...owedStartLines(shutdown, liveJobs, caller, texts),
       ...bootLines,
-      ...troubleLines(guests, downNodes, texts, await services.signals?.read(cluster)),
+      ...troubleLines(guestsWithoutJob, downNodes, texts, await services.signals?.read(cluster)),
       haSummary,
       storage,
       ...ceph.map((line) => ({ ...line, problem: `Ceph: ${line.value.split(' · ')[0]}` })),
       tasksLine(tasks, guests, texts),
       jobsLine(jobs, texts),
       incidentsLine(otherIncidents, renderContext, texts),
-      await readHealthLine(services, cluster, caller),
+      await readHealthLine(services, cluster, caller, quorum.state),
     ]
     const lines = [quorum, ...otherLines]
 
@@ -183,6 +195,7 @@ export default defineCommand({
       fields: [
         ...lines.map(toField),
         guestsField,
+        ...listNodeActFields(acts, caller.language),
         ...listSpareFields(spares, strings),
         ...drained.map(({ node }) => ({
           name: translate('drained'),

@@ -1,17 +1,21 @@
 import { z } from 'zod'
 import { readStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
+import { GuestId } from '../src/cluster/guests/guest-job.ts'
 import { readWhyFactsAhead } from '../src/cluster/ha/why/why-facts.ts'
 import { readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
 import { readLikelyQdevice } from '../src/cluster/hosts/voters.ts'
 import { spareNodeCard } from '../src/cluster/nodes/describe-node.ts'
 import { answer, type CommonPlanContext, defineCommand } from '../src/core/command.ts'
-import { listUpNodes } from '../src/core/evidence/node-liveness.ts'
+import { UserError } from '../src/core/errors.ts'
+import { listAbsentNodes, listUpNodes } from '../src/core/evidence/node-liveness.ts'
 import { findGuest } from '../src/core/guests/find.ts'
 import type { Action } from '../src/core/message.ts'
 import { bestEffort } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'
+import { byWorker, type OwnJob } from '../src/core/work/own-work.ts'
 import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
+import { describeJob, readOwnActs } from '../src/features/incidents/own-acts.ts'
 import { explainGuest, readGuestContext } from '../src/features/incidents/verdicts/explain-guest.ts'
 import { explainNode } from '../src/features/incidents/verdicts/explain-node.ts'
 import { readNodeHistory } from '../src/features/incidents/verdicts/node-history.ts'
@@ -31,10 +35,12 @@ export default defineCommand({
     en: {
       summary: 'What is the matter with a guest or node, what happens next, and what to do',
       args: { guest: 'VM, container or node' },
+      errors: { 'guest-deleted': { says: '{given} was deleted: {job}.', hint: 'vm list' } },
     },
     es: {
       summary: 'Qué le pasa a un guest o a un nodo, qué pasará y qué hacer',
       args: { guest: 'VM, contenedor o nodo' },
+      errors: { 'guest-deleted': { says: 'Se eliminó {given}: {job}.', hint: 'vm list' } },
     },
   },
   phrases: {
@@ -80,26 +86,38 @@ export default defineCommand({
     proxmox.memo?.readAhead(readWhyFactsAhead(proxmox, args.guest, signal), proxmox.clusterStatus({ signal }))
     const [snapshot, spares] = await Promise.all([readGuestContext(context), readSpareNodes(context)])
 
+    async function nameDeletion(error: unknown): Promise<never> {
+      if (!(error instanceof UserError) || !error.code.startsWith('unknown-guest')) throw error
+
+      const job = await findDeletion(context)
+      if (!job) throw error
+      throw context
+        .userError('guest-deleted', { ...error.values, given: args.guest, job: describeJob(job, caller.language) })
+        .withCode(error.code)
+    }
+
     const node = snapshot.nodes.find(({ name }) => name.toLowerCase() === args.guest.trim().toLowerCase())
     if (!node) {
       const [card, notes] = await Promise.all([
-        explainGuest(context, snapshot, args.guest),
+        explainGuest(context, snapshot, args.guest).catch(nameDeletion),
         bestEffort(readNotesButton(context, snapshot), 'the card claims nothing about notes', []),
       ])
       return answer(notes.length === 0 ? card : { ...card, actions: [...(card.actions ?? []), ...notes] })
     }
     if (spares.includes(node.name)) return answer(spareNodeCard(node.name, services.strings[caller.language]))
 
-    const [history, outage, qdevice] = await Promise.all([
+    const [history, outage, qdevice, acts] = await Promise.all([
       readNodeHistory(proxmox, node, { services, signal }),
       readStorageOutage(proxmox, { ...snapshot, nodes: [node] }, caller.language, { signal }),
       bestEffort(readLikelyQdevice(proxmox, snapshot.nodes.length, { signal }), 'the card claims nothing about votes'),
+      readOwnActs(context, { offlineNodes: listAbsentNodes([node]), sids: [], incidents: snapshot.incidents }),
     ])
     const facts = {
       name: node.name,
       snapshot,
       incidents: snapshot.incidents,
       history,
+      job: acts.byNode.get(node.name),
       outage,
       qdevice,
       role: caller.role,
@@ -107,6 +125,23 @@ export default defineCommand({
     return answer(explainNode(facts, createRenderContext(services.strings, services.access, caller)))
   },
 })
+
+async function findDeletion({
+  args,
+  services,
+  cluster,
+}: CommonPlanContext<{ guest: string }>): Promise<OwnJob | undefined> {
+  const given = args.guest
+    .trim()
+    .toLowerCase()
+    .replace(/^(?:vm|ct):/, '')
+  const deletions = await services.work.listEnded(cluster, byWorker('guest-delete'))
+
+  return deletions.find(({ state, payload }) => {
+    const { vmid, name } = GuestId.safeParse(payload).data ?? {}
+    return (state === 'ok' || state === 'warning') && [String(vmid), name?.toLowerCase()].includes(given)
+  })
+}
 
 /** Only the guest's own node gives out its configuration. The explanation reads it too, so this adds no request. */
 async function readNotesButton(

@@ -27,7 +27,7 @@ import { type HaFault, listGuestsWithGap, listHaFaults } from '../../src/cluster
 import { readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { isWorking } from '../../src/core/evidence/guest-condition.ts'
+import { isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { type HaVerdict, secondsSinceManagerUpdate, silentAfterSeconds } from '../../src/core/evidence/ha-protection.ts'
 import { hasLeftCluster, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
@@ -227,7 +227,7 @@ async function readStatus(
 
   // HA lists a guest as started for minutes after its node has failed, so the nodes themselves are asked.
   const startedVmids = new Set(
-    haGuests.filter(({ state }) => state === 'started').map(({ sid = '' }) => vmidOfSid(sid)),
+    haGuests.filter(({ state }) => state === 'started' || state === 'migrate').map(({ sid = '' }) => vmidOfSid(sid)),
   )
   const guests = snapshot.guests.filter(({ vmid, node }) => startedVmids.has(vmid) && !offlineNodes.includes(node))
   const lateNodes = new Set<string>()
@@ -301,8 +301,13 @@ function summarize(status: HaStatus, texts: Texts): string {
   const workingQueued = snapshot.guests.filter(
     (guest) => queuedSids.has(sidOf(guest)) && isWorking(guest) && !offlineNodes.includes(guest.node),
   )
+  // A VM runs during its live migration, and is busy only at the switch.
+  const workingMigrants = haGuests
+    .filter(({ state }) => state === 'migrate')
+    .flatMap(({ sid = '' }) => status.liveGuests.get(vmidOfSid(sid)) ?? [])
+    .filter((guest) => ['works', 'busy'].includes(judgeGuest(guest)))
   const counts = {
-    running: countGuests('good') + workingQueued.length,
+    running: countGuests('good') + workingQueued.length + workingMigrants.length,
     unknownCount: countGuests('unknown'),
     count: Math.max(haGuests.length, snapshot.managed.length),
   }

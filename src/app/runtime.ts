@@ -218,6 +218,7 @@ export function createRuntime(
   const teamReader = openTeamStore({ redis: requestRedis, prefix, recordCrypto })
   const teamWriter = openTeamStore({ redis: queueRedis, prefix, recordCrypto })
   const runs = new Runs(queueRedis, prefix, recordCrypto)
+  const expectations = new Expectations({ redis: queueRedis, prefix, recordCrypto, now: Date.now })
   const outbox = new BullOutbox(queueRedis, prefix, recordCrypto)
 
   const explain = createErrorExplainer(config)
@@ -241,9 +242,9 @@ export function createRuntime(
     pictures: new PrivatePictures(queueRedis, prefix, recordCrypto),
     outbox,
     runs,
-    work: new StoredWork(runs, catalogue),
+    work: new StoredWork(runs, catalogue, expectations),
     locks: new Locks(queueRedis, prefix),
-    expectations: new Expectations({ redis: queueRedis, prefix, recordCrypto, now: Date.now }),
+    expectations,
     ended: new EndedJobs(environment.dataDir, Date.now),
     actedJobs: new EndedJobs(environment.dataDir, Date.now, 'acted-jobs'),
     audit,

@@ -12,6 +12,8 @@ export interface ExpectedChange {
   /** Guests are named as in `vm:100`. */
   guests?: readonly string[]
   storages?: readonly string[]
+  /** If the job takes `nodes` down or cuts them off: the guests that this stops. Answers name the job for them; events are not matched by it. */
+  interrupts?: readonly string[]
   /** The problem is what the job is for, and outlives it: a node that was shut down stays off. */
   remains?: true
   /**

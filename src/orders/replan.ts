@@ -145,6 +145,7 @@ const withoutJob = (work: OwnWork, hiddenId: string): OwnWork => ({
   find: (id) => work.find(id),
   listEnded: (...query) => work.listEnded(...query),
   findByTask: (...query) => work.findByTask(...query),
+  listOutages: (cluster) => work.listOutages(cluster),
 })
 
 /** The order of a job, for its next job, which does not wait for a time. */

@@ -204,7 +204,7 @@ export const en = {
     stepOf: 'step {step} of {of}',
     cancelling: {
       asked: '{who} asked to cancel.',
-      stopping: 'The job begins no further change. If its task still runs, Proxmox is asked to stop it.',
+      stopping: 'The job begins no further change. If its task can still be stopped, Proxmox is asked to stop it.',
       finishing: 'What the job last sent to Proxmox cannot be stopped. The job begins no further change.',
       restoring: 'What has begun cannot be stopped. The job ends early, once it has put back what it changed.',
       stopFailed: 'The request to stop the task failed: {reason}',

@@ -202,7 +202,7 @@ export const es = defineTranslation(en, {
     cancelling: {
       asked: '{who} pidió cancelar.',
       stopping:
-        'El trabajo no empieza ningún otro cambio. Si su tarea sigue en curso, se pide a Proxmox que la detenga.',
+        'El trabajo no empieza ningún otro cambio. Si su tarea aún se puede detener, se pide a Proxmox que la detenga.',
       finishing:
         'Lo último que el trabajo envió a Proxmox no se puede detener. El trabajo no empieza ningún otro cambio.',
       restoring: 'Lo que ya empezó no se puede detener. El trabajo termina antes, una vez que restaure lo que cambió.',

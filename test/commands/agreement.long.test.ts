@@ -222,7 +222,10 @@ describe('in a cluster with faults', () => {
 
   test('a pause shows before the list has it, with the person who asked for it', async () => {
     const upid = await harness.proxmox.guestPower({ node: 'pve2', kind: 'qemu', vmid: 110 }, 'suspend')
-    await harness.audit.append({ kind: 'upid', who: 'web:ana', cluster: 'main', upids: [upid] })
+    const job = { id: 'j-1', worker: 'guest-power', title: 'Pause', cluster: 'main', requester: 'web:ana' } as const
+    harness.jobs.views = [
+      { ...job, requesterName: 'ana', state: 'ok', locks: [], createdAt: 0, endedAt: 1, upids: [upid] },
+    ]
     await harness.sim.cluster.clock.advance(5)
     harness.sim.cluster.intercept = rewriteRows(/cluster\/resources/, (row) =>
       row.vmid === 110 ? { ...row, status: 'running' } : row,

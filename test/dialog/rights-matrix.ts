@@ -120,6 +120,7 @@ export function startDispatch() {
       listUnfinished: async () => [],
       listEnded: async () => [],
       findByTask: async () => undefined,
+      listOutages: async () => [],
     },
     enqueue: async (job) => ({ added: orders.push(job) > 0, position: 1 }),
     incidents: new Proxy({} as DispatchServices['incidents'], {

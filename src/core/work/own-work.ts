@@ -4,6 +4,7 @@
  * A cluster shows a change only once it is made, and never who asked for it. Plans, answers and the watcher ask here
  * before they call a guest missing, a node free, or a stopped task a failure. Asking sends nothing to Proxmox.
  */
+import { hasFailed } from '../evidence/task-exit.ts'
 import type { OrderedJob } from '../order.ts'
 import type { Identity } from '../roles.ts'
 import type { JobView } from '../worker.ts'
@@ -25,6 +26,23 @@ export interface OwnJob
   cancelledBy?: Identity | undefined
 }
 
+export interface TaskJob extends OwnJob {
+  /** For whom Quorum has stopped this task. Another task of a cancelled job may have failed by itself. */
+  taskStoppedBy?: Identity | undefined
+}
+
+/** A job takes a node down on purpose, or has done so: a reboot, a shutdown, an update or a drill. */
+export interface NodeOutage {
+  job: OwnJob
+  node: string
+  /** The guests that ran there before, as in `vm:100`. */
+  guests: readonly string[]
+  /** When the job's effect on the node ends at the latest, or has ended. */
+  untilMs: number
+  /** If the node is off now, that is the job's doing. Later only the watcher knows whether it has been back. */
+  isExpected: boolean
+}
+
 /** Only the jobs that match are read from Redis, so a narrow filter stays fast beside hundreds of jobs. */
 export type WorkFilter = (job: OwnOrder) => boolean
 
@@ -36,8 +54,21 @@ export interface OwnWork {
   listUnfinished(cluster: string, filter?: WorkFilter): Promise<OwnJob[]>
   /** Those of the newest jobs that have ended, newest first. */
   listEnded(cluster: string, filter?: WorkFilter): Promise<OwnJob[]>
-  /** The job that has started this task of Proxmox within the last week. */
-  findByTask(cluster: string, upid: string): Promise<OwnJob | undefined>
+  /** The job that has started this task of Proxmox within the last 30 days. */
+  findByTask(cluster: string, upid: string): Promise<TaskJob | undefined>
+  /** The outages of the last 30 days, newest first. */
+  listOutages(cluster: string): Promise<NodeOutage[]>
+}
+
+/** Leaves out the tasks that Quorum has stopped on request. Proxmox lists them as failed. */
+export async function withoutStoppedTasks<T extends { upid: string; exit?: string | undefined }>(
+  tasks: readonly T[],
+  { work, cluster }: { work: OwnWork | undefined; cluster: string },
+): Promise<T[]> {
+  const jobs = await Promise.all(
+    tasks.map((task) => (hasFailed(task) ? work?.findByTask(cluster, task.upid) : undefined)),
+  )
+  return tasks.filter((_, index) => jobs[index]?.taskStoppedBy === undefined)
 }
 
 export const byWorker =

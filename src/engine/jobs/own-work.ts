@@ -1,14 +1,15 @@
 /**
- * Answers for `OwnWork` from the stored jobs, and stores nothing itself.
+ * Answers for `OwnWork` from the stored jobs and their expectations, and stores nothing itself.
  *
  * Every line that changes something asks, so the part of a job that never changes is kept in memory. A question then
  * costs one request for the ids, and one more for each job that matches.
  */
-import type { OwnJob, OwnOrder, OwnWork, WorkFilter } from '../../core/work/own-work.ts'
+import type { NodeOutage, OwnJob, OwnOrder, OwnWork, TaskJob, WorkFilter } from '../../core/work/own-work.ts'
 import { listJobSubjects } from '../../core/work/subjects.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
+import type { Expectations } from './expectations.ts'
 import { listJobLocks } from './locks.ts'
-import type { JobRecord, Runs } from './runs.ts'
+import type { JobRecord, Runs, TaskStop } from './runs.ts'
 
 /** How many of the newest jobs are searched for those that have ended. */
 const recentJobCount = 400
@@ -17,11 +18,13 @@ const maxCachedOrders = 5000
 export class StoredWork implements OwnWork {
   readonly #runs: Runs
   readonly #catalogue: Catalogue
+  readonly #expectations: Expectations
   readonly #orders = new Map<string, OwnOrder>()
 
-  constructor(runs: Runs, catalogue: Catalogue) {
+  constructor(runs: Runs, catalogue: Catalogue, expectations: Expectations) {
     this.#runs = runs
     this.#catalogue = catalogue
+    this.#expectations = expectations
   }
 
   find(id: string): Promise<OwnJob | undefined> {
@@ -44,9 +47,26 @@ export class StoredWork implements OwnWork {
     return jobs.filter(({ endedAt }) => endedAt !== undefined)
   }
 
-  async findByTask(cluster: string, upid: string): Promise<OwnJob | undefined> {
+  async findByTask(cluster: string, upid: string): Promise<TaskJob | undefined> {
     const id = await this.#runs.ownerOf(cluster, upid)
-    return id === undefined ? undefined : this.#readJob(id)
+    const job = id === undefined ? undefined : await this.#readJob(id)
+    if (job?.cancelledBy === undefined) return job
+
+    const stop = await this.#runs.read<TaskStop>(job.id, `stop:${upid}`)
+    return stop === 'sent' ? { ...job, taskStoppedBy: job.cancelledBy } : job
+  }
+
+  async listOutages(cluster: string): Promise<NodeOutage[]> {
+    const newestFirst = (await this.#expectations.list(cluster)).sort((a, b) => b.from - a.from)
+    const outages = newestFirst.map(async ({ job: id, changes, until, overBy }): Promise<NodeOutage[]> => {
+      const { nodes = [], interrupts: guests, remains } = changes.find(({ interrupts }) => interrupts) ?? {}
+      const job = guests && (await this.#readJob(id))
+      if (!guests || !job) return []
+
+      const isExpected = Date.now() < (remains ? overBy : until)
+      return nodes.map((node) => ({ job, node, guests, untilMs: until, isExpected }))
+    })
+    return (await Promise.all(outages)).flat()
   }
 
   async #read(ids: readonly string[], cluster: string, filter: WorkFilter = () => true): Promise<OwnJob[]> {

@@ -20,8 +20,10 @@ import { readTaskWarnings } from '../../proxmox/tasks/task-warnings.ts'
 import { type Cancellation, isStoppable, silenceTimeoutMs } from './cancellation.ts'
 import type { Effects } from './effects.ts'
 import { describeCause } from './leftovers.ts'
+import { hasMovedGuest, hasSwitched } from './migration-switch.ts'
 import type { RunCard } from './run-card.ts'
 import type { RunOptions } from './run-options.ts'
+import type { TaskStop } from './runs.ts'
 import { waitFor } from './wait-for.ts'
 
 interface Options extends RunOptions {
@@ -49,6 +51,8 @@ export class RunTasks {
   /** Why the end of a task stays unknown after a cancel. */
   readonly #errorsByUpid = new Map<string, unknown>()
   readonly #stopsByUpid = new Map<string, Promise<'accepted' | 'failed'>>()
+  /** Migrations that were past their switch when the cancel came, and those that moved their guest in spite of a stop. */
+  readonly #switchesByUpid = new Map<string, 'not-stopped' | 'stopped-late'>()
   #hasStoppedTask = false
 
   constructor(options: Options) {
@@ -80,9 +84,12 @@ export class RunTasks {
     if (exit === undefined) throw new UserError('task-vanished', { upid })
 
     if (this.#wasStopped({ step, upid }, exit)) cancellation.throwIfRequested()
-    if (!hasSucceeded({ exit })) throw await this.#explainFailure(upid, exit)
+    const isStoppedLate = this.#switchesByUpid.get(upid) === 'stopped-late'
+    if (!hasSucceeded({ exit }) && !isStoppedLate) throw await this.#explainFailure(upid, exit)
 
-    const warnings = await readTaskWarnings(proxmox(), { ...end, exit })
+    const warnings = isStoppedLate
+      ? [await readTaskError(proxmox(), upid, exit)]
+      : await readTaskWarnings(proxmox(), { ...end, exit })
     this.#warningsByUpid.set(upid, { step, warnings })
 
     const taskEnd = { upid, exit, log: logTail, starttime }
@@ -131,7 +138,7 @@ export class RunTasks {
 
   /** @throws Cancelled if the task was given up */
   async #follow(task: Task, onChange: (state: TaskState) => void): Promise<TaskState> {
-    const { board, cancellation } = this.#options
+    const { board, cancellation, proxmox } = this.#options
     const following = new AbortController()
     const signal = AbortSignal.any([this.#options.signal, following.signal])
     this.#watchForCancel(task, signal).catch((error: unknown) => following.abort(error))
@@ -142,6 +149,8 @@ export class RunTasks {
       await this.#stopsByUpid.get(task.upid)
       if (end.exit !== undefined) {
         this.exitsByUpid.set(task.upid, end.exit)
+        const isStoppedLate = this.#wasStopped(task, end.exit) && (await hasMovedGuest(proxmox(), task.upid))
+        if (isStoppedLate) this.#switchesByUpid.set(task.upid, 'stopped-late')
         this.#hasStoppedTask ||= this.#wasStopped(task, end.exit)
       }
       return end
@@ -165,7 +174,10 @@ export class RunTasks {
     const readTask = () => waitFor(() => proxmox().task(task.upid), times, { signal, now: ports.steadyNow })
 
     while ((await readTask())?.exit === undefined) {
+      const isTooLate = this.#canStop(task) && (await hasSwitched(proxmox(), task.upid))
       signal.throwIfAborted()
+      if (isTooLate) this.#switchesByUpid.set(task.upid, 'not-stopped')
+
       if (this.#canStop(task) && (await this.#stopOnce(task.upid)) === 'accepted') {
         await pause(stopTimeoutMs, signal)
         throw new Error(ports.strings[record.language].common.cancelling.stillRuns)
@@ -176,7 +188,8 @@ export class RunTasks {
 
   #canStop(task: Task): boolean {
     const { worker, record } = this.#options
-    return !this.#stopFailuresByUpid.has(task.upid) && isStoppable({ worker, payload: record.payload }, task)
+    if (this.#stopFailuresByUpid.has(task.upid) || this.#switchesByUpid.has(task.upid)) return false
+    return isStoppable({ worker, payload: record.payload }, task)
   }
 
   /** The stop may have come from an earlier run, and each kind of task words its interruption differently. */
@@ -191,12 +204,15 @@ export class RunTasks {
   }
 
   async #stop(upid: string): Promise<'accepted' | 'failed'> {
-    const { card, effects, ports, record } = this.#options
+    const { card, effects, ports, record, token } = this.#options
+    const store = (stop: TaskStop) => ports.runs.write(record.id, token, `stop:${upid}`, stop)
     try {
+      await store('sent')
       await effects.stop(upid)
       return 'accepted'
     } catch (error) {
       if (error instanceof LostJob) throw error
+      if (!ports.isOutcomeUnknown(error)) await store('refused')
 
       const { stopFailed } = ports.strings[record.language].common.cancelling
       // The whole message begins with the UPID, which leaves no room for the reason.

@@ -68,14 +68,15 @@ export interface Intent {
   subject?: string | undefined
 }
 
+/** Stored as `stop:UPID` right before a cancelled job stops that task, so that nobody takes its end for a failure. */
+export type TaskStop = 'sent' | 'refused'
+
 /** What lists of jobs show besides the record. */
 export type View = Pick<JobView, 'state' | 'progress' | 'error' | 'endedAt'>
 
 /** Longer than any task. A VMID that was claimed and not used is free again afterwards. */
 const claimForSeconds = 12 * 3600
 const keepForSeconds = 30 * 24 * 3600
-/** As long as a job could take the task for its own: `startedOrderLifetimeMs`, and a day more. */
-const keepTaskForSeconds = 8 * 24 * 3600
 /** Of more jobs than these, the oldest that have ended are forgotten. */
 const maxStoredJobs = 5000
 
@@ -135,7 +136,7 @@ const countersByState: Partial<Record<View['state'], string>> = {
   failed: 'failed',
 }
 
-type RunField = 'plan' | `${'step' | 'intent' | 'noted' | 'upid' | 'log'}:${string}`
+type RunField = 'plan' | `${'step' | 'intent' | 'noted' | 'upid' | 'stop' | 'log'}:${string}`
 
 /** Once one of these is stored, a job goes on as it was planned. */
 export const isProgress = (field: string): boolean => /^(step|intent|upid):/.test(field)
@@ -430,6 +431,6 @@ export class Runs {
 
   /** Reserves a Proxmox task for the job that has caused it, so that a retry does not take it for its own. */
   async claimTask(cluster: string, upid: string, id: string): Promise<boolean> {
-    return this.claim(cluster, upid, id, keepTaskForSeconds)
+    return this.claim(cluster, upid, id, keepForSeconds)
   }
 }

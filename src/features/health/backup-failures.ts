@@ -9,6 +9,7 @@
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { isSameGuestSince, readVmidEvents } from '../../core/guests/guest-history.ts'
 import { requestEach } from '../../core/parallel.ts'
+import { withoutStoppedTasks } from '../../core/work/own-work.ts'
 import type { Proxmox, Task } from '../../proxmox/port.ts'
 import { type BackupResult, parseBackupLine } from '../watch/backup-results.ts'
 import { type CheckContext, daySeconds } from './check.ts'
@@ -87,9 +88,11 @@ export async function readBackupFailures(context: CheckContext): Promise<BackupF
   }
 }
 
-async function readNodeTasks({ proxmox, nowSeconds }: CheckContext, history: History, node: string): Promise<void> {
+async function readNodeTasks(context: CheckContext, history: History, node: string): Promise<void> {
+  const { proxmox, nowSeconds, installation, cluster } = context
   const tasks = await proxmox.tasks(node, { typefilter: 'vzdump', since: nowSeconds - lookBackSeconds, limit: 1000 })
-  const ended = tasks.filter(({ exit }) => exit !== undefined)
+  const attempts = await withoutStoppedTasks(tasks, { work: installation?.work, cluster })
+  const ended = attempts.filter(({ exit }) => exit !== undefined)
   const lastJob = ended.find(isJob)
   const tasksToRead = ended
     .filter((task) => !hasSucceeded(task))

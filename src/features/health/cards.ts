@@ -139,6 +139,7 @@ export async function readHealthLine(
   { health, incidents }: Pick<Services, 'health' | 'incidents'>,
   cluster: string,
   locale: Locale,
+  quorumState?: State,
 ): Promise<Field & { state: State; problem?: string }> {
   const strings = texts[locale.language]
   const [report, snoozes, { faults }] = await Promise.all([
@@ -156,7 +157,7 @@ export async function readHealthLine(
 
   const summary = await summarize(health, cluster, report)
   const storedCount = summary.active.length
-  summary.active = await withoutOutdatedFindings(summary.active, report, { incidents, cluster })
+  summary.active = await withoutOutdatedFindings(summary.active, report, { incidents, cluster, quorumState })
 
   const count = describeCount(summary, locale)
   const template = summary.active.length < storedCount ? strings.inStatusWithoutOutdated : strings.inStatus

@@ -4,6 +4,8 @@
  * A report is as old as the last health check, while `status` reads HA and Ceph itself and the watcher sees a backup
  * succeed within seconds. A finding that no incident has followed stays, such as a failure from before Quorum was set up.
  */
+
+import type { State } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Incident, Incidents, Problem } from '../incidents/incidents.ts'
 import { getSubjectOwner } from './check.ts'
@@ -24,12 +26,23 @@ const matchersByKind: Record<string, (problem: Problem, owner: string) => boolea
   'qdevice-ended': ({ key }) => key === 'qdevice',
 }
 
+/** A quorum that can lose a node, with no fault of its QDevice, disproves these. */
+const kindsOfVotes = ['votes-too-few', 'qdevice-disconnected', 'qdevice-node-disconnected', 'qdevice-ended']
+
+interface Present {
+  incidents: Pick<Incidents, 'list'>
+  cluster: string
+  /** The state of the line on quorum, which `status` has just read. */
+  quorumState: State | undefined
+}
+
 export async function withoutOutdatedFindings(
   findings: readonly ListedFinding[],
   report: Report,
-  { incidents, cluster }: { incidents: Pick<Incidents, 'list'>; cluster: string },
+  { incidents, cluster, quorumState }: Present,
 ): Promise<ListedFinding[]> {
-  const stored = findings.filter(({ kind }) => !kindsReadByStatus.includes(kind.id))
+  const outdatedKinds = quorumState === 'ok' ? [...kindsReadByStatus, ...kindsOfVotes] : kindsReadByStatus
+  const stored = findings.filter(({ kind }) => !outdatedKinds.includes(kind.id))
   if (!stored.some(({ kind }) => kind.id in matchersByKind)) return stored
 
   const recent = await bestEffort(

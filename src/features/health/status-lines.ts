@@ -19,7 +19,6 @@ import { isSilence, isWorking, judgeGuest } from '../../core/evidence/guest-cond
 import { judgeHa } from '../../core/evidence/ha-protection.ts'
 import { hasLeftCluster, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../core/evidence/second-node.ts'
-import { shortJobId } from '../../core/job-id.ts'
 import { interpolate, type Language, type Locale, type Translate } from '../../core/language.ts'
 import type { Field, State, Tone } from '../../core/message.ts'
 import { describeReason, type Observed, type Unobserved } from '../../core/observed.ts'
@@ -33,6 +32,7 @@ import { describeTask } from '../../proxmox/tasks/task-titles.ts'
 import { incidentTitle } from '../incidents/cards/incident-card.ts'
 import type { RenderContext } from '../incidents/cards/incident-lines.ts'
 import type { Incident } from '../incidents/incidents.ts'
+import { describeJob } from '../incidents/own-acts.ts'
 import { isPowerJob } from '../power/planned-outage.ts'
 import type { ShutdownRecord } from '../power/shutdown-record.ts'
 import { type ClusterSignals, findVerdict } from '../watch/signals/signals.ts'
@@ -291,7 +291,7 @@ export function tasksLine(tasks: Observed<Task[]>, guests: readonly Guest[], tex
   return line
 }
 
-export function jobsLine(reading: Observed<OwnJob[]>, { translate, strings }: Texts): Line {
+export function jobsLine(reading: Observed<OwnJob[]>, { translate, strings, language }: Texts): Line {
   if (!reading.isKnown) return buildListLine(translate('jobs'), [], strings.common.unknown)
 
   const jobs = reading.value
@@ -300,7 +300,7 @@ export function jobsLine(reading: Observed<OwnJob[]>, { translate, strings }: Te
     jobs.map(({ id, title }) => `${title} (${id})`),
     strings.common.none,
   )
-  if (jobs.length > 0) line.short = jobs.map(({ id, title }) => `${title} (${shortJobId(id)})`).join('\n')
+  if (jobs.length > 0) line.short = jobs.map((job) => describeJob(job, language)).join('\n')
   return line
 }
 

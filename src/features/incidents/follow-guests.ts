@@ -97,7 +97,8 @@ function followGuest(
 
   const down = markDown(guest, estimateStopTime(guest, incident, at))
   // A node that has reset itself can vote again before any reading has missed it, and its API comes later.
-  const mayHaveReset = reading.isQuorate === false || reading.awaitedBoots?.includes(observed.node)
+  const wasThereAtBoot = reading.awaitedBoots?.includes(observed.node) && !hasMigratedIn(observed, incident)
+  const mayHaveReset = reading.isQuorate === false || wasThereAtBoot
   const isBootingWithoutApi = mayHaveReset && reading.nodesWithoutApi?.includes(observed.node)
   if (observed.isUnreachable || isBootingWithoutApi) return down
   if (observed.running === true) return { ...guest, isSeenStopped: undefined, stopped: undefined, trouble: undefined }
@@ -114,6 +115,16 @@ function followGuest(
   const mayStartByHa = observed.haState !== undefined && msBetween(incident.lastAt, at) < haStartTimeoutMs
   if ((lacksQuorum || mayStartByHa) && !recorded.stopped) return { ...down, isSeenStopped: true }
   return { ...down, isSeenStopped: true, stopped: true }
+}
+
+/** HA on a booting node can take a VM back, live, before the node's API answers. */
+function hasMigratedIn({ guest, node }: ObservedGuest, { timeline }: Incident): boolean {
+  const events = timeline.flatMap(({ event }) => event ?? [])
+  const arrival = events.findLastIndex(
+    (event) => event.kind === 'guest.moved' && event.guest === guest && event.to === node,
+  )
+  const loss = events.findLastIndex(({ kind }) => ['node.lost', 'quorum.lost', 'cluster.unseen'].includes(kind))
+  return guest.startsWith('vm:') && arrival > loss
 }
 
 function followRunning(guest: AffectedGuest, { uptime }: ObservedGuest, incident: Incident, at: string): AffectedGuest {

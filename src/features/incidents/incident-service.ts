@@ -14,6 +14,7 @@ import { applyAction, recordNotification } from './actions.ts'
 import { type IncidentChannel, parseIncidentId, postIncident } from './cards/post-incident.ts'
 import type { IncidentStore } from './incident-store.ts'
 import type { ActionResult, Incident, Incidents, Notification, PersonAction } from './incidents.ts'
+import type { PendingProblem } from './separate-expected.ts'
 
 interface Options {
   store: IncidentStore
@@ -45,6 +46,10 @@ export class IncidentService implements Incidents {
       .filter((incident) => cluster === undefined || incident.cluster === cluster)
       .filter(({ state }) => !live || state !== 'resolved')
       .slice(0, limit)
+  }
+
+  async listPending(cluster: string): Promise<readonly PendingProblem[]> {
+    return (await this.#options.store.readPosition(cluster)).pending
   }
 
   async get(id: string): Promise<Incident | undefined> {

@@ -241,6 +241,8 @@ export interface Incidents {
   /** Newest first. `live`: only unresolved ones. */
   list(filter: { cluster?: string; live?: boolean; limit: number }): Promise<Incident[]>
   get(id: string): Promise<Incident | undefined>
+  /** The problems that are no incidents because a job has expected them, and that are not over yet. */
+  listPending(cluster: string): Promise<readonly { job: string; event: ClusterEvent }[]>
   /** The incident that the card with this key shows. */
   ofCard(card: string): Promise<Incident | undefined>
   /** Applies an action and updates all cards. The audit trail is written first. */

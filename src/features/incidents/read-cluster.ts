@@ -234,17 +234,16 @@ async function readNodeGuests(
   return { node, rows: rows.map((row) => ({ ...row, node })), lacksApi, isLate }
 }
 
+export const isByNodeShutdown = (stop: Task, tasks: readonly Task[]): boolean =>
+  tasks.some(
+    ({ type, node, starttime, endtime = stop.starttime }) =>
+      type === 'stopall' && node === stop.node && starttime <= stop.starttime && stop.starttime <= endtime,
+  )
+
 /** By VMID, in milliseconds: when somebody stopped a guest that has not been started since. */
 function findRequestedStops(tasks: readonly Task[]): Map<number, number> {
-  const nodeShutdowns = tasks.filter(({ type }) => type === 'stopall')
-  const isByNodeShutdown = (task: Task): boolean =>
-    nodeShutdowns.some(
-      ({ node, starttime, endtime = task.starttime }) =>
-        node === task.node && starttime <= task.starttime && task.starttime <= endtime,
-    )
-
   const stops = findLastSuccesses(
-    tasks.filter((task) => /^(qm|vz)(stop|shutdown)$/.test(task.type) && !isByNodeShutdown(task)),
+    tasks.filter((task) => /^(qm|vz)(stop|shutdown)$/.test(task.type) && !isByNodeShutdown(task, tasks)),
   )
   const starts = findLastSuccesses(tasks.filter(({ type }) => /^(qm|vz)start$/.test(type)))
   return new Map([...stops].filter(([vmid, stoppedAt]) => stoppedAt > (starts.get(vmid) ?? 0)))

@@ -201,9 +201,10 @@ interface LossOptions {
 /** The events to expect from a predicted failure. */
 export function expectNodeLoss({ node, kind, predictions }: Impact, options: LossOptions = {}): ExpectedChange[] {
   const { storages = [], staysOff = false, isOnlyWayIn = false } = options
-  if (kind === 'storage') return [{ kinds: ['storage.lost', 'storage.back'], nodes: [node], storages }]
+  if (kind === 'storage') return [{ kinds: ['storage.lost', 'storage.back'], nodes: [node], storages, interrupts: [] }]
 
   const nodeChange: ExpectedChange = { kinds: isOnlyWayIn ? [...nodeKinds, ...clusterKinds] : nodeKinds, nodes: [node] }
+  nodeChange.interrupts = predictions.filter(({ outcome }) => outcome !== 'off').map(({ sid }) => sid)
   if (staysOff) nodeChange.remains = true
 
   const guests = predictions.map(({ sid }) => sid)

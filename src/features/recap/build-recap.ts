@@ -90,7 +90,12 @@ function findSubject(
 
 function listFailedBackups(sources: Sources, history: GuestHistory, orderedChanges: readonly Change[]): FailedBackup[] {
   const hasUnreadNodes = sources.gaps.some(({ kind }) => kind === 'nodes')
-  const failures = findFailedBackups({ tasks: sources.tasks, logs: sources.backupLogs, history, hasUnreadNodes })
+  const failures = findFailedBackups({
+    tasks: sources.backups ?? sources.tasks,
+    logs: sources.backupLogs,
+    history,
+    hasUnreadNodes,
+  })
 
   const actorsByUpid = new Map(
     orderedChanges.flatMap(({ order, actor }) => order?.upids.map((upid) => [upid, actor]) ?? []),

@@ -191,6 +191,7 @@ function toChange(records: readonly AuditRecord[], orderRecord: AuditRecord | un
     approvers: approvals,
     order: { path, title: plan?.title, upids },
   }
+  if (outcome === 'cancelled') change.cancelledBy = end?.who
   return [change]
 }
 

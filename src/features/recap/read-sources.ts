@@ -12,11 +12,12 @@ import type { AuditRecord } from '../../core/audit.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Services } from '../../core/services.ts'
+import { withoutStoppedTasks } from '../../core/work/own-work.ts'
 import type { Node, Proxmox, Resources, Task } from '../../proxmox/port.ts'
 import { readTasks } from '../../proxmox/tasks/task-history.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import type { ClusterSignals } from '../watch/signals/signals.ts'
-import { type BackupLogs, readBackupLogs } from './failed-backups.ts'
+import { type BackupLogs, isEndedBackup, readBackupLogs } from './failed-backups.ts'
 import type { Gap } from './recap.ts'
 
 export interface Sources {
@@ -31,6 +32,8 @@ export interface Sources {
   records: AuditRecord[]
   tasks: Task[]
   incidents: Incident[]
+  /** The ended backups among `tasks`, without those that Quorum has stopped on request. */
+  backups?: Task[]
   backupLogs: BackupLogs
   ownTokens: string[]
   /** The nodes that are off on purpose. */
@@ -43,7 +46,7 @@ export interface Sources {
 
 export interface RecapContext {
   proxmox: Proxmox
-  services: Pick<Services, 'trail' | 'incidents' | 'ownTokens' | 'health' | 'oncall' | 'signals' | 'drills'>
+  services: Pick<Services, 'trail' | 'incidents' | 'ownTokens' | 'health' | 'oncall' | 'signals' | 'drills' | 'work'>
   cluster: string
 }
 
@@ -126,6 +129,7 @@ export async function readSources(context: RecapContext, present: ClusterNow, si
     records: trail.records,
     tasks: history.tasks,
     incidents: incidents.filter((incident) => incident.cluster === cluster).reverse(),
+    backups: await withoutStoppedTasks(history.tasks.filter(isEndedBackup), { work: services.work, cluster }),
     backupLogs: history.backupLogs,
     ownTokens: tokens.all,
     failedDrills: drills.filter(({ verdict }) => verdict === 'failed').map(({ id }) => id),

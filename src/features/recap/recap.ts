@@ -63,6 +63,7 @@ export interface Change {
   actor: Actor
   deed: ChangeAction
   outcome: Outcome
+  cancelledBy?: Who | undefined
   /** Proxmox's own words for a failure. */
   error?: string | undefined
   vmids: number[]

@@ -84,6 +84,7 @@ export function describeChanges(group: Group<Change>, recap: Recap, context: Ren
     do: toDo ? interpolate(toDo, { what }) : '',
     times: isRepeated ? interpolate(strings.times, { count: group.length }) : '',
     reason: describeReason(first.error),
+    canceller: first.cancelledBy ? getPersonName(first.cancelledBy, context) : 'Quorum',
   })
   if (approvers.length === 0) return sentence
 

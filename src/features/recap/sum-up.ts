@@ -32,11 +32,11 @@ export function groupChanges(changes: readonly Change[]): Group<Change>[] {
   return groups
 }
 
-function getGroupKey({ actor, deed, outcome, error, approvers, order, nodes }: Change): string {
+function getGroupKey({ actor, deed, outcome, cancelledBy, error, approvers, order, nodes }: Change): string {
   const reason = outcome === 'failed' ? error : undefined
   const quoted = deed.kind === 'command' ? (order?.title ?? order?.path) : undefined
   const node = actor.kind === 'ha' || actor.kind === 'haOrRoot' || deed.kind === 'task' ? nodes[0] : undefined
-  return JSON.stringify([actor, deed, outcome, reason, approvers, quoted, node])
+  return JSON.stringify([actor, deed, outcome, cancelledBy, reason, approvers, quoted, node])
 }
 
 /** Groups the failures of one task that have the same reason and the same sequel. */

@@ -47,6 +47,7 @@ interface SlowRequest {
 
 interface Options {
   proxmox: Requests & CephRequests & QdeviceRequests & StorageRequests
+  wasStoppedOnRequest?: ((upid: string) => Promise<boolean>) | undefined
   /** Called for each request that failed. The snapshot goes without that part. */
   onError(error: unknown): void
 }
@@ -240,7 +241,7 @@ export class ClusterPoller {
     snapshot: ClusterSnapshot,
     state: WatchState | undefined,
   ): Promise<Partial<ClusterSnapshot>> {
-    const { proxmox } = this.#options
+    const { proxmox, wasStoppedOnRequest } = this.#options
     if (!state) return { tasks: await proxmox.clusterTasks(requestOptions) }
 
     // The position is part of the stored state, so an answer that is lost with its process is requested again.
@@ -249,7 +250,13 @@ export class ClusterPoller {
       onlineNodes: listUpNodes(snapshot.status?.members ?? []),
     }
     const tasks = await proxmox.clusterTasks({ ...requestOptions, follow })
-    return { tasks, backups: await readBackupResults(proxmox, tasks, state, requestOptions) }
+    const backups = await readBackupResults(proxmox, tasks, state, requestOptions)
+
+    const stoppedBackups: string[] = []
+    for (const upid of Object.keys(backups)) {
+      if (await wasStoppedOnRequest?.(upid)) stoppedBackups.push(upid)
+    }
+    return { tasks, backups, stoppedBackups }
   }
 
   async #requestQdevice(

@@ -52,6 +52,8 @@ export interface ClusterSnapshot {
   tasks?: readonly Task[]
   /** By UPID: what the logs of new backups among `tasks` say. */
   backups?: Readonly<Record<string, readonly BackupResult[]>>
+  /** The UPIDs of those of `backups` that Quorum has stopped on request. */
+  stoppedBackups?: readonly string[]
   votes?: readonly Votes[]
   qdevice?: QdeviceSample
   /** The replication jobs of one node. */

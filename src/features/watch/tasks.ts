@@ -4,7 +4,7 @@
  *
  * Proxmox lists an ended task in many polls, so the ids (UPIDs) of handled failures are stored with the watcher's
  * state. HA also retries: three starts of VM 100 that fail with the same error are three tasks, but one `task.failed`.
- * Tasks that ended before watching began are ignored.
+ * Tasks that ended before watching began are ignored, and so are backups that Quorum has stopped on request.
  *
  * A node lists only 25 tasks. So the state also has the time up to which each node's tasks were seen, and the poller
  * asks for all that have ended since (proxmox/calls/recent-tasks.ts).
@@ -58,7 +58,7 @@ const findCause = (error = ''): string | undefined => causePatterns.find(([, pat
  */
 export function compareTasks(
   before: WatchState,
-  { tasks, backups = {}, resources }: ClusterSnapshot,
+  { tasks, backups = {}, stoppedBackups = [], resources }: ClusterSnapshot,
   services: ServiceLookup,
   collector: EventCollector,
 ): TaskState {
@@ -78,10 +78,14 @@ export function compareTasks(
 
     const guest = findHaGuest(task, services)
     const isBackup = task.type === 'vzdump'
-    if (!isBackup && guest === undefined) continue
+    if (!isBackup && guest === undefined) {
+      // Root's own start looks like one by HA, and must not count as that once the guest is added to HA.
+      if (isByHa(task) && !hasSucceeded(task)) handled.set(task.upid, task.node)
+      continue
+    }
 
     if (!hasSucceeded(task) || task.upid in backups) handled.set(task.upid, task.node)
-    if (task.endtime < before.startedAt || wasSeenBefore(task, before)) continue
+    if (task.endtime < before.startedAt || wasSeenBefore(task, before) || stoppedBackups.includes(task.upid)) continue
 
     if (isBackup) compareBackup(task, backups[task.upid] ?? [], context)
     else if (hasSucceeded(task)) reportSuccess(task, guest!, context)

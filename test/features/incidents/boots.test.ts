@@ -60,3 +60,18 @@ test.each([
 
   expect(await rebootAndWait(lab)).toEqual({ verdict: 'stalled', awaits })
 })
+
+test('a VM that fails back to a node whose API is not up yet is not called down', async () => {
+  const lab = await openSite('pve3')
+  await cutAndAcknowledge(lab, 'pve3')
+  await lab.pass(300)
+
+  const states = new Set<string | undefined>()
+  lab.afterPoll = () => void states.add(lab.incidents[0]!.affected.find(({ guest }) => guest === 'vm:100')?.state)
+  lab.sim.bootGaps = { api: 180 }
+  lab.apply('powerOn', 'pve3')
+  await lab.pass(400)
+
+  expect(lab.runningOn(100)?.name).toBe('pve3')
+  expect([...states]).toEqual(['running'])
+})

@@ -304,6 +304,21 @@ describe('tasks', () => {
     expect(poll({ tasks: [byPerson, task({ upid: 'UPID:2', endtime: t0 - 100, exit: 'no' })] })).toEqual([])
   })
 
+  test("root's failed start is not reported once the guest is added to HA", () => {
+    const { poll } = watch()
+    poll({ tasks: [] }, 3)
+    const tasks = [task({ id: '101', exit: 'no' })]
+    const services = { 'vm:100': service('started', 'pve2'), 'vm:101': service('started', 'pve2') }
+    expect([...poll({ tasks }), ...poll({ tasks, manager: { services } }, 2)]).toEqual([])
+  })
+
+  test('a backup that Quorum has stopped is not reported, but the failure beside it is', () => {
+    const { poll } = watch()
+    poll({ tasks: [] })
+    const tasks = ['100', '101'].map((id) => task({ type: 'vzdump', id, upid: id, exit: 'interrupted by signal' }))
+    expect([...poll({ tasks, stoppedBackups: ['100'] }), ...poll({ tasks })]).toMatchObject([{ guest: 'vm:101' }])
+  })
+
   test('a migration is not stuck while a task works on it; its failure is reported', () => {
     const { poll } = watch()
     poll({}, 3)

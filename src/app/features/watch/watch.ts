@@ -7,6 +7,7 @@
  */
 import type { Config } from '../../../config.ts'
 import { steadyNow } from '../../../core/time.ts'
+import type { OwnWork } from '../../../core/work/own-work.ts'
 import { openCounterStore, withCounterReadings } from '../../../features/usage/counters.ts'
 import { ClusterPoller } from '../../../features/watch/cluster-poller.ts'
 import { compareSnapshot } from '../../../features/watch/compare.ts'
@@ -52,6 +53,7 @@ export function createWatcher(parts: {
   token?: string | undefined
   /** It gets each snapshot, and adds whether guests answer. */
   signals?: Pick<SignalMonitor, 'observe'> | undefined
+  work?: OwnWork
 }): Watcher {
   const { cluster, clusterTime, clock, warn } = parts
   const withClockSkew = (state: WatchState | undefined) =>
@@ -66,6 +68,7 @@ export function createWatcher(parts: {
 
   const poller = new ClusterPoller({
     proxmox: parts.proxmox,
+    wasStoppedOnRequest: async (upid) => (await parts.work?.findByTask(cluster, upid))?.taskStoppedBy !== undefined,
     onError: throttle(clock, (error) => warn({ cluster, error }, 'a request to the cluster failed')),
   })
 
@@ -100,6 +103,7 @@ export function startWatchers(
       clusterTime: runtime.labTime,
       token: tokens.read?.id,
       signals: monitors?.get(name),
+      work: runtime.work,
       // A simulated cluster stands still while its lab is stopped, so nothing is missed there.
       onUnwatched: runtime.labTime ? undefined : (period) => reportUnwatched(runtime, name, period),
       warn: (about, text) => runtime.log.warn(about, text),

@@ -103,6 +103,8 @@ export const reasonsEn = {
     '{key} uses the bridge {bridge}, which is missing on {node}. Without it, {key} has no link and the guest cannot start. Create the bridge, or choose another: node network {node}',
   unplugged: 'Its network is disconnected ({keys}), so nobody can reach it.',
   pinned: 'The strict rule {rule} allows it only on {node}: if that node fails, HA does not recover it.',
+  'own-act': '{sentence}',
+  'last-cancelled': '{user} cancelled its last task: {type} on {node}.',
   'last-failure': 'Its last task failed: {type} on {node}. {cause}',
 } as const
 
@@ -209,5 +211,7 @@ export const reasonsEs = defineTranslation(reasonsEn, {
     '{key} usa el bridge {bridge}, que falta en {node}. Sin él, {key} no tiene enlace y el guest no puede iniciar. Crea el bridge, o elige otro: node network {node}',
   unplugged: 'Su red está desconectada ({keys}), así que no recibe conexiones.',
   pinned: 'La regla estricta {rule} solo la permite en {node}: si ese nodo falla, HA no la recupera.',
+  'own-act': '{sentence}',
+  'last-cancelled': '{user} canceló su última tarea: {type} en {node}.',
   'last-failure': 'Su última tarea falló: {type} en {node}. {cause}',
 })

@@ -60,6 +60,10 @@ export interface WhyFacts {
   nicsWithoutBridge?: readonly { key: string; bridge: string }[]
   /** The guest's last finished task. For a paused VM it is that of the pause. */
   lastTask?: Pick<Task, 'type' | 'node' | 'user'> & Partial<Task>
+  /** The recent tasks of the whole cluster. */
+  tasks?: readonly Task[]
+  /** A sentence on the job of Quorum that works on the guest, or has stopped it. */
+  ownAct?: string
   /** The same task, if it failed. */
   lastFailed?: FailedTask
   /** The cluster's own Ceph, if the guest has a disk on it. */
@@ -110,6 +114,8 @@ interface FailedTask {
   raw: string
   /** What that message means, if it is a known one. */
   cause?: string
+  /** The name of the person for whom Quorum has stopped it. */
+  stoppedBy?: string
 }
 
 interface ReadOptions {
@@ -153,6 +159,7 @@ export async function readWhyFacts(
   Object.assign(facts, nodeFacts)
   if (!tasks.isKnown) return { ...facts, unread: tasks.reason }
 
+  facts.tasks = tasks.value
   const lastTask = findLastTask(tasks.value, vmid, facts.guest?.status)
   if (lastTask) {
     facts.lastTask = lastTask

@@ -37,7 +37,7 @@ export function findReasons(facts: WhyFacts): Reason[] {
   const conditionReasons = explainCondition(facts)
   const haReasons =
     explainCluster(facts) ?? explainHaState(facts) ?? (conditionReasons.length > 0 ? [] : explainNode(facts))
-  const mainReasons = withBackup(facts, [...conditionReasons, ...haReasons])
+  const mainReasons = withOwnAct(facts, withBackup(facts, [...conditionReasons, ...haReasons]))
   return [...explainLostDisks(facts), ...mainReasons, ...listAdditionalReasons(facts, mainReasons)]
 }
 
@@ -64,6 +64,22 @@ function withBackup({ guest }: WhyFacts, reasons: Reason[]): Reason[] {
   if (!guest?.backup) return reasons
   if (judgeGuest(guest) !== 'in-backup') return [...reasons, reason('backup-runs')]
   return [...reasons.filter(({ code }) => !reasonsReplacedByBackup.includes(code)), explainBackup(guest)]
+}
+
+/** What Proxmox seems to say of a guest that a job of Quorum has stopped. */
+const reasonsReplacedByJob: readonly Reason['code'][] = [
+  'off-unmanaged',
+  'stopped-by',
+  'stopped-without-task',
+  'never-started',
+]
+
+function withOwnAct({ ownAct }: WhyFacts, reasons: Reason[]): Reason[] {
+  if (ownAct === undefined) return reasons
+  return [
+    ...reasons.filter(({ code }) => !reasonsReplacedByJob.includes(code)),
+    reason('own-act', { sentence: ownAct }),
+  ]
 }
 
 function explainBackup({ status, backupProgress }: GuestState): Reason {
@@ -135,7 +151,7 @@ function explainRunning({ nodes, startBlockers = [] }: WhyFacts, node: string): 
 }
 
 /** The last task tells who stopped a guest that HA does not manage. */
-function explainStopped({ lastTask }: WhyFacts, node: string): Reason {
+function explainStopped({ lastTask, lastFailed }: WhyFacts, node: string): Reason {
   if (!lastTask) return reason('off-unmanaged', { node })
 
   // The task types of VMs begin with "qm", and those of containers with "vz".
@@ -147,7 +163,7 @@ function explainStopped({ lastTask }: WhyFacts, node: string): Reason {
     case 'start':
     case 'reboot':
     case 'reset':
-      return reason('stopped-without-task')
+      return lastFailed?.stoppedBy === undefined ? reason('stopped-without-task') : reason('off-unmanaged', { node })
     case 'create':
     case 'clone':
     case 'restore':
@@ -277,7 +293,9 @@ function listAdditionalReasons(facts: WhyFacts, mainReasons: readonly Reason[]):
 
   if (findHaEntry(facts)) reasons.push(...explainFailover(facts))
 
-  if (lastFailed) {
+  if (lastFailed?.stoppedBy !== undefined) {
+    reasons.push(reason('last-cancelled', { user: lastFailed.stoppedBy, type: lastFailed.type, node: lastFailed.node }))
+  } else if (lastFailed) {
     const { type, node, cause = '', raw } = lastFailed
     reasons.push({ code: 'last-failure', values: { type, node, cause }, raw })
   }

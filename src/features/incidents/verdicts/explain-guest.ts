@@ -34,7 +34,6 @@ import {
   readBootingNodes,
   withoutAwaitedLrms,
 } from '../../../cluster/nodes/booting-nodes.ts'
-import type { Who } from '../../../core/audit.ts'
 import type { Answer } from '../../../core/command.ts'
 import {
   type GuestCondition,
@@ -43,10 +42,11 @@ import {
   isWorking,
   judgeGuest,
 } from '../../../core/evidence/guest-condition.ts'
+import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import { findGuest } from '../../../core/guests/find.ts'
 import { defineTexts, interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import { commandButton, type Field, type State } from '../../../core/message.ts'
-import { bestEffort, observe, type Reason } from '../../../core/observed.ts'
+import { observe, type Reason } from '../../../core/observed.ts'
 import { isRoleAtLeast } from '../../../core/roles.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import { describeAnswers } from '../../watch/signals/describe.ts'
@@ -58,7 +58,9 @@ import { explainFault, explainSilence } from '../faults/explain-fault.ts'
 import type { Incident } from '../incidents.ts'
 import { readMuteFields } from '../mutes.ts'
 import { findStartRestrictions, outlookCluster, outlookGuest, outlookNode } from '../outlook-facts.ts'
+import { describeAct, isUnderWay, readOwnActs } from '../own-acts.ts'
 import { leadWithFault, listAdviceFields, normalReasons, respectLock } from './guest-advice.ts'
+import { deferToJob, namePeople, readLastJobFields } from './guest-jobs.ts'
 
 const maxIncidents = 50
 
@@ -173,13 +175,9 @@ async function explainSubject(context: Context, clusterFacts: ClusterFacts, subj
   const fault = await explainFault(proxmox, guestFacts, renderContext, { signal })
   if (fault) return fault
 
-  const { lastTask } = facts
-  if (lastTask?.tokenid !== undefined && (status === 'stopped' || status === 'paused')) {
-    const who = await findRequester(lastTask.upid ?? '', context)
-    if (who) facts.lastTask = { ...lastTask, user: who.person ?? renderContext.nameOf(who.identity) }
-  }
+  await namePeople(facts, context)
   facts.isOwn = isOwnGuest(context.services.power.findOwnPlace(context.cluster), subject.vmid)
-  const card = describeGuest(clusterFacts, subject, facts, renderContext)
+  const card = await describeWithJob(context, clusterFacts, subject, facts)
   if (!subject.guest || status === undefined || ['no-answer', 'unknown'].includes(status)) return card
 
   const guest = { ...subject.guest, status: status as Guest['status'] }
@@ -203,13 +201,35 @@ async function explainSubject(context: Context, clusterFacts: ClusterFacts, subj
   return actions.length === 0 ? { ...card, fields } : { ...card, fields, actions }
 }
 
-/** The requester is sought in this many of the newest entries. For an older task, the token's user is named. */
-const maxAuditEntries = 2000
+async function describeWithJob(
+  context: Context,
+  clusterFacts: ClusterFacts,
+  subject: Subject,
+  facts: WhyFacts,
+): Promise<Answer> {
+  const { services, caller } = context
+  const renderContext = createRenderContext(services.strings, services.access, caller)
+  const { sid, guest } = facts
+  const offlineNodes = listAbsentNodes(clusterFacts.nodes)
+  const tasks = guest && isSwitchedOff(guest) ? facts.tasks : []
+  const acts = await readOwnActs(context, { offlineNodes, sids: [sid], incidents: clusterFacts.incidents, tasks })
 
-/** A task of Quorum runs under its token. The audit trail has the person who asked for it. */
-async function findRequester(upid: string, { services, cluster }: Context): Promise<Who | undefined> {
-  const recent = await bestEffort(services.trail.since(0, maxAuditEntries), "The token's user is named instead.")
-  return recent?.records.find((record) => record.cluster === cluster && record.upids?.includes(upid))?.who
+  const nodeJob = guest && offlineNodes.includes(guest.node) ? acts.byNode.get(guest.node) : undefined
+  const job = acts.bySid.get(sid) ?? nodeJob
+  // A backup has reasons of its own.
+  if (!job || guest?.backup) {
+    const card = describeGuest(clusterFacts, subject, facts, renderContext)
+    return { ...card, fields: [...(card.fields ?? []), ...(await readLastJobFields(context, subject.vmid))] }
+  }
+
+  const ownAct = describeAct(job, caller.language)
+  const card = describeGuest(clusterFacts, subject, { ...facts, ownAct }, renderContext)
+  const hasFault =
+    findReasons(facts).some(
+      ({ code }) => severeReasons.includes(code) || code === 'halted' || code === 'start-failed',
+    ) ||
+    (facts.ceph && findCephOutage(facts.ceph, caller.language)?.state === 'failed')
+  return isUnderWay(job) && !hasFault ? deferToJob(card, job, renderContext) : card
 }
 
 /** The sentence of an error, unless it has places whose values are not known here. */
@@ -268,6 +288,7 @@ function describeGuest(
     )
   }
 
+  const actFields = reasons.filter(({ code }) => code === 'own-act').map(toField)
   const boot = clusterFacts.boots.get(node.name)
   const mayStartAtBoot =
     status === 'stopped' && !guest.template && !reasons.some(({ code }) => severeReasons.includes(code))
@@ -276,7 +297,7 @@ function describeGuest(
       title: interpolate(mayStartAtBoot ? guestTexts.notRunning : guestTexts.unclear, values),
       state: 'warning',
       text: describeBoot(node.name, boot, language),
-      fields: listBootOutlook(node.name, context),
+      fields: [...listBootOutlook(node.name, context), ...actFields],
     }
   }
 
@@ -285,7 +306,10 @@ function describeGuest(
       title: interpolate(guestTexts.unclear, values),
       state: 'warning',
       text: interpolate(guestTexts.late, values),
-      fields: [{ name: strings.ha.outlook.labels.action, value: `${guestTexts.askAgain}\n\`/pve why ${vmid}\`` }],
+      fields: [
+        { name: strings.ha.outlook.labels.action, value: `${guestTexts.askAgain}\n\`/pve why ${vmid}\`` },
+        ...actFields,
+      ],
     }
   }
 
@@ -300,7 +324,7 @@ function describeGuest(
       title: interpolate(guestTexts.unclear, values),
       state: 'warning',
       text: interpolate(guestTexts.noAnswer, values),
-      fields,
+      fields: [...fields, ...actFields],
     }
   }
 

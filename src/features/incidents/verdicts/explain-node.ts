@@ -27,10 +27,13 @@ import { commandButton, type Field } from '../../../core/message.ts'
 import type { Reason } from '../../../core/observed.ts'
 import { isRoleAtLeast, type Role } from '../../../core/roles.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
+import type { OwnJob } from '../../../core/work/own-work.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
 import { describeUnseenBeginning } from '../faults/time-ranges.ts'
 import type { Incident } from '../incidents.ts'
 import { outlookCluster, outlookGuestsOfNode, outlookNode } from '../outlook-facts.ts'
+import { describeAct, isUnderWay } from '../own-acts.ts'
+import { deferToJob } from './guest-jobs.ts'
 import type { NodeHistory, RejoinedNode } from './node-history.ts'
 
 const en = {
@@ -100,6 +103,8 @@ interface NodeFacts {
   /** The unresolved ones. */
   incidents: readonly Incident[]
   history: NodeHistory
+  /** The job that takes it down on purpose, or has left it off. */
+  job: OwnJob | undefined
   /** Of the person who asks. */
   role: Role | undefined
 }
@@ -112,7 +117,24 @@ interface CurrentState {
   incidentFields: Field[]
 }
 
-export function explainNode(
+export function explainNode(facts: NodeFacts, context: RenderContext): Answer {
+  const { job, snapshot, outage, history } = facts
+  const card = describeNode(facts, context)
+  if (!job) return card
+
+  const act = describeAct(job, context.language)
+  if (history.state === 'down') {
+    const { cause } = texts[context.language]
+    card.fields = (card.fields ?? []).map((field) => (field.name === cause ? { ...field, value: act } : field))
+  } else {
+    card.text = `${act}\n${card.text}`
+  }
+
+  const hasFault = outage?.state === 'failed' || !outlookCluster(snapshot).hasQuorum
+  return isUnderWay(job) && !hasFault ? deferToJob(card, job, context) : card
+}
+
+function describeNode(
   { name, snapshot, incidents, history, outage, qdevice, role }: NodeFacts,
   context: RenderContext,
 ): Answer {

@@ -26,6 +26,8 @@ export const normalReasons: readonly ReasonCode[] = [
   'runs-quorum',
   'off-unmanaged',
   'stopped-by',
+  'own-act',
+  'last-cancelled',
   'never-started',
   'is-template',
   'backup-runs',

@@ -248,12 +248,22 @@ async function moveConfig(migration: Migration, disks: LocalDisk[]) {
   })
 }
 
-/** The VM is still locked until its disks are gone from this node. */
+/** The VM is still locked until its disks are gone from this node. A stop fails the task, but undoes nothing. */
 async function finish(migration: Migration, disks: LocalDisk[]) {
   const { place, vmid, target, running, task, log, duration } = migration
   deleteSources(migration, disks)
-  if (running) await task.sleep(1.5)
+  try {
+    if (running) await task.sleep(1.5)
+  } catch (error) {
+    if (!canCleanUp(task)) throw error
+    log('ERROR: received interrupt - delayed')
+  }
+
   unlock({ sim: place.sim, node: target }, vmid)
+  if (isInterrupted(task)) {
+    log(`ERROR: migration finished with problems (${duration()})`)
+    throw fail('migration problems')
+  }
   log(`migration finished successfully (${duration()})`)
 }
 

@@ -1,0 +1,181 @@
+/**
+ * Finds the job behind a node that is off or a guest that does not run, for `status`, `down` and `why`.
+ *
+ * Proxmox shows a node in a drill like one that has failed, and the guests that a node's reboot has stopped as stopped
+ * by root. So the account of Quorum's own work is asked. An act that goes wrong opens an incident, and what an open
+ * incident names is never put down to a job.
+ */
+import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
+import { hasSucceeded } from '../../core/evidence/task-exit.ts'
+import { shortJobId } from '../../core/job-id.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
+import type { Field } from '../../core/message.ts'
+import { bestEffort } from '../../core/observed.ts'
+import type { Services } from '../../core/services.ts'
+import type { NodeOutage, OwnJob, WorkFilter } from '../../core/work/own-work.ts'
+import type { Proxmox, Task } from '../../proxmox/port.ts'
+import { isByHa } from '../watch/tasks.ts'
+import { guestsStillDown } from './affected.ts'
+import { activeFaultsOf } from './faults/guest-fault.ts'
+import { type Incident, isActive } from './incidents.ts'
+import { isByNodeShutdown } from './read-cluster.ts'
+
+export const actTexts = defineTexts({
+  en: {
+    job: '“{title}”, requested by {who} (job {id})',
+    onRequest: 'On request',
+    lastJob: 'Last job',
+    runs: 'A job is working on it: {job}.',
+    tookOff: 'It is off on request: {job}.',
+    follow: 'Follow the job.\n`/pve job show {id}`',
+  },
+  es: {
+    job: '«{title}», solicitado por {who} (trabajo {id})',
+    onRequest: 'A pedido',
+    lastJob: 'Último trabajo',
+    runs: 'Hay un trabajo en curso: {job}.',
+    tookOff: 'Se apagó a pedido: {job}.',
+    follow: 'Sigue el trabajo.\n`/pve job show {id}`',
+  },
+})
+
+/** The title of a drill is the question that was confirmed. */
+export const describeJob = ({ id, title, requester, requesterName = requester }: OwnJob, language: Language): string =>
+  interpolate(actTexts[language].job, { title: title.replace(/^¿|\?$/g, ''), who: requesterName, id: shortJobId(id) })
+
+export const isUnderWay = (job: OwnJob | undefined): boolean => job !== undefined && job.endedAt === undefined
+
+export const describeAct = (job: OwnJob, language: Language): string =>
+  interpolate(actTexts[language][isUnderWay(job) ? 'runs' : 'tookOff'], { job: describeJob(job, language) })
+
+export const adviseToFollow = ({ id }: OwnJob, language: Language): string =>
+  interpolate(actTexts[language].follow, { id: shortJobId(id) })
+
+export function listNodeActFields({ byNode }: OwnActs, language: Language): Field[] {
+  const lines = [...byNode].map(([node, job]) => `${node}: ${describeJob(job, language)}`)
+  return lines.length === 0 ? [] : [{ name: actTexts[language].onRequest, value: lines.join('\n') }]
+}
+
+interface Context {
+  proxmox: Proxmox
+  services: Pick<Services, 'work' | 'incidents'>
+  cluster: string
+  signal: AbortSignal
+}
+
+interface Question {
+  offlineNodes: readonly string[]
+  /** The guests to explain, as in `vm:100`. */
+  sids: readonly string[]
+  /** The open ones. */
+  incidents: readonly Incident[]
+  /** Pass these only if the guests are off. They show who has stopped each. */
+  tasks?: readonly Task[] | undefined
+}
+
+interface OwnActs {
+  byNode: Map<string, OwnJob>
+  bySid: Map<string, OwnJob>
+}
+
+export function readOwnActs(context: Context, question: Question): Promise<OwnActs> {
+  const none: OwnActs = { byNode: new Map(), bySid: new Map() }
+  return bestEffort(findActs(context, question), 'nothing is put down to a job', none)
+}
+
+async function findActs(context: Context, question: Question): Promise<OwnActs> {
+  const { services, cluster } = context
+  const { incidents, tasks = [] } = question
+  const faults = incidents.flatMap(activeFaultsOf).map(({ fault }) => fault)
+  const failedSids = new Set([...incidents.flatMap(guestsStillDown), ...faults].map(({ guest }) => guest))
+  const sids = question.sids.filter((sid) => !failedSids.has(sid))
+
+  const [outages, runningJobs] = await Promise.all([services.work.listOutages(cluster), readRunningJobs(context, sids)])
+  const present = await keepPresent(context, outages, question)
+  const stopJobs = await readStopJobs(context, sids, tasks, outages)
+
+  const bySid = new Map<string, OwnJob>()
+  for (const sid of sids) {
+    const outage = present.find(({ job, guests }) => isUnderWay(job) && guests.includes(sid))
+    const job = runningJobs.get(sid) ?? outage?.job ?? stopJobs.get(sid)
+    if (job) bySid.set(sid, job)
+  }
+  return { byNode: new Map(present.toReversed().map(({ node, job }) => [node, job])), bySid }
+}
+
+async function readRunningJobs({ services, cluster }: Context, sids: readonly string[]): Promise<Map<string, OwnJob>> {
+  const sidBySubject = new Map(sids.map((sid) => [`guest:${vmidOfSid(sid)}`, sid]))
+  const changesAny: WorkFilter = ({ subjects }) => subjects.changes.some((subject) => sidBySubject.has(subject))
+  const jobs = sids.length === 0 ? [] : await services.work.listUnfinished(cluster, changesAny)
+
+  const bySid = new Map<string, OwnJob>()
+  for (const job of jobs.filter(({ state }) => state === 'running')) {
+    for (const sid of job.subjects.changes.flatMap((subject) => sidBySubject.get(subject) ?? [])) bySid.set(sid, job)
+  }
+  return bySid
+}
+
+/** A node that was shut down may have returned and failed since. Until it returns, its loss is a pending problem of the job. */
+async function keepPresent(
+  { services, cluster }: Context,
+  outages: readonly NodeOutage[],
+  { offlineNodes, incidents }: Question,
+): Promise<NodeOutage[]> {
+  const problems = incidents.flatMap((incident) => incident.problems).filter(isActive)
+  const failedNodes = problems.filter(({ kind }) => kind.startsWith('node.')).map(({ node }) => node)
+  const pending = offlineNodes.length === 0 ? [] : await services.incidents.listPending(cluster)
+
+  return outages.filter(({ node, job, isExpected }) => {
+    if (failedNodes.includes(node)) return false
+    if (!offlineNodes.includes(node)) return isExpected && isUnderWay(job)
+    return isExpected || pending.some((problem) => problem.job === job.id && problem.event.kind === 'node.lost')
+  })
+}
+
+/** The node's time is read in whole seconds, and its answer takes a while. */
+const clockToleranceMs = 10_000
+
+async function readStopJobs(
+  { services, proxmox, cluster, signal }: Context,
+  sids: readonly string[],
+  tasks: readonly Task[],
+  outages: readonly NodeOutage[],
+): Promise<Map<string, OwnJob | undefined>> {
+  const stopsByVmid = findLastStops(tasks)
+  let clusterSeconds: Promise<number | undefined> | undefined
+
+  async function findJob(sid: string): Promise<OwnJob | undefined> {
+    const stop = stopsByVmid.get(vmidOfSid(sid))
+    if (!stop) return undefined
+    if (!isByHa(stop) || !isByNodeShutdown(stop, tasks)) return services.work.findByTask(cluster, stop.upid)
+
+    const outage = outages.find(({ node, guests }) => node === stop.node && guests.includes(sid))
+    if (!outage || Date.now() < outage.untilMs) return outage?.job
+
+    // A stop after the job's end belongs to a later shutdown of the node. The clocks differ, so ages are compared.
+    clusterSeconds ??= bestEffort(proxmox.nodeTime('localhost', { signal, wait: 'probe' }), 'no job is named')
+    const nowSeconds = await clusterSeconds
+    if (nowSeconds === undefined) return undefined
+
+    const stopAgeMs = (nowSeconds - stop.starttime) * 1000
+    return stopAgeMs + clockToleranceMs >= Date.now() - outage.untilMs ? outage.job : undefined
+  }
+
+  return new Map(await Promise.all(sids.map(async (sid) => [sid, await findJob(sid)] as const)))
+}
+
+/** By VMID: the last request to stop a guest that has been neither started nor replaced since. */
+function findLastStops(tasks: readonly Task[]): Map<number, Task> {
+  const stops = new Map<number, Task>()
+  for (const task of tasks.toSorted((a, b) => a.starttime - b.starttime)) {
+    const vmid = Number(task.id)
+    // A guest goes on shutting down after its task has timed out or was stopped.
+    const isStop =
+      /^(qm|vz)shutdown$/.test(task.type) || (/^(qm|vz|ha)(stop|suspend)$/.test(task.type) && hasSucceeded(task))
+    const carriesOutRequest = isByHa(task) && stops.get(vmid)?.type === 'hastop'
+
+    if (/^(qm|vz|ha)(start|resume|create|restore|destroy)$/.test(task.type)) stops.delete(vmid)
+    else if (isStop && !carriesOutRequest) stops.set(vmid, task)
+  }
+  return stops
+}
