@@ -195,7 +195,7 @@ describe.concurrent('a command that destroys something', () => {
 describe.concurrent('a command with its own class of approvals', () => {
   test('needs one approval by default, whatever its risk, or as many as are configured', async () => {
     const { say, click, message, jobOf } = toyDispatch(testRedis)
-    for (const line of ['toy drill 100', 'toy access 100']) {
+    for (const line of ['toy drill 100', 'toy access 101']) {
       const card = await say('web:ana', line)
       expect(await message(card)).toMatchObject({ actions: [{ id: 'confirm', style: 'danger' }, { id: 'cancel' }] })
       await click('web:ana', card, 'confirm')
@@ -209,7 +209,7 @@ describe.concurrent('a command with its own class of approvals', () => {
     await two.click('web:ana', access, 'confirm')
     await two.click('web:luis', access, 'approve')
     expect(await two.jobOf(access)).toBeUndefined()
-    const drill = await two.say('web:ana', 'toy drill 100')
+    const drill = await two.say('web:ana', 'toy drill 101')
     await two.click('web:ana', drill, 'confirm')
     expect(await two.jobOf(drill)).toBeDefined()
   })
