@@ -202,7 +202,8 @@ function listHaDoubts({ manager, lrms, guests }: HaVerdict): string[] {
 }
 
 /** A drill in which HA moves no guest proves nothing, unless that is what it is meant to show. */
-function checkFailover({ kind, model: cluster, impact, expectsNothing }: NodeFaultFacts): Check[] {
+function checkFailover(facts: NodeFaultFacts): Check[] {
+  const { kind, model: cluster, impact, expectsNothing } = facts
   const checks: Check[] = []
   const areOptionsUnread = cluster.scheduler === 'unknown'
   if (areOptionsUnread) checks.push(warned('options'))
@@ -216,9 +217,16 @@ function checkFailover({ kind, model: cluster, impact, expectsNothing }: NodeFau
   const isInDoubt = impact.predictions.some(({ code, reason }) => reason !== undefined || code === 'start-unknown')
   const shouldMoveGuests = canMoveGuests && !expectsNothing
   if (impact.predictions.some(isMoving)) checks.push(passed('moves-nothing'))
-  else if (shouldMoveGuests) checks.push(failed(isInDoubt ? 'moves-unknown' : 'moves-nothing'))
+  else if (shouldMoveGuests) checks.push(isInDoubt ? failed('moves-unknown') : failWithoutMoves(facts))
 
   return checks
+}
+
+/** Under the default policy, HA freezes the guests of a node that reboots, but recovers those of one that shuts down. */
+function failWithoutMoves({ kind, model, impact, hasServices }: NodeFaultFacts): Check {
+  const check = failed('moves-nothing')
+  const wouldShutdownMove = kind === 'reboot' && model.policy === 'conditional' && hasServices
+  return wouldShutdownMove ? { ...check, remedy: `drill plan ${impact.node} kind:shutdown` } : check
 }
 
 /** Looks for guests that would stay down, lose data, or be short of memory on their new node. */

@@ -110,7 +110,7 @@ export const drillEn = {
     incidents: 'Incidents are open. See: incident list',
     policy: 'This kind needs the shutdown policy "migrate". First: ha policy migrate',
     'moves-nothing':
-      'HA would move nothing. Add a guest to HA: ha add GUEST; or choose another node, or kind:shutdown; or add expect:nothing if that is what you want to test.',
+      'HA would move nothing. Add a guest to HA: ha add GUEST; or choose another node; or add expect:nothing if that is what you want to test.',
     'not-ha': 'Not managed by HA, {about} would be down until the drill ends. To agree, add accept:{accept}',
     onboot: 'Off now, but with onboot the boot of {node} starts {about}. The drill then repeats the shutdown.',
     acpi: '{about} may ignore the shutdown, and would then be stopped hard after a minute.',
@@ -412,7 +412,7 @@ export const drillEs = defineTranslation(drillEn, {
     incidents: 'Hay incidentes abiertos. Mira: incident list',
     policy: 'Este tipo necesita la política de apagado «migrate». Primero: ha policy migrate',
     'moves-nothing':
-      'HA no movería nada. Agrega un guest a HA: ha add GUEST; o elige otro nodo, o kind:shutdown; o agrega expect:nothing si eso es lo que quieres probar.',
+      'HA no movería nada. Agrega un guest a HA: ha add GUEST; o elige otro nodo; o agrega expect:nothing si eso es lo que quieres probar.',
     'not-ha':
       'Sin HA, la caída de {about} duraría hasta el final del simulacro. Para aceptarla, agrega accept:{accept}',
     onboot:

@@ -3,7 +3,12 @@ import { strings } from '../../../src/app/runtime.ts'
 import type { ClusterModel } from '../../../src/cluster/ha/cluster-model.ts'
 import { type Prediction, predictNodeLoss } from '../../../src/cluster/ha/prediction/impact.ts'
 import { judgeHa } from '../../../src/core/evidence/ha-protection.ts'
-import { type CheckCode, checkNodeFault, type NodeFaultFacts } from '../../../src/features/drills/check.ts'
+import {
+  type CheckCode,
+  checkNodeFault,
+  describeCheck,
+  type NodeFaultFacts,
+} from '../../../src/features/drills/check.ts'
 import { correctMeasurement, judgeGuest, measureGuest } from '../../../src/features/drills/downtime.ts'
 import { findStopReason, hasRecovered } from '../../../src/features/drills/job/measure.ts'
 import type { Snapshot } from '../../../src/features/drills/job/observe.ts'
@@ -11,6 +16,7 @@ import type { Baseline } from '../../../src/features/drills/job/prepare.ts'
 import type { DrillReport } from '../../../src/features/drills/report/report.ts'
 import { reportCard, reportMarkdown } from '../../../src/features/drills/report/report-card.ts'
 import { drillBands } from '../../../src/features/drills/report/report-picture.ts'
+import { en } from '../../../src/text/en.ts'
 
 const nodes = ['pve1', 'pve2', 'pve3'].map((name) => ({ name, online: true, memory: 0, maxMemory: 0 }))
 const guest = (sid: string, more: object = {}) => ({
@@ -94,6 +100,14 @@ test.each<[string, Partial<NodeFaultFacts>, CheckCode[]]>([
   ],
   ['two nodes', { model: site({ nodes: nodes.slice(0, 2) }) }, ['quorum']],
 ])('failed checks: %s', (_, more, codes) => expect(codesOf(facts(more))).toEqual(codes))
+
+test.each<[Partial<NodeFaultFacts>, boolean]>([
+  [{ kind: 'reboot' }, true],
+  [{ kind: 'shutdown', model: site({ managed: [] }), hasServices: false }, false],
+])('a shutdown is advised only where it would move a guest: %#', (more, isAdvised) => {
+  const check = checkNodeFault(facts(more)).find(({ code }) => code === 'moves-nothing')!
+  expect(describeCheck(check, 'pve1', en.ha.drill).includes('kind:shutdown')).toBe(isAdvised)
+})
 
 test('what warns: the last margin, what hears no request, a person who must start the node', () => {
   const of = facts({
