@@ -38,6 +38,7 @@ import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { HostMeasurements } from '../../src/core/services.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { refuseIfStillJoining } from '../../src/core/work/joining.ts'
 import { members } from '../../src/core/work/subjects.ts'
 import type { CallOptions } from '../../src/proxmox/http/call-options.ts'
 import type { JoinInfo } from '../../src/proxmox/replies/cluster.ts'
@@ -215,7 +216,10 @@ async function planJoinByName(context: Context, host: string): Promise<Plan> {
   const membership = await readMembership(proxmox, host, viaOtherNodes)
   if (isMember(membership)) {
     const lacksCertificate = (await proxmox.nodeWithoutCertificate(viaOtherNodes)) === host
-    if (lacksCertificate) return planRepair(context, host, membership)
+    if (lacksCertificate) {
+      await refuseIfStillJoining(host, proxmox, services.work)
+      return planRepair(context, host, membership)
+    }
     return answer({ title: translate('there', { host, cluster: membership.cluster }), state: 'ok' })
   }
 

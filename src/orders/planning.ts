@@ -27,6 +27,7 @@ import { noNode, type Order } from '../core/order.ts'
 import type { ProxmoxPort, Strings } from '../core/ports.ts'
 import { steadyNow } from '../core/time.ts'
 import { pinDay } from '../core/values/pin-day.ts'
+import { refuseIfStillJoining } from '../core/work/joining.ts'
 import { convertArguments } from '../syntax/parse.ts'
 import { refuseUnlessItCanWait } from './due-order.ts'
 import type { DispatchServices } from './events.ts'
@@ -91,6 +92,10 @@ async function askCommand(order: Order, services: DispatchServices): Promise<Pla
   const planning = reader ? retryWithCurrentNames(reader, planWith) : planWith()
   const commandPlan = await planning
     .catch(async (error) => {
+      const refusal = services.explain(error)
+      if (client && refusal instanceof UserError && refusal.code === 'node-without-certificate')
+        await refuseIfStillJoining(String(refusal.values.node), client, services.work)
+
       throw client ? await qualifyAbsence(client, error, signal) : error
     })
     .catch((error) => {

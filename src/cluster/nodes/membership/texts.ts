@@ -242,6 +242,10 @@ export const clusterErrorsEn = {
     says: '{host} has a vote in {cluster} and a certificate, but the restart of its API has not finished.',
     hint: 'systemctl status pveproxy pvedaemon   # on {host}',
   },
+  'node-still-joining': {
+    says: '{node} is still joining the cluster. Try again when it has finished.',
+    hint: 'status',
+  },
   'node-without-certificate': {
     says: 'Node {node} has no certificate, because its join ended with an error. No other host can join until it has one.',
     hint: 'cluster join {node}',
@@ -482,6 +486,7 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
     says: '{host} tiene voto en {cluster} y un certificado, pero el reinicio de su API no ha terminado.',
     hint: 'systemctl status pveproxy pvedaemon   # en {host}',
   },
+  'node-still-joining': '{node} todavía se está uniendo al clúster. Inténtalo otra vez cuando termine.',
   'node-without-certificate':
     'El nodo {node} no tiene certificado, porque su unión terminó con un error. Mientras no lo tenga, ningún otro equipo se puede unir.',
   'boot-stalled': { says: '{cause}', hint: 'systemctl list-jobs   # en {node}' },
