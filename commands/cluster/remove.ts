@@ -8,6 +8,7 @@
 
 import { z } from 'zod'
 import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
+import { failbackLine } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
@@ -15,6 +16,8 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { members } from '../../src/core/work/subjects.ts'
 import clusterRemove from '../../workers/cluster/cluster-remove.ts'
+
+const joinIds = (items: readonly { id: string }[]): string => items.map(({ id }) => id).join(', ')
 
 export default defineCommand({
   aliases: { es: ['quitar'] },
@@ -42,6 +45,8 @@ export default defineCommand({
         two: 'Two votes remain: if one node fails, quorum is lost.',
         storages: 'These storages are only for {node} and stay in the configuration: {storages}',
         replication: 'These replication jobs are deleted: {jobs}. Their snapshots stay on the source nodes.',
+        drain: 'The drain of {node} ends, and failback is enabled again for: {ids}',
+        schedules: 'These drill schedules end: {ids}',
         noClicks: 'Not available in the web interface.',
       },
       errors: {
@@ -67,6 +72,8 @@ export default defineCommand({
         two: 'Quedan dos votos: si falla un nodo, se pierde el quórum.',
         storages: 'Estos almacenamientos son solo para {node} y quedan en la configuración: {storages}',
         replication: 'Se borran estos trabajos de replicación: {jobs}. Sus snapshots quedan en los nodos de origen.',
+        drain: 'Termina el vaciado de {node}, y el failback se activa otra vez para: {ids}',
+        schedules: 'Terminan estas programaciones de simulacros: {ids}',
         noClicks: 'No está disponible en la interfaz web.',
       },
       errors: {
@@ -98,11 +105,14 @@ export default defineCommand({
     if (!unplugged) throw userError('not-unplugged', { node, ...wordForNodes(members) })
 
     const removal = await checkRemoval(proxmox, node, { signal, replication })
-    const { cluster, witnesses, votes, storages, replicationJobs } = removal
+    const { cluster, witnesses, votes, storages, replicationJobs, failbacks } = removal
     services.refuseAmbiguousHost?.(witnesses[0], 'member')
+    const schedules = (await services.drills.schedules(proxmox.cluster)).filter(({ order }) => order.node === node)
 
     const warnings = [translate('forGood', { node })]
     if (replicationJobs.length > 0) warnings.push(translate('replication', { jobs: replicationJobs.join(', ') }))
+    if (failbacks.length > 0) warnings.push(translate('drain', { node, ids: joinIds(failbacks) }))
+    if (schedules.length > 0) warnings.push(translate('schedules', { ids: joinIds(schedules) }))
     if (votes === 2) warnings.push(translate('two'))
     if (storages.length > 0) warnings.push(translate('storages', { node, storages: storages.join(', ') }))
 
@@ -117,6 +127,7 @@ export default defineCommand({
       explain: {
         shell: [
           ...replicationJobs.map((id) => `pvesr delete ${id} --force`),
+          ...failbacks.map((place) => failbackLine(place, { isOn: true })),
           `pvecm delnode ${node}   # ${witnesses[0]}`,
         ],
         clicks: [translate('noClicks')],

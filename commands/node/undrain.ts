@@ -16,6 +16,7 @@ import { describeMove, describeStay, kindOfMove, moveLine } from '../../src/clus
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
+import { noNode } from '../../src/core/order.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { wholeNode } from '../../src/core/work/subjects.ts'
@@ -36,6 +37,7 @@ export default defineCommand({
       args: { node: 'The node', migrate: 'false: guests stay where they are, unless HA fails them back' },
       strings: {
         title: 'Use node {node} again',
+        titleRemoved: 'End the drain of the removed node {node}',
         failbacks: 'Failback enabled for',
         byHa: '{ids}. HA migrates back the guests that prefer this node.',
         migrateClick: 'Select {name} in the tree on the left, click "Migrate", and choose {node}',
@@ -57,6 +59,7 @@ export default defineCommand({
       args: { node: 'El nodo', migrate: 'false: los guests se quedan donde están, salvo que HA haga failback' },
       strings: {
         title: 'Volver a usar el nodo {node}',
+        titleRemoved: 'Terminar el vaciado del nodo quitado {node}',
         failbacks: 'Failback activado para',
         byHa: '{ids}. HA trae de vuelta los guests que prefieren este nodo.',
         migrateClick: 'Selecciona {name} en el árbol de la izquierda, haz clic en «Migrate» y elige {node}',
@@ -100,12 +103,17 @@ export default defineCommand({
     const snapshot = facts.snapshot.ha
     refuseWithoutQuorum(snapshot, cluster)
 
-    const node = findNode(snapshot.nodes, args.node, cluster).name
+    // A node that was removed outside Quorum leaves its notes in HA, and no guest can return to it.
+    const name = drain?.node ?? args.node
+    const isMember = snapshot.nodes.some((member) => member.name.toLowerCase() === name.toLowerCase())
+    const isRemoved = !isMember && (drain !== undefined || findDisabledFailbacks(snapshot, name).failbacks.length > 0)
+
+    const node = isRemoved ? name : findNode(snapshot.nodes, args.node, cluster).name
     const { failbacks, failbackSids } = findDisabledFailbacks(snapshot, node)
     if (!drain && failbacks.length === 0) throw userError('not-drained', { node, ...wordForNodes(snapshot.nodes) })
 
     // The job forgets which guests belong here, so it must not run while none of them can return.
-    const { moves, stays } = planReturn(facts, { node, sids, failbackSids })
+    const { moves, stays } = planReturn(facts, { node, sids: isRemoved ? [] : sids, failbackSids })
     if (stays.some(({ why }) => why === 'maintenance')) throw userError('undrain-in-maintenance', { node })
     if (stays.some(({ why }) => why === 'not-ready')) throw new UserError('ha-node-not-ready', { node })
 
@@ -114,12 +122,13 @@ export default defineCommand({
       ...moves.map((move) => describeMove(move, strings)),
       ...stays.map((stay) => describeStay(stay, node, strings)),
     ]
-    if (ids.length > 0) fields.push({ name: translate('failbacks'), value: translate('byHa', { ids: ids.join(', ') }) })
+    const failbackText = isRemoved ? ids.join(', ') : translate('byHa', { ids: ids.join(', ') })
+    if (ids.length > 0) fields.push({ name: translate('failbacks'), value: failbackText })
 
     const restartsGuest = moves.some((move) => kindOfMove(move) === 'restarts')
     return planJob(nodeUndrain.job({ node, failbacks, moves }), {
-      title: translate('title', { node }),
-      node,
+      title: translate(isRemoved ? 'titleRemoved' : 'title', { node }),
+      node: isRemoved ? noNode : node,
       risk: restartsGuest ? 'endangers' : 'changes',
       fields,
       explain: {

@@ -14,8 +14,8 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { hostOf, isLoopback } from '../config/address.ts'
 import type { Config } from '../config.ts'
+import { bestEffort } from '../core/observed.ts'
 import { steadyNow } from '../core/time.ts'
-import type { Loops } from '../engine/loops/loops.ts'
 import { withSharedResources } from '../proxmox/cache.ts'
 import { createProxmox, createProxmoxWriter, type ProxmoxOptions } from '../proxmox/client.ts'
 import { createClusters } from '../proxmox/clusters.ts'
@@ -86,6 +86,8 @@ function withMemberTracking(proxmox: Proxmox, knownNodes: KnownNodes | undefined
 
   async function clusterStatus(options?: CallOptions) {
     const status = await proxmox.clusterStatus(options)
+    if (trackedNames !== undefined && !status.cluster?.quorate) return status
+
     const names = joinNames(status.members)
     trackedNames ??= names
     if (names !== trackedNames && !isLearning) void learnMembers(names)
@@ -104,7 +106,8 @@ function joinNames(nodes: readonly { name: string }[]): string {
  * For the watcher: reads with the read token, and returns each answer unchecked, because the watcher compares the nodes
  * itself.
  */
-export const openReaders = (settings: Settings) => openClients(settings, 'read', createProxmox)
+export const openReaders = (settings: Settings) =>
+  openClients(settings, 'read', (options) => withMemberTracking(createProxmox(options), options.nodes))
 
 /** For workers: reads and changes with the acting token. */
 export const openWriters = (settings: Settings) => openClients(settings, 'act', createProxmoxWriter)
@@ -155,11 +158,37 @@ const learnIntervalMs = 60_000
 /**
  * Reads the addresses and certificates of all nodes now and every minute, so that any of them can be asked when others
  * fail.
+ *
+ * A process that finds a change tells the others through Redis. They then read the cluster themselves, since only a
+ * trusted node may name a certificate.
  */
-export function keepNodesKnown({ loops }: { loops: Loops }, clusters: Clusters): void {
+export function keepNodesKnown(
+  { loops, nodes, prefix, queueRedis, subscriber }: Runtime,
+  clusters: Clusters,
+  afterLearning?: (cluster: string) => Promise<void>,
+): void {
   for (const cluster of clusters.names) {
-    loops.start({ name: 'node-addresses', cluster, intervalMs: learnIntervalMs }, () =>
-      clusters.get(cluster).learnNodes(),
-    )
+    const proxmox = clusters.get(cluster)
+    const known = nodes.get(cluster)!
+    const channel = `${prefix}:members:${cluster}`
+    const runNow = (work: Promise<unknown>): void => void bestEffort(work, 'the loop makes up for it within a minute')
+
+    async function learn(): Promise<void> {
+      await proxmox.learnNodes()
+      await afterLearning?.(cluster)
+    }
+
+    async function followChange(announcedNames: string): Promise<void> {
+      const isNews = announcedNames !== joinNames(known.members)
+      if (isNews) await Promise.all([proxmox.clusterStatus(), proxmox.learnNodes()])
+      await afterLearning?.(cluster)
+    }
+
+    known.onChange = () => runNow(queueRedis.publish(channel, joinNames(known.members)))
+    runNow(subscriber.subscribe(channel))
+    subscriber.on('message', (from: string, names: string) => {
+      if (from === channel) runNow(followChange(names))
+    })
+    loops.start({ name: 'node-addresses', cluster, intervalMs: learnIntervalMs }, learn)
   }
 }

@@ -7,6 +7,7 @@
  * A client takes the addresses of several nodes, because any node answers for the whole cluster. It moves to another
  * one when a node fails, but never repeats a write that may have taken effect. port.ts describes the interfaces.
  */
+
 import { proxmoxApi } from 'proxmox-api'
 import { steadyNow } from '../core/time.ts'
 import { accessReads, accessWrites } from './calls/access.ts'
@@ -38,6 +39,7 @@ import { waitLimitsMs } from './http/time-limits.ts'
 import type { TlsTrust } from './http/tls.ts'
 import { MissingStatistics } from './missing-statistics.ts'
 import type { Proxmox, ProxmoxAccess, ProxmoxRoot, ProxmoxWriter } from './port.ts'
+import { withoutRemovedNodes } from './removed-nodes.ts'
 import { parseReply } from './replies/parse.ts'
 
 export interface ProxmoxOptions {
@@ -170,6 +172,7 @@ function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Clien
   const clusterCalls = clusterReads(client)
   const capabilities = new CapabilityProbe(() => clusterCalls.version(), now)
   const missingStatistics = new MissingStatistics(client)
+  const { getMembers, ...nodeCalls } = nodeReads(client, endpoints, clusterCalls.joinInfo, options.nodes)
 
   const reads = {
     cluster: options.cluster,
@@ -185,10 +188,10 @@ function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Clien
     resources: async (callOptions?: CallOptions) =>
       missingStatistics.fill(await clusterCalls.resources(callOptions), callOptions),
     ...guestReads(client),
-    ...haReads(client),
+    ...withoutRemovedNodes(haReads(client), getMembers),
     ...healthReads(client),
     ...hostReads(client),
-    ...nodeReads(client, endpoints, clusterCalls.joinInfo, options.nodes),
+    ...nodeCalls,
     ...qdeviceReads(client, endpoints),
     ...storageReads(client),
     ...taskReads(client),

@@ -15,7 +15,7 @@ import { askAgainIfSlow } from './http/ask-again.ts'
 import type { CallOptions } from './http/call-options.ts'
 import type { Endpoints } from './http/endpoints.ts'
 import type { RequestOptions } from './http/engine.ts'
-import type { KnownNodes } from './http/known-nodes.ts'
+import { KnownNodes } from './http/known-nodes.ts'
 import { type ClusterStatus, ClusterStatusReply, type JoinInfo } from './replies/cluster.ts'
 import { HaStatusReply } from './replies/ha.ts'
 
@@ -26,25 +26,30 @@ interface ReachOptions extends CallOptions {
 
 /** The calls by which a client finds out which nodes there are, and at which endpoint each answers. */
 export function nodeReads(
-  { api, read }: Client,
+  { api, read, pace }: Client,
   endpoints: Endpoints,
   joinInfo: (node: undefined, options: CallOptions) => Promise<JoinInfo | undefined>,
-  knownNodes?: KnownNodes,
+  knownNodes: KnownNodes = new KnownNodes(),
 ) {
+  let newestStatus: Promise<unknown> = Promise.resolve()
+
   async function clusterStatus(options?: RequestOptions): Promise<ClusterStatus> {
     const call = api(options).cluster.status.$get()
     const status = await read(ClusterStatusReply, call)
     const { endpoint } = await call
     const { cluster, members } = status
     endpoints.identify(endpoint, members)
-    knownNodes?.noteNames(members)
+    knownNodes.noteNames(members)
 
     const offline = listAbsentNodes(members)
     const isMajorityOnline = 2 * offline.length < members.length
     if (cluster && !(cluster.quorate && isMajorityOnline)) {
       cluster.quorate = (await readCurrentQuorum({ ...options, only: endpoint })) ?? cluster.quorate
     }
-    if (cluster?.quorate) endpoints.noteOutsideQuorum(offline)
+    if (cluster?.quorate) {
+      endpoints.noteOutsideQuorum(offline)
+      knownNodes.confirmedNames = members.map(({ name }) => name)
+    }
     return status
   }
 
@@ -68,10 +73,10 @@ export function nodeReads(
     const joinDetails = await joinInfo(undefined, { wait: 'routine', ...options })
     // A host that is in no cluster, or is just joining one, names no members.
     if (joinDetails) {
-      knownNodes?.noteNames(joinDetails.members)
+      knownNodes.noteNames(joinDetails.members)
       endpoints.learn(joinDetails.members)
     }
-    knownNodes?.save()
+    knownNodes.save()
   }
 
   async function reachableNodes(options?: ReachOptions): Promise<string[]> {
@@ -88,7 +93,16 @@ export function nodeReads(
   }
 
   return {
-    clusterStatus: (options?: CallOptions) => clusterStatus(options),
+    clusterStatus(options?: CallOptions): Promise<ClusterStatus> {
+      const status = clusterStatus(options)
+      newestStatus = status
+      return status
+    },
+    /** Sends no request, but waits for a status that is being read, so that reads which were sent together agree. */
+    async getMembers(): Promise<readonly string[] | 'unknown'> {
+      await pace.tryWithin('urgent', () => newestStatus)
+      return knownNodes.confirmedNames
+    },
     /** The status according to each node but these, asked at the same time. Nodes that do not answer are left out. */
     otherStatuses: (nodes: readonly string[], options?: CallOptions) =>
       collectAnswers(requestStatuses(endpoints.except(nodes), options)),

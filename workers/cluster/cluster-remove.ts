@@ -1,6 +1,6 @@
 /**
  * The job of `cluster remove`: removes a node from the cluster, after deleting its replication jobs if that was
- * requested.
+ * requested, and enabling the failback that its drain has disabled. No HA rule names the node, so no guest returns to it.
  *
  * Proxmox allows this only to root@pam and starts no task for it. So the job logs in as root on one remaining member,
  * and then waits until another one no longer lists the node.
@@ -8,11 +8,14 @@
  * After a crash the job logs in again, asking for the password if it is not configured. Each deletion is sent only if
  * the cluster still lists what it would delete.
  */
+
 import { z } from 'zod'
+import { removeDrainMark } from '../../src/cluster/ha/drain.ts'
 import { logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
+import { isFailbackDisabledByDrain, readFailback, setFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
 import { membershipChanges, membershipTimeoutMs } from '../../src/core/expected.ts'
-import { known } from '../../src/core/observed.ts'
+import { bestEffort, known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 const goneTimeoutMs = 30_000
@@ -20,13 +23,14 @@ const goneTimeoutMs = 30_000
 export default defineWorker({
   payload: z.object({ node: z.string(), replication: z.literal('delete').optional() }),
   permissions: [{ rootOnly: 'DELETE /cluster/config/nodes/{node}' }, { path: '/', privileges: ['Sys.Audit'] }],
-  locks: () => ['cluster'],
+  locks: () => ['cluster', 'ha'],
   text: {
     en: {
       steps: {
         look: 'Check the node again',
         password: "Ask for root's password",
         replication: 'Delete the replication jobs',
+        failback: 'Enable failback',
         remove: 'Remove it',
         check: 'Verify the result',
       },
@@ -49,6 +53,7 @@ export default defineWorker({
         look: 'Revisar el nodo otra vez',
         password: 'Pedir la contraseña de root',
         replication: 'Borrar los trabajos de replicación',
+        failback: 'Activar el failback',
         remove: 'Quitarlo',
         check: 'Verificar el resultado',
       },
@@ -80,11 +85,16 @@ export default defineWorker({
     translate,
     expectChanges,
     userError,
+    forgetRemovedNodes,
   }) {
     const { node, replication } = payload
-    const { cluster, witnesses, replicationJobs } = await runStep('look', () =>
-      checkRemoval(proxmox, node, { replication }),
-    )
+    // Earlier releases stored this step without `failbacks`.
+    const {
+      cluster,
+      witnesses,
+      replicationJobs,
+      failbacks = [],
+    } = await runStep('look', () => checkRemoval(proxmox, node, { replication }))
 
     // One member removes the node, and another one confirms the result.
     const [actingNode, confirmingNode] = witnesses
@@ -98,6 +108,16 @@ export default defineWorker({
         const isDone = async () => !(await proxmox.replicationPlans()).some((plan) => plan.id === id)
         const send = () => member.deleteReplication(id)
         await applyOnce('replication', { call: 'DELETE /cluster/replication/{id}', id, isDone, send }, i + 1)
+      }
+
+      for (const [i, place] of failbacks.entries()) {
+        const { what, id } = place
+        const isDone = async (): Promise<boolean> => !(await isFailbackDisabledByDrain(proxmox, place, node))
+        const send = async (): Promise<void> => {
+          const comment = removeDrainMark((await readFailback(proxmox, place)).comment, node)
+          if (comment !== undefined) await setFailback(member, place, { isOn: true, comment })
+        }
+        await applyOnce('failback', { call: `PUT /cluster/ha/${what}s/${id}`, id, isDone, send }, i + 1)
       }
 
       await expectChanges(membershipChanges(node), { forMs: membershipTimeoutMs })
@@ -115,6 +135,9 @@ export default defineWorker({
       const checkGone = async () => (await isGone([node, actingNode])) || undefined
       const isRemoved = await pollUntil(checkGone, { intervalMs: 1000, timeoutMs: goneTimeoutMs })
       if (!isRemoved) throw userError('still-listed', { node, by: confirmingNode, seconds: goneTimeoutMs / 1000 })
+
+      await bestEffort(Promise.all([proxmox.clusterStatus(), proxmox.learnNodes()]), 'it is repeated every minute')
+      await bestEffort(forgetRemovedNodes(job.cluster), 'it is repeated every minute')
       return {
         verified: known({ isRemoved }),
         values: { node, cluster },

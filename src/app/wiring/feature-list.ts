@@ -6,17 +6,14 @@ import { incidentsFeature } from '../features/incidents/feature.ts'
 import { oncallFeature } from '../features/oncall/feature.ts'
 import { powerFeature } from '../features/power/feature.ts'
 import { recapFeature } from '../features/recap.ts'
+import { removedNodesFeature } from '../features/removed-nodes.ts'
 import { restoreTestsFeature } from '../features/restore-tests/feature.ts'
 import { screenFeature } from '../features/screen.ts'
 import { updatesFeature } from '../features/updates.ts'
 import { usageFeature } from '../features/usage.ts'
 import { watchFeature } from '../features/watch/feature.ts'
 
-/**
- * Every feature. They are started, closed and offered a click in this order.
- *
- * `incidents` comes before `power`, because the reset of a lab ends a shutdown before it resolves the incidents.
- */
+/** Every feature. They are started, closed and offered a click in this order. */
 export const featureList = [
   incidentsFeature,
   oncallFeature,
@@ -31,4 +28,5 @@ export const featureList = [
   usageFeature,
   screenFeature,
   blueprintsFeature,
+  removedNodesFeature,
 ] as const

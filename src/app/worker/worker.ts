@@ -86,7 +86,7 @@ export async function startWorker(
     runtime.log.warn({ error: error.message }, 'volume lists'),
   )
 
-  keepNodesKnown(runtime, writers)
+  keepNodesKnown(runtime, writers, worker.jobServices.forgetRemovedNodes)
   startAuditUpkeep(runtime)
   watchForLostRecords(runtime)
 

@@ -99,6 +99,10 @@ function replaceFile(path: string, text: string): void {
 export class KnownNodes {
   /** The nodes that a node with quorum has last called offline. One that still answers cannot reach the others. */
   outsideQuorum: { names: readonly string[]; untilMs: number } = { names: [], untilMs: 0 }
+  /** The members according to the last node with quorum. A lone or cut-off host cannot say who has been removed. */
+  confirmedNames: readonly string[] | 'unknown' = 'unknown'
+  /** Is called when `members` has changed. */
+  onChange: (() => void) | undefined
   /** Origins whose last request failed, by whichever client. A client that has been idle then does not wait for them. */
   readonly silentOrigins = new Set<string>()
   readonly heavyReads = new HeavyReads()
@@ -161,6 +165,7 @@ export class KnownNodes {
   learn(members: readonly KnownNode[]): void {
     if (JSON.stringify(members) === JSON.stringify(this.#members)) return
     this.#members = members
+    this.onChange?.()
     this.save()
   }
 

@@ -66,7 +66,7 @@ export function findFailbacksToDisable({ managed, groups }: HaSnapshot, moves: r
 
 /** Where the drain of this node has disabled failback, and for which guests. */
 export function findDisabledFailbacks(
-  { managed, groups = [] }: HaSnapshot,
+  { managed, groups = [] }: Pick<HaSnapshot, 'managed' | 'groups'>,
   node: string,
 ): { failbacks: FailbackPlace[]; failbackSids: string[] } {
   const isMarked = ({ comment }: { comment?: string }): boolean => removeDrainMark(comment, node) !== undefined

@@ -14,6 +14,7 @@ import { readCeph } from '../../ceph/read.ts'
 import { judgeRedundancy } from '../../ceph/redundancy.ts'
 import { sumVotes } from '../../hosts/quorum.ts'
 import { readQdevice } from '../../hosts/voters.ts'
+import { type FailbackPlace, findDisabledFailbacks } from '../maintenance/failback.ts'
 
 /** Facts about a node that can be removed. */
 export interface Removal {
@@ -26,6 +27,8 @@ export interface Removal {
   storages: string[]
   /** Ids of the replication jobs that have it as their target. */
   replicationJobs: string[]
+  /** Where its drain has disabled failback. */
+  failbacks: FailbackPlace[]
 }
 
 type Options = { signal?: AbortSignal }
@@ -67,7 +70,11 @@ export async function checkRemoval(
     .filter(({ nodes }) => nodes?.length === 1 && nodes[0] === node)
     .map(({ storage }) => storage)
 
-  return { cluster, witnesses, votes: remainingVotes, storages, replicationJobs }
+  const { haGroups } = await proxmox.capabilities()
+  const [managed, groups] = await Promise.all([proxmox.haResources(options), haGroups ? proxmox.haGroups(options) : []])
+  const { failbacks } = findDisabledFailbacks({ managed, groups }, node)
+
+  return { cluster, witnesses, votes: remainingVotes, storages, replicationJobs, failbacks }
 }
 
 /** A disconnected member reports all others offline, so two members must agree. */

@@ -1,0 +1,47 @@
+/**
+ * Leaves the nodes that were removed from a cluster out of both forms of its HA status.
+ *
+ * The manager of high availability (HA) lists a removed node for another hour, as `gone` and with a dead service (LRM).
+ * Every reader would take that for a fault. The members are known from the cluster's status, so this sends no request.
+ *
+ * A removed node stays listed while HA has a guest on it, because nothing starts that guest.
+ */
+import { judgeLrm } from '../core/evidence/ha-protection.ts'
+import type { haReads } from './calls/ha.ts'
+
+type HaReads = ReturnType<typeof haReads>
+
+export function withoutRemovedNodes(reads: HaReads, getMembers: () => Promise<readonly string[] | 'unknown'>): HaReads {
+  async function listRemoved(silentNodes: string[], guests: readonly { node?: string }[]): Promise<string[]> {
+    const emptyNodes = silentNodes.filter((name) => !guests.some(({ node }) => node === name))
+    if (emptyNodes.length === 0) return []
+
+    const members = await getMembers()
+    return members === 'unknown' ? [] : emptyNodes.filter((name) => !members.includes(name))
+  }
+
+  return {
+    ...reads,
+
+    async haStatus(options) {
+      const entries = await reads.haStatus(options)
+      const silentLrms = entries.filter((entry) => entry.type === 'lrm' && judgeLrm(entry).verdict !== 'alive')
+      const silentNodes = silentLrms.map(({ node }) => node)
+      const guests = entries.filter(({ type }) => type === 'service')
+
+      const removed = await listRemoved(silentNodes, guests)
+      return entries.filter(({ type, node }) => type !== 'lrm' || !removed.includes(node))
+    },
+
+    async managerStatus(options) {
+      const status = await reads.managerStatus(options)
+      const silentNodes = Object.keys(status.nodes).filter((name) => status.nodes[name] !== 'online')
+
+      for (const name of await listRemoved(silentNodes, Object.values(status.services))) {
+        delete status.nodes[name]
+        delete status.lrms[name]
+      }
+      return status
+    },
+  }
+}
