@@ -5,9 +5,11 @@
  * They are separate processes so that a person can kill one and watch its jobs go on, and so that a new build can
  * restart both while the simulated cluster keeps its state.
  */
+
 import { type ChildProcess, fork } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import type { UpsConfig } from '../config/assemble.ts'
 import type { ClockReading } from './lab-time.ts'
 
@@ -30,6 +32,8 @@ export interface LabSettings {
   linkPort: number
   redisUrl: string | undefined
   prefix: string
+  /** How often the lab has been reset. */
+  resets?: number
   /** The JSON log of bot and worker goes here, so that the terminal stays readable. */
   logFile: string
 }
@@ -44,6 +48,9 @@ export interface ReadyMessage {
   chatUrl?: string | undefined
 }
 
+/** Asks the bot to forget the cluster. It answers with a `ReadyMessage`. */
+export const forgetMessage = 'forget'
+
 const restartAfterMs = 300
 /** This wait follows an exit before the child was ready, such as from a mistake in a file that was just saved. */
 const retryAfterMs = 3000
@@ -57,6 +64,7 @@ export class LabChild {
   readonly #settings: LabSettings
   readonly #readClock: () => ClockReading
   #process!: ChildProcess
+  #readyProcess: ChildProcess | undefined
   #isStopping = false
   #isRestarting = false
 
@@ -79,6 +87,7 @@ export class LabChild {
     this.#process.send({ ...this.#settings, clock: this.#readClock() } satisfies LabSettings & ClockMessage)
     this.#process.on('message', ({ chatUrl }: ReadyMessage) => {
       isReady = true
+      this.#readyProcess = this.#process
       resolve(chatUrl)
     })
 
@@ -96,6 +105,33 @@ export class LabChild {
 
   sendClock(): void {
     if (this.#process.connected) this.#process.send({ clock: this.#readClock() } satisfies ClockMessage)
+  }
+
+  /** Resolves when the bot has done it. One that is just starting is asked when it is ready. */
+  async forgetCluster(): Promise<void> {
+    while (!this.#isStopping) {
+      const child = this.#process
+      if (this.#readyProcess !== child || !child.connected) {
+        await delay(restartAfterMs)
+        continue
+      }
+
+      child.send(forgetMessage)
+      const result = await new Promise<'answered' | 'ended'>((resolve) => {
+        const onExit = (): void => resolve('ended')
+        child.once('exit', onExit).once('message', () => {
+          child.off('exit', onExit)
+          resolve('answered')
+        })
+      })
+      if (result === 'answered') return
+    }
+  }
+
+  /** Ends the process without waiting for its jobs. It is not started again. */
+  kill(): Promise<void> {
+    this.#process.kill('SIGKILL')
+    return this.stop()
   }
 
   /** Ends the process; it is started again because it has ended. */

@@ -37,6 +37,8 @@ export interface Environment {
   webHost?: string | undefined
   /** `QUORUM_LAB_CONTROL`: the control API of the simulated cluster. Only `quorum lab` sets it. */
   labControl?: string | undefined
+  /** How often the lab had been reset when this process started. It has no variable. */
+  labResets?: number | undefined
   /** `QUORUM_TAKEOVER_MS`, for tests: how long a silent process keeps its jobs. 10 s unless set. */
   takeoverMs?: number | undefined
 }

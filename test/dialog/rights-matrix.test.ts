@@ -122,7 +122,6 @@ describe('the web chat', () => {
       complete: async () => [],
       mayRead: async () => true,
       labControl: undefined,
-      labWasReset: async () => {},
       signIn: options.signIn ?? 'none',
       sessions: {
         checkLink: async () => 'gone',

@@ -21,6 +21,7 @@ export class Studio {
   readonly language: Language
   readonly #browser: Browser
   readonly #cleanUps: CleanUp[] = []
+  #hidesTour = false
 
   constructor(browser: Browser, language: Language) {
     this.#browser = browser
@@ -48,6 +49,7 @@ export class Studio {
   /** Starts a lab in which web1 runs on pve1 under HA. Each further line must succeed too. */
   async startLab(furtherLines: string[] = []): Promise<Chat> {
     const chat = await this.startUntouchedLab()
+    this.#hidesTour = true
     const { createVm, addToHa } = this.readFirstLines()
     for (const line of [createVm, addToHa, ...furtherLines]) {
       const card = await typeLine(chat, line)
@@ -62,6 +64,8 @@ export class Studio {
     this.onClose(() => page.close())
 
     page.setDefaultTimeout(timeoutMs)
+    if (this.#hidesTour)
+      await page.addLocatorHandler(page.locator('.tour .icon-button'), (end) => end.dispatchEvent('click'))
     await page.goto(url)
     return page
   }

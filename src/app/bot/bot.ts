@@ -45,15 +45,10 @@ import { createMembership } from '../membership.ts'
 import { connectRuntime, openJobService } from '../runtime.ts'
 import { StoreAlarm } from '../store-alarm/store-alarm.ts'
 import { createDispatchServices } from '../wiring/dispatch-services.ts'
-import {
-  cleanUpAfterLabReset,
-  extendBot,
-  openFeatureServices,
-  startFeaturesInBot,
-  wrapReaders,
-} from '../wiring/feature-hooks.ts'
+import { extendBot, openFeatureServices, startFeaturesInBot, wrapReaders } from '../wiring/feature-hooks.ts'
 import { discordPermissions, openDiscord, openDiscordMembership } from './discord.ts'
 import { openHttpServer } from './http-server.ts'
+import { forgetLab } from './lab-reset.ts'
 import { watchForRedisRepairs } from './redis-repairs.ts'
 import { openSlack, openSlackClients, slackScopes } from './slack.ts'
 import { deliverToChats } from './store-alarm-chats.ts'
@@ -68,6 +63,8 @@ export interface Running {
   monitoring?: string
   /** The students, if the course is on. */
   registry?: Registry | undefined
+  /** Only the lab has it. */
+  forgetLab?(): Promise<void>
   close(): Promise<void>
 }
 
@@ -214,7 +211,6 @@ export async function startBot(options: BotOptions): Promise<Running> {
     runtime,
     readers,
     inbox,
-    onLabReset: (language) => cleanUpAfterLabReset(context, language),
     ends,
     deliver,
     held: heldMessages,
@@ -252,6 +248,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
     },
   }
   if (web) running.web = web.url
+  if (lab) running.forgetLab = () => forgetLab(context)
   return running
 }
 

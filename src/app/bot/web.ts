@@ -12,7 +12,7 @@ import { type WebPorts, webChat } from '../../chat/web/server.ts'
 import { WebSignIn } from '../../cluster/access/web-sign-in.ts'
 import type { WindowSource } from '../../cluster/hosts/spare-nodes.ts'
 import type { Config, Environment } from '../../config.ts'
-import { type Language, pickLanguage } from '../../core/language.ts'
+import { pickLanguage } from '../../core/language.ts'
 import { isRoleAtLeast, roleToRequest } from '../../core/roles.ts'
 import { steadyNow } from '../../core/time.ts'
 import type { AuditedJobEnds } from '../../engine/jobs/audited-job-ends.ts'
@@ -46,7 +46,6 @@ export async function openWeb(parts: {
   /** The hosts, jobs and incidents that completion offers, and the maintenance windows for the panel. */
   services?: OwnLists & { oncall?: WindowSource }
   inbox: Inbox
-  onLabReset: (language: Language) => Promise<void>
   ends: AuditedJobEnds
   deliver: (sender: ChatSender) => void
   held: HeldMessages
@@ -102,7 +101,6 @@ function createPorts({
   readers,
   services,
   inbox,
-  onLabReset,
   ends,
   held,
 }: Parameters<typeof openWeb>[0]): WebPorts {
@@ -140,7 +138,6 @@ function createPorts({
     listClusters: (identity, channel) => overviews.list(identity, `web:${channel}`),
     labControl: environment.labControl,
     labIsChanging: (locales) => runtime.labLanguage?.noteBrowser(locales),
-    labWasReset: (locales) => onLabReset(pickLanguage(...locales) ?? 'en'),
     signIn: config.chat.web!.signIn,
     sessions: openSignIn(runtime, ends),
     publicUrl: config.http.publicUrl,

@@ -7,7 +7,6 @@
  */
 import type { Hono } from 'hono'
 import type { Config, Environment } from '../../config.ts'
-import type { Language } from '../../core/language.ts'
 import type { RunServices } from '../../core/worker.ts'
 import type { JobService } from '../../engine/jobs/job-service.ts'
 import type { ChatSender } from '../../engine/messaging/delivery.ts'
@@ -38,9 +37,6 @@ export interface Feature {
   startInWorker?(context: WorkerContext): Running
   /** Runs afterwards, and not for students. Whatever calls people belongs here. */
   startInWorkerProcess?(context: ProcessContext): Running
-
-  /** Ends what is stored about the lab's cluster, after somebody has reset that cluster. */
-  afterLabReset?(context: ProcessContext, language: Language): Promise<void>
 }
 
 /** A process that ends stops its loops itself. `close` is for what it must wait for. */

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { type Config, type Environment, loadConfig, loadKey, parseRedisUrl, readEnvironment } from '../../config.ts'
 import { Secret } from '../../core/secret.ts'
 import { startBot } from '../bot/bot.ts'
-import type { ClockMessage, LabSettings, ReadyMessage } from '../lab-child.ts'
+import { type ClockMessage, forgetMessage, type LabSettings, type ReadyMessage } from '../lab-child.ts'
 import { LabLanguage } from '../lab-language.ts'
 import { LabTime } from '../lab-time.ts'
 import { labRoles, localMembership } from '../membership.ts'
@@ -25,7 +25,9 @@ export async function runLabProcess(role: 'bot' | 'worker'): Promise<{ close(): 
   )
 
   const time = new LabTime(settings.clock)
-  process.on('message', (message) => time.follow((message as ClockMessage).clock))
+  process.on('message', (message) => {
+    if (message !== forgetMessage) time.follow((message as ClockMessage).clock)
+  })
   process.once('disconnect', () => process.exit(0))
 
   const options = buildLabOptions(role, settings, time.now)
@@ -36,7 +38,12 @@ export async function runLabProcess(role: 'bot' | 'worker'): Promise<{ close(): 
   }
 
   const bot = await startBot(options)
-  process.send?.({ chatUrl: bot.web } satisfies ReadyMessage)
+  const reportReady = (): void => void process.send?.({ chatUrl: bot.web } satisfies ReadyMessage)
+  // A failure ends this process, and the lab asks the next one.
+  process.on('message', (message) => {
+    if (message === forgetMessage) void bot.forgetLab?.().then(reportReady)
+  })
+  reportReady()
   return bot
 }
 
@@ -45,7 +52,7 @@ export function buildLabOptions(
   settings: LabSettings,
   labTime: () => number,
 ): RuntimeOptions & { lab: true; labTime: () => number } {
-  const environment: Environment = { ...readEnvironment(), labControl: settings.control }
+  const environment: Environment = { ...readEnvironment(), labControl: settings.control, labResets: settings.resets }
   if (settings.redisUrl !== undefined) environment.redis = parseRedisUrl(settings.redisUrl)
   return {
     config: buildLabConfig(role, settings),

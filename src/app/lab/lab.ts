@@ -4,7 +4,9 @@
  * This process runs the site of lab-site.ts. The bot and a worker are its child processes. A child that ends is started
  * again, so that people can kill one and see its jobs go on.
  */
+
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
+import { SerialQueue } from '../../features/course/classroom/serial-queue.ts'
 import type { RunningSim, SimOptions } from '../../simulator/sim.ts'
 import { LabChild } from '../lab-child.ts'
 import { onBuild } from '../on-build.ts'
@@ -61,12 +63,29 @@ export async function runLab(options: LabOptions): Promise<{ close(): Promise<vo
   const { clock } = sim.cluster
   const readClock = () => ({ at: Date.now(), shows: clock.now() * 1000, speed: clock.speed })
   const bot = new LabChild('lab-bot', settings, readClock)
-  const worker = new LabChild('lab-worker', settings, readClock)
+  let worker = new LabChild('lab-worker', settings, readClock)
   clock.follow(() => {
     for (const child of [bot, worker]) child.sendClock()
   })
 
   const [chatUrl] = await Promise.all([bot.ready, worker.ready])
+
+  // No job of the former cluster may reach the new one, and a new worker remembers nothing.
+  const resetCluster = sim.reset
+  const resets = new SerialQueue()
+  let isClosing = false
+  sim.reset = (scenario) =>
+    resets.run(async () => {
+      await worker.kill()
+      await resetCluster(scenario)
+      await bot.forgetCluster()
+      if (isClosing) return
+
+      settings.resets = (settings.resets ?? 0) + 1
+      worker = new LabChild('lab-worker', settings, readClock)
+      await worker.ready
+    })
+
   // The lab always configures the web chat, so its bot reports an address.
   printWelcome(options, sim, chatUrl!, settings.logFile)
 
@@ -78,6 +97,7 @@ export async function runLab(options: LabOptions): Promise<{ close(): Promise<vo
 
   return {
     async close() {
+      isClosing = true
       stopWatching?.()
       await Promise.all([bot.stop(), worker.stop()])
       await site.close()

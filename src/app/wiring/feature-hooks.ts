@@ -4,7 +4,6 @@
  * The types of the combined services follow from the list of features. So if a service is declared and no feature creates it,
  * the compiler reports that where the services are put together.
  */
-import type { Language } from '../../core/language.ts'
 import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import type { CardClicks } from '../../orders/events.ts'
 import type { Clusters } from '../../proxmox/port.ts'
@@ -105,9 +104,4 @@ function startAll<Started extends Running>(
       for (const started of running) await started.close?.()
     },
   }
-}
-
-/** It goes through the list backwards, so that a shutdown has ended before the incident about it is resolved. */
-export async function cleanUpAfterLabReset(context: ProcessContext, language: Language): Promise<void> {
-  for (const feature of features.toReversed()) await feature.afterLabReset?.(context, language)
 }

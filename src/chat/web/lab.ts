@@ -7,32 +7,28 @@ import { ApiFault, localesOf } from './api-fault.ts'
 import type { SessionEnv } from './session.ts'
 
 const forwardTimeoutMs = 5000
+/** A reset answers once the lab's new worker has started. */
+const resetTimeoutMs = 60_000
 
 export interface LabPorts {
   /** The address of the simulated cluster's control API. Absent outside of the lab. */
   labControl: string | undefined
   /** Tells the lab in which languages the person reads the incident that may follow. */
   labIsChanging?(locales: string[]): void
-  /** Resolves the incidents of the cluster that a reset has deleted. */
-  labWasReset(locales: string[]): Promise<void>
 }
 
 /** In the lab, requests below /api/lab are passed on to the simulated cluster. */
-export function labRoutes(app: Hono<SessionEnv>, { labControl, labIsChanging, labWasReset }: LabPorts): void {
+export function labRoutes(app: Hono<SessionEnv>, { labControl, labIsChanging }: LabPorts): void {
   if (labControl === undefined) return
   app.post('/api/lab/*', (c, next) => {
     labIsChanging?.(localesOf(c))
     return next()
   })
-  app.post('/api/lab/reset', async (c) => {
-    const reply = await forward(c, labControl)
-    if (reply.ok) await labWasReset(localesOf(c))
-    return reply
-  })
+  app.post('/api/lab/reset', (c) => forward(c, labControl, resetTimeoutMs))
   for (const path of ['/api/lab', '/api/lab/*']) app.all(path, (c) => forward(c, labControl))
 }
 
-async function forward(c: Context, labControl: string): Promise<Response> {
+async function forward(c: Context, labControl: string, timeoutMs = forwardTimeoutMs): Promise<Response> {
   const { method, path } = c.req
   const request: RequestInit = { method }
   if (method !== 'GET') {
@@ -42,7 +38,7 @@ async function forward(c: Context, labControl: string): Promise<Response> {
 
   const reply = await fetch(new URL(path, labControl), {
     ...request,
-    signal: AbortSignal.timeout(forwardTimeoutMs),
+    signal: AbortSignal.timeout(timeoutMs),
   }).catch(() => {
     throw new ApiFault('lab-gone')
   })

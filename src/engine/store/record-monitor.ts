@@ -95,6 +95,11 @@ export class RecordMonitor {
     }
   }
 
+  /** Stops monitoring all records so far, after Quorum itself has deleted them. */
+  clear(): void {
+    for (const records of this.#records.values()) records.clear()
+  }
+
   /** Reads the next few records of each kind. A lost record is returned once, and then forgotten. */
   async check(): Promise<LostRecord[]> {
     const checks = [...this.#records].flatMap(([kind, records]) => {
@@ -133,7 +138,8 @@ export class RecordMonitor {
     }
     if (!stored && known.mayBeDeleted) return undefined
 
-    records.delete(id)
+    const isStillMonitored = records.delete(id)
+    if (!isStillMonitored) return undefined
     return stored ? 'rolled-back' : 'missing'
   }
 }

@@ -8,6 +8,7 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { hasBrowser, startBrowser } from '../../chat/web/browser.ts'
 import { childEnv } from '../../fixtures/child-env.ts'
+import { typeLine } from '../../fixtures/lab-tour.ts'
 import { until } from '../../fixtures/test-installation.ts'
 import { Chat } from '../../fixtures/web-chat.ts'
 
@@ -107,6 +108,24 @@ test('a reset closes the incidents of the lab, and no time runs backwards after 
   await until(async () => (await incident()).message.actions === undefined, 'the incident to be closed')
   const times = (await chat.messages('general')).map((one) => one.at).sort()
   expect(Date.parse(times.at(-1)!)).toBeLessThanOrEqual((await state()).clock.now * 1000)
+})
+
+test('a reset forgets groups, drains, jobs and questions, and ends their cards', async () => {
+  const chat = new Chat(url)
+  const createGroup = 'ha group create web nodes:pve1'
+  for (const line of [createGroup, 'node drain pve3', 'vm create later at:in 2h', 'oncall maintenance pve2'])
+    expect((await typeLine(chat, line)).error, line).toBeUndefined()
+  const question = await chat.ask('admin', 'node reboot pve2')
+  await chat.card(({ state }, { id }) => id === question && state === 'waiting', 'the question')
+
+  expect((await chat.post('/api/lab/reset', { scenario: 'cluster' })).status).toBe(200)
+
+  await chat.card(({ text }, { id }) => id === question && text === 'The lab was reset.', 'the end of the question')
+  await chat.card(({ title, state }) => title.includes('later') && state === 'warning', 'the end of the job')
+  for (const line of ['job list', 'incident list', 'oncall maintenance'])
+    expect((await typeLine(chat, line)).table?.rows ?? [], line).toEqual([])
+  expect((await typeLine(chat, 'node undrain pve3')).error?.code).toBe('not-drained')
+  expect((await typeLine(chat, createGroup)).state).toBe('ok')
 })
 
 test('the lab’s worker, killed -9, is started again and the job goes on', async () => {

@@ -3,7 +3,7 @@ import type { Page } from 'playwright-core'
 import { describe, expect, type TestContext, test } from 'vitest'
 import type { LabState } from '../../../src/simulator/lab-state.ts'
 import { hasBrowser, startBrowser } from '../../chat/web/browser.ts'
-import { startLab } from '../../fixtures/lab-tour.ts'
+import { readTours, startLab, typeLine } from '../../fixtures/lab-tour.ts'
 import { inWholeRun } from '../../sample.ts'
 
 const texts = {
@@ -84,6 +84,21 @@ describe.skipIf(!hasBrowser)('the tour', () => {
 
       await tourButton(page).click()
       await page.getByText(finished).waitFor()
+    },
+  )
+
+  test.for([['cluster', ''], ...inWholeRun(['empty', '--scenario empty'])] as const)(
+    'can be finished after the lines of the README, and again after a reset: %s',
+    async ([scenario, options], context) => {
+      const { chat, page } = await openLab(scenario, 'en', context)
+      await chat.post('/api/lab/clock', { speed: 20 })
+      for (const line of readTours('README.md').get(options)!) await typeLine(chat, line)
+
+      expect(await followTour(page, 'en', texts.en.powerOn)).toContain('/pve incident ack')
+
+      await chat.post('/api/lab/reset', { scenario })
+      await page.locator('.tour .introduction').waitFor()
+      expect(await followTour(page, 'en', texts.en.powerOn)).toContain('/pve ha group create web nodes:pve3:2,pve2:1')
     },
   )
 

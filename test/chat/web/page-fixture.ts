@@ -218,7 +218,8 @@ export function demoLab(): Lab {
   })
   const node = (name: string) => ({ name, power: 'on' as const, network: 'up' as const, online: true, votes: 1 })
   return {
-    scenario: 'cluster',
+    // This scenario has no tour.
+    scenario: 'odd',
     startedAt: 0,
     clock: { now: '2025-11-22T14:03:22Z', speed: 1 },
     quorate: true,

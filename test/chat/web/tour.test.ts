@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { findTourProgress } from '../../../src/chat/web/page/cluster/tour-progress.ts'
+import { findTourProgress, type OpenStep } from '../../../src/chat/web/page/cluster/tour-progress.ts'
 import { stepsByScenario } from '../../../src/chat/web/page/cluster/tour-steps.ts'
 import type { Lab } from '../../../src/chat/web/page/wire.ts'
 import type { Message } from '../../../src/core/message.ts'
@@ -42,6 +42,29 @@ test.each<[string, Partial<Message>, number, string]>([
   expect(findTourProgress([line, post('quorum', card)], lab)).toMatchObject({ number, state })
 })
 
-test('is not offered once the person has changed the cluster in another way', () => {
-  expect(findTourProgress([], { ...lab, tasks: [{ upid: 'UPID', status: 'OK' }] }).state).toBe('not-offered')
+test('goes on after what the person has built in another way', () => {
+  const nodes = ['pve1', 'pve2'].map((name) => ({ name, power: 'on', network: 'up', online: true, votes: 1 }) as const)
+  const progress = findTourProgress([], { ...lab, nodes, tasks: [{ upid: 'UPID', status: 'OK' }] })
+
+  expect(progress).toMatchObject({ state: 'ready', step: { en: { button: '/pve cluster join pve3' } } })
+})
+
+const ownGroup = 'ha group create web nodes:pve1:2,pve2:1'
+const changeGroup = 'ha group set web nodes:pve3:2,pve2:1'
+const joinGroup = 'ha set web1 group:web'
+
+test.each([
+  [[ownGroup], 'pve1', 'ready', changeGroup],
+  [[ownGroup, changeGroup], 'pve1', 'ready', joinGroup],
+  [[ownGroup, joinGroup, changeGroup], 'pve1', 'moving', 'drill run pve3 accept:web2'],
+  [[ownGroup, joinGroup, changeGroup], 'pve3', 'ready', 'drill run pve3 accept:web2'],
+])('offers no command that would be refused after %j, with web1 on %s', (lines, node, state, next) => {
+  const web2 = { sid: 'vm:101', vmid: 101, name: 'web2', type: 'qemu', node: 'pve3', status: 'running' }
+  const guests = [{ ...web2, sid: 'vm:100', vmid: 100, name: 'web1', node, ha: 'started' }, web2]
+  const cards = lines.map((line) => post('quorum', { state: 'ok', request: { by: 'admin', line } }))
+
+  const progress = findTourProgress(cards, { ...lab, scenario: 'cluster', guests }) as OpenStep
+
+  expect([progress.state, progress.step.en.button]).toEqual([state, `/pve ${next}`])
+  expect(readOrder(progress.step.es.button)).toEqual(readOrder(next))
 })

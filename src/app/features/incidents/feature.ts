@@ -8,7 +8,6 @@
 import { incidentClicks } from '../../../features/incidents/cards/incident-clicks.ts'
 import type { Incidents } from '../../../features/incidents/incidents.ts'
 import type { Alerts } from '../../../orders/alerts.ts'
-import { strings } from '../../runtime.ts'
 import type { Feature } from '../types.ts'
 import { addLostStorages } from '../watch/watch.ts'
 import { openAlerts } from './alerts.ts'
@@ -22,8 +21,6 @@ declare module '../../../core/services.ts' {
     alerts?: Alerts
   }
 }
-
-const maxIncidentsToResolve = 500
 
 export const incidentsFeature = {
   services: ({ runtime, lab }): { incidents: Incidents } => ({ incidents: openIncidents(runtime, lab).incidents }),
@@ -47,11 +44,5 @@ export const incidentsFeature = {
         await Promise.all(verdictPosters.map((poster) => poster.stop()))
       },
     }
-  },
-
-  async afterLabReset({ services: { incidents } }, language) {
-    const text = strings[language].common.labReset
-    const open = await incidents.list({ live: true, limit: maxIncidentsToResolve })
-    await Promise.all(open.map(({ id }) => incidents.act(id, { kind: 'resolve', by: 'web:lab', text }, {})))
   },
 } satisfies Feature

@@ -48,7 +48,9 @@ export function createIncidentUpdater(
   const { store, posts } = openIncidents(runtime, lab)
   const { config, recordCrypto, outbox, log, expectations, access } = runtime
   const oncall = openOncall(runtime)
-  const makeId = (value: unknown) => recordCrypto.name(value)
+  // After a reset the lab counts its events from 1 again, while the cards of the earlier incidents remain.
+  const { labResets } = runtime.environment
+  const makeId = (value: unknown) => recordCrypto.name(labResets ? [labResets, value] : value)
   const wakeAddresses = new WakeAddresses(runtime.queueRedis, runtime.prefix)
   const signals = openSignals(runtime)
 

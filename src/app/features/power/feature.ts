@@ -52,12 +52,4 @@ export const powerFeature = {
     watchForReturnedNodes(runtime, services)
     return startUpsMonitors(runtime, { enqueue: jobs.enqueue, lab })
   },
-
-  // A lab that was reset runs, and has none of the guests that an earlier shutdown stopped.
-  async afterLabReset({ services: { power, clusterNames } }) {
-    for (const cluster of clusterNames) {
-      const record = await power.readShutdown(cluster)
-      if (record) await power.saveShutdown(cluster, { ...record, phase: 'started' })
-    }
-  },
 } satisfies Feature

@@ -36,7 +36,7 @@ const en = {
   clock: 'Cluster clock',
   speed: 'Speed',
   reset: 'Reset lab',
-  resetSure: 'This deletes every VM and closes every incident of the lab.',
+  resetSure: 'This deletes every VM, job and incident of the lab.',
   resetYes: 'Reset now',
   labLost: 'The lab does not answer: this is its last known state',
   quorumStates: {
@@ -104,7 +104,7 @@ const es: typeof en = {
   clock: 'Reloj del clúster',
   speed: 'Velocidad',
   reset: 'Restablecer',
-  resetSure: 'Se eliminan todas las VM y se cierran todos los incidentes del laboratorio.',
+  resetSure: 'Se eliminan todas las VM, los trabajos y los incidentes del laboratorio.',
   resetYes: 'Restablecer ahora',
   labLost: 'El laboratorio no responde; este es su último estado conocido',
   quorumStates: {

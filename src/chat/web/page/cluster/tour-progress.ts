@@ -9,8 +9,8 @@ import type { Message } from '../../../../core/message.ts'
 import type { ChatMessage, Lab } from '../wire.ts'
 import { stepsByScenario, type TourStep, testedNode } from './tour-steps.ts'
 
-/** `unnoticed`: the node is off, and Quorum has yet to open its incident. */
-type StepState = 'ready' | 'running' | 'confirmation' | 'approval' | 'unnoticed' | 'failed' | 'done'
+/** `unnoticed`: the node is off, and Quorum has yet to open its incident. `moving`: web1 is not on that node yet. */
+type StepState = 'ready' | 'running' | 'confirmation' | 'approval' | 'unnoticed' | 'moving' | 'failed' | 'done'
 
 export interface OpenStep {
   state: Exclude<StepState, 'done'>
@@ -27,11 +27,8 @@ export function findTourProgress(allMessages: readonly ChatMessage[], lab: Lab):
   if (!steps) return { state: 'not-offered' }
 
   const messages = allMessages.filter(({ at = '' }) => Date.parse(at) >= lab.startedAt * 1000)
-  const hasBegun = messages.some((message) => isLineOf(steps[0]!, message))
-  if (!hasBegun && !isUntouched(lab)) return { state: 'not-offered' }
-
-  for (const [index, step] of steps.entries()) {
-    const state = judges[step.kind](step, messages, lab)
+  for (const [index, planned] of steps.entries()) {
+    const { state, step } = judgeStep(planned, messages, lab)
     if (state !== 'done') return { state, step, number: index + 1, stepCount: steps.length }
   }
   return { state: 'finished' }
@@ -40,14 +37,31 @@ export function findTourProgress(allMessages: readonly ChatMessage[], lab: Lab):
 export const isTestedNodeOff = ({ nodes }: Lab): boolean =>
   nodes.some(({ name, power }) => name === testedNode && power === 'off')
 
-/** Somebody who has gone their own way needs no tour, and its commands might no longer fit the cluster. */
-const isUntouched = ({ tasks, nodes }: Lab): boolean =>
-  tasks.length === 0 && nodes.every(({ power, network }) => power === 'on' && network === 'up')
+/** A command that is under way or done counts first, because it changes the lab to which its step would adapt. */
+function judgeStep(planned: TourStep, messages: ChatMessage[], lab: Lab): { state: StepState; step: TourStep } {
+  const needsButton = (state: StepState): boolean => state === 'ready' || state === 'failed'
+
+  const plannedState = judges[planned.kind](planned, messages, lab)
+  // "pve2 is already a member" does not quote its line, which then seems to be unanswered.
+  const isUnanswered = plannedState === 'running' && !messages.some(({ message }) => isUnderWay(message))
+  if (isUnanswered && planned.isReached?.(lab)) return { state: 'done', step: planned }
+  if (!needsButton(plannedState)) return { state: plannedState, step: planned }
+  if (planned.isReached?.(lab)) return { state: 'done', step: planned }
+
+  const cards = messages.map(({ message }) => message)
+  const step = planned.adapt?.(lab, cards) ?? planned
+  const state = judges[step.kind](step, messages, lab)
+  return { state: state === 'ready' && planned.awaitsMove?.(lab) ? 'moving' : state, step }
+}
 
 const judges: Record<TourStep['kind'], (step: TourStep, messages: ChatMessage[], lab: Lab) => StepState> = {
   job(step, messages) {
+    // A line of a pasted block has a card, but no message of its own.
+    const isCard = ({ message }: ChatMessage): boolean => isCommandOf(step, message.request?.line ?? '')
+    const isAnswer = (later: ChatMessage): boolean => isCard(later) || later.message.state === 'refused'
+
     const attempts = messages.flatMap((message, index) =>
-      isLineOf(step, message) ? judgeAnswer(messages.slice(index).find(isAnswerToChange)?.message) : [],
+      isLineOf(step, message) || isCard(message) ? judgeAnswer(messages.slice(index).find(isAnswer)?.message) : [],
     )
     return attempts.includes('done') ? 'done' : (attempts.at(-1) ?? 'ready')
   },
@@ -67,28 +81,30 @@ const judges: Record<TourStep['kind'], (step: TourStep, messages: ChatMessage[],
   },
 }
 
+const isUnderWay = ({ state }: Message): boolean => state === 'queued' || state === 'running' || state === 'waiting'
+
 function judgeAnswer(card: Message | undefined): StepState {
   if (!card) return 'running'
+  if (card.error?.code === 'ha-nothing-to-change') return 'done'
 
   const hasButton = (id: string): boolean => card.actions?.some((action) => action.id === id) ?? false
   if (hasButton('approve')) return 'approval'
   if (hasButton('confirm')) return 'confirmation'
-  if (card.state === 'queued' || card.state === 'running' || card.state === 'waiting') return 'running'
+  if (isUnderWay(card)) return 'running'
 
   // A cancelled job ends with a warning too, but unlike a finished one it offers its log.
   const isFinishedWithWarning = card.state === 'warning' && card.job !== undefined && !hasButton('log')
   return card.state === 'ok' || isFinishedWithWarning ? 'done' : 'failed'
 }
 
-/** The web chat needs no `/pve`, and the person may have changed the language since. */
-function isLineOf({ en, es }: TourStep, { author, message }: ChatMessage): boolean {
-  const line = message.title.startsWith('/pve ') ? message.title : `/pve ${message.title}`
-  return author !== 'quorum' && (line === en.button || line === es.button)
-}
+const isLineOf = (step: TourStep, { author, message }: ChatMessage): boolean =>
+  author !== 'quorum' && isCommandOf(step, message.title)
 
-/** Incidents and the answers to questions can come between a line and its own answer. */
-const isAnswerToChange = ({ message }: ChatMessage): boolean =>
-  message.request !== undefined || message.state === 'refused'
+/** The web chat needs no `/pve`, the person may have changed the language since, and a drill may accept any guests. */
+function isCommandOf({ en, es }: TourStep, line: string): boolean {
+  const normalize = (text: string): string => text.replace(/^\/pve | (?:accept|aceptar):\S+$/g, '')
+  return [en.button, es.button].map(normalize).includes(normalize(line))
+}
 
 const findNodeIncident = (messages: ChatMessage[]): Message | undefined =>
   messages.find(({ message }) => message.incidentState && message.event?.node === testedNode)?.message

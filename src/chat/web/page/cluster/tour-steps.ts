@@ -3,34 +3,72 @@
  *
  * The tour breaks pve3, because the clone of the template stays on pve1. HA does not manage that VM, so a drill on its
  * node would be refused until somebody accepts its downtime.
+ *
+ * People also type commands of their own, such as those of the README. So a step says when the lab has its result already,
+ * and which other command then leads to it.
  */
 import type { Language } from '../../../../core/language.ts'
+import type { Message } from '../../../../core/message.ts'
+import type { Lab } from '../wire.ts'
 
 export const testedNode = 'pve3'
 
 /** `button` is the command that the step sends, or for `power-cut` the label of the lab's switch. */
 export interface TourStep extends Record<Language, { text: string; button: string }> {
   kind: 'job' | 'power-cut' | 'acknowledge'
+  isReached?(lab: Lab): boolean
+  /** The step that replaces this one, if its own command would be refused. */
+  adapt?(lab: Lab, cards: readonly Message[]): TourStep | undefined
+  /** Whether HA has yet to bring web1 to the tested node. */
+  awaitsMove?(lab: Lab): boolean
+}
+
+const findGuest = ({ guests }: Lab, name: string): Lab['guests'][number] | undefined =>
+  guests.find((guest) => guest.name === name)
+
+const hasGuest =
+  (name: string) =>
+  (lab: Lab): boolean =>
+    findGuest(lab, name) !== undefined
+
+const hasVote =
+  (name: string) =>
+  ({ nodes }: Lab): boolean =>
+    nodes.some((node) => node.name === name && node.votes > 0)
+
+/** The simulated cluster does not show a group without guests, which only Quorum stores. */
+const showsGroup = ({ state, request, error }: Message): boolean =>
+  error?.code === 'ha-group-exists'
+    ? / web /.test(error.says)
+    : state === 'ok' && /^ha (?:group|grupo) (?:create|crear) (?:\w+:)?web /.test(request?.line ?? '')
+
+function awaitsMove(lab: Lab): boolean {
+  const { node, ha } = findGuest(lab, 'web1') ?? {}
+  return ha !== undefined && (node !== testedNode || ha === 'migrate' || ha === 'relocate')
 }
 
 const buildCluster: TourStep[] = [
   {
     kind: 'job',
+    isReached: hasVote('pve1'),
     en: { text: 'Create a cluster on pve1, the first of three hosts.', button: '/pve cluster create office' },
     es: { text: 'Crea un clúster en pve1, el primero de tres equipos.', button: '/pve cluster crear oficina' },
   },
   {
     kind: 'job',
+    isReached: hasVote('pve2'),
     en: { text: 'Join the second host.', button: '/pve cluster join pve2' },
     es: { text: 'Une el segundo equipo.', button: '/pve cluster unir pve2' },
   },
   {
     kind: 'job',
+    isReached: hasVote('pve3'),
     en: { text: 'Join the third host, so that the cluster can lose one.', button: '/pve cluster join pve3' },
     es: { text: 'Une el tercer equipo, para que el clúster pueda perder uno.', button: '/pve cluster unir pve3' },
   },
   {
     kind: 'job',
+    isReached: ({ storages }) => storages.some(({ type }) => type === 'nfs'),
     en: {
       text: 'Add the NAS, so that every node can reach the disks of the VMs.',
       button: '/pve storage add nas type:nfs server:172.16.1.20 export:/volume1/NASAccess content:images,iso',
@@ -45,6 +83,7 @@ const buildCluster: TourStep[] = [
 
 const createFromIso: TourStep = {
   kind: 'job',
+  isReached: hasGuest('web1'),
   en: {
     text: 'Create a VM from an ISO image.',
     button: `/pve vm create web1 node:${testedNode} iso:debian-12.iso start:true`,
@@ -59,6 +98,7 @@ const createFromIso: TourStep = {
 const makeTemplate: TourStep[] = [
   {
     kind: 'job',
+    isReached: hasGuest('debian-12-template'),
     en: {
       text: 'A new cluster has no template. Create a VM for one. On real servers, you would then install its system.',
       button: '/pve vm create debian-12-template node:pve1 iso:debian-12.iso',
@@ -70,6 +110,7 @@ const makeTemplate: TourStep[] = [
   },
   {
     kind: 'job',
+    isReached: (lab) => findGuest(lab, 'debian-12-template')?.template === true,
     en: { text: 'Convert that VM to a template.', button: '/pve vm template debian-12-template' },
     es: { text: 'Convierte esa VM en una plantilla.', button: '/pve vm plantilla debian-12-template' },
   },
@@ -77,6 +118,7 @@ const makeTemplate: TourStep[] = [
 
 const createFromTemplate: TourStep = {
   kind: 'job',
+  isReached: hasGuest('web2'),
   en: {
     text: 'Create a VM from the template. It needs no installation.',
     button: '/pve vm create web2 node:pve1 template:debian-12-template',
@@ -87,9 +129,55 @@ const createFromTemplate: TourStep = {
   },
 }
 
+const changeGroup: TourStep = {
+  kind: 'job',
+  en: {
+    text: `Make your HA group web prefer ${testedNode}, and then pve2.`,
+    button: `/pve ha group set web nodes:${testedNode}:2,pve2:1`,
+  },
+  es: {
+    text: `Haz que tu grupo de HA web prefiera ${testedNode} y luego pve2.`,
+    button: `/pve ha grupo ajustar web nodos:${testedNode}:2,pve2:1`,
+  },
+}
+
+const joinGroup: TourStep = {
+  kind: 'job',
+  en: { text: 'HA already manages web1. Add it to the group.', button: '/pve ha set web1 group:web' },
+  es: { text: 'HA ya administra web1. Agrégala al grupo.', button: '/pve ha ajustar web1 grupo:web' },
+}
+
+const runDrill: TourStep = {
+  kind: 'job',
+  awaitsMove,
+  adapt: acceptDowntime,
+  en: {
+    text: `Test it with a drill. Quorum shuts ${testedNode} down, measures the downtime of web1 and starts the node again.`,
+    button: `/pve drill run ${testedNode}`,
+  },
+  es: {
+    text: `Pruébalo con un simulacro. Quorum apaga ${testedNode}, mide la caída de web1 y vuelve a encender el nodo.`,
+    button: `/pve simulacro ejecutar ${testedNode}`,
+  },
+}
+
+function acceptDowntime({ guests }: Lab): TourStep | undefined {
+  const withoutHa = guests.filter(({ node, status, ha }) => node === testedNode && status !== 'stopped' && !ha)
+  if (withoutHa.length === 0) return undefined
+
+  const names = withoutHa.map(({ name }) => name).join()
+  const { en, es } = runDrill
+  return {
+    kind: 'job',
+    en: { ...en, button: `${en.button} accept:${names}` },
+    es: { ...es, button: `${es.button} aceptar:${names}` },
+  }
+}
+
 const testFailover: TourStep[] = [
   {
     kind: 'job',
+    adapt: (_lab, cards) => (cards.some(showsGroup) ? changeGroup : undefined),
     en: {
       text: `Create a high availability (HA) group that prefers ${testedNode}, and then pve2.`,
       button: `/pve ha group create web nodes:${testedNode}:2,pve2:1`,
@@ -101,6 +189,7 @@ const testFailover: TourStep[] = [
   },
   {
     kind: 'job',
+    adapt: (lab) => (findGuest(lab, 'web1')?.ha ? joinGroup : undefined),
     en: {
       text: 'Add web1 to the group. HA will restart it on another node if its own fails.',
       button: '/pve ha add web1 group:web',
@@ -110,17 +199,7 @@ const testFailover: TourStep[] = [
       button: '/pve ha agregar web1 grupo:web',
     },
   },
-  {
-    kind: 'job',
-    en: {
-      text: `Test it with a drill. Quorum shuts ${testedNode} down, measures the downtime of web1 and starts the node again.`,
-      button: `/pve drill run ${testedNode}`,
-    },
-    es: {
-      text: `Pruébalo con un simulacro. Quorum apaga ${testedNode}, mide la caída de web1 y vuelve a encender el nodo.`,
-      button: `/pve simulacro ejecutar ${testedNode}`,
-    },
-  },
+  runDrill,
   {
     kind: 'power-cut',
     en: {

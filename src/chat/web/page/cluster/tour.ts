@@ -35,6 +35,7 @@ const en = {
   speakAsColleague: `Speak as ${colleague}`,
   approveNow: `You are speaking as ${colleague}. Press Approve on the card above.`,
   unnoticed: `${testedNode} is off. Wait until Quorum notices.`,
+  moving: `Wait until HA has moved web1 to ${testedNode}. If it stays, type: vm migrate web1 ${testedNode}`,
   failed: 'This step did not finish, and its card says why. Try again, or start over with “Reset lab” under Cluster.',
   followFailover: `The incident's card shows what HA does with web1. When web1 has recovered, start ${testedNode} again.`,
   powerOn: `Power on ${testedNode}`,
@@ -51,6 +52,7 @@ const es: typeof en = {
   speakAsColleague: `Hablar como ${colleague}`,
   approveNow: `Estás hablando como ${colleague}. Presiona Aprobar en la tarjeta de arriba.`,
   unnoticed: `${testedNode} está apagado. Espera a que Quorum lo detecte.`,
+  moving: `Espera a que HA mueva web1 a ${testedNode}. Si no se mueve, escribe: vm migrar web1 ${testedNode}`,
   failed:
     'Este paso no terminó, y su tarjeta dice por qué. Inténtalo otra vez, o empieza de nuevo con «Restablecer», en Clúster.',
   followFailover: `La tarjeta del incidente muestra qué hace HA con web1. Cuando web1 se recupere, vuelve a encender ${testedNode}.`,
