@@ -59,7 +59,7 @@ export interface Proxmox
     ReturnType<typeof haReads>,
     ReturnType<typeof healthReads>,
     ReturnType<typeof hostReads>,
-    ReturnType<typeof nodeReads>,
+    Omit<ReturnType<typeof nodeReads>, 'getMembers'>,
     ReturnType<typeof qdeviceReads>,
     ReturnType<typeof storageReads>,
     ReturnType<typeof taskReads>,

@@ -102,6 +102,7 @@ export async function startWorkerProcess(options: {
       root: openRoot(config, runtime.nodes, writers, writers.names[0]!),
       access,
       services: {
+        forgetRemovedNodes: async () => {},
         drills,
         drafts: planning.services.drafts,
         drains: planning.services.drains,

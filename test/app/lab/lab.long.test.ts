@@ -117,10 +117,13 @@ test('a reset forgets groups, drains, jobs and questions, and ends their cards',
     expect((await typeLine(chat, line)).error, line).toBeUndefined()
   const question = await chat.ask('admin', 'node reboot pve2')
   await chat.card(({ state }, { id }) => id === question && state === 'waiting', 'the question')
+  const waiting = await chat.ask('admin', 'node drain pve2')
+  await chat.card(({ state }, { id }) => id === waiting && state === 'queued', 'the waiting line')
 
   expect((await chat.post('/api/lab/reset', { scenario: 'cluster' })).status).toBe(200)
 
-  await chat.card(({ text }, { id }) => id === question && text === 'The lab was reset.', 'the end of the question')
+  for (const card of [question, waiting])
+    await chat.card(({ text }, { id }) => id === card && text === 'The lab was reset.', 'the end of the card')
   await chat.card(({ title, state }) => title.includes('later') && state === 'warning', 'the end of the job')
   for (const line of ['job list', 'incident list', 'oncall maintenance'])
     expect((await typeLine(chat, line)).table?.rows ?? [], line).toEqual([])

@@ -87,18 +87,32 @@ describe.skipIf(!hasBrowser)('the tour', () => {
     },
   )
 
-  test.for([['cluster', ''], ...inWholeRun(['empty', '--scenario empty'])] as const)(
-    'can be finished after the lines of the README, and again after a reset: %s',
-    async ([scenario, options], context) => {
-      const { chat, page } = await openLab(scenario, 'en', context)
-      await chat.post('/api/lab/clock', { speed: 20 })
-      for (const line of readTours('README.md').get(options)!) await typeLine(chat, line)
+  test('can be finished after the lines of the README, and again after a reset', async (context) => {
+    const { chat, page } = await openLab('cluster', 'en', context)
+    await chat.post('/api/lab/clock', { speed: 20 })
+    for (const line of readTours('README.md').get('')!) await typeLine(chat, line)
 
-      expect(await followTour(page, 'en', texts.en.powerOn)).toContain('/pve incident ack')
+    expect(await followTour(page, 'en', texts.en.powerOn)).toContain('/pve incident ack')
+
+    await chat.post('/api/lab/reset', { scenario: 'cluster' })
+    await page.locator('.tour .introduction').waitFor()
+    expect(await followTour(page, 'en', texts.en.powerOn)).toContain('/pve ha group create web nodes:pve3:2,pve2:1')
+  })
+
+  test.for(inWholeRun('empty'))(
+    'builds the cluster of the README after a drill and a reset to %s',
+    async (scenario, context) => {
+      const { chat, page } = await openLab('cluster', 'en', context)
+      const tours = readTours('README.md')
+      await chat.post('/api/lab/clock', { speed: 20 })
+      for (const line of tours.get('')!) await typeLine(chat, line)
 
       await chat.post('/api/lab/reset', { scenario })
-      await page.locator('.tour .introduction').waitFor()
-      expect(await followTour(page, 'en', texts.en.powerOn)).toContain('/pve ha group create web nodes:pve3:2,pve2:1')
+      for (const line of tours.get('--scenario empty')!) expect((await typeLine(chat, line)).error).toBeUndefined()
+      await page.getByText('Join the third host').waitFor()
+
+      expect(await followTour(page, 'en', texts.en.powerOn)).toContain('/pve incident ack')
+      expect((await chat.messages()).filter(({ id }) => /^(?:lost-records|data-loss|loop)-/.test(id))).toEqual([])
     },
   )
 

@@ -69,6 +69,8 @@ withAddresses('a join that has yet to make its certificate is not said to have f
 
   for (const line of ['cluster info', 'cluster join pve2 --explain', 'cluster join pve3 --explain'])
     expect((await chat.answerTo('operator', line, 'other')).error?.says, line).toMatch(/^pve2 is still joining/)
+  const sentence = await chat.answerTo('admin', 'please add pve3 to the cluster', 'words')
+  expect(JSON.stringify(sentence)).not.toContain('ended with an error')
 
   cluster.listeners.delete(holdClock)
   cluster.clock.setSpeed(20)
