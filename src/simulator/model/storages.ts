@@ -69,6 +69,10 @@ export interface Backing {
   condition?: PoolCondition
   /** A storage server that no node can reach. */
   unreachable?: boolean
+  /** How long each new or deleted volume holds the storage's lock, as on slow disks. Default: 0. */
+  lockSeconds?: number
+  /** Some task holds that lock until this time of the simulator's clock. */
+  lockedUntil?: number
   /** Volumes can be allocated, but the variables of a new EFI disk cannot be written. */
   failsEfiDisks?: boolean
   /** An NFS export with `root_squash`, on which root cannot create directories. */

@@ -16,7 +16,7 @@ import { withGuestLock } from '../guests/guest-locks.ts'
 import { withNewMacs } from '../guests/guest-values.ts'
 import { supportedFormat } from '../qemu/qemu-copy.ts'
 import { checkPool } from '../qemu/qemu-rights.ts'
-import { requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
+import { requireEnabledStorage, requireVolume, withStorageLock } from '../storage/storage-access.ts'
 import { copySeconds } from '../storage/storage-copy.ts'
 import { getLayout, hasFeature } from '../storage/storage-types.ts'
 import { createVolume, discardVolumes, linkVolume } from '../storage/storage-volumes.ts'
@@ -129,7 +129,7 @@ const linkMount: CloneVolume = async (ctx, task, { key, drive }, newid, createdV
   await task.sleep(0.4)
 
   const source = requireVolume(ctx, drive.file)
-  const volume = linkVolume(ctx, source, newid, task.log)
+  const volume = await withStorageLock(ctx, source.entry, task, () => linkVolume(ctx, source, newid, task.log))
   const volid = `${source.entry.storage}:${volume.name}`
   createdVolids.push(volid)
   return driveValue(volid, volume.size, drive)

@@ -114,19 +114,36 @@ export function requireVolume(place: NodeContext, volid: string): FoundVolume {
   return found
 }
 
-/** Changes a shared storage with pmxcfs's lock. Without quorum it logs a line a second and fails after ten. */
+const LOCK_WAIT_SECONDS = 10
+
+/**
+ * Changes a storage with its lock (`cluster_lock_storage` in Storage/Plugin.pm): a file of the node for a local storage,
+ * and a lock of pmxcfs, which needs quorum, for a shared one.
+ */
 export async function withStorageLock<T>(
   place: NodeContext,
   entry: StorageEntry,
   worker: Worker,
   change: () => T,
 ): Promise<T> {
-  if (!isShared(entry)) return change()
+  const { sim, node } = place
+  const backing = findBacking(sim, node, entry)
+  const lock = `storage-${entry.storage}`
+  const lacksQuorum = (): boolean => isShared(entry) && !isQuorate(sim, node)
 
-  for (let tries = 0; !isQuorate(place.sim, place.node); tries++) {
-    if (tries === 10) throw fail(`cfs-lock 'storage-${entry.storage}' error: no quorum!`)
-    worker.log(`trying to acquire cfs lock 'storage-${entry.storage}' ...`)
+  for (let seconds = 0; lacksQuorum() || sim.clock.now() < (backing?.lockedUntil ?? 0); seconds++) {
+    if (seconds === LOCK_WAIT_SECONDS) {
+      if (!isShared(entry)) throw fail(`can't lock file '/var/lock/pve-manager/pve-${lock}' - got timeout`)
+      throw fail(`cfs-lock '${lock}' error: ${lacksQuorum() ? 'no quorum!' : 'got lock request timeout'}`)
+    }
+    if (isShared(entry)) worker.log(`trying to acquire cfs lock '${lock}' ...`)
+    else if (seconds === 0) worker.log('trying to acquire lock...')
     await worker.sleep(1)
+  }
+
+  if (backing?.lockSeconds) {
+    backing.lockedUntil = sim.clock.now() + backing.lockSeconds
+    await worker.sleep(backing.lockSeconds)
   }
   return change()
 }
