@@ -28,12 +28,14 @@ import type { VolumeDrive } from '../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { chooseStorage } from '../../src/cluster/guests/create/choose-storage.ts'
 import { refuseTakenVmid } from '../../src/cluster/guests/create/create-guest.ts'
+import { warnOfNamesakes } from '../../src/cluster/guests/create/namesakes.ts'
+import { toStorageLock } from '../../src/cluster/guests/create/placement.ts'
 import { ownerInName } from '../../src/cluster/guests/disks/disk-facts.ts'
 import { checkOtherUsers } from '../../src/cluster/guests/disks/shared-disks.ts'
 import { type GuestFacts, guestTitle, refuseRunning } from '../../src/cluster/guests/guest.ts'
-import { planGuestJob, readUnlockedGuest, warnOfNamesakes } from '../../src/cluster/guests/guest-command.ts'
+import { planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
-import { defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
+import { defineCommand, type Plan, type PlanContext, planJob, type RunPlan } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -170,20 +172,27 @@ async function planCopy(context: Context, plan: RestorePlan, method: RestoreMeth
   const keepsMacs = args.vmid === plan.backup.vmid
   const payload = { ...order, name, vmid: args.vmid, keepsMacs }
 
-  const warnings = [...plan.warnings, ...method.warnings, ...warnOfNamesakes(plan.resources.guests, name, strings)]
+  const warnings = [...plan.warnings, ...method.warnings]
   if (plan.original && order.rootOnlyKeys) {
     warnings.push(interpolate(strings.backups.sharesDevices, { keys: order.rootOnlyKeys.join(', ') }))
   }
 
-  return planJob(backupRestore.job(payload), {
+  const { guests, storages } = plan.resources
+  const targetNames = [order.storage, ...plan.placement.disks.map(({ storage }) => storage)]
+  const targets = storages.filter(({ node, storage }) => node === order.node && targetNames.includes(storage))
+
+  const details: Omit<RunPlan, 'kind' | 'job' | 'state'> = {
     title: translate('copyTitle', { guest: plan.title, name }),
     running: translate('copyRunning', { guest: plan.title, name }),
     node: order.node,
+    chosenNode: order.node,
+    placement: { ...plan.nodeChoice, name, storages: targets.map(toStorageLock) },
     fields: [...plan.fields, ...storageField(order, plan, strings)],
     warnings: [...warnings, ...warnOfEmptyMounts(plan, strings)],
     risk: warnings.length > 0 ? 'endangers' : 'changes',
     explain: { shell: [restoreLine(payload, args.vmid, { unique: !keepsMacs })], clicks: [translate('copyClick')] },
-  })
+  }
+  return planJob(backupRestore.job(payload), warnOfNamesakes(details, { name, guests, work: plan.work }, strings))
 }
 
 async function planOverwrite(context: Context, plan: RestorePlan, method: RestoreMethod): Promise<Plan> {

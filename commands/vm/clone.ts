@@ -7,13 +7,18 @@
  */
 
 import { z } from 'zod'
-import { chooseNode } from '../../src/cluster/guests/create/choose-node.ts'
+import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
+import { byFreeMemory, chooseNode, isLargeEnough } from '../../src/cluster/guests/create/choose-node.ts'
 import { nodesForClone, planClone } from '../../src/cluster/guests/create/clone-plan.ts'
-import { type ClosedNodes, readClosedNodes } from '../../src/cluster/guests/create/closed-nodes.ts'
+import { type ClosedNodes, listMostOpen, readClosedNodes } from '../../src/cluster/guests/create/closed-nodes.ts'
+import { type CurrentWork, placeGuest, readCurrentWork } from '../../src/cluster/guests/create/placement.ts'
 import { type GuestFacts, readGuest, refuseRunning } from '../../src/cluster/guests/guest.ts'
 import { type CommonPlanContext, defineCommand, planJob } from '../../src/core/command.ts'
+import { isUp } from '../../src/core/evidence/node-liveness.ts'
+import { findNode } from '../../src/core/guests/find.ts'
+import type { GuestPlacement } from '../../src/core/order.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import { arg } from '../../src/core/values/args.ts'
+import { arg, MiB } from '../../src/core/values/args.ts'
 import { newGuest } from '../../src/core/work/subjects.ts'
 import vmClone from '../../workers/guests/vm-clone.ts'
 
@@ -122,9 +127,10 @@ export default defineCommand({
     // Proxmox copies neither a container nor the state of a TPM while the guest runs.
     if (guest.kind === 'lxc' || source.config.tpmstate0 !== undefined) refuseRunning(source)
 
-    const closed = await readClosedNodes(context, source.nodes)
-    const node = args.node ?? (await chooseDefaultNode(context, source, closed))
-    const { order, plan, shellLine } = await planClone(context, source, { ...args, node }, closed)
+    const [closed, work] = await Promise.all([readClosedNodes(context, source.nodes), readCurrentWork(context)])
+    const placement = await placeClone(context, source, closed, work)
+    const wanted = { ...args, node: placement.nodes[0]! }
+    const { order, plan, shellLine } = await planClone(context, source, wanted, { closed, work, placement })
     if (source.state.status === 'running') plan.warnings.push(translate('live', { name: guest.name }))
 
     const values = {
@@ -135,6 +141,7 @@ export default defineCommand({
     }
     return planJob(vmClone.job(order), {
       ...plan,
+      chosenNode: order.node,
       title: translate(order.full ? 'fullTitle' : 'linkedTitle', values),
       running: translate('running', values),
       explain: {
@@ -152,17 +159,28 @@ export default defineCommand({
   },
 })
 
-/** The node of the source, unless it is drained or in maintenance mode and another one can take the clone. */
-async function chooseDefaultNode(
-  { args, proxmox, cluster }: CommonPlanContext<{ storage?: string | undefined }>,
+/** By default the node of the source, unless it is closed or other jobs need it, and another one can take the clone. */
+async function placeClone(
+  { args, proxmox, cluster }: CommonPlanContext<{ node?: string | undefined; storage?: string | undefined }>,
   source: GuestFacts,
   closed: ClosedNodes,
-): Promise<string> {
-  const { node, cpus, maxMemory } = source.guest
-  if (!closed.has(node)) return node
+  work: CurrentWork,
+): Promise<Omit<GuestPlacement, 'name'>> {
+  const { node, cpus } = source.guest
+  const memoryBytes = parseConfig(source.config).memoryMiB * MiB
+  if (args.node !== undefined)
+    return { nodes: [findNode(source.nodes, args.node, cluster).name], memoryBytes, prefers: 'usual' }
 
-  const resources = { ...source, nodes: nodesForClone(source, args.storage) }
-  const required = { cores: cpus, memoryBytes: maxMemory }
-  const chosen = await chooseNode(proxmox, resources, required, { given: undefined, cluster, closed })
-  return chosen.node.name
+  const eligible = nodesForClone(source, args.storage)
+  const required = { cores: cpus, memoryBytes }
+  if (closed.has(node))
+    return (await chooseNode(proxmox, source, required, { given: undefined, eligible, cluster, closed, work }))
+      .placement
+
+  const others = eligible.filter((other) => isUp(other) && isLargeEnough(other, required)).sort(byFreeMemory)
+  return placeGuest(
+    { nodes: listMostOpen([{ name: node }, ...others], closed), memoryBytes, prefers: 'usual' },
+    source,
+    work,
+  )
 }

@@ -9,6 +9,7 @@
  * for HA.
  */
 import { z } from 'zod'
+import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { chooseStorage } from '../../src/cluster/guests/create/choose-storage.ts'
 import {
   type ClosedNodes,
@@ -16,6 +17,7 @@ import {
   openFirst,
   warnOfClosedNode,
 } from '../../src/cluster/guests/create/closed-nodes.ts'
+import { placeGuest, readCurrentWork } from '../../src/cluster/guests/create/placement.ts'
 import { freeMemoryOf, withoutZfsCaches } from '../../src/cluster/guests/free-memory.ts'
 import { type GuestFacts, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
@@ -37,8 +39,9 @@ import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import { createTranslate, defineTexts } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
+import type { GuestPlacement } from '../../src/core/order.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import { arg, formatSize } from '../../src/core/values/args.ts'
+import { arg, formatSize, MiB } from '../../src/core/values/args.ts'
 import guestMigrate from '../../workers/guests/guest-migrate.ts'
 import haMigrate from '../ha/migrate.ts'
 
@@ -253,12 +256,27 @@ export default defineCommand({
     const drained = (await services.drains.list(cluster)).map((drain) => drain.node)
     const closed = findClosedNodes(migrationFacts.snapshot.ha, drained)
     const candidates = withoutZfsCaches(nodes, migrationFacts.snapshot.zfsCaches)
-    const target = findNode(candidates, args.node ?? chooseTarget(migrationFacts, facts, closed), cluster)
+    const running = state.status !== 'stopped'
+    const isMovedByHa = migrationFacts.model.managed.some(
+      (managed) => managed.sid === sid && managed.wanted !== 'ignored',
+    )
+
+    const choice: GuestPlacement = {
+      name: guest.name,
+      memoryBytes: running ? parseConfig(facts.config).memoryMiB * MiB : 0,
+      nodes:
+        args.node === undefined
+          ? listTargets(migrationFacts, facts, closed)
+          : [findNode(nodes, args.node, cluster).name],
+      // HA would move the guest on from a node that its rules rank lower.
+      prefers: isMovedByHa ? 'usual' : 'emptiest',
+    }
+    const placement = placeGuest(choice, { nodes: candidates, guests: facts.guests }, await readCurrentWork(context))
+    const target = findNode(candidates, placement.nodes[0]!, cluster)
     const node = target.name
     if (node === guest.node)
       return answer({ title: translate('there', { guest: guestTitle(guest), node }), state: 'ok' })
 
-    const running = state.status !== 'stopped'
     const mode = chooseMode(facts)
     const storage =
       args.storage && chooseStorage(facts.storages, node, { kind, storage: args.storage, disk: { bytes: 0 } }).storage
@@ -280,17 +298,15 @@ export default defineCommand({
       }),
     )
 
-    const isMovedByHa = migrationFacts.model.managed.some(
-      (managed) => managed.sid === sid && managed.wanted !== 'ignored',
-    )
     if (isMovedByHa) {
       if (storage !== undefined) throw userError('storage-under-ha', { vmid, storage })
       const { strings } = haMigrate.text[caller.language]
-      return haMigrate.plan({
+      const haPlan = await haMigrate.plan({
         ...context,
         args: { guest: String(vmid), node },
         translate: createTranslate(strings),
       })
+      return haPlan.kind === 'run' ? { ...haPlan, chosenNode: node, placement } : haPlan
     }
 
     const localDisks = localDisksOf(migrationFacts.snapshot, vmid).map(({ key }) => key)
@@ -317,7 +333,7 @@ export default defineCommand({
       risk: mode === 'restart' || warnings.length > 0 ? 'endangers' : undefined,
       shell: formatMigrationCommand(guest, migration),
     })
-    return plan.kind === 'run' ? { ...plan, chosenNode: node } : plan
+    return plan.kind === 'run' ? { ...plan, chosenNode: node, placement } : plan
   },
 })
 
@@ -327,14 +343,25 @@ function chooseMode({ guest, state }: GuestFacts): 'offline' | 'live' | 'restart
   return guest.kind === 'qemu' ? 'live' : 'restart'
 }
 
-/** The node that `node drain` would choose. If none can take the guest, any other one, so that the plan can say why. */
-function chooseTarget(migrationFacts: MigrationFacts, { guest, sid, nodes }: GuestFacts, closed: ClosedNodes): string {
-  const [move] = planDrain(migrationFacts, guest.node, { copies: true, only: sid, avoid: [...closed.keys()] }).moves
+/** Each target costs a prediction of the whole node's drain. */
+const maxTargets = 4
+
+/** The nodes that `node drain` would choose, best first. If none can take the guest, any other one, so that the plan can say why. */
+function listTargets(migrationFacts: MigrationFacts, { guest, sid, nodes }: GuestFacts, closed: ClosedNodes): string[] {
+  const targets: string[] = []
+  while (targets.length < maxTargets) {
+    const avoid = [...closed.keys(), ...targets]
+    const [move] = planDrain(migrationFacts, guest.node, { copies: true, only: sid, avoid }).moves
+    if (!move || avoid.includes(move.target)) break
+    targets.push(move.target)
+  }
+  if (targets.length > 0) return targets
+
   const others = nodes.filter((member) => member.name !== guest.node && isUp(member))
-  const target = move?.target ?? openFirst(others, closed)[0]?.name
+  const target = openFirst(others, closed)[0]?.name
 
   if (target === undefined) throw migrationError('no-other-node')
   if (closed.get(target) === 'maintenance') throw new UserError('ha-in-maintenance', { node: target })
   if (closed.get(target) === 'not-ready') throw new UserError('ha-node-not-ready', { node: target })
-  return target
+  return [target]
 }

@@ -10,13 +10,10 @@ import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { planConfigChanges } from '../../src/cluster/guests/config-change.ts'
 import { limitToKeys } from '../../src/cluster/guests/config-permissions.ts'
+import { warnOfNamesakes } from '../../src/cluster/guests/create/namesakes.ts'
+import { readCurrentWork } from '../../src/cluster/guests/create/placement.ts'
 import type { GuestFacts } from '../../src/cluster/guests/guest.ts'
-import {
-  guestCommandDefaults,
-  readUnlockedGuest,
-  type WithStrings,
-  warnOfNamesakes,
-} from '../../src/cluster/guests/guest-command.ts'
+import { guestCommandDefaults, readUnlockedGuest, type WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import {
   planSettingChanges,
   type Settings,
@@ -183,7 +180,7 @@ export default defineCommand({
     { input: 'ct set dns1 agent:true', refuses: 'not-for-containers' },
   ],
   async plan(context) {
-    const { args, translate } = context
+    const { args, translate, services, caller } = context
     const facts = await readUnlockedGuest(context, args.guest)
 
     const settingChanges = await planSettingChanges(context, facts, args)
@@ -198,18 +195,23 @@ export default defineCommand({
 
     const warnings = collectWarnings(context, facts)
     const needsConfirmation = warnings.length > 0 || args.protection === false
-    return planConfigChanges(context, facts, guestConfig, {
+    const plan = await planConfigChanges(context, facts, guestConfig, {
       values: { places: places.join('; ') },
       changes,
       warnings,
       risk: needsConfirmation ? 'endangers' : undefined,
     })
+    if (plan.kind !== 'run' || args.name === undefined) return plan
+
+    const guests = facts.guests.filter(({ vmid }) => vmid !== facts.guest.vmid)
+    const work = await readCurrentWork(context)
+    return warnOfNamesakes(plan, { name: args.name, guests, work }, services.strings[caller.language])
   },
 })
 
 function collectWarnings(
   { args, translate, services, caller }: WithStrings<'lessMemory', never, Settings>,
-  { guest, guests, config, state }: GuestFacts,
+  { guest, config, state }: GuestFacts,
 ): string[] {
   const strings = services.strings[caller.language]
   const { memoryMiB, cloudInit } = parseConfig(config)
@@ -217,11 +219,6 @@ function collectWarnings(
 
   const changesCloudInitData = [args.name, args.user, args.key].some((value) => value !== undefined)
   if (cloudInit !== undefined && changesCloudInitData) warnings.push(strings.guests.newHostKeys)
-
-  if (args.name !== undefined) {
-    const otherGuests = guests.filter(({ vmid }) => vmid !== guest.vmid)
-    warnings.push(...warnOfNamesakes(otherGuests, args.name, strings))
-  }
 
   const isRunningContainer = guest.kind === 'lxc' && state.status !== 'stopped'
   const losesMemory = args.memory !== undefined && args.memory < memoryMiB * MiB

@@ -9,6 +9,7 @@ import type { Inventory, NamedGuest } from './conversation.ts'
 import type { ErrorText, UserError, UserErrorFactory } from './errors.ts'
 import type { Bilingual, Language, Locale, Translate, WrittenTexts } from './language.ts'
 import type { Field, Message } from './message.ts'
+import type { GuestPlacement } from './order.ts'
 import type { Permission } from './permissions.ts'
 import type { ProxmoxPort } from './ports.ts'
 import type { Identity, RequiredRole, Role } from './roles.ts'
@@ -100,6 +101,7 @@ export interface RunPlan {
   node: string
   /** The value that the plan has chosen for the argument `node` by the load of the moment. An offer keeps it until it is answered. */
   chosenNode?: string
+  placement?: GuestPlacement | undefined
   /** What the plan was computed from; a confirmation or approval holds only while it stays the same. */
   state: unknown
   /** Earlier values of `state` that only had more warnings. People who agreed to one of these are not asked again. */
@@ -183,6 +185,8 @@ export interface PlanContext<A, E extends CommandStrings> {
   thread?: string | undefined
   /** The job will run later, so the cluster need not be ready for it yet. It is planned again then. */
   isForLater?: boolean
+  /** The nodes that an earlier plan of this order has left to choose from. */
+  plannedNodes?: readonly string[] | undefined
   /** The command as it was found: `ct start` runs the file of `vm start`. */
   path: string
   /** The command's own words in the asker's language. */

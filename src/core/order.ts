@@ -43,6 +43,8 @@ export interface Order {
   within?: PoolScope
   /** The guests that it means, from the moment that it waits for people or for a worker. */
   seen?: SeenGuests
+  /** Where its latest plan puts a guest, from the same moment. */
+  placement?: GuestPlacement | undefined
 
   requester: Identity
   /** For cards. It travels with the order, because only the bot knows the names that a chat platform shows. */
@@ -62,6 +64,22 @@ export interface Order {
   language: Language
   tz: string
 }
+
+/** Where a plan puts a new or migrated guest. Other plans count it while Proxmox does not show it. */
+export interface GuestPlacement {
+  name: string
+  memoryBytes: number
+  /** The chosen node, followed by those that the next plan may choose instead. */
+  nodes: string[]
+  /** `usual`: the first node, unless other guests are about to fill it. `emptiest`: the one with the most free memory. */
+  prefers: 'usual' | 'emptiest'
+  /** The storages that get its new disks: `nas`, or `pve1/local-lvm` for one that is not shared. */
+  storages?: string[]
+}
+
+/** The node stays once people have been asked about it, or the job has begun. */
+export const settlePlacement = (placement: GuestPlacement | undefined): GuestPlacement | undefined =>
+  placement && { ...placement, nodes: placement.nodes.slice(0, 1) }
 
 /** Who approved an order. The requester's own confirmation is no approval. */
 export interface Approved {

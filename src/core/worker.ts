@@ -129,6 +129,8 @@ export interface RunContext<P, E extends WorkerStrings> extends RunServices {
   readStopRequest(): Promise<StopRequest | undefined>
   /** Reserves a name in this cluster (`vmid:105`) for some hours. Returns whether this job has got it. */
   claim(name: string): Promise<boolean>
+  /** Runs `work`, which starts and awaits the task of `step`, once few enough other jobs use the storages of the plan's `placement`. */
+  inStorageTurn<T>(turn: { step: keyof E['steps'] & string; load: StorageLoad }, work: () => Promise<T>): Promise<T>
 
   /**
    * Calls `read` every `intervalMs` until it gives a value. There is no result if `timeoutMs` have passed. A
@@ -143,7 +145,10 @@ export interface RunContext<P, E extends WorkerStrings> extends RunServices {
       outlastsCancel?: true
     },
   ): Promise<T | undefined>
-  /** Waits for a task's end, showing its percent and log. Throws `UserError('task-failed')` with Proxmox's line. */
+  /**
+   * Waits for a task's end, showing its percent and log. Throws `UserError('task-failed')` with Proxmox's line. After a harmless
+   * timeout of a lock the task is started again, so the end may have another UPID.
+   */
   waitForTask(name: keyof E['steps'] & string, upid: string): Promise<TaskEnd>
   /** Stores the log of a task on a host that the cluster cannot reach, for `job log`. Saving it again replaces it. */
   saveTaskLog(upid: string, lines: readonly string[]): Promise<void>
@@ -177,6 +182,9 @@ export interface RunContext<P, E extends WorkerStrings> extends RunServices {
   userError: UserErrorFactory<E['errors']>
   signal: AbortSignal
 }
+
+/** Whether a task fills its new disks with data, or leaves them empty. */
+export type StorageLoad = 'copies' | 'allocates'
 
 /** A change that Proxmox makes at once, without a task: there is no UPID to find again, only the state that it leaves. */
 export interface ChangeEffect {
@@ -272,6 +280,8 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
   restores?: true
   /** Names of what only one job may touch at a time: `guest:100`, `cluster`. */
   locks(payload: z.output<S>): string[]
+  /** A job that `overrules`, such as a forced stop, does not wait for the lock of one that `yields`, such as a shutdown. */
+  precedence?(payload: z.output<S>): 'overrules' | 'yields' | undefined
   /** The workers whose jobs may run although this job holds their locks, given the steps that it has stored so far. */
   sharesLocksWith?(results: StoredSteps<keyof E['steps'] & string>): readonly string[]
   text: Bilingual<E>

@@ -17,6 +17,7 @@ import { interpolate, type Language } from '../core/language.ts'
 import type { Action, Message, Target } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
+import { settlePlacement } from '../core/order.ts'
 import type { Strings } from '../core/ports.ts'
 import { timestampMarkup } from '../core/time.ts'
 import { describeCountdown, startCountdown } from './countdown.ts'
@@ -58,6 +59,8 @@ export async function askToConfirm(
   const { actions, common } = strings
   const hash = planHash(order, plan, services)
   const pending = { ...createPendingOrder('confirm', order, services, after), plan: hash }
+  if (plan.kind === 'run' && plan.placement)
+    pending.order = { ...pending.order, placement: settlePlacement(plan.placement) }
   if (question) pending.expiresAt = question.expiresAt
 
   const caller = describeRequest(order).by

@@ -17,7 +17,7 @@ import { isDirectMessage } from '../core/direct-messages.ts'
 import { requireSameGuests } from '../core/guests/guest-identity.ts'
 import type { Locale } from '../core/language.ts'
 import type { Field, Message } from '../core/message.ts'
-import { jobIdOf, type Order, type OrderedJob, type PendingOrder } from '../core/order.ts'
+import { jobIdOf, type Order, type OrderedJob, type PendingOrder, settlePlacement } from '../core/order.ts'
 import { isForRoot } from '../core/permissions.ts'
 import { roleToRequest } from '../core/roles.ts'
 import { pinDay } from '../core/values/pin-day.ts'
@@ -295,6 +295,8 @@ async function prepareJob(
     since: nodeNowSeconds - waitedSeconds,
     seen: { ...guests, atSeconds: nodeNowSeconds },
   }
+  const isNodeAgreed = agreement !== undefined || order.dueAtMs !== undefined
+  if (plan.placement) job.placement = isNodeAgreed ? settlePlacement(plan.placement) : plan.placement
   if (plan.role !== undefined) job.role = plan.role
   if (agreement?.approvedIn !== undefined) job.approvedIn = agreement.approvedIn
   if (order.dueAtMs === undefined) return job

@@ -72,6 +72,7 @@ async function askCommand(order: Order, services: DispatchServices): Promise<Pla
       channel: order.target,
       thread: order.thread,
       isForLater: isBeforeDue(order, services.now()),
+      plannedNodes: order.placement?.nodes,
       path,
       translate: createTranslate(strings),
       userError: UserError.unchecked,

@@ -11,7 +11,7 @@
  */
 import { type Answer, approvalClasses, type RunPlan } from '../core/command.ts'
 import { requireSameGuests } from '../core/guests/guest-identity.ts'
-import type { Order, OrderedJob } from '../core/order.ts'
+import { type Order, type OrderedJob, settlePlacement } from '../core/order.ts'
 import type { OwnWork } from '../core/work/own-work.ts'
 import { isAgreedPlan } from './agreed-plan.ts'
 import { askToConfirm } from './approvals.ts'
@@ -34,7 +34,7 @@ import { planOrder, readPlanClock } from './planning.ts'
 import { dueFields } from './schedule.ts'
 
 /** What a plan decides about a job. One with a time is also dated again. */
-export type PlannedJob = Pick<OrderedJob, 'payload' | 'title' | 'shows' | 'shellLines'> &
+export type PlannedJob = Pick<OrderedJob, 'payload' | 'title' | 'shows' | 'shellLines' | 'placement'> &
   Partial<Pick<OrderedJob, 'node' | 'since'>>
 
 /**
@@ -113,6 +113,7 @@ function applyPlan(job: OrderedJob, plan: RunPlan, services: DispatchServices): 
     title: plan.running ?? plan.title,
     shows: fields,
     shellLines: listRootShellLines(plan),
+    placement: settlePlacement(plan.placement),
   }
 }
 
@@ -143,6 +144,12 @@ const withoutJob = (work: OwnWork, hiddenId: string): OwnWork => ({
   listUnfinished: async (...query) => (await work.listUnfinished(...query)).filter(({ id }) => id !== hiddenId),
   listOrders: async (cluster) => (await work.listOrders(cluster)).filter(({ id }) => id !== hiddenId),
   find: (id) => work.find(id),
+  // Of two jobs that choose a node at the same moment, only the later one gives way.
+  async listCurrent(cluster) {
+    const jobs = await work.listCurrent(cluster)
+    const ownIndex = jobs.findIndex(({ id }) => id === hiddenId)
+    return jobs.filter(({ placement }, i) => ownIndex < 0 || i < ownIndex || (i > ownIndex && !placement))
+  },
   listEnded: (...query) => work.listEnded(...query),
   findByTask: (...query) => work.findByTask(...query),
   listOutages: (cluster) => work.listOutages(cluster),

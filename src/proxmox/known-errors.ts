@@ -32,6 +32,11 @@ export const knownErrors: readonly [message: RegExp, code: SharedErrorCode, exam
   ],
   [/no quorum|cluster not ready/i, 'no-quorum', 'cluster not ready - no quorum?'],
   [/is locked \((?<lock>[\w-]+)\)/i, 'guest-locked', 'VM is locked (backup)'],
+  [
+    /can't lock file '[^']*\/pve-storage-(?<storage>[^']+)' - got timeout/i,
+    'storage-busy',
+    "can't lock file '/var/lock/pve-manager/pve-storage-local-lvm' - got timeout",
+  ],
   // Locks that all nodes share. Each task holds them only for moments.
   [
     /cfs-lock 'storage-(?<storage>[^']+)' error: got lock request timeout/i,

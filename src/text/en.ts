@@ -200,6 +200,10 @@ export const en = {
     waitingForRoot: "waiting for a worker that has root's password: quorum worker --root",
     waitingFor: 'waiting for job {owner}, which holds {lock}',
     retrying: 'retry {attempt} of {attempts}: {reason}',
+    waitingForStorage: 'waiting for other jobs that create disks on {storage}',
+    lockTimedOut:
+      'Another task holds a lock in Proxmox. Quorum waits and tries again: attempt {attempt} of {attempts}.',
+    haFinishesShutdown: 'If HA has begun the shutdown, it stops the guest by force only when that times out.',
     adopted: 'continued with the task that was already running',
     stepOf: 'step {step} of {of}',
     cancelling: {

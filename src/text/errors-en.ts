@@ -235,7 +235,7 @@ export const errorsEn = {
   },
   'guest-busy': { says: 'Another task is changing the configuration of {vmid}.', hint: 'Try again in half a minute.' },
   'storage-busy': {
-    says: 'Another task holds the lock of storage {storage}, which all nodes share.',
+    says: 'Another task holds the lock of storage {storage}.',
     hint: 'Try again in half a minute.',
   },
   'cluster-busy': {

@@ -192,7 +192,7 @@ export const errorsEs = translateErrors(errorsEn, {
     hint: 'Inténtalo de nuevo en medio minuto.',
   },
   'storage-busy': {
-    says: 'Otra tarea tiene el bloqueo del almacenamiento {storage}, que comparten todos los nodos.',
+    says: 'Otra tarea tiene el bloqueo del almacenamiento {storage}.',
     hint: 'Inténtalo de nuevo en medio minuto.',
   },
   'cluster-busy': {

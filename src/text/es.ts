@@ -197,6 +197,10 @@ export const es = defineTranslation(en, {
     waitingForRoot: 'esperando a un worker que tenga la contraseña de root: quorum worker --root',
     waitingFor: 'esperando al trabajo {owner}, que tiene {lock}',
     retrying: 'reintento {attempt} de {attempts}: {reason}',
+    waitingForStorage: 'esperando a otros trabajos que crean discos en {storage}',
+    lockTimedOut: 'Otra tarea tiene un bloqueo en Proxmox. Quorum espera y reintenta: intento {attempt} de {attempts}.',
+    haFinishesShutdown:
+      'Si HA ya empezó el apagado, detiene el guest a la fuerza solo al agotarse el tiempo de espera.',
     adopted: 'continuó con la tarea que ya estaba en ejecución',
     stepOf: 'paso {step} de {of}',
     cancelling: {

@@ -9,7 +9,8 @@ const many = 300
 const windowMs = 2000
 /** Six polls of the watcher, and two of its lists of tasks. */
 const idleMs = 12_000
-const timeoutMs = 120_000
+/** The VMs share a storage, on which four are created at once. */
+const timeoutMs = 300_000
 const prefix = 'many'
 
 /** Following tasks, finding them and watching: reads that all jobs share. Plans and their lists of guests are counted apart. */

@@ -41,6 +41,7 @@ async function upToEffect(job: string, at: number, claimedByOthers: string[] = [
       look = found
       throw new Stopped()
     },
+    inStorageTurn: (_: unknown, work: () => Promise<unknown>) => work(),
     claim: async (name: string) => !claimedByOthers.includes(name),
     async pollUntil(work: () => Promise<unknown>, { timeoutMs }: { timeoutMs: number }) {
       for (const end = Date.now() + timeoutMs; ; ) {

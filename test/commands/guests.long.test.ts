@@ -227,6 +227,7 @@ describe('vm create', () => {
         given,
         cluster: 'main',
         closed: new Map(),
+        work: { jobs: [] },
       })
       expect(node.name).toBe(given ?? 'pve1')
     }

@@ -118,6 +118,7 @@ export function startDispatch() {
       find: async () => undefined,
       listOrders: async () => [],
       listUnfinished: async () => [],
+      listCurrent: async () => [],
       listEnded: async () => [],
       findByTask: async () => undefined,
       listOutages: async () => [],

@@ -1,6 +1,9 @@
 import { type TestInstallation, until } from '../fixtures/test-installation.ts'
 import type { Chat } from '../fixtures/web-chat.ts'
 
+/** Only four VMs are created on a storage at once, and a scenario holds up to 15 creations open. */
+const places = ['', ...[1, 2, 3].map((n) => `node:pve${n} storage:local-lvm`)]
+
 /** Jobs for real processes: each creates a VM, and has a channel of the VM's name. */
 export class Workload {
   readonly #installation: TestInstallation
@@ -37,7 +40,7 @@ export class Workload {
     for (let i = 0; i < count; i++) {
       const name = `load${this.size}`
       this.#names.push(name)
-      await chat.say('operator', `vm create ${name} disk:1G memory:128M`, name)
+      await chat.say('operator', `vm create ${name} disk:1G memory:128M ${places[this.size % places.length]}`, name)
     }
   }
 

@@ -16,8 +16,9 @@ import {
   warnOfMissingSettings,
 } from '../../src/cluster/backups/restore.ts'
 import { describeLeftGuests, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
+import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { guestButton, listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
+import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -25,7 +26,7 @@ export default defineWorker({
   payload: RestoreOrder.extend({ vmid: z.int().min(100).optional(), keepsMacs: z.boolean().optional() }),
   permissions: restorePermissions,
   needsRoot,
-  locks: listGuestLocks,
+  locks: listNamingLocks,
   hasActed: hasCreatedGuest,
   text: {
     en: {

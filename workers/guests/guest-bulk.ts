@@ -91,6 +91,10 @@ export default defineWorker({
   permissions: [readPermissions.guests],
   parts: listParts,
   locks: ({ guests }) => guests.flatMap(listGuestLocks),
+  precedence(payload) {
+    const { worker, payload: part } = listParts({ ...payload, guests: payload.guests.slice(0, 1) })[0]!
+    return worker.precedence?.(part)
+  },
   text,
   async run({ payload, runChildren, translate, strings, userError }) {
     const { guests, title, limit } = payload

@@ -10,6 +10,7 @@
 import { z } from 'zod'
 import { ConfigChange, hasChange, paramsOfChanges } from '../../src/cluster/guests/config-change.ts'
 import { isCloudInitKey } from '../../src/cluster/guests/create/cloud-init.ts'
+import { findNewName, listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import {
@@ -29,7 +30,10 @@ const diskKey = /^(?:scsi|virtio|sata|ide|efidisk|tpmstate|mp)\d+$/
 export default defineWorker({
   payload: GuestId.extend({ digest: z.string().optional(), changes: z.array(ConfigChange).min(1) }),
   permissions: [...configPermissions, { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit'] }],
-  locks: listGuestLocks,
+  locks(payload) {
+    const name = findNewName(payload)
+    return name === undefined ? listGuestLocks(payload) : listNamingLocks({ ...payload, name })
+  },
   text: {
     en: {
       steps: { find: 'Find its node', change: 'Change the configuration', check: 'Check what is in effect' },

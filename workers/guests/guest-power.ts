@@ -43,6 +43,9 @@ const haTimeoutMs = 180_000
 const rebootTimeoutMs = 60_000
 /** A resumed VM repeats the write that failed, and freezes again within this time if that still fails. */
 const freezesAgainMs = 4000
+const forcedStopMs = 10_000
+
+const asksSystem = (action: PowerAction): boolean => action === 'shutdown' || action === 'reboot'
 
 /** A guest in one of these conditions has a process that does not work, so a start cannot help. */
 const unstartableConditions: readonly GuestCondition[] = ['halted', 'frozen', 'start-failed', 'unfamiliar']
@@ -65,6 +68,10 @@ export default defineWorker({
     return [{ vmid, effect: action === 'reboot' || action === 'reset' ? 'restarts' : 'stops' }]
   },
   locks: listGuestLocks,
+  precedence({ action }) {
+    if (action === 'stop') return 'overrules'
+    return asksSystem(action) ? 'yields' : undefined
+  },
   text: {
     en: {
       steps: { find: 'Find its node', act: 'Send the request to Proxmox', check: 'Check its state' },
@@ -80,6 +87,7 @@ export default defineWorker({
         waiting: 'is waiting for HA',
         notWorking: 'is not running normally',
         mayStillStop: 'If its system has received the request to shut down, it may still do so.',
+        overruled: 'Its task was interrupted, as by a forced stop. It is off, but may not have shut down cleanly.',
         late: 'HA has accepted the request but not carried it out yet. See: why {vmid}',
       },
       errors: {
@@ -104,6 +112,7 @@ export default defineWorker({
         waiting: 'espera a HA',
         notWorking: 'no funciona con normalidad',
         mayStillStop: 'Si su sistema recibió la solicitud de apagarse, todavía puede hacerlo.',
+        overruled: 'Su tarea se interrumpió, como en una detención forzada. Se detuvo, quizá sin un apagado ordenado.',
         late: 'HA aceptó la solicitud, pero todavía no la cumplió. Mira: why {vmid}',
       },
       errors: {
@@ -151,10 +160,15 @@ export default defineWorker({
       id: String(vmid),
       send: () => proxmox.guestPower({ node, kind, vmid }, action, { timeout: timeoutSeconds, forceStop: force }),
     })
-    const taskEnd = await waitForTask('act', upid)
+    const taskEnd = await waitForTask('act', upid).catch(requireOverruled)
+    if (taskEnd === 'overruled') {
+      const values = { guest, now: translate('did-stop') }
+      return { verified: known('stopped'), values, warnings: [translate('overruled')] }
+    }
+    const { starttime } = taskEnd
 
     // The task type tells whether HA took it over. The HA configuration may have changed since.
-    const isDoneByHa = (upid.split(':')[5] ?? '').startsWith('ha')
+    const isDoneByHa = (taskEnd.upid.split(':')[5] ?? '').startsWith('ha')
 
     return runStep('check', async () => {
       if (isDoneByHa) return waitForHa()
@@ -162,6 +176,17 @@ export default defineWorker({
       if (wasFrozen) await checkNotFrozenAgain()
       return describeResult(action === 'reboot' ? await waitForReboot() : await checkState(), node)
     })
+
+    /** A forced stop, from Quorum or from Proxmox's web interface, first interrupts the task that waits for the guest. */
+    async function requireOverruled(error: unknown): Promise<'overruled'> {
+      const isInterrupted = error instanceof UserError && /interrupt/.test(error.raw ?? '')
+      if (!isInterrupted || !asksSystem(action)) throw error
+
+      const findStop = async () =>
+        judgeState(await proxmox.guestState({ node, kind, vmid })).condition === 'stopped' || undefined
+      if (!(await pollUntil(findStop, { intervalMs: 1000, timeoutMs: forcedStopMs }))) throw error
+      return 'overruled'
+    }
 
     function describeResult(reading: ConditionReading, finalNode: string): PowerOutcome {
       const warnings = wantedState === 'running' ? warnOfCondition({ job, strings }, payload, reading) : []
@@ -205,7 +230,7 @@ export default defineWorker({
     async function waitForReboot(): Promise<ConditionReading> {
       const findRestart = async (): Promise<ConditionReading | undefined> => {
         const { uptime } = await proxmox.guestState({ node, kind, vmid })
-        const isOldProcess = uptime > (await proxmox.nodeTime(node)) - taskEnd.starttime
+        const isOldProcess = uptime > (await proxmox.nodeTime(node)) - starttime
         if (isOldProcess) return undefined
 
         const reading = await readCondition(proxmox, { node, kind, vmid })
@@ -236,8 +261,7 @@ export default defineWorker({
     const lines = await describeGuestNow(context)
 
     // The task only waits for the guest's system, which does not learn that the task was stopped.
-    const asksSystem = payload.action === 'shutdown' || payload.action === 'reboot'
-    if (isCancelled && asksSystem && results.has('find')) lines.push(translate('mayStillStop'))
+    if (isCancelled && asksSystem(payload.action) && results.has('find')) lines.push(translate('mayStillStop'))
     return lines
   },
 })

@@ -21,10 +21,11 @@ import {
   startNewGuest,
   waitForAddress,
 } from '../../src/cluster/guests/create/first-start.ts'
+import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { createPermissions, guestButton, listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
+import { createPermissions, guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
@@ -58,7 +59,7 @@ export default defineWorker({
     { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit', 'VM.PowerMgmt'] },
   ],
   locks(payload) {
-    const locks = listGuestLocks(payload)
+    const locks = listNamingLocks(payload)
     if (payload.download) locks.push(...storageDownload.locks(payload.download))
     return locks
   },

@@ -7,15 +7,21 @@
  */
 import { CloneOrder, cloneGuest, clonePermissions } from '../../src/cluster/guests/create/clone-guest.ts'
 import { describeLeftGuests, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
+import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { guestButton, listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
+import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 export default defineWorker({
   payload: CloneOrder,
   permissions: clonePermissions,
-  locks: listGuestLocks,
+  locks(payload) {
+    const locks = listNamingLocks(payload)
+    // Proxmox locks a container while it clones it, and refuses a second clone meanwhile.
+    if (payload.kind === 'lxc') locks.push(`clone:${payload.source}`)
+    return locks
+  },
   hasActed: hasCreatedGuest,
   text: {
     en: {

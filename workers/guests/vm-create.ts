@@ -11,9 +11,10 @@
 import { z } from 'zod'
 import { createGuest, describeLeftGuests, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
 import { describeMissingStart, readStartedState, startNewGuest } from '../../src/cluster/guests/create/first-start.ts'
+import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { driversUrl, presets, vmOptions, wantsDrivers } from '../../src/cluster/guests/create/presets.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
-import { createPermissions, guestButton, listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
+import { createPermissions, guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { chooseBridge } from '../../src/cluster/guests/network.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { findDrivers } from '../../src/cluster/storage/iso.ts'
@@ -50,7 +51,7 @@ export default defineWorker({
     start: z.boolean().optional(),
   }),
   permissions: [...createPermissions, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
-  locks: listGuestLocks,
+  locks: listNamingLocks,
   hasActed: hasCreatedGuest,
   text: {
     en: {

@@ -22,10 +22,11 @@ import {
   waitForAddress,
 } from '../../src/cluster/guests/create/first-start.ts'
 import { TemplateOrder } from '../../src/cluster/guests/create/from-template.ts'
+import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { configPermissions, guestButton, listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
+import { configPermissions, guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
@@ -43,7 +44,7 @@ export default defineWorker({
     guestAgentPermission,
     { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit', 'VM.PowerMgmt'] },
   ],
-  locks: listGuestLocks,
+  locks: listNamingLocks,
   hasActed: hasCreatedGuest,
   canResume: hasGuestOfEarlierRun,
   text: {

@@ -15,18 +15,20 @@ import { UserError } from '../../core/errors.ts'
 import { findNode, markOfflineStorages, readResources } from '../../core/guests/find.ts'
 import { interpolate } from '../../core/language.ts'
 import { type Field, optionalField } from '../../core/message.ts'
+import type { GuestPlacement } from '../../core/order.ts'
 import type { Strings } from '../../core/ports.ts'
-import { arg } from '../../core/values/args.ts'
-import type { Guest, GuestConfig, Resources, StorageOnNode } from '../../proxmox/port.ts'
+import { arg, MiB } from '../../core/values/args.ts'
+import type { Guest, GuestConfig, Resources } from '../../proxmox/port.ts'
 import type { ChosenDay } from '../guests/chosen-day.ts'
 import { parseConfig } from '../guests/config/parse.ts'
 import {
   type ClosedNodes,
-  openFirst,
+  listMostOpen,
   readClosedNodes,
   refuseClosedChoice,
   warnOfClosedNode,
 } from '../guests/create/closed-nodes.ts'
+import { type CurrentWork, placeGuest, readCurrentWork } from '../guests/create/placement.ts'
 import { guestTitle, nameKey } from '../guests/guest.ts'
 import { isSameStorage, storageLabel } from '../storage/volumes.ts'
 import { type Backup, backupId, describeBackup, readBackupConfig, vmidOf } from './backups.ts'
@@ -64,6 +66,8 @@ interface ChosenBackup {
 export interface RestorePlan extends ChosenBackup {
   resources: Resources
   node: string
+  nodeChoice: Omit<GuestPlacement, 'name'>
+  work: CurrentWork
   placement: Placement
   /** The settings that Proxmox restores only for root@pam. */
   rootOnlyKeys: string[]
@@ -90,8 +94,9 @@ export async function planRestore(context: Context, day: ChosenDay | undefined):
   const storages = markOfflineStorages(resources.storages, resources.nodes).filter(
     ({ status }) => status === 'available',
   )
-  const closed = await readClosedNodes(context, resources.nodes)
-  const node = chooseRestoreNode(context, chosen, { nodes: resources.nodes, storages, closed })
+  const [closed, work] = await Promise.all([readClosedNodes(context, resources.nodes), readCurrentWork(context)])
+  const nodeChoice = chooseRestoreNode(context, chosen, { ...resources, storages }, { closed, work })
+  const node = nodeChoice.nodes[0]!
 
   const name = original?.name ?? archived[nameKey(kind)] ?? ''
   return {
@@ -99,6 +104,8 @@ export async function planRestore(context: Context, day: ChosenDay | undefined):
     warnings: [...chosen.warnings, ...warnOfClosedNode(node, closed, strings)],
     resources,
     node,
+    nodeChoice,
+    work,
     placement: placeDisks({ kind, node, storages, given: args.storage, archived, current }),
     rootOnlyKeys: findRootOnlyKeys(kind, Object.keys(archived).length > 0 ? archived : current),
     title: guestTitle({ kind, vmid, name }),
@@ -156,26 +163,28 @@ function warnOfDoubtfulBackup(
   return warnings
 }
 
-/** A node that can read the backup: the named one, else that of the original unless it is drained or in maintenance mode. */
+/** A node that can read the backup: the named one, else that of the original unless it is closed or other jobs need it. */
 function chooseRestoreNode(
   { args, cluster }: Context,
-  { backup, original }: ChosenBackup,
-  { nodes, storages, closed }: { nodes: Resources['nodes']; storages: StorageOnNode[]; closed: ClosedNodes },
-): string {
+  { backup, original, archived }: ChosenBackup,
+  resources: Resources,
+  { closed, work }: { closed: ClosedNodes; work: CurrentWork },
+): RestorePlan['nodeChoice'] {
+  const { nodes, storages } = resources
   const nodesWithBackup = storages.filter((entry) => isSameStorage(backup.storage, entry)).map(({ node }) => node)
   const usualNode = nodesWithBackup.find((name) => name === original?.node) ?? backup.storage.node
 
-  let node: string
-  if (args.node !== undefined || args.overwrite) {
-    // A guest that is overwritten stays on its node.
-    node = findNode(nodes, args.node ?? usualNode, cluster).name
-  } else {
-    const candidates = [usualNode, ...nodesWithBackup.toSorted()].map((name) => ({ name }))
-    node = findNode(nodes, openFirst(candidates, closed)[0]!.name, cluster).name
-    refuseClosedChoice(node, closed)
-  }
+  // A guest that is overwritten stays on its node.
+  const isFixed = args.node !== undefined || args.overwrite
+  const candidates = isFixed
+    ? [findNode(nodes, args.node ?? usualNode, cluster)]
+    : [usualNode, ...nodesWithBackup.toSorted()].map((name) => ({ name }))
+  const memoryBytes = parseConfig(archived).memoryMiB * MiB
+  const choice = placeGuest({ nodes: listMostOpen(candidates, closed), memoryBytes, prefers: 'usual' }, resources, work)
 
-  if (nodesWithBackup.includes(node)) return node
+  const node = findNode(nodes, choice.nodes[0]!, cluster).name
+  if (!isFixed) refuseClosedChoice(node, closed)
+  if (nodesWithBackup.includes(node)) return choice
   throw new UserError('backup-elsewhere', { storage: storageLabel(backup.storage), node, vmid: backup.vmid })
 }
 

@@ -6,14 +6,11 @@
  * state, so that the person is asked again if the guest changes between their confirmation and the job.
  */
 import { type CommonPlanContext, type Plan, planJob, type Risk, type RunPlan } from '../../core/command.ts'
-import { findVmidsByName } from '../../core/guests/find.ts'
 import { interpolate, type TranslateWith } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import { readPermissions } from '../../core/permissions.ts'
 import type { Values, ValuesOf } from '../../core/placeholders.ts'
-import type { Strings } from '../../core/ports.ts'
 import type { JobRequest } from '../../core/worker.ts'
-import type { Guest } from '../../proxmox/port.ts'
 import { type GuestFacts, getConfirmedState, getPlanEssentials, guestTitle, readGuest, refuseLocked } from './guest.ts'
 
 /** What the commands that change one guest have in common. */
@@ -93,10 +90,4 @@ export function planGuestJob<Name extends string = never>(
   }
   if (risk) plan.risk = risk
   return planJob(job, plan)
-}
-
-/** Proxmox allows two guests with one name, but it is rarely intended: a plan with this warning needs a confirmation. */
-export function warnOfNamesakes(guests: readonly Guest[], name: string, { common }: Strings): string[] {
-  const vmids = findVmidsByName(guests, name).join(', ')
-  return vmids === '' ? [] : [interpolate(common.nameInUse, { name, vmids })]
 }

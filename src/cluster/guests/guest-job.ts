@@ -48,7 +48,16 @@ export const createPermissions: Permission[] = [
 /** The context of any worker that has these steps. */
 export type WithSteps<Step extends string, Payload = unknown> = Pick<
   RunContext<Payload, { steps: Record<Step, string>; done: string }>,
-  'payload' | 'job' | 'proxmox' | 'runStep' | 'startTaskOnce' | 'waitForTask' | 'pollUntil' | 'claim' | 'addCardFields'
+  | 'payload'
+  | 'job'
+  | 'proxmox'
+  | 'runStep'
+  | 'startTaskOnce'
+  | 'waitForTask'
+  | 'pollUntil'
+  | 'claim'
+  | 'inStorageTurn'
+  | 'addCardFields'
 >
 
 /** The step `find`: the guest may have migrated since the plan. @throws UserError as `findSameGuest` */

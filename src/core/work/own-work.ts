@@ -20,7 +20,7 @@ export interface OwnOrder
 /** A job with its newest plan and state. */
 export interface OwnJob
   extends OwnOrder,
-    Pick<OrderedJob, 'payload' | 'title' | 'node'>,
+    Pick<OrderedJob, 'payload' | 'title' | 'node' | 'placement'>,
     Pick<JobView, 'state' | 'progress' | 'error' | 'endedAt'> {
   /** Who has asked to cancel it. It may still run, or have reached its result all the same. */
   cancelledBy?: Identity | undefined
@@ -52,6 +52,11 @@ export interface OwnWork {
   listOrders(cluster: string): Promise<OwnOrder[]>
   /** The jobs that are queued or run, newest first. Those that wait for their time are left out. */
   listUnfinished(cluster: string, filter?: WorkFilter): Promise<OwnJob[]>
+  /**
+   * The unfinished jobs and those of the last minute, oldest first. They come from memory, so this stays fast beside hundreds
+   * of jobs, but the plan and the state of an unfinished one may be old.
+   */
+  listCurrent(cluster: string): Promise<OwnJob[]>
   /** Those of the newest jobs that have ended, newest first. */
   listEnded(cluster: string, filter?: WorkFilter): Promise<OwnJob[]>
   /** The job that has started this task of Proxmox within the last 30 days. */

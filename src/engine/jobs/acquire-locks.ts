@@ -7,6 +7,7 @@
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import type { JobService } from './job-service.ts'
 import type { Locks } from './locks.ts'
+import { judgeHolder } from './overrule.ts'
 import { type JobRecord, lockRankOf, type Runs } from './runs.ts'
 
 interface Dependencies {
@@ -40,11 +41,13 @@ export async function keepLock(lock: string, record: JobRecord, dependencies: De
 }
 
 /** Whether the holder of a lock lets this job run at the same time. */
-async function sharesLocks(holder: string, { worker }: JobRecord, { catalogue, runs }: Dependencies): Promise<boolean> {
+async function sharesLocks(holder: string, record: JobRecord, { catalogue, runs }: Dependencies): Promise<boolean> {
+  if ((await judgeHolder(record, holder, { catalogue, runs })) === 'run-beside') return true
+
   const holderRecord = await runs.record(holder)
   const listWorkers = holderRecord && catalogue.worker(holderRecord.worker)?.sharesLocksWith
   if (!listWorkers) return false
-  return listWorkers(await runs.results(holder)).includes(worker)
+  return listWorkers(await runs.results(holder)).includes(record.worker)
 }
 
 /** Returns the job that holds the lock or is first in line, if that is another one. */

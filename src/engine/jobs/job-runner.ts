@@ -30,6 +30,7 @@ import { endJob, showState } from './job-end.ts'
 import { type JobService, jobsQueue } from './job-service.ts'
 import { type JobEvent, transition } from './job-state.ts'
 import type { Locks } from './locks.ts'
+import { cancelIfOverruled, stopOverruledTasks } from './overrule.ts'
 import { mayHaveActed, type Planning, planAgain } from './plan-again.ts'
 import { Run } from './run.ts'
 import { type JobRecord, readyAtOf, type StoredRun } from './runs.ts'
@@ -232,7 +233,10 @@ export class JobRunner {
       return { type: 'locks-acquired' }
     }
 
-    if (!(await ports.runs.read(id, 'cancel'))) return { type: 'lock-held', ...blocker }
+    if (!(await ports.runs.read(id, 'cancel'))) {
+      await cancelIfOverruled(record, blocker.holder, this.#options)
+      return { type: 'lock-held', ...blocker }
+    }
 
     // A cancelled job needs no lock to follow what it has sent. Any other ends here, since it could not be removed from the queue.
     return { type: run.cancellation.hasSent(wholeJob) ? 'locks-acquired' : 'cancelled' }
@@ -253,6 +257,7 @@ export class JobRunner {
 
       await run.audit('started')
       await announceDueStart(record, this.#options.ports.outbox)
+      await stopOverruledTasks(run, this.#options)
       const outcome = await run.work(attempt)
       await run.requireOwner()
       return { type: 'finished', outcome }

@@ -26,8 +26,11 @@ export function listWrites(stored: StoredRun): Write[] {
 
   // A task that was found again after a loss of data has no intent.
   for (const step of new Set([...listSteps('intent:'), ...listSteps('upid:')])) {
-    const intent = stored.read<Intent>(`intent:${step}`)
-    const upid = stored.read<string>(`upid:${step}`)
+    if (step.includes(attemptMark)) continue
+
+    const attemptId = toAttemptId(step, findLatestAttempt(stored, step))
+    const intent = stored.read<Intent>(`intent:${attemptId}`)
+    const upid = stored.read<string>(`upid:${attemptId}`)
     const result = stored.read<{ result: unknown }>(`step:${step}`)?.result
 
     const state = upid === undefined ? judgeRequest(intent, result) : 'open'
@@ -37,6 +40,19 @@ export function listWrites(stored: StoredRun): Write[] {
   for (const step of listSteps('noted:')) writes.push({ ...stored.read<Intent>(`noted:${step}`), step, state: 'noted' })
 
   return writes.sort((a, b) => (a.sentAt ?? 0) - (b.sentAt ?? 0))
+}
+
+const attemptMark = '#try'
+
+/** A task is attempted again only if it has changed nothing, so its latest attempt stands for the step. */
+export const toAttemptId = (step: string, attempt: number): string =>
+  attempt === 1 ? step : `${step}${attemptMark}${attempt}`
+
+export function findLatestAttempt(stored: StoredRun, step: string): number {
+  const isStored = (id: string): boolean => (stored.read(`intent:${id}`) ?? stored.read(`upid:${id}`)) !== undefined
+  let attempt = 1
+  while (isStored(toAttemptId(step, attempt + 1))) attempt++
+  return attempt
 }
 
 function judgeRequest(intent: Intent | undefined, result: unknown): Write['state'] | 'no-change' {

@@ -7,6 +7,7 @@
 import type { NodeOutage, OwnJob, OwnOrder, OwnWork, TaskJob, WorkFilter } from '../../core/work/own-work.ts'
 import { listJobSubjects } from '../../core/work/subjects.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
+import { CurrentJobs } from './current-jobs.ts'
 import type { Expectations } from './expectations.ts'
 import { listJobLocks } from './locks.ts'
 import type { JobRecord, Runs, TaskStop } from './runs.ts'
@@ -20,11 +21,13 @@ export class StoredWork implements OwnWork {
   readonly #catalogue: Catalogue
   readonly #expectations: Expectations
   readonly #orders = new Map<string, OwnOrder>()
+  readonly #current: CurrentJobs
 
   constructor(runs: Runs, catalogue: Catalogue, expectations: Expectations) {
     this.#runs = runs
     this.#catalogue = catalogue
     this.#expectations = expectations
+    this.#current = new CurrentJobs(runs, (id) => this.#readJob(id))
   }
 
   find(id: string): Promise<OwnJob | undefined> {
@@ -40,6 +43,10 @@ export class StoredWork implements OwnWork {
   async listUnfinished(cluster: string, filter?: WorkFilter): Promise<OwnJob[]> {
     const jobs = await this.#read(await this.#runs.queuedIds(), cluster, filter)
     return jobs.filter(({ endedAt }) => endedAt === undefined)
+  }
+
+  async listCurrent(cluster: string): Promise<OwnJob[]> {
+    return (await this.#current.list()).filter((job) => job.cluster === cluster)
   }
 
   async listEnded(cluster: string, filter?: WorkFilter): Promise<OwnJob[]> {
@@ -88,7 +95,8 @@ export class StoredWork implements OwnWork {
     this.#orders.set(id, order)
     if (this.#orders.size > maxCachedOrders) this.#orders.delete(this.#orders.keys().next().value!)
 
-    return { ...order, ...view, payload: record.payload, title: record.title, node: record.node, cancelledBy }
+    const { payload, title, node, placement } = record
+    return { ...order, ...view, payload, title, node, placement, cancelledBy }
   }
 
   #describe(record: JobRecord): OwnOrder {

@@ -38,6 +38,7 @@ import { Cancellation, predictCourse, wholeJob } from './cancellation.ts'
 import { AlreadyEnded, Effects } from './effects.ts'
 import { parseStep } from './journal.ts'
 import { describeLeftovers, describeUnknownLeftovers } from './leftovers.ts'
+import { LockRetries } from './lock-retries.ts'
 import { markUnverified, recoverFromFailedRead } from './read-back.ts'
 import { RunCard } from './run-card.ts'
 import type { RunOptions } from './run-options.ts'
@@ -45,6 +46,7 @@ import { runParallelParts, runPart } from './run-parts.ts'
 import { grantAccess, grantRoot } from './run-rights.ts'
 import { RunTasks } from './run-tasks.ts'
 import { firstJobOf, type JobRecord, type View } from './runs.ts'
+import { inStorageTurn } from './storage-turns.ts'
 import { waitFor } from './wait-for.ts'
 
 const cleanUpTimeoutMs = 120_000
@@ -61,6 +63,7 @@ export class Run {
   readonly #strings: WorkerStrings
   readonly #abort = new AbortController()
   readonly #tasks: RunTasks
+  readonly #retries: LockRetries
   readonly #openedAtMs = performance.now()
   readonly #unverifiedParts: Unobserved[] = []
   #stopCode: string | undefined
@@ -77,6 +80,7 @@ export class Run {
     const shared = { ...options, signal: this.signal, cancellation: this.cancellation }
     this.#effects = new Effects({ ...shared, labelOf: this.card.labelOf })
     this.#tasks = new RunTasks({ ...shared, card: this.card, effects: this.#effects })
+    this.#retries = new LockRetries({ ...shared, card: this.card })
   }
 
   /** An earlier run of this job has stored a result, or may have sent something to Proxmox. */
@@ -241,6 +245,12 @@ export class Run {
     return (await this.#tasks.settleAll()).map((error) => describeUnknownLeftovers(error, this.#options))
   }
 
+  /** Stops a task of a job that this one overrules, unless it has ended. */
+  async stopOtherTask(upid: string): Promise<void> {
+    const { exit } = await this.#options.proxmox().task(upid)
+    if (exit === undefined && !this.cancellation.isRequested) await this.#effects.stop(upid)
+  }
+
   /** Lets the worker remove what is temporary. */
   async cleanUp(failure?: MessageError): Promise<void> {
     const { worker, ports } = this.#options
@@ -314,17 +324,19 @@ export class Run {
           : this.#runStep(step.name, work, step.iteration, signal),
       startTaskOnce: (name, effect, iteration) => this.#startTaskOnce(name, effect, iteration),
       applyOnce: (name, effect, iteration) =>
-        this.#runStep(
-          name,
-          () => this.#effects.applyOnce(toStepId(name, iteration), this.#withGuestCheck(effect)),
-          iteration,
-        ),
+        this.#runStep(name, () => this.#applyOnce(toStepId(name, iteration), effect), iteration),
       secret: (name, ask) => this.#askForSecret(name, ask),
       expectChanges: (changes, limit) => this.#expectChanges(changes, limit),
       endExpectation: (how) => this.endExpectation(how),
       readStopRequest: () => this.#readStopRequest(),
       // A retry runs under another id and may use what the failed run has claimed.
       claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
+      inStorageTurn: (turn, work) =>
+        inStorageTurn(
+          { ...this.#options, card: this.card, signal: this.signal, cancellation: this.cancellation },
+          turn,
+          work,
+        ),
       pollUntil: (read, { intervalMs, timeoutMs, outlastsCancel }) => {
         const times = { intervalMs: intervalMs / (ports.tempo ?? 1), timeoutMs }
         const limitedRead = this.cancellation.limitSilence(read, ports.steadyNow)
@@ -375,9 +387,15 @@ export class Run {
 
   async #startTaskOnce(name: string, effect: TaskEffect, iteration?: number): Promise<string> {
     this.#beginStep(name)
-    const { upid, adopted } = await this.#effects.startTaskOnce(toStepId(name, iteration), this.#withGuestCheck(effect))
-    if (adopted) this.card.note = this.#options.ports.strings[this.record.language].common.adopted
-    return upid
+    return this.#retries.startTask(toStepId(name, iteration), async (attemptId) => {
+      const { upid, adopted } = await this.#effects.startTaskOnce(attemptId, this.#withGuestCheck(effect))
+      if (adopted) this.card.note = this.#options.ports.strings[this.record.language].common.adopted
+      return upid
+    })
+  }
+
+  #applyOnce(step: string, effect: ChangeEffect): Promise<'made' | 'there'> {
+    return this.#retries.sendCall(step, () => this.#effects.applyOnce(step, this.#withGuestCheck(effect)))
   }
 
   async #askForSecret(step: string, ask: { purpose: string; label: string }): Promise<Secret> {
@@ -399,7 +417,7 @@ export class Run {
 
   async #waitForTask(step: string, upid: string): Promise<TaskEnd> {
     this.#beginStep(step)
-    return this.#tasks.waitForTask(step, upid)
+    return this.#retries.followTask(upid, (latestUpid) => this.#tasks.waitForTask(step, latestUpid))
   }
 
   async #saveTaskLog(upid: string, lines: readonly string[]): Promise<void> {

@@ -8,10 +8,12 @@
 import { UserError } from '../../../core/errors.ts'
 import { isUp } from '../../../core/evidence/node-liveness.ts'
 import { findNode } from '../../../core/guests/find.ts'
+import type { GuestPlacement } from '../../../core/order.ts'
 import type { Node, Proxmox, Resources, StorageOnNode } from '../../../proxmox/port.ts'
 import { findIso, type Iso, isIsoNamed, isosOn, nodesWithIso } from '../../storage/iso.ts'
 import { freeMemoryOf, readNodesWithoutCaches } from '../free-memory.ts'
-import { type ClosedNodes, openFirst, refuseClosedChoice } from './closed-nodes.ts'
+import { type ClosedNodes, listMostOpen, refuseClosedChoice } from './closed-nodes.ts'
+import { type CurrentWork, placeGuest } from './placement.ts'
 
 /** What a new VM needs from its node. */
 interface Requirements {
@@ -21,6 +23,16 @@ interface Requirements {
   storage?: string | undefined
   /** File name or volume id. */
   iso?: string | undefined
+}
+
+interface Circumstances {
+  /** The node that a person has named. */
+  given: string | undefined
+  /** By default any node may be chosen. */
+  eligible?: readonly Node[]
+  cluster: string
+  closed: ClosedNodes
+  work: CurrentWork
 }
 
 /**
@@ -35,27 +47,34 @@ export async function chooseNode(
   proxmox: Proxmox,
   resources: Resources,
   required: Requirements,
-  { given, cluster, closed }: { given: string | undefined; cluster: string; closed: ClosedNodes },
-): Promise<{ node: Node; iso?: Iso }> {
+  { given, eligible = resources.nodes, cluster, closed, work }: Circumstances,
+): Promise<{ node: Node; iso: Iso | undefined; placement: Omit<GuestPlacement, 'name'> }> {
   const nodes = await readNodesWithoutCaches(proxmox, resources)
-  const online = nodes.filter(isUp)
+  const online = nodes.filter((node) => isUp(node) && eligible.some(({ name }) => name === node.name))
   let candidates: Node[]
   if (given === undefined) {
     const largeEnough = listLargeEnough(online, required, cluster)
-    candidates = openFirst(filterByStorage(largeEnough, resources.storages, required.storage), closed)
+    candidates = filterByStorage(largeEnough, resources.storages, required.storage)
   } else {
     const namedNode = findNode(nodes, given, cluster)
     refuseTooSmall(namedNode, online, required, closed)
     candidates = [namedNode]
   }
 
-  const [best] = candidates
-  if (!best) throw new UserError('no-online-node', { cluster })
+  const place = (among: readonly Node[]): Omit<GuestPlacement, 'name'> =>
+    placeGuest(
+      { nodes: listMostOpen(among, closed), memoryBytes: required.memoryBytes, prefers: 'emptiest' },
+      { nodes, guests: resources.guests },
+      work,
+    )
+  const { placement, iso } =
+    required.iso === undefined
+      ? { placement: place(candidates), iso: undefined }
+      : await placeWithIso(proxmox, resources, { candidates, place }, required.iso)
 
-  const chosen =
-    required.iso === undefined ? { node: best } : await findWithIso(proxmox, resources, candidates, required.iso)
-  if (given === undefined) refuseClosedChoice(chosen.node.name, closed)
-  return chosen
+  const node = candidates.find(({ name }) => name === placement.nodes[0])!
+  if (given === undefined) refuseClosedChoice(node.name, closed)
+  return { node, iso, placement }
 }
 
 /** Sizes are 0 while Proxmox does not know them, shortly after the start of the node. */
@@ -110,23 +129,27 @@ function filterByStorage(nodes: Node[], storages: StorageOnNode[], wantedStorage
 }
 
 /** Asks the best node first and the others only if it lacks the image: most images are on shared storages. */
-async function findWithIso(
+async function placeWithIso<Placement extends { nodes: string[] }>(
   proxmox: Proxmox,
   { storages }: Resources,
-  candidates: readonly Node[],
+  { candidates, place }: { candidates: readonly Node[]; place(among: readonly Node[]): Placement },
   isoName: string,
-): Promise<{ node: Node; iso: Iso }> {
-  const [best] = candidates as [Node]
-  const images = await isosOn(proxmox, storages, best.name)
-  if (images.some((image) => isIsoNamed(image, isoName)))
-    return { node: best, iso: findIso(images, isoName, best.name) }
+): Promise<{ placement: Placement; iso: Iso }> {
+  const placement = place(candidates)
+  const best = placement.nodes[0]!
+  const images = await isosOn(proxmox, storages, best)
+  if (images.some((image) => isIsoNamed(image, isoName))) return { placement, iso: findIso(images, isoName, best) }
 
   const nodesWithImage = await nodesWithIso(proxmox, storages, isoName)
-  const node = candidates.find(({ name }) => nodesWithImage.includes(name))
-  if (node) return { node, iso: findIso(await isosOn(proxmox, storages, node.name), isoName, node.name) }
+  const remaining = candidates.filter(({ name }) => nodesWithImage.includes(name))
+  if (remaining.length > 0) {
+    const withImage = place(remaining)
+    const node = withImage.nodes[0]!
+    return { placement: withImage, iso: findIso(await isosOn(proxmox, storages, node), isoName, node) }
+  }
 
   // No candidate has the image. If no other node has it either, `findIso` throws the refusal that lists similar names.
   const [first] = nodesWithImage
-  if (first === undefined) return { node: best, iso: findIso(images, isoName, best.name) }
-  throw new UserError('iso-elsewhere', { given: isoName, node: best.name, nodes: nodesWithImage.join(', '), first })
+  if (first === undefined) return { placement, iso: findIso(images, isoName, best) }
+  throw new UserError('iso-elsewhere', { given: isoName, node: best, nodes: nodesWithImage.join(', '), first })
 }

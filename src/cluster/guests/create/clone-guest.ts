@@ -12,6 +12,7 @@ import { z } from 'zod'
 import { findGuest } from '../../../core/guests/find.ts'
 import { type Permission, readPermissions } from '../../../core/permissions.ts'
 import type { Params } from '../../../proxmox/http/params.ts'
+import { lockTimeout } from '../../../proxmox/lock-timeouts.ts'
 import type { GuestRef, Proxmox, Task } from '../../../proxmox/port.ts'
 import { computeExpiry, withExpiry } from '../expiry/expiry.ts'
 import { nameKey } from '../guest.ts'
@@ -81,24 +82,26 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
     node,
   })
 
-  return retryTakenVmid(
-    context,
-    (iteration) => runStep(chooseGuest.forIteration(iteration), () => choose(iteration)),
-    async ({ vmid }, iteration) => {
-      const cloneTask = {
-        node: sourceLocation.node,
-        types: [taskType(source, 'clone')],
-        id: String(payload.source),
-        isOurs: (task: { upid: string; running: boolean }) =>
-          createsChosenVmid(context, sourceLocation.node, vmid, task),
-        send: () =>
-          proxmox.cloneGuest(source, { newid: vmid, description, ...cloneOptions(payload, sourceLocation.node) }),
-      }
-      await waitForTask('clone', await startTaskOnce('clone', cloneTask, iteration))
-      await runStep('check', () => checkNewGuest(context, { node, kind, vmid, name }), iteration)
-      return { node, kind, vmid }
-    },
-  )
+  const clone = () =>
+    retryTakenVmid(
+      context,
+      (iteration) => runStep(chooseGuest.forIteration(iteration), () => choose(iteration)),
+      async ({ vmid }, iteration) => {
+        const cloneTask = {
+          node: sourceLocation.node,
+          types: [taskType(source, 'clone')],
+          id: String(payload.source),
+          isOurs: (task: { upid: string; running: boolean }) =>
+            createsChosenVmid(context, sourceLocation.node, vmid, task),
+          send: () =>
+            proxmox.cloneGuest(source, { newid: vmid, description, ...cloneOptions(payload, sourceLocation.node) }),
+        }
+        await waitForTask('clone', await startTaskOnce('clone', cloneTask, iteration))
+        await runStep('check', () => checkNewGuest(context, { node, kind, vmid, name }), iteration)
+        return { node, kind, vmid }
+      },
+    )
+  return context.inStorageTurn({ step: 'clone', load: 'copies' }, clone)
 }
 
 /** The options of the call, the same as in `qm clone`. */
@@ -167,6 +170,8 @@ async function createsChosenVmid(
 
   const upidsWithoutVmid: string[] = []
   for (const task of await listCloneTasks(context, sourceNode)) {
+    // Earlier attempts have failed before they could log a new disk.
+    if (lockTimeout.test(task.exit ?? '')) continue
     if ((await readNewVmidFromLog(proxmox, task.upid, payload.source)) === undefined) upidsWithoutVmid.push(task.upid)
   }
   // If only this task has an unclear log, it must be ours. Following a wrong task is better than cloning twice.

@@ -11,6 +11,7 @@ import { UserError } from '../../../core/errors.ts'
 import { findNode } from '../../../core/guests/find.ts'
 import { interpolate } from '../../../core/language.ts'
 import { optionalField } from '../../../core/message.ts'
+import type { GuestPlacement } from '../../../core/order.ts'
 import type { ValuesOf } from '../../../core/placeholders.ts'
 import { shellOptions } from '../../../core/shell.ts'
 import { formatSize } from '../../../core/values/args.ts'
@@ -19,12 +20,13 @@ import { lacksLinkedClones, snapshotSupport } from '../../storage/storage-featur
 import type { Disk } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
 import { type GuestFacts, refuseLocked } from '../guest.ts'
-import { warnOfNamesakes } from '../guest-command.ts'
 import { warnOfLocalStorage } from '../site-advice.ts'
 import { findStorage, refuseUnfitStorage } from './choose-storage.ts'
 import { type CloneOrder, cloneOptions } from './clone-guest.ts'
 import { type ClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
 import { nextVmid, refuseTakenVmid } from './create-guest.ts'
+import { warnOfNamesakes } from './namesakes.ts'
+import { type CurrentWork, toStorageLock } from './placement.ts'
 
 /** Each command has its own text for `source-is-local`, because the next step differs. */
 export type CloneContext = CommonPlanContext & {
@@ -44,7 +46,7 @@ interface WantedClone {
 interface PlannedClone {
   order: CloneOrder
   /** The part of the card that all clones have. */
-  plan: Pick<RunPlan, 'node' | 'fields' | 'warnings' | 'risk'>
+  plan: Pick<RunPlan, 'node' | 'placement' | 'fields' | 'warnings' | 'risk'>
   shellLine: string
 }
 
@@ -56,7 +58,7 @@ export async function planClone(
   { proxmox, cluster, services, caller, signal, userError }: CloneContext,
   source: GuestFacts,
   wanted: WantedClone,
-  closed: ClosedNodes,
+  { closed, work, placement }: { closed: ClosedNodes; work: CurrentWork; placement: Omit<GuestPlacement, 'name'> },
 ): Promise<PlannedClone> {
   const strings = services.strings[caller.language]
   const { guest } = source
@@ -84,9 +86,9 @@ export async function planClone(
   const unreachableSnippets = parseConfig(source.config).snippets.filter(
     ({ storage }) => node !== guest.node && !findStorage(source.storages, node, storage)?.shared,
   )
-  const nameWarnings = warnOfNamesakes(source.guests, name, strings)
   const plan: PlannedClone['plan'] = {
     node: guest.node,
+    placement: { ...placement, name, storages: storages.map(toStorageLock) },
     fields: [
       ...optionalField('VMID', vmid?.toString()),
       { name: strings.newGuest.source, value: `${guest.name} (${guest.vmid})` },
@@ -97,18 +99,16 @@ export async function planClone(
       ...optionalField('Pool', pool),
     ],
     warnings: [
-      ...nameWarnings,
       ...unreachableSnippets.map(({ volid }) => interpolate(strings.newGuest.needsSnippet, { snippet: volid, node })),
       ...warnOfClosedNode(node, closed, strings),
       ...storages.flatMap((storage) => warnOfLocalStorage(storage, source, strings)),
     ],
   }
-  if (nameWarnings.length > 0) plan.risk = 'endangers'
 
   const options = shellOptions(cloneOptions(order, guest.node))
   return {
     order,
-    plan,
+    plan: warnOfNamesakes(plan, { name, guests: source.guests, work }, strings),
     shellLine: `${source.tool} clone ${guest.vmid} ${vmid ?? nextVmid} ${options}   # ${guest.node}`,
   }
 }

@@ -66,6 +66,12 @@ export function openFirst<T extends { name: string }>(nodes: readonly T[], close
   return nodes.toSorted((a, b) => getRank(a) - getRank(b))
 }
 
+/** The names of the open nodes in their order, or else of those that `openFirst` puts first. */
+export function listMostOpen(nodes: readonly { name: string }[], closed: ClosedNodes): string[] {
+  const names = openFirst(nodes, closed).map(({ name }) => name)
+  return [...new Set(names.filter((name) => closed.get(name) === closed.get(names[0]!)))]
+}
+
 /**
  * Checks a node that Quorum has chosen. Only a person can put a guest on a node that HA has closed, by naming it.
  * @throws UserError `only-closed-node`

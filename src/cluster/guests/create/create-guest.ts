@@ -140,24 +140,28 @@ export function createGuest(
       vmid: await chooseVmid(context, payload.vmid, iteration),
       node: payload.node,
     }
-  return retryTakenVmid(
-    context,
-    (iteration) => runStep(chooseGuest.forIteration(iteration), () => choose(iteration)),
-    async ({ vmid, node }, iteration) => {
-      const guest = { node, kind, vmid }
-      const createTask = {
-        node,
-        types: [type],
-        id: String(vmid),
-        isOurs: ({ running }: { running: boolean }) =>
-          mayBeCreatedBy(proxmox, { ...guest, isRunning: running }, job.id),
-        send: () => proxmox.createGuest(node, kind, { vmid, ...params, description }),
-      }
-      await waitForTask('create', await startTaskOnce('create', createTask, iteration))
-      await runStep('create', () => checkNewGuest(context, { ...guest, name: payload.name }), iteration)
-      return guest
-    },
-  )
+  const create = () =>
+    retryTakenVmid(
+      context,
+      (iteration) => runStep(chooseGuest.forIteration(iteration), () => choose(iteration)),
+      async ({ vmid, node }, iteration) => {
+        const guest = { node, kind, vmid }
+        const createTask = {
+          node,
+          types: [type],
+          id: String(vmid),
+          isOurs: ({ running }: { running: boolean }) =>
+            mayBeCreatedBy(proxmox, { ...guest, isRunning: running }, job.id),
+          send: () => proxmox.createGuest(node, kind, { vmid, ...params, description }),
+        }
+        await waitForTask('create', await startTaskOnce('create', createTask, iteration))
+        await runStep('create', () => checkNewGuest(context, { ...guest, name: payload.name }), iteration)
+        return guest
+      },
+    )
+
+  const hasEmptyDisks = type === 'qmcreate' && !String(params.scsi0).includes('import-from=')
+  return context.inStorageTurn({ step: 'create', load: hasEmptyDisks ? 'allocates' : 'copies' }, create)
 }
 
 type SearchContext = Pick<WithSteps<never, NewGuestOrder>, 'payload' | 'proxmox' | 'job'>

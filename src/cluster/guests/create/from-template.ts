@@ -28,9 +28,10 @@ import { chooseNode } from './choose-node.ts'
 import { chooseStorage } from './choose-storage.ts'
 import { CloneOrder } from './clone-guest.ts'
 import { type CloneContext, nodesForClone, planClone } from './clone-plan.ts'
-import { type ClosedNodes, readClosedNodes } from './closed-nodes.ts'
+import { readClosedNodes } from './closed-nodes.ts'
 import { describeSshKeys, parseSshKeys, requireCloudInit } from './cloud-init.ts'
 import type { NewGuestArgs } from './new-guest.ts'
+import { readCurrentWork } from './placement.ts'
 
 /** The payload of the worker `vm-from-template`. What it does not name stays as in the template. */
 export const TemplateOrder = CloneOrder.extend({
@@ -110,9 +111,13 @@ export async function planFromTemplate(
   if (tags) settings.tags = tags
 
   const storage = args.disk?.storage ?? args.storage
-  const closed = await readClosedNodes(context, template.nodes)
-  const node = await chooseCloneNode(context, template, settings, storage, closed)
-  const clone = await planClone(context, template, { ...args, node, storage }, closed)
+  const [closed, work] = await Promise.all([readClosedNodes(context, template.nodes), readCurrentWork(context)])
+  // For a node that a person has named, `planClone` says why it cannot take the clone.
+  const eligible = args.node === undefined ? nodesForClone(template, storage) : template.nodes
+  const limits = { given: args.node, eligible, cluster, closed, work }
+  const { placement } = await chooseNode(proxmox, template, calculateSizes(template, settings), limits)
+  const node = placement.nodes[0]!
+  const clone = await planClone(context, template, { ...args, node, storage }, { closed, work, placement })
 
   const config = { ...template.config, ...settings }
   const hasUserSnippet = parseConfig(config).snippets.some(({ part }) => part === 'user')
@@ -184,20 +189,6 @@ function planCloudInitSettings(args: TemplateArgs, template: GuestFacts): Settin
 function calculateSizes({ config }: GuestFacts, settings: Settings): { cores: number; memoryBytes: number } {
   const { cores, sockets, memoryMiB } = parseConfig({ ...config, ...settings })
   return { cores: Number(cores) * sockets, memoryBytes: memoryMiB * MiB }
-}
-
-async function chooseCloneNode(
-  { args, proxmox, cluster }: Context,
-  template: GuestFacts,
-  settings: Settings,
-  storage: string | undefined,
-  closed: ClosedNodes,
-): Promise<string> {
-  // For a node that a person has named, `planClone` says why it cannot take the clone.
-  const nodes = args.node === undefined ? nodesForClone(template, storage) : template.nodes
-  const required = calculateSizes(template, settings)
-  const { node } = await chooseNode(proxmox, { ...template, nodes }, required, { given: args.node, cluster, closed })
-  return node.name
 }
 
 /** @throws UserError `unknown-bridge`, also if the node lacks the bridge of the template */

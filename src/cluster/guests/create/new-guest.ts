@@ -19,7 +19,7 @@ import type { Iso } from '../../storage/iso.ts'
 import { printOptions } from '../config/grammar.ts'
 import { lifetimeField } from '../expiry/expiry.ts'
 import { freeMemoryOf } from '../free-memory.ts'
-import { type WithStrings, warnOfNamesakes } from '../guest-command.ts'
+import type { WithStrings } from '../guest-command.ts'
 import { chooseBridge, describeNic, nicArgs, refuseUnknownBridge } from '../network.ts'
 import { warnOfLocalStorage } from '../site-advice.ts'
 import { formatTags } from '../tags.ts'
@@ -28,6 +28,8 @@ import { chooseStorage } from './choose-storage.ts'
 import { readClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
 import { parseSshKeys } from './cloud-init.ts'
 import { refuseTakenVmid } from './create-guest.ts'
+import { warnOfNamesakes } from './namesakes.ts'
+import { readCurrentWork, toStorageLock } from './placement.ts'
 
 /** The arguments that `vm create` and `ct create` have with the same meaning and default. */
 export const newGuestArgs = {
@@ -77,7 +79,7 @@ export interface PlannedGuest extends GuestLayout {
   /** All storages of the cluster. */
   storages: StorageOnNode[]
   /** The part of the card that all new guests have. */
-  plan: Pick<RunPlan, 'chosenNode' | 'title' | 'running' | 'node' | 'fields' | 'warnings' | 'risk'>
+  plan: Pick<RunPlan, 'chosenNode' | 'placement' | 'title' | 'running' | 'node' | 'fields' | 'warnings' | 'risk'>
 }
 
 /**
@@ -98,10 +100,10 @@ export async function planNewGuest(
   if (memoryMiB < minMemoryMiB) throw new UserError('too-little-memory')
 
   proxmox.memo?.readAhead(proxmox.managerStatus({ signal }), proxmox.capabilities())
-  const resources = await readResources(proxmox, signal)
+  const [resources, work] = await Promise.all([readResources(proxmox, signal), readCurrentWork(context)])
   const closed = await readClosedNodes(context, resources.nodes)
   const required = { cores, memoryBytes: memoryMiB * MiB, storage: disk.storage ?? args.storage, iso }
-  const chosen = await chooseNode(proxmox, resources, required, { given: args.node, cluster, closed })
+  const chosen = await chooseNode(proxmox, resources, required, { given: args.node, cluster, closed, work })
   const node = chosen.node.name
   const chosenStorage = chooseStorage(resources.storages, node, { kind, storage: args.storage, disk })
   const { storage, type } = chosenStorage
@@ -125,8 +127,7 @@ export async function planNewGuest(
     sshKeys,
   }
 
-  const nameWarnings = warnOfNamesakes(resources.guests, name, strings)
-  const warnings = [...nameWarnings, ...warnOfClosedNode(node, closed, strings)]
+  const warnings = warnOfClosedNode(node, closed, strings)
   warnings.push(...warnOfLocalStorage(chosenStorage, resources, strings))
   warnings.push(...warnOfLittleMemory(chosen.node, required.memoryBytes, strings))
   if (bridges.length === 0) warnings.push(interpolate(strings.newGuest.bridgesUnknown, { node, bridge }))
@@ -136,12 +137,16 @@ export async function planNewGuest(
     running: translate('running', { name, node }),
     node,
     chosenNode: node,
+    placement: { ...chosen.placement, name, storages: [toStorageLock(chosenStorage)] },
     fields: describeLayout(layout, args, strings),
     warnings,
   }
-  if (nameWarnings.length > 0) plan.risk = 'endangers'
 
-  return { ...layout, storages: resources.storages, plan }
+  return {
+    ...layout,
+    storages: resources.storages,
+    plan: warnOfNamesakes(plan, { name, guests: resources.guests, work }, strings),
+  }
 }
 
 /**

@@ -5,6 +5,7 @@ import { translateErrors } from '../../../core/translate.ts'
 export const newGuestEn = {
   bridgesUnknown: 'Node {node} shows no bridge to Quorum. If it has no {bridge}, the guest cannot start.',
   lacksMemory: 'Node {node} has less free memory than this guest may use.',
+  sameName: 'Same name as',
   source: 'Source',
   clone: 'Clone',
   needsSnippet: 'It starts only if {node} has its own copy of the snippet {snippet}.',
@@ -21,6 +22,7 @@ export const newGuestEs = defineTranslation(newGuestEn, {
   bridgesUnknown:
     'El nodo {node} no le muestra ningún bridge a Quorum. Si no tiene {bridge}, el guest no podrá iniciar.',
   lacksMemory: 'El nodo {node} tiene menos memoria libre de la que puede usar este guest.',
+  sameName: 'Mismo nombre que',
   source: 'Origen',
   clone: 'Clon',
   needsSnippet: 'Solo inicia si {node} tiene su propia copia del snippet {snippet}.',

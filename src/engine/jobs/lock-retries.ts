@@ -1,0 +1,103 @@
+/**
+ * Sends a request again, after a pause, if a lock of Proxmox has timed out and nothing was changed. Workers do not notice it.
+ *
+ * Each attempt at a task is an effect of its own: `clone`, then `clone#try2`. So it is sent at most once, and only after
+ * the one before it has failed. After a crash the job goes on with the latest one. A call that Proxmox has refused
+ * directly has left no task, and is repeated under the same name.
+ */
+import { UserError } from '../../core/errors.ts'
+import { interpolate } from '../../core/language.ts'
+import { bestEffort } from '../../core/observed.ts'
+import { pause } from '../../core/pause.ts'
+import type { TaskEnd } from '../../core/worker.ts'
+import { isRepeatableCall, isRepeatableTask } from '../../proxmox/lock-timeouts.ts'
+import type { Cancellation } from './cancellation.ts'
+import { findLatestAttempt, mayHaveChanged, toAttemptId } from './journal.ts'
+import type { RunCard } from './run-card.ts'
+import type { RunOptions } from './run-options.ts'
+import { type Intent, isUrgent } from './runs.ts'
+
+/** With Proxmox's own 10 s for each attempt, a job gives up after a little over three minutes. */
+const pausesSeconds = [2, 4, 8, 16, 30, 30, 30]
+const maxAttempts = pausesSeconds.length + 1
+
+interface Options extends RunOptions {
+  card: RunCard
+  signal: AbortSignal
+  cancellation: Cancellation
+}
+
+interface TaskAttempt {
+  step: string
+  attempt: number
+  start(attemptId: string): Promise<string>
+}
+
+export class LockRetries {
+  readonly #options: Options
+  readonly #attemptsByUpid = new Map<string, TaskAttempt>()
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  async sendCall<T>(step: string, send: () => Promise<T>, attempt = 1): Promise<T> {
+    const { ports, record } = this.#options
+    try {
+      return await send()
+    } catch (error) {
+      if (!this.#mayRetry(attempt) || !(error instanceof UserError) || !isRepeatableCall(error.cause)) throw error
+      if (mayHaveChanged(await ports.runs.read<Intent>(record.id, `intent:${step}`))) throw error
+
+      return this.#afterPause(attempt, () => this.sendCall(step, send, attempt + 1))
+    }
+  }
+
+  async startTask(
+    step: string,
+    start: TaskAttempt['start'],
+    attempt: number = findLatestAttempt(this.#options.stored, step),
+  ): Promise<string> {
+    const attemptId = toAttemptId(step, attempt)
+    const upid = await this.sendCall(attemptId, () => start(attemptId))
+    this.#attemptsByUpid.set(upid, { step, attempt, start })
+    return upid
+  }
+
+  async followTask(upid: string, follow: (upid: string) => Promise<TaskEnd>): Promise<TaskEnd> {
+    try {
+      return await follow(upid)
+    } catch (error) {
+      const task = this.#attemptsByUpid.get(upid)
+      if (!task || !this.#mayRetry(task.attempt) || !(error instanceof UserError)) throw error
+
+      const isRepeatable = isRepeatableTask(this.#options.proxmox(), upid, error.raw ?? '')
+      if (!(await bestEffort(isRepeatable, 'without a proof the failure stands'))) throw error
+
+      const { step, start, attempt } = task
+      return this.#afterPause(attempt, async () =>
+        this.followTask(await this.startTask(step, start, attempt + 1), follow),
+      )
+    }
+  }
+
+  /** A shutdown on battery has no time to wait. */
+  #mayRetry(attempt: number): boolean {
+    return attempt < maxAttempts && !isUrgent(this.#options.record)
+  }
+
+  /** A cancel ends the pause, and `Effects` then refuses to send. */
+  async #afterPause<T>(failedAttempt: number, tryAgain: () => Promise<T>): Promise<T> {
+    const { card, cancellation, ports, record, signal } = this.#options
+    const { lockTimedOut } = ports.strings[record.language].common
+    card.note = interpolate(lockTimedOut, { attempt: failedAttempt + 1, attempts: maxAttempts })
+
+    const pauseMs = (pausesSeconds[failedAttempt - 1]! * 1000) / (ports.tempo ?? 1)
+    await pause(pauseMs, AbortSignal.any([signal, cancellation.signal]))
+    try {
+      return await tryAgain()
+    } finally {
+      card.note = undefined
+    }
+  }
+}
