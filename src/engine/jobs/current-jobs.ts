@@ -4,6 +4,8 @@
  * Each of 300 `vm create` at once asks about all the others. So a job is read when it is first seen and when it has left
  * the queue, and callers that arrive during a reading share the next one.
  */
+
+import { steadyNow } from '../../core/time.ts'
 import type { OwnJob } from '../../core/work/own-work.ts'
 import type { Runs } from './runs.ts'
 
@@ -12,11 +14,13 @@ const keepEndedMs = 60_000
 const newestJobCount = 30
 /** So many of the oldest jobs that may have chosen another node by now are read again. Plans predict the choice of the rest. */
 const rereadJobCount = 3
+const rereadIntervalMs = 1000
 
 export class CurrentJobs {
   readonly #runs: Runs
   readonly #readJob: (id: string) => Promise<OwnJob | undefined>
   #jobs: OwnJob[] = []
+  #rereadAtMs = 0
   #reading: Promise<unknown> = Promise.resolve()
   #nextReading: Promise<OwnJob[]> | undefined
 
@@ -42,12 +46,11 @@ export class CurrentJobs {
     const isCurrent = ({ id, createdAt, endedAt = createdAt }: OwnJob): boolean => queued.has(id) || endedAt > sinceMs
 
     const unfinished = this.#jobs.filter(({ endedAt }) => endedAt === undefined)
-    const unsettled = unfinished.filter(({ placement }) => placement && placement.nodes.length > 1)
     // A job frees its locks before it leaves the queue, and the next holder of a name must know of a rename at once.
     const perhapsEnded = unfinished.filter(
       ({ id, worker, values }) => !queued.has(id) || (worker === 'guest-config' && 'name' in values),
     )
-    const outdated = new Set([...perhapsEnded, ...unsettled.slice(0, rereadJobCount)])
+    const outdated = new Set([...perhapsEnded, ...this.#pickUnsettled(unfinished)])
     const kept = this.#jobs.filter((job) => !outdated.has(job))
 
     const unreadIds = new Set([...queuedIds, ...newestIds, ...Array.from(outdated, ({ id }) => id)])
@@ -58,5 +61,12 @@ export class CurrentJobs {
       .filter((job) => isCurrent(job) || newestIds.includes(job.id))
       .sort((a, b) => a.createdAt - b.createdAt || (a.id < b.id ? -1 : 1))
     return this.#jobs.filter(isCurrent)
+  }
+
+  #pickUnsettled(jobs: readonly OwnJob[]): OwnJob[] {
+    if (steadyNow() < this.#rereadAtMs) return []
+
+    this.#rereadAtMs = steadyNow() + rereadIntervalMs
+    return jobs.filter(({ placement }) => placement && placement.nodes.length > 1).slice(0, rereadJobCount)
   }
 }
