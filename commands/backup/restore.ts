@@ -185,7 +185,6 @@ async function planCopy(context: Context, plan: RestorePlan, method: RestoreMeth
     title: translate('copyTitle', { guest: plan.title, name }),
     running: translate('copyRunning', { guest: plan.title, name }),
     node: order.node,
-    chosenNode: order.node,
     placement: { ...plan.nodeChoice, name, storages: targets.map(toStorageLock) },
     fields: [...plan.fields, ...storageField(order, plan, strings)],
     warnings: [...warnings, ...warnOfEmptyMounts(plan, strings)],

@@ -141,7 +141,6 @@ export default defineCommand({
     }
     return planJob(vmClone.job(order), {
       ...plan,
-      chosenNode: order.node,
       title: translate(order.full ? 'fullTitle' : 'linkedTitle', values),
       running: translate('running', values),
       explain: {

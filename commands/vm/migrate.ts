@@ -306,7 +306,7 @@ export default defineCommand({
         args: { guest: String(vmid), node },
         translate: createTranslate(strings),
       })
-      return haPlan.kind === 'run' ? { ...haPlan, chosenNode: node, placement } : haPlan
+      return haPlan.kind === 'run' ? { ...haPlan, placement } : haPlan
     }
 
     const localDisks = localDisksOf(migrationFacts.snapshot, vmid).map(({ key }) => key)

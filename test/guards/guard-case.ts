@@ -173,7 +173,7 @@ export async function runJob(
     proxmox,
     strings: strings.en,
     signal: new AbortController().signal,
-    inStorageTurn: (_turn: unknown, work: () => Promise<unknown>) => work(),
+    inStorageTurn: (_turn, work) => work(),
     async startTaskOnce(name, { send }) {
       if (name === atStep) await changeOnce()
       return send()

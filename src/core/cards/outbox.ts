@@ -7,7 +7,7 @@
  */
 import type { Language } from '../language.ts'
 import type { Message, Target } from '../message.ts'
-import type { Order } from '../order.ts'
+import type { GuestPlacement, Order } from '../order.ts'
 import type { Identity } from '../roles.ts'
 
 /** One message in a chat, which is edited whenever its state changes. */
@@ -53,6 +53,8 @@ export interface OfferTerms {
   dueAtMs: number | undefined
   /** The node that the plan has chosen. Between nodes of nearly equal load, that changes every few seconds. */
   node: string | undefined
+  /** It keeps a default node, such as that of a clone's source, whatever other jobs send there meanwhile. */
+  placement?: GuestPlacement | undefined
   /** The lines that are offered once this one is accepted. */
   next?: string[]
 }

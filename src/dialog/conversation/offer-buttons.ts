@@ -119,11 +119,12 @@ async function accept(
   if (opensForm(id)) return showForm(order, services)
   if (plan === undefined || !card.offer) return executeOrder(order, services)
 
-  const { expiresAtMs, dueAtMs, node } = card.offer
+  const { expiresAtMs, dueAtMs, node, placement } = card.offer
   if (dueAtMs !== undefined && dueAtMs <= order.askedAt) throw new UserError('expired', { line })
   if (dueAtMs !== undefined) order.dueAtMs = dueAtMs
   if (expiresAtMs < services.now()) return executeOrder(order, services)
 
   if (node !== undefined) order.values = { node, ...order.values }
+  if (placement) order.placement = placement
   await executeOrder(order, services, plan)
 }

@@ -16,6 +16,7 @@ import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
+import { settlePlacement } from '../../core/order.ts'
 import { redact } from '../../core/redact.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { executeOrder, followPlan } from '../../orders/execute.ts'
@@ -288,6 +289,7 @@ function findTerms(first: Offer, { services }: InexactLine): OfferTerms | undefi
     expiresAtMs: services.now() + services.decisionTimeoutMs,
     dueAtMs: order.dueAtMs,
     node,
+    placement: plan.kind === 'run' ? settlePlacement(plan.placement) : undefined,
     next: first.reading.next,
   }
 }
