@@ -1,5 +1,5 @@
-/** `j-4f2a9c`: the first six of an id's twenty characters. The ending of a retry, such as `-r1`, is kept. */
-export const shortJobId = (id: string): string => id.replace(/^(j-[^\W_]{6})[^\W_]{14}(?![^\W_])/, '$1')
+/** `j-4f2a9c`: the first six of an id's 20 to 22 characters. The ending of a retry, such as `-r1`, is kept. */
+export const shortJobId = (id: string): string => id.replace(/^(j-[^\W_]{6})[^\W_]{14,16}(?![^\W_])/, '$1')
 
 /** People may leave out the `j-`. */
 export const withJobPrefix = (given: string): string => given.trim().replace(/^(?!j-)/i, 'j-')

@@ -26,6 +26,7 @@ import { findNameFault, nameField } from '../orders/typed-name.ts'
 import { type Choice, choices } from '../syntax/complete.ts'
 import { toMessageError } from '../syntax/error-message.ts'
 import { argumentFaults, listMissingArguments } from '../syntax/parse.ts'
+import { splitBlock } from '../syntax/pasted-block.ts'
 import { readButtonOrder } from './buttons/command-buttons.ts'
 import { withImpliedGuest } from './conversation/scene.ts'
 import { readLocaleForLine } from './resolver/guess-line.ts'
@@ -186,6 +187,9 @@ export class Forms {
 }
 
 async function readIncomplete(typed: TypedLine, services: DispatchServices): Promise<Order | undefined> {
+  // Each line of a block asks on its own card.
+  if (splitBlock(typed.text, services.catalogue).length > 1) return undefined
+
   const locale = await readLocaleForLine(typed, services)
   const order = await withImpliedGuest(await readOrder(typed, locale, services), typed, services)
   return listMissingArguments(order, services.catalogue.commandAt(order.path)).length > 0 ? order : undefined

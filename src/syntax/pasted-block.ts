@@ -9,7 +9,7 @@ import { editDistance } from '../core/closest-matches.ts'
 import { normalizeWord } from '../core/normalize-word.ts'
 import type { Catalogue, Found } from './catalogue.ts'
 import { readArguments } from './parse.ts'
-import { withoutInvisible } from './pasted.ts'
+import { unwrapLine, withoutInvisible } from './pasted.ts'
 import { maxLineLength, type Token, tokenize } from './tokenize.ts'
 import { isFreeText } from './typed-value.ts'
 
@@ -175,7 +175,7 @@ function isOneSlipFrom(typed: string, spelling: string): boolean {
 /** The tokens behind `/pve`, or none if a quote is left open. */
 function readTokens(line: string): Token[] {
   try {
-    return tokenize(line.replace(/^\p{Cf}*\/pve/iu, ''))
+    return tokenize(unwrapLine(line).replace(/^\//, ''))
   } catch {
     return []
   }

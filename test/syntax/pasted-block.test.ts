@@ -63,6 +63,7 @@ test.each([
   '/pve incident note Ana typed /pve vm stop web1 /pve vm start web1',
   '/pve incident note I have tried:\n/pve vm stop web1\n/pve vm start web1',
   '/pve incident note tried\n```\n/pve vm stop web1\n/pve vm start web1\n```',
+  '/incident note tried /pve vm stop web1',
   '/pve page ana please run /pve vm stop web1',
   '/pve class say now /pve vm stop web1',
   '/pve help /pve vm stop web1',

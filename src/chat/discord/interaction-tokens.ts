@@ -5,6 +5,7 @@
  * called a card, whose key follows from the interaction's id. The sender looks the token up by that key. After a
  * restart the tokens are gone, and it falls back to a direct message or the channel.
  */
+import { firstCardOfBlock } from '../../core/cards/block-cards.ts'
 
 /** An interaction that was acknowledged: its token can show messages to this one person for 15 minutes. */
 export interface OpenInteraction {
@@ -47,6 +48,11 @@ export class InteractionTokens {
 
   find(card: string): OpenInteraction | undefined {
     const interaction = this.#interactionsByCard.get(card)
-    return interaction && interaction.until > this.#now() ? interaction : undefined
+    if (interaction && interaction.until > this.#now()) return interaction
+
+    // "Is thinking…" belongs to the first line of a block, so a later line is answered with a new message.
+    const firstCard = firstCardOfBlock(card)
+    const pasted = firstCard === card ? undefined : this.find(firstCard)
+    return pasted && { ...pasted, kind: 'update' }
   }
 }

@@ -4,6 +4,7 @@
  * Quorum answers asynchronously, with a message called a card, so the URL is remembered under the key of that card.
  * After a restart the URLs are gone, and `send` returns false.
  */
+import { firstCardOfBlock } from '../../core/cards/block-cards.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { clickOn } from '../cards.ts'
 import type { Rendered } from './render.ts'
@@ -37,14 +38,14 @@ export class ResponseUrls {
     this.#entriesByCard.set(card, { url, user, at: now, uses: 0 })
   }
 
-  /** The Slack id of the person whom the card answers. */
+  /** The Slack id of the person whom the card answers. Later lines of a block get no URL, whose five uses would not do. */
   callerOf(card: string): string | undefined {
-    return this.#entriesByCard.get(card)?.user
+    return (this.#entriesByCard.get(card) ?? this.#entriesByCard.get(firstCardOfBlock(card)))?.user
   }
 
   /** Whether the card answers a message, which others can read, and not a slash command or a click. */
   answersMessage(card: string): boolean {
-    const entry = this.#entriesByCard.get(card)
+    const entry = this.#entriesByCard.get(firstCardOfBlock(card))
     return entry !== undefined && entry.url === undefined
   }
 

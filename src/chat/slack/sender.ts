@@ -17,6 +17,7 @@ import {
   type FindRequester,
   findWaitingPerson,
   type GetCardStyle,
+  isAnswer,
   isTransientState,
   type ShownCard,
   toStub,
@@ -121,6 +122,10 @@ export class SlackSender {
       }
 
       const isMovedToCaller = place.channel.startsWith('D') && place.channel !== getChannelId(card)
+      // A line that has waited asks its question only now, where no approver sees it.
+      const asksUnseen = isMovedToCaller && card.message.state === 'waiting' && isAnswer(card)
+      if (asksUnseen && (await this.#options.refuseUnseenApproval?.(card.key))) return posted
+
       if (person === undefined || isMovedToCaller || this.#isOrdinaryOffer(card) || isClosedOffer(card)) {
         await this.#update(card, place)
         if (!isTransientState(card) && this.#options.clients.responses.wasUsed(card.key))

@@ -3,6 +3,7 @@
  * a message with `onlyTo` is for that person alone, and the others need a role in the channel, except a person's own
  * lines and their answers. Without sign-in, all are visible.
  */
+import { firstCardOfBlock } from '../../core/cards/block-cards.ts'
 import type { ListedMessage, Message } from '../../core/message.ts'
 import { ApiFault } from './api-fault.ts'
 import type { ChatMessage } from './page/wire.ts'
@@ -47,7 +48,7 @@ export async function readVisible(
   const messages = changed
     .filter(({ id, onlyTo }) => {
       if (onlyTo !== undefined && identity !== undefined) return onlyTo === identity
-      return mayReadAll || ownIds.has(id)
+      return mayReadAll || ownIds.has(firstCardOfBlock(id))
     })
     // Without sign-in only the page knows who is reading, so it is told whose a private picture is.
     .map(({ onlyTo, ...listed }) => (onlyTo !== undefined && listed.message.image ? { ...listed, onlyTo } : listed))

@@ -9,6 +9,7 @@
  * whether people see the newest. Cards that wait are in a lane, a sorted set for each thread, so that they appear in
  * order. The Lua scripts keep a state that is stored during a delivery from being lost.
  */
+import { firstCardOfBlock } from '../../core/cards/block-cards.ts'
 import type { Card, Outbox } from '../../core/cards/outbox.ts'
 import type { State } from '../../core/message.ts'
 import { openQueue, type Queue } from '../store/queues.ts'
@@ -39,7 +40,7 @@ const keepForSeconds = 14 * 24 * 3600
 
 /**
  * Stores the state of a card, unless the stored one is newer or the same, and puts the card at the end of its lane. A lane
- * is a thread: its messages are sent one after the other.
+ * is a thread or a pasted block: its messages are sent one after the other.
  * KEYS card lane lanes counter; ARGV key sealed order laneName seconds
  */
 const putScript = `
@@ -85,7 +86,8 @@ const passingStates: readonly State[] = ['queued', 'running', 'stale']
 /** Whether the card shows a result or a question, and not progress. */
 export const mustArrive = ({ message }: Card): boolean => !passingStates.includes(message.state)
 
-export const laneOf = (card: Pick<Card, 'key' | 'target' | 'thread'>) => `${card.target}|${card.thread ?? card.key}`
+export const laneOf = (card: Pick<Card, 'key' | 'target' | 'thread'>) =>
+  `${card.target}|${firstCardOfBlock(card.thread ?? card.key)}`
 export const platformOf = (target: string) => target.slice(0, target.indexOf(':'))
 export const deliveryQueue = (platform: string) => `deliver-${platform}`
 

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { type Browser, chromium } from 'playwright-core'
+import { type Browser, chromium, type Page } from 'playwright-core'
 
 const folders = [...(process.env.PATH ?? '').split(delimiter), '/usr/bin']
 const executablePath = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable']
@@ -17,5 +17,14 @@ const args = [
   ...['--disable-site-isolation-trials', '--renderer-process-limit=1'],
   '--disable-features=Translate,OptimizationHints,MediaRouter,PaintHolding,BackForwardCache,SpareRendererForSitePerProcess',
 ]
+
+/** Sends a text through the clipboard. `fill` would lose its line breaks. */
+export async function pasteAndSend(page: Page, text: string): Promise<void> {
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+  await page.locator('.entry').focus()
+  await page.evaluate((copied) => navigator.clipboard.writeText(copied), text)
+  await page.keyboard.press('ControlOrMeta+V')
+  await page.keyboard.press('Enter')
+}
 
 export const startBrowser = (): Promise<Browser> => chromium.launch({ executablePath: executablePath ?? '', args })

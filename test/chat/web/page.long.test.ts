@@ -6,7 +6,7 @@ import { groupIntoThreads, merge } from '../../../src/chat/web/page/timeline.ts'
 import { commandButton, type Message } from '../../../src/core/message.ts'
 import { timestampMarkup } from '../../../src/core/time.ts'
 import { barriers } from '../../fixtures/readable.ts'
-import { hasBrowser, startBrowser } from './browser.ts'
+import { hasBrowser, pasteAndSend, startBrowser } from './browser.ts'
 import { demoLab, hostile, PageFixture, samples } from './page-fixture.ts'
 
 describe('the files of the page', () => {
@@ -338,6 +338,25 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await expect.poll(() => entry(page).inputValue()).toBe('vm migrate web1 to:pve3')
     await alert.getByRole('button', { name: 'help' }).click()
     await expect.poll(() => entry(page).inputValue()).toBe('help')
+  })
+
+  test('a pasted block keeps its rows, and a phone leads to the question on its first card', async () => {
+    const page = await open({ viewport: { width: 390, height: 500 } })
+    const text = '/pve incident note it is back\n/pve status'
+    await pasteAndSend(page, `${text.replace('\n', '\r\n')}\r\n`)
+    await posted('/api/messages').toEqual([{ user: 'admin', channel: 'general', text }])
+    expect(await page.locator('.said .typed').innerText()).toBe(text)
+
+    const waiting: Message = { title: 'vm stop web1', state: 'queued', actions: [{ id: 'cancel', label: 'Cancel' }] }
+    const ids = Array.from({ length: 10 }, () => fixture.say(waiting))
+    await card(page, ids[9]!).waitFor()
+    fixture.edit(ids[0]!, { ...waiting, state: 'waiting', actions: [{ id: 'confirm', label: 'Confirm' }] })
+
+    const pointer = page.getByRole('button', { name: 'A question waits above' })
+    await pointer.waitFor()
+    await pointer.click()
+    await pointer.waitFor({ state: 'detached' })
+    expect((await card(page, ids[0]!).boundingBox())!.y).toBeGreaterThan(0)
   })
 
   test('a refusal of several lines has only the first as its title', async () => {

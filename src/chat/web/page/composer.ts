@@ -14,6 +14,9 @@ import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
 import type { ApiError, Completion } from './wire.ts'
 
+/** Stands for a line break, which an input would turn into a space. A note would then swallow the next pasted line. */
+const breakMark = '↵'
+
 interface ComposerProps {
   /** A command somebody clicked; a new object each time. */
   draft: { text: string } | undefined
@@ -46,6 +49,22 @@ export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode 
     setQuery(showsSuggestions ? next : undefined)
     setActive(-1)
     setHistoryOffset(0)
+  }
+
+  function readInput(): void {
+    const typed = input.current!.value.replaceAll(breakMark, '\n')
+    const isOneLine = !/\n|\S\s+\/pve\s/.test(typed)
+    setLine(typed, isOneLine)
+  }
+
+  function handlePaste(event: ClipboardEvent): void {
+    const rows = (event.clipboardData?.getData('text/plain') ?? '').trimEnd().split(/\r\n?|\n/)
+    if (rows.length === 1) return
+
+    event.preventDefault()
+    const element = input.current!
+    element.setRangeText(rows.join(breakMark), element.selectionStart!, element.selectionEnd!, 'end')
+    readInput()
   }
 
   async function send(event: Event): Promise<void> {
@@ -103,11 +122,11 @@ export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode 
     <${Suggestions} items=${items} active=${active} onPick=${accept} />
     <div class="line">
       <input
-        ref=${input} class="entry" type="text" value=${text} autocomplete="off" autocapitalize="none" spellcheck=${false}
+        ref=${input} class="entry" type="text" value=${text.replaceAll('\n', breakMark)} autocomplete="off" autocapitalize="none" spellcheck=${false}
         enterkeyhint="send" placeholder=${strings.placeholder} role="combobox" aria-label=${strings.type}
         aria-autocomplete="list" aria-expanded=${items.length > 0} aria-controls="suggestions"
         aria-activedescendant=${items[active] ? `suggestion-${active}` : undefined}
-        onInput=${(event: Event) => setLine((event.currentTarget as HTMLInputElement).value, true)}
+        onInput=${readInput} onPaste=${handlePaste}
         onKeyDown=${handleKeyDown} onBlur=${() => setQuery(undefined)}
       />
       <button type="submit" class="button primary send" aria-label=${strings.send} disabled=${text.trim() === ''}><${Icon} name="send" /></button>

@@ -5,7 +5,7 @@
  * follows size changes with a ResizeObserver. A new message that is taller than the window is shown from its beginning,
  * and following stops only when the person scrolls up, not when the browser does because a message shrank.
  */
-import type { VNode } from 'preact'
+import type { RefObject, VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Thread } from './card.ts'
 import { html } from './html.ts'
@@ -35,10 +35,12 @@ interface MessageListProps {
 export function MessageList({ threads, isThread, loaded, firstUnread, starters, summary }: MessageListProps): VNode {
   const { strings } = usePage()
   const [shownCount, setShownCount] = useState(pageSize)
-  const { box, content, pinned, toEnd, followAnew } = useFollowing(isThread)
+  const { box, content, pinned, toEnd, followAnew, reveal } = useFollowing(isThread)
   const noteClick = useReplacements(threads, followAnew)
   const visible = threads.slice(-shownCount)
+  const question = useQuestionAbove(visible, box)
   return html`<div class="messages-box">
+    ${question && html`<button type="button" class="to-question" onClick=${() => reveal(question)}>↑ ${strings.questionAbove}</button>`}
     <div class="messages" ref=${box} tabindex="0" role="region" aria-label=${strings.messages}>
       <ol ref=${content} onClick=${noteClick}>
         ${threads.length > shownCount && html`<li class="earlier"><button type="button" class="button" onClick=${() => setShownCount(shownCount + pageSize)}>${strings.earlier}</button></li>`}
@@ -110,6 +112,30 @@ function useReplacements(threads: readonly ThreadOf[], onReplaced: () => void): 
   }
 }
 
+/** The newest question whose buttons are above the window. A line that has waited asks on its old card, above later ones. */
+function useQuestionAbove(threads: readonly ThreadOf[], box: RefObject<HTMLElement>): HTMLElement | undefined {
+  const [question, setQuestion] = useState<HTMLElement>()
+  const newest = threads
+    .flatMap(({ card, replies }) => [card, ...replies])
+    .findLast(({ message }) => message.state === 'waiting' && message.actions?.length)
+
+  useEffect(() => {
+    const card = newest && box.current?.querySelector<HTMLElement>(`[data-id="${newest.id}"]`)
+    const buttons = card?.querySelector('.actions')
+    if (!card || !buttons) return setQuestion(undefined)
+
+    // The margin makes all that is below the window count as seen.
+    const observer = new IntersectionObserver(
+      (changes) => setQuestion(changes.at(-1)!.isIntersecting ? undefined : card),
+      { root: box.current, rootMargin: '0px 0px 1000000px' },
+    )
+    observer.observe(buttons)
+    return () => observer.disconnect()
+  }, [newest?.id, newest?.revision])
+
+  return question
+}
+
 function useFollowing(isThread: boolean) {
   const box = useRef<HTMLDivElement>(null)
   const content = useRef<HTMLOListElement>(null)
@@ -166,5 +192,12 @@ function useFollowing(isThread: boolean) {
     toEnd()
   }
 
-  return { box, content, pinned, toEnd, followAnew }
+  const reveal = (card: HTMLElement) => {
+    isFollowing.current = false
+    card.tabIndex = -1
+    card.focus({ preventScroll: true })
+    card.scrollIntoView({ block: 'start' })
+  }
+
+  return { box, content, pinned, toEnd, followAnew, reveal }
 }
