@@ -5,16 +5,16 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, type TestContext, test } from 'vitest'
 import type { Message } from '../../src/core/message.ts'
-import { readTours, startLab, typeLine } from '../fixtures/lab-tour.ts'
+import { readTours, typeLine } from '../fixtures/lab-tour.ts'
 import { startLocalLab } from './lab/local-lab.ts'
 import { readOrder } from './read-order.ts'
 
 const guides = readdirSync('docs/guide')
 
-async function followPage(page: string, { onTestFinished }: TestContext, start = startLocalLab): Promise<Message[]> {
+async function followPage(page: string, { onTestFinished }: TestContext): Promise<Message[]> {
   const cards: Message[] = []
   for (const [options, lines] of readTours(page)) {
-    const chat = await start(options, onTestFinished)
+    const chat = await startLocalLab(options, onTestFinished)
     for (const line of lines) {
       const card = await typeLine(chat, line)
       if (process.env.LAB_CARDS) process.stdout.write(`${line}\n${JSON.stringify(card)}\n`)
@@ -42,7 +42,7 @@ test.for([
   ['README.md', /^Drill passed: .*web1/],
   ['docs/es/README.md', /^Simulacro superado: .*web1/],
 ] as const)('%s works as printed, and its third line is a drill that passes', async ([page, passed], context) => {
-  const cards = await followPage(page, context, startLab)
+  const cards = await followPage(page, context)
 
   expect(cards[2]?.title).toMatch(passed)
   expect(cards.filter(({ state }) => state === 'waiting')).toEqual([])

@@ -1,5 +1,5 @@
 /** A lab in the process of the test. Starting the three processes of `quorum lab` costs more than most pages of the manual. */
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from 'commander'
@@ -10,14 +10,26 @@ import { buildLabOptions } from '../../../src/app/lab/lab-process.ts'
 import { isClustered, startLabSite } from '../../../src/app/lab/lab-site.ts'
 import { startLocalBot, startLocalWorker } from '../../fixtures/bot-and-worker.ts'
 import { listLabArguments } from '../../fixtures/lab-tour.ts'
+import type { OtherChat } from '../../fixtures/lone-host.ts'
 import { Chat } from '../../fixtures/web-chat.ts'
 import { connectAllByPipes } from '../../simulator/piped-nodes.ts'
 
 /** `options` are those of `npm run lab`. The parts end with the test, the last one first. */
-export async function startLocalLab(options: string, onTestFinished: TestContext['onTestFinished']): Promise<Chat> {
+export async function startLocalLab(
+  options: string,
+  onTestFinished: TestContext['onTestFinished'],
+  other?: OtherChat,
+): Promise<Chat> {
   const folder = await mkdtemp(join(tmpdir(), 'quorum-lab-'))
   onTestFinished(() => rm(folder, { recursive: true, force: true }))
   vi.stubEnv('QUORUM_DATA', folder).stubEnv('QUORUM_CONFIG', undefined).stubEnv('LOG_LEVEL', 'silent')
+  if (other) {
+    const { platform, settings, admins } = other
+    const roles = [{ role: 'admin', who: admins.map((id) => `${platform}:${id}`) }]
+    const file = join(folder, 'quorum.json')
+    await writeFile(file, JSON.stringify({ chat: { [platform]: settings }, roles }))
+    vi.stubEnv('QUORUM_CONFIG', file)
+  }
 
   const command = addSimulatorOptions(new Command()).addOption(languageOption()).exitOverride()
   const { sim, settings, close } = await startLabSite(command.parse(listLabArguments(options), { from: 'user' }).opts())

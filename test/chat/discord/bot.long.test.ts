@@ -84,6 +84,10 @@ test('the whole way: slash, card edited until the end, confirmation, refusal to 
   await discord.slash('pve', { line: 'dale' }, ana)
   await discord.until(said('(web1) se inició'), 60_000)
 
+  // The second line of a block has no interaction of its own.
+  await discord.slash('pve', { line: 'vm show web1 /pve vm start nowhere9' }, ana)
+  await discord.until(() => discord.ephemerals('ana').find((shown) => textOf(shown).includes('nowhere9')))
+
   expect(discord.violations).toEqual([])
   await worker.close()
   await bot.close()

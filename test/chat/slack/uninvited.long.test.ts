@@ -56,6 +56,33 @@ test('what needs an approval is refused there', async () => {
   expect(JSON.stringify(slack.ephemerals('luis'))).not.toContain('approve:')
 })
 
+test('the later lines of a block arrive from there, and one that needs an approval is refused', async () => {
+  await type('vm create name:pasted disk:1G\n/pve vm delete pasted')
+  await cardWith(slack, directMessages, 'nobody else can see the request')
+
+  await type('whoami\n/pve vm start nowhere9')
+  await cardWith(slack, directMessages, 'nowhere9')
+})
+
+test.each(['mention', 'directMessage'] as const)(
+  'a block in a %s is answered in order after a failed post',
+  async (how) => {
+    const channel = how === 'mention' ? 'ops' : directMessages
+    const earlierCount = slack.messages(channel).length
+    const message = { user: 'luis', channel, text: '```/pve vm show web1\n/pve vm show db1```' }
+    slack.fail('chat.postMessage', 503)
+    await slack[how](message)
+
+    const listNames = () =>
+      slack
+        .messages(channel)
+        .slice(earlierCount)
+        .flatMap(({ text }) => /\((web1|db1)\)/.exec(text)?.[1] ?? [])
+    await slack.until(() => listNames().length === 2)
+    expect(listNames()).toEqual(['web1', 'db1'])
+  },
+)
+
 test('what needs only a confirmation works there', async () => {
   await type('vm start db1', 'ops')
   await slack.until(() => slack.messages('ops').filter((one) => /✅.*db1/.test(one.text)).length === 2)
