@@ -24,7 +24,7 @@ const patienceMs = 20_000
 const maxRatio = 1.1
 
 const lines: Record<string, string> = {
-  'vm show': '/pve vm show guest-0',
+  'vm list': '/pve vm list',
   'vm start': '/pve vm start guest-0',
   'vm create': '/pve vm create name:fresh disk:1G memory:512M',
 }
