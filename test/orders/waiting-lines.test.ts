@@ -1,6 +1,7 @@
 /** Lines beside each other, in a real bot. Its worker is started late, so that a job stays unfinished for as long as a test needs. */
 
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { nameAnswerCard } from '../../src/core/cards/block-cards.ts'
 import type { Message } from '../../src/core/message.ts'
 import { RedisPendingOrders } from '../../src/engine/jobs/pending-orders.ts'
 import { Runs } from '../../src/engine/jobs/runs.ts'
@@ -26,7 +27,7 @@ async function type(line: string, user = 'operator', language?: string) {
 async function paste(lines: string[], user = 'operator') {
   const event = await bot.say(user, lines.map((line) => `/pve ${line}`).join('\n'))
   const events = lines.map((_, i) => (i === 0 ? event : `${event}#${i + 1}`))
-  return events.map((one) => `c-${installation.recordCrypto.name(one)}`)
+  return events.map((one) => nameAnswerCard(one, (value) => installation.recordCrypto.name(value)))
 }
 
 async function withWorker(work: () => Promise<unknown>) {
