@@ -14,7 +14,7 @@ const endings = [
   { scenario: 'empty', result: /pve2 (?:joined|se unió)/ },
 ]
 
-type Reader = Pick<Phone, 'type' | 'buttons' | 'read'>
+export type Reader = Pick<Phone, 'type' | 'buttons' | 'read'>
 
 export async function pasteReadme(reader: Reader, language: Language, scenario: 'cluster' | 'empty'): Promise<void> {
   const blocks = readFileSync(readmes[language], 'utf8').match(/(?:^\/pve .*\n)+/gm)!

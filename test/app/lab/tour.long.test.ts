@@ -2,9 +2,11 @@
 import type { Page } from 'playwright-core'
 import { describe, expect, type TestContext, test } from 'vitest'
 import type { LabState } from '../../../src/simulator/lab-state.ts'
-import { hasBrowser, startBrowser } from '../../chat/web/browser.ts'
+import { hasBrowser, pasteAndSend, startBrowser } from '../../chat/web/browser.ts'
 import { readTours, startLab, typeLine } from '../../fixtures/lab-tour.ts'
-import { inWholeRun } from '../../sample.ts'
+import type { Chat } from '../../fixtures/web-chat.ts'
+import { inWholeRun, isWholeRun } from '../../sample.ts'
+import { pasteReadme, type Reader } from './readme-blocks.ts'
 
 const texts = {
   en: {
@@ -36,6 +38,27 @@ async function openLab(scenario: string, locale: Language, { onTestFinished }: T
   await page.goto(chat.url)
   const readLab = async () => (await (await fetch(`${chat.url}/api/lab`)).json()) as LabState
   return { chat, page, readLab }
+}
+
+/** The reader is their own colleague, and stays that for the next block, since the README does not say otherwise. */
+function readOnPage(page: Page, chat: Chat): Reader {
+  async function press(user: string, card: string, name: string): Promise<void> {
+    if ((await page.locator('#person').inputValue()) !== user) {
+      await page.locator('.menu').click()
+      await page.locator('#person').selectOption(user)
+      await page.locator('.sidebar .close').click()
+    }
+    await page.locator(`[data-id="${card}"]`).getByRole('button', { name, exact: true }).click()
+  }
+
+  return {
+    type: (block) => pasteAndSend(page, block),
+    read: async () => (await chat.messages()).map(({ message }) => message.title).join('\n'),
+    buttons: async () =>
+      (await chat.messages()).flatMap(({ id: card, message: { actions = [] } }) =>
+        actions.map(({ id, label }) => ({ card, id, label, press: (user: string) => press(user, card, label) })),
+      ),
+  }
 }
 
 const tourButton = (page: Page) => page.locator('.tour .actions button:enabled')
@@ -87,17 +110,28 @@ describe.skipIf(!hasBrowser)('the tour', () => {
     },
   )
 
-  test('can be finished after the lines of the README, and again after a reset', async (context) => {
-    const { chat, page } = await openLab('cluster', 'en', context)
-    await chat.post('/api/lab/clock', { speed: 20 })
-    for (const line of readTours('README.md').get('')!) await typeLine(chat, line)
+  test.for([['cluster', 'en'], ['empty', 'es'], ...inWholeRun(['cluster', 'es'], ['empty', 'en'])] as const)(
+    'goes on after the pasted blocks of the README, and again after a reset: %s, %s',
+    async ([scenario, language], context) => {
+      const { chat, page } = await openLab(scenario, language, context)
+      const { powerOn } = texts[language]
+      await chat.post('/api/lab/clock', { speed: 20 })
 
-    expect(await followTour(page, 'en', texts.en.powerOn)).toContain('/pve incident ack')
+      await pasteReadme(readOnPage(page, chat), language, scenario)
 
-    await chat.post('/api/lab/reset', { scenario: 'cluster' })
-    await page.locator('.tour .introduction').waitFor()
-    expect(await followTour(page, 'en', texts.en.powerOn)).toContain('/pve ha group create web nodes:pve3:2,pve2:1')
-  })
+      if (scenario === 'empty') {
+        await tourButton(page)
+          .filter({ hasText: /cluster (?:join|unir) pve3/ })
+          .waitFor()
+        if (!isWholeRun) return
+      }
+      expect((await followTour(page, language, powerOn)).join()).toMatch(/incident ack|incidente reconocer/)
+
+      await chat.post('/api/lab/reset', { scenario })
+      await page.locator('.tour .introduction').waitFor()
+      expect((await followTour(page, language, powerOn)).join()).toMatch(/ha (?:group create|grupo crear) web/)
+    },
+  )
 
   test.for(inWholeRun('empty'))(
     'builds the cluster of the README after a drill and a reset to %s',
