@@ -54,7 +54,7 @@ async function startBot(program: string, bench: BenchInstallation): Promise<Bot>
   bench.defer(() => installation.close())
   for (let i = 0; i <= backlogSize; i++) {
     const guest = { vmid: 1000 + i, name: `guest-${i}`, node: `pve${(i % 3) + 1}`, keys: { memory: '16' } }
-    addGuest(installation.sim.cluster, { ...guest, kind: 'qemu', state: 'stopped' })
+    addGuest(installation.sim.cluster, { ...guest, state: 'stopped' })
   }
 
   const child = bench.spawn([program, 'bot'], { ...(await installation.environment('ahead')), ...realTakeover })

@@ -113,7 +113,7 @@ function useReplacements(threads: readonly ThreadOf[], onReplaced: () => void): 
 }
 
 /** The newest question whose buttons are above the window. A line that has waited asks on its old card, above later ones. */
-function useQuestionAbove(threads: readonly ThreadOf[], box: RefObject<HTMLElement>): HTMLElement | undefined {
+function useQuestionAbove(threads: readonly ThreadOf[], box: RefObject<HTMLElement | null>): HTMLElement | undefined {
   const [question, setQuestion] = useState<HTMLElement>()
   const newest = threads
     .flatMap(({ card, replies }) => [card, ...replies])
