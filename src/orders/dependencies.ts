@@ -81,7 +81,9 @@ async function listEarlierWork(order: Order, services: DispatchServices): Promis
     .sort((a, b) => a.order.askedAt - b.order.askedAt)
     .map(({ order: own, kind }): EarlierWork => ({ ...own, subjects: listOrderSubjects(own, services), stage: kind }))
 
-  const oldestFirst = jobs.toReversed().map((job): EarlierWork => ({ ...job, stage: 'job' }))
+  const oldestFirst = jobs
+    .toReversed()
+    .map(({ card, path, requester, subjects }): EarlierWork => ({ card, path, requester, subjects, stage: 'job' }))
   return [...oldestFirst, ...ownOrders].filter(({ card }) => card !== order.card)
 }
 

@@ -132,7 +132,7 @@ export class JobService implements Jobs {
 
     const views: JobView[] = []
     const { runs } = this.#options
-    for (const id of await (filter.live ? runs.queuedIds() : runs.ids(filter.limit * scannedPerListedJob))) {
+    for (const id of await (filter.live ? this.#listLiveIds() : runs.ids(filter.limit * scannedPerListedJob))) {
       const view = await this.get(id)
       if (!view || (filter.cluster !== undefined && view.cluster !== filter.cluster)) continue
       if (filter.live && view.endedAt !== undefined) continue
@@ -141,6 +141,12 @@ export class JobService implements Jobs {
       if (views.length >= filter.limit) break
     }
     return views
+  }
+
+  async #listLiveIds(): Promise<string[]> {
+    const { runs } = this.#options
+    const queued = new Set(await runs.queuedIds())
+    return (await runs.ids()).filter((id) => queued.has(id))
   }
 
   /** No worker has taken these jobs, so their records say everything. */

@@ -37,7 +37,10 @@ export class StoredWork implements OwnWork {
   async listOrders(cluster: string): Promise<OwnOrder[]> {
     const ids = await this.#runs.queuedIds()
     await Promise.all(ids.filter((id) => !this.#orders.has(id)).map((id) => this.#readJob(id)))
-    return ids.flatMap((id) => this.#orders.get(id) ?? []).filter((order) => order.cluster === cluster)
+    return ids
+      .map((id) => this.#orders.get(id))
+      .filter((order): order is OwnOrder => order?.cluster === cluster)
+      .sort((a, b) => b.createdAt - a.createdAt)
   }
 
   async listUnfinished(cluster: string, filter?: WorkFilter): Promise<OwnJob[]> {

@@ -104,19 +104,12 @@ const unscheduleScript = `
 if redis.call('ZREM', KEYS[1], ARGV[1]) == 1 then redis.call('ZADD', KEYS[2], 'NX', ARGV[2], ARGV[1]) end`
 
 /**
- * BullMQ's lists have every unfinished job, and the index leaves out those that wait for their time.
- * KEYS wait active delayed index. Returns the ids in one string, which is far cheaper to parse than hundreds.
+ * BullMQ's lists have every unfinished job. The delayed ones wait for a lock, for a retry, or for their time.
+ * KEYS wait active delayed scheduled. Returns the ids in one string, which is far cheaper to parse than hundreds.
  */
 const queuedScript = `
-local ids, times = {}, {}
-for _, list in ipairs({redis.call('LRANGE', KEYS[1], 0, -1), redis.call('LRANGE', KEYS[2], 0, -1), redis.call('ZRANGE', KEYS[3], 0, -1)}) do
-  for _, id in ipairs(list) do
-    times[id] = tonumber(redis.call('ZSCORE', KEYS[4], id))
-    if times[id] then ids[#ids + 1] = id end
-  end
-end
-table.sort(ids, function(a, b) return times[a] > times[b] end)
-return table.concat(ids, ' ')`
+local function join(...) return table.concat(redis.call(...), ' ') .. ' ' end
+return join('LRANGE', KEYS[1], 0, -1) .. join('LRANGE', KEYS[2], 0, -1) .. join('ZDIFF', 2, KEYS[3], KEYS[4])`
 
 /** KEYS run bullLock [counter]; ARGV view hasEnded token. Returns 0 if a token was given that no longer owns the job. */
 const viewScript = `
@@ -280,15 +273,15 @@ export class Runs {
   }
 
   /** Newest first, without the jobs that wait for their time. */
-  async ids(limit: number): Promise<string[]> {
+  async ids(limit: number = maxStoredJobs): Promise<string[]> {
     return this.redis.zrevrange(this.#indexKey(), 0, limit - 1)
   }
 
-  /** The jobs that are queued or run, newest first. One that has just ended may still be among them. */
+  /** The jobs that are queued or run, in no order. One that has just ended may still be among them. */
   async queuedIds(): Promise<string[]> {
     const lists = ['wait', 'active', 'delayed'].map((list) => `${this.prefix}:jobs:${list}`)
-    const ids = String(await this.redis.eval(queuedScript, 4, ...lists, this.#indexKey()))
-    return ids === '' ? [] : ids.split(' ')
+    const ids = String(await this.redis.eval(queuedScript, 4, ...lists, this.#scheduledKey()))
+    return ids.split(' ').filter(Boolean)
   }
 
   /** A job without its steps, in one round trip. */
