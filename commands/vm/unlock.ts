@@ -20,6 +20,8 @@ export default defineCommand({
   aliases: { es: ['desbloquear'] },
   role: 'admin',
   risk: 'endangers',
+  // Behind any other job, its refusal says at once which task needs the lock.
+  waitsOnlyFor: ['vm unlock'],
   workers: [guestUnset],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],

@@ -432,10 +432,13 @@ describe('bad input', () => {
     await channel.card(({ log = [] }) => log.some((line) => /\d+% \(.* of 2\.0 TiB\)/.test(line)))
     installation.sim.cluster.clock.setSpeed(1)
     const other = new Channel(chat)
-    expect((await other.type('vm set large cores:2')).error?.says).toContain('locked (backup)')
+    expect((await other.type('vm set large cores:2 --explain')).error?.says).toContain('locked (backup)')
     expect((await other.type('vm unlock large')).error?.code).toBe('lock-in-use')
+    const change = other.type('vm set large cores:2')
+    await other.card(({ text = '' }) => text.includes('Waits for `backup run large`'))
     nas().baseUsed = nas().total
     installation.sim.cluster.clock.setSpeed(1000)
+    expect((await change).error?.code).toBe('line-dropped')
     expect((await backup).error).toMatchObject({
       code: 'backup-write-failed',
       raw: expect.stringContaining('Broken pipe'),

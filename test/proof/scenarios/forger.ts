@@ -135,9 +135,12 @@ async function createState(opened: Installation, web: string, isShort: boolean) 
   }
   const pending = await order('vm delete db1', 'confirm')
   const rejected = await order('vm delete db1', 'confirm')
+  // It is asked first, so that its job waits for the lock. The same line again does not wait for that question.
+  const cancelled = await order('vm reset web1')
+  await offers(cancelled, 'confirm')
   const ended = await order('vm reset web1', 'confirm')
   await until(() => effects.length === 1, 'the reset')
-  const cancelled = await order('vm suspend web1', 'confirm')
+  await click(cancelled, 'confirm')
   await until(() => services.pendingOrders.decisionOf(cancelled), 'the job to be queued')
   await offers(rejected, 'approve')
   const signIn = openSignIn(runtime, opened.ends)
@@ -166,7 +169,7 @@ async function createState(opened: Installation, web: string, isShort: boolean) 
       1,
     )
   }
-  // With the clock stopped the first one keeps running, and the second one waits for its lock.
+  // With the clock stopped the first one keeps running, and the second one waits for it.
   await order('vm shutdown web1', 'confirm')
   await until(() => effects.length === 2, 'the shutdown')
   await offers(await order('vm cdrom web1 debian-12.iso'), 'cancel')
