@@ -6,6 +6,8 @@
  * wanted ones (`to`). A section that matches `to` is skipped, and one that matches neither is refused, because somebody
  * else has changed it.
  *
+ * A change can make HA migrate guests. The job waits for that too, so that the next command finds them where they stay.
+ *
  * Each change is a stored step, so after a crash the job continues with the first unfinished one. The drafts, which are
  * Quorum's own records of groups, are saved or deleted again.
  */
@@ -24,6 +26,7 @@ import {
   ruleSettings,
   toResourceSettings,
 } from '../../src/cluster/ha/changes.ts'
+import { followMoves, type Move, moveTimeoutMs, readDueMoves } from '../../src/cluster/ha/follow-moves.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { optionalField } from '../../src/core/message.ts'
@@ -32,6 +35,7 @@ import { requestEach } from '../../src/core/parallel.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 
 /** The HA manager works in rounds of 10 s, and a guest may take a minute to stop. */
 const applyTimeoutMs = 180_000
@@ -75,7 +79,11 @@ export default defineWorker({
   locks: () => ['ha'],
   text: {
     en: {
-      steps: { change: 'Change the configuration', taken: 'Wait until HA applies it' },
+      steps: {
+        change: 'Change the configuration',
+        taken: 'Wait until HA applies it',
+        moved: 'Wait until HA has migrated the guests',
+      },
       done: '{what}: {now}',
       strings: {
         written: 'saved in the HA configuration',
@@ -87,6 +95,9 @@ export default defineWorker({
         ignored: 'ignored by HA',
         gone: 'removed from HA',
         node: 'Node',
+        migrated: 'Migrated by HA',
+        move: '{name} from {from} to {node}',
+        notMoved: 'HA is to migrate {name}, which is still on {node}. See: why {guest}',
         notYet: 'HA has not applied it yet (state: {state}). See: why {guest}',
         left: '{what} {id} is changed',
       },
@@ -99,7 +110,11 @@ export default defineWorker({
       },
     },
     es: {
-      steps: { change: 'Cambiar la configuración', taken: 'Esperar a que HA la aplique' },
+      steps: {
+        change: 'Cambiar la configuración',
+        taken: 'Esperar a que HA la aplique',
+        moved: 'Esperar a que HA migre los guests',
+      },
       done: '{what}: {now}',
       strings: {
         written: 'guardado en la configuración de HA',
@@ -111,6 +126,9 @@ export default defineWorker({
         ignored: 'HA no hace nada',
         gone: 'ya sin HA',
         node: 'Nodo',
+        migrated: 'HA migró',
+        move: '{name} de {from} a {node}',
+        notMoved: 'HA debe migrar {name}, que sigue en {node}. Mira: why {guest}',
         notYet: 'HA todavía no lo aplicó (estado: {state}). Mira: why {guest}',
         left: '{what} {id} cambió',
       },
@@ -123,7 +141,8 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, job, proxmox, drafts, applyOnce, runStep, pollUntil, translate, strings, userError }) {
+  async run(context) {
+    const { payload, job, proxmox, drafts, applyOnce, runStep, pollUntil, translate, strings, userError } = context
     const { changes, awaits, alsoAwaits = [], savedDrafts = [], deletedDrafts = [] } = payload
 
     for (const [index, haChange] of changes.entries()) {
@@ -152,7 +171,32 @@ export default defineWorker({
     const changedIds =
       changes.length > 0 ? [...new Set(changes.map(({ id }) => id))] : savedDrafts.map(({ name }) => name)
     const writtenValues = { what: changedIds.join(', '), now: translate('written') }
-    if (!awaits || !verified.isKnown) return { verified, values: writtenValues }
+    if (!verified.isKnown) return { verified, values: writtenValues }
+
+    const due = await runStep('taken', () => observe(readDueMoves(proxmox, changes)), 2)
+    let moves: Move[] = []
+    if (due.isKnown && due.value.length > 0) {
+      await context.expectChanges(expectMoves(due.value.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
+      const followed = await runStep('moved', () => observe(followMoves(context, changes, due.value)))
+      if (!followed.isKnown) return { verified: followed, values: writtenValues }
+      moves = followed.value
+    }
+
+    const moveLines = moves
+      .filter(({ from, node }) => from !== node)
+      .map(({ name, from, node }) => translate('move', { name, from, node }))
+    const moveFields = optionalField(translate('migrated'), moveLines.join('\n'))
+    const moveWarnings = moves
+      .filter(({ isDue }) => isDue)
+      .map(({ sid, name, node }) => translate('notMoved', { name, node, guest: vmidOfSid(sid) }))
+    // While HA tries a migration again and again, the guest never reaches the awaited state.
+    if (!awaits || moveWarnings.length > 0)
+      return {
+        verified: due.isKnown ? verified : due,
+        values: writtenValues,
+        fields: moveFields,
+        warnings: moveWarnings,
+      }
 
     return runStep('taken', async () => {
       const guests = [awaits, ...alsoAwaits]
@@ -191,7 +235,7 @@ export default defineWorker({
         verified: applied.value ? applied : verified,
         values: { what, now: translate(warnings.length > 0 ? 'written' : awaits.state) },
         warnings,
-        fields: optionalField(translate('node'), places.join(', ')),
+        fields: [...optionalField(translate('node'), places.join(', ')), ...moveFields],
       }
     })
   },

@@ -177,7 +177,7 @@ export function modelGuest(guest: HaSnapshot['guests'][number], snapshot: Placem
   }
 }
 
-function modelManagedGuest(
+export function modelManagedGuest(
   resource: HaSnapshot['managed'][number],
   entry: HaSnapshot['entries'][number] | undefined,
   { manager, groups }: HaSnapshot,

@@ -11,7 +11,7 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
   let harness: CommandHarness
   beforeAll(async () => {
     harness = await openHaHarness({ pve })
-    await harness.machine(103, 'local', { config: { scsi0: 'local-lvm:1' } })
+    await harness.machine(103, 'local', { running: true, config: { scsi0: 'local-lvm:1' } })
     await done(harness, 'ha group create office pve2')
     await done(harness, 'ha group create calm pve3 nofailback:true')
     await done(harness, 'ha add web')
@@ -69,10 +69,26 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
     expect(listMainValues(card)[0]).toBe('gains pve1, pve3; loses pve2 → pve1 pve3')
   })
 
+  test('a change ends when HA has migrated the guests, and says where to', async () => {
+    const { outcome, expected } = await done(harness, 'ha group set office pve3')
+    const lines = ['db', 'mail', 'web'].map((name) => `move {"name":"${name}","from":"pve2","node":"pve3"}`)
+    expect(outcome?.fields?.[0]?.value.split('\n').sort()).toEqual(lines)
+    expect(outcome?.warnings).toEqual([])
+    expect(expected?.[0]?.guests).toHaveLength(3)
+
+    const services = (await harness.proxmox.haStatus()).filter(({ type }) => type === 'service')
+    expect(services.map(({ node, state }) => `${node} ${state}`)).toEqual(Array(3).fill('pve3 started'))
+  })
+
   test('one job removes all guests, and their group stays', async () => {
     const { outcome } = await done(harness, 'ha remove web guests:db,mail')
     expect(outcome?.values).toEqual({ what: 'VM 100 (web), VM 101 (db), VM 102 (mail)', now: 'gone' })
     expect(await harness.proxmox.haResources()).toEqual([])
     expect(await listMembers()).toEqual(['none', 'none'])
+  })
+
+  test('a migration that HA cannot make is a warning', async () => {
+    const { outcome } = await done(harness, 'ha add local group:office anyway:true')
+    expect(outcome?.warnings).toEqual(['notMoved {"name":"local","node":"pve1","guest":103}'])
   })
 })

@@ -1,0 +1,115 @@
+/**
+ * Follows the migrations with which HA (high availability) answers a change of its configuration.
+ *
+ * Proxmox starts no task for such a change. In its next round, the manager finds a running guest on a node that the rules no longer
+ * prefer, and migrates it. So the rules tell which guests are due, and the status tells where they have gone. Of two guests that
+ * must be apart both are due, though it may be that only one leaves.
+ *
+ * HA repeats a failed migration without end, so the first failure ends the wait for that guest.
+ */
+import { hasFailed } from '../../core/evidence/task-exit.ts'
+import type { ProxmoxPort } from '../../core/ports.ts'
+import type { RunContext, WorkerStrings } from '../../core/worker.ts'
+import { disarmedState, type HaSnapshot, readHa, sidOf, vmidOfSid } from '../guests/ha-state.ts'
+import { receivingNodes } from '../guests/receiving-nodes.ts'
+import { listCompanions, toAffinities } from './affinity.ts'
+import type { HaChange } from './changes.ts'
+import { modelManagedGuest } from './cluster-model.ts'
+import { isStartedState } from './config-plan.ts'
+import { findFailbackTarget } from './selection.ts'
+
+/** An idle HA needs some rounds of 10 s to take up a guest. */
+const beginTimeoutMs = 60_000
+/** No other job changes HA meanwhile, so a longer migration is left to itself. */
+export const moveTimeoutMs = 30 * 60_000
+
+interface Place {
+  sid: string
+  name: string
+  node: string
+  /** HA is migrating it, or has yet to begin. */
+  isDue: boolean
+  state: string
+}
+
+export type Move = Place & { from: string }
+
+const isMoving = (state: string): boolean => state === 'migrate' || state === 'relocate'
+
+function listChangedSids({ managed }: HaSnapshot, change: HaChange): string[] {
+  if (change.what === 'resource') return [change.id]
+  if (change.what === 'rule') return change.to?.sids ?? []
+  return managed.filter(({ group }) => group === change.id).map(({ sid }) => sid)
+}
+
+/** Reads where HA has the guests that these changes concern. */
+async function readPlaces(proxmox: ProxmoxPort, changes: readonly HaChange[]): Promise<Place[]> {
+  const snapshot = await readHa(proxmox, proxmox.pace.signal('plan'))
+  const online = receivingNodes(snapshot)
+  const names = new Map(snapshot.guests.map((guest) => [sidOf(guest), guest.name]))
+  const entries = new Map(snapshot.entries.map((entry) => [entry.sid, entry]))
+  const places = Object.fromEntries(snapshot.guests.map((guest) => [sidOf(guest), { node: guest.node, idle: false }]))
+  const isArmed = disarmedState(snapshot) === undefined
+
+  // Proxmox ignores a rule that has errors. Without failback, it leaves a guest on any node that the rules allow.
+  const rules = snapshot.rules?.filter(({ errors }) => Object.keys(errors).length === 0)
+  const ranked = toAffinities({ ...snapshot, rules })
+  const nodeAffinities = ranked.nodeAffinities
+    .filter(({ strict }) => strict)
+    .map((affinity) => ({ ...affinity, nodes: affinity.nodes.map(({ node }) => ({ node, priority: 0 })) }))
+  const unranked = { ...ranked, nodeAffinities }
+
+  const changedSids = changes.flatMap((change) => listChangedSids(snapshot, change))
+  const sids = new Set(changedSids.flatMap((sid) => listCompanions(ranked, sid)))
+  return snapshot.managed.flatMap((resource) => {
+    const { sid } = resource
+    const entry = entries.get(sid)
+    if (!entry || !sids.has(sid)) return []
+
+    const { node, state = '' } = entry
+    const affinities = modelManagedGuest(resource, entry, snapshot).failback ? ranked : unranked
+    const mayMove = isArmed && isStartedState(resource.state) && state !== 'error' && online.includes(node)
+    const isMisplaced = mayMove && findFailbackTarget({ sid, affinities, places, online, at: node }) !== undefined
+    return { sid, name: names.get(sid) || sid, node, state, isDue: isMisplaced || isMoving(state) }
+  })
+}
+
+export async function readDueMoves(proxmox: ProxmoxPort, changes: readonly HaChange[]): Promise<Place[]> {
+  if (changes.every(({ to }) => !to)) return []
+  return (await readPlaces(proxmox, changes)).filter(({ isDue }) => isDue)
+}
+
+/** Waits until these guests run where they stay. One that `isDue` afterwards has not got there. */
+export async function followMoves(
+  {
+    proxmox,
+    job,
+    pollUntil,
+    readStopRequest,
+  }: Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'job' | 'pollUntil' | 'readStopRequest'>,
+  changes: readonly HaChange[],
+  due: readonly Place[],
+): Promise<Move[]> {
+  const sources = new Map(due.map(({ sid, node }) => [sid, node]))
+  let moves: Move[] = []
+
+  async function readProgress(): Promise<'ended' | 'moving' | undefined> {
+    const [places, tasks] = await Promise.all([readPlaces(proxmox, changes), proxmox.clusterTasks()])
+    moves = places.filter(({ sid }) => sources.has(sid)).map((place) => ({ ...place, from: sources.get(place.sid)! }))
+
+    const failedVmids = tasks
+      .filter((task) => /^(?:q|vz)migrate$/.test(task.type) && task.starttime >= job.ordered.at && hasFailed(task))
+      .map(({ id }) => Number(id))
+    const open = moves.filter(
+      ({ sid, isDue, state }) => (isDue || state === 'starting') && !failedVmids.includes(vmidOfSid(sid)),
+    )
+    if (open.length === 0 || (await readStopRequest())) return 'ended'
+    return open.some(({ state }) => isMoving(state)) ? 'moving' : undefined
+  }
+
+  if ((await pollUntil(readProgress, { intervalMs: 2000, timeoutMs: beginTimeoutMs })) === 'moving') {
+    const hasEnded = async (): Promise<true | undefined> => (await readProgress()) === 'ended' || undefined
+    await pollUntil(hasEnded, { intervalMs: 2000, timeoutMs: moveTimeoutMs })
+  }
+  return moves
+}
