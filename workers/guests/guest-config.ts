@@ -19,6 +19,7 @@ import {
   listGuestLocks,
   locateGuest,
   rebootButtons,
+  waitUntilListed,
 } from '../../src/cluster/guests/guest-job.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { findGuest } from '../../src/core/guests/find.ts'
@@ -69,6 +70,9 @@ export default defineWorker({
         proxmox.guestState(guest),
       ])
       if (missing) throw new UserError('not-there-after', { what: `${missing.label}: ${missing.after}` })
+
+      const rename = changes.find(({ key }) => key === 'name' || key === 'hostname')
+      if (rename) await waitUntilListed(context, ({ name }) => name === rename.after)
 
       const verified = known({ status, pendingKeys: pending.map(({ key }) => key) })
       const values = { guest: guestTitle(payload) }

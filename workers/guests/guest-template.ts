@@ -13,6 +13,7 @@ import {
   listGuestLocks,
   locateGuest,
   runTask,
+  waitUntilListed,
 } from '../../src/cluster/guests/guest-job.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
@@ -60,6 +61,7 @@ export default defineWorker({
       if (!isConverted) {
         throw new UserError('not-there-after', { what: `${guestTitle(payload)}: ${strings.guestStates.template}` })
       }
+      await waitUntilListed(context, ({ template }) => template)
 
       return {
         verified: known({ isConverted }),

@@ -9,10 +9,11 @@
 import { z } from 'zod'
 import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton } from '../../core/message.ts'
+import { bestEffort } from '../../core/observed.ts'
 import { type Permission, readPermissions } from '../../core/permissions.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { RunContext, TaskEnd } from '../../core/worker.ts'
-import type { GuestRef } from '../../proxmox/port.ts'
+import type { Guest, GuestRef } from '../../proxmox/port.ts'
 import { describeStatus } from './describe-guest.ts'
 import { findSameGuest, guestTitle } from './guest.ts'
 
@@ -66,6 +67,19 @@ export const locateGuest = ({ payload, proxmox, job, runStep }: WithSteps<'find'
     const { node, kind, vmid } = await findSameGuest(proxmox, payload, job.cluster)
     return { node, kind, vmid }
   })
+
+/**
+ * Proxmox's list takes a guest's name, and whether it is a template, from statistics that come every 10 s. The next command is
+ * planned on that list, so a job that changes either waits for it.
+ */
+export async function waitUntilListed(
+  { payload, proxmox, pollUntil }: Pick<WithSteps<never, GuestId>, 'payload' | 'proxmox' | 'pollUntil'>,
+  showsChange: (guest: Guest) => boolean,
+): Promise<void> {
+  const find = async (): Promise<Guest | undefined> =>
+    (await proxmox.resources()).guests.find((guest) => guest.vmid === payload.vmid && showsChange(guest))
+  await bestEffort(pollUntil(find, { intervalMs: 2000, timeoutMs: 12_000 }), 'the configuration has proved the change')
+}
 
 /** Most task types of VMs begin with `qm`, and those of containers with `vz`. */
 export const taskType = ({ kind }: Pick<GuestRef, 'kind'>, action: string): string =>
