@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { realTakeover, shortTakeoverMs, TestInstallation, until } from '../../fixtures/test-installation.ts'
-import type { Chat } from '../../fixtures/web-chat.ts'
+import { type Chat, isAnswer } from '../../fixtures/web-chat.ts'
 import { isWholeRun } from '../../sample.ts'
 
 /** Worlds side by side, and how often the process with the workers of all is killed. */
@@ -102,4 +102,52 @@ test('Redis killed -9 and started again in the middle of a job: one machine, job
     'one card',
   )
   await Promise.all([worker.stop(), bot.close()])
+})
+
+test('kill -9 of the bot and the worker while lines wait, typed ahead and pasted: each takes effect once, in order', async () => {
+  const { clock, nodes } = installation.sim.cluster
+  const listLines = (name: string) => [
+    `/pve vm create ${name} node:pve1 disk:local-lvm:1G`,
+    `/pve vm snapshot ${name} before`,
+    `/pve vm disk resize ${name} +1G`,
+    `/pve vm snapshot ${name} after`,
+  ]
+  const start = () => Promise.all([installation.botProcess('waiting'), installation.worker('waiting')])
+  let [bot, worker] = await start()
+  const listStates = async () => (await bot.messages()).filter(isAnswer).map(({ message }) => message.state)
+  const count = async (state: string) => (await listStates()).filter((one) => one === state).length
+
+  async function killAndRestart(): Promise<void> {
+    clock.setSpeed(0)
+    await Promise.all([bot.kill9(), worker.kill9()])
+    await installation.expireLocks('waiting')
+    ;[bot, worker] = await start()
+    clock.setSpeed(speed)
+  }
+
+  clock.setSpeed(0)
+  for (const line of listLines('typed')) await bot.say('operator', line)
+  await bot.say('admin', listLines('pasted').join('\n'))
+  await until(async () => (await count('queued')) >= 6, 'the lines to wait')
+  await killAndRestart()
+
+  // The second kill comes just as a job has ended, and the next line is taken up.
+  await until(async () => (await count('ok')) >= 3, 'a line that has waited to end')
+  await killAndRestart()
+
+  await until(async () => (await count('queued')) + (await count('running')) === 0, 'all lines to end')
+  expect(await listStates()).toEqual(Array(8).fill('ok'))
+  for (const name of ['typed', 'pasted']) {
+    const [guest, ...twins] = await guests(name)
+    expect(twins).toEqual([])
+
+    const { keys, snapshots } = nodes[0]!.config.guests.get(guest!.vmid)!
+    const sizes = [...snapshots, { name: 'now', keys }].map(
+      (one) => `${one.name} ${/size=(\w+)/.exec(`${one.keys.scsi0}`)?.[1]}`,
+    )
+    expect(sizes).toEqual(['before 1G', 'after 2G', 'now 2G'])
+    const tasks = nodes[0]!.tasks.filter(({ id }) => id === String(guest!.vmid))
+    expect(tasks.map(({ type }) => type)).toEqual(['qmcreate', 'qmsnapshot', 'resize', 'qmsnapshot'])
+  }
+  await Promise.all([bot.kill9(), worker.stop()])
 })
