@@ -13,6 +13,7 @@ import { properties } from './scenarios/properties.ts'
 import { proxmoxFaults } from './scenarios/proxmox-faults.ts'
 import { rollback } from './scenarios/rollback.ts'
 import { sentinel } from './scenarios/sentinel.ts'
+import { sequences } from './scenarios/sequences.ts'
 import { sites, slowCluster } from './scenarios/sites.ts'
 import { upgrade } from './scenarios/upgrade.ts'
 
@@ -28,6 +29,7 @@ export const scenarios: readonly Scenario[] = [
   doubtfulReads,
   failedJobs,
   cancelledJobs,
+  sequences,
   outages,
   chatOutage,
   forger,

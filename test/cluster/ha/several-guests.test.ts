@@ -88,6 +88,7 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
   })
 
   test('a migration that HA cannot make is a warning', async () => {
+    harness.sim.cluster.nodes[0]!.config.guests.get(103)!.keys.usb0 = 'host=1-1'
     const { outcome } = await done(harness, 'ha add local group:office anyway:true')
     expect(outcome?.warnings).toEqual(['notMoved {"name":"local","node":"pve1","guest":103}'])
   })

@@ -1,0 +1,133 @@
+/** Reads the truth from the simulator's memory, and compares other trials and Quorum's answers with it. */
+import { type Message, opensForm } from '../../../src/core/message.ts'
+import { findProcess, formatSid, type GuestConfig } from '../../../src/simulator/model/guests.ts'
+import type { SimCluster } from '../../../src/simulator/model/model.ts'
+import { currentName } from '../../../src/simulator/model/stats.ts'
+import { clusterState, withoutRandom } from '../cluster-state.ts'
+import type { Trial } from './trial.ts'
+
+const listGuests = ({ nodes }: SimCluster): GuestConfig[] => [...nodes[0]!.config.guests.values()]
+
+/** The examples' cluster leaves these free, and Quorum may give any of them to a new guest. */
+const newVmid = /(?<!\d|\d\.)10[2-9](?!\d)/g
+
+/** The state of a cluster, without times, the order of lists and the VMIDs of new guests. */
+export function describeState(cluster: SimCluster): string[] {
+  const guests = listGuests(cluster)
+  const names = new Map(guests.map((guest) => [String(guest.vmid), currentName(guest)]))
+  const snapshots = guests.flatMap(({ vmid, snapshots }) =>
+    snapshots.flatMap(({ name, keys }) => Object.entries(keys).map((entry) => `${vmid}@${name}.${entry.join(': ')}`)),
+  )
+
+  return [...clusterState(cluster), ...snapshots.map(withoutRandom)]
+    .filter((line) => !/\.rules\.[^.]+\.order:/.test(line))
+    .map((line) =>
+      line
+        .replace(/^((?:shared|nodes\.\w+\.volumes)\..*?)\.\d+:/, '$1:')
+        .replace(/\d{4}-\d\d-\d\d[T ][\d:.]+|\b\d{10}\b|(?<=quorum-|backup-)[\w-]{8,}/g, '…')
+        .replace(newVmid, (vmid) => names.get(vmid) ?? 'new'),
+    )
+    .sort()
+}
+
+export function listDifferences(expected: readonly string[], found: readonly string[]): string[] {
+  const missing = [...expected]
+  const extra: string[] = []
+  for (const line of found) {
+    if (missing.includes(line)) missing.splice(missing.indexOf(line), 1)
+    else extra.push(line)
+  }
+  return [...missing.map((line) => `- ${line}`), ...extra.map((line) => `+ ${line}`)]
+}
+
+const readField = ({ fields = [] }: Message, name: string): string =>
+  fields.find((field) => field.name.startsWith(name))?.value ?? ''
+
+/** No trial breaks anything, but lines can: HA may be told to start or move a guest where it cannot run. */
+const hasFault = ({ nodes }: SimCluster): boolean =>
+  nodes.some(({ tasks }) => tasks.some(({ user, exitstatus = 'OK' }) => user === 'root@pam' && exitstatus !== 'OK'))
+
+function judgeStatus(card: Message, cluster: SimCluster): string[] {
+  const guests = listGuests(cluster).filter(({ template }) => !template)
+  const runningCount = guests.filter((guest) => findProcess(cluster, guest)?.qmpstatus === 'running').length
+  const counts = `${runningCount} of ${guests.length} running`
+  const faults = readField(card, 'Guests').startsWith(counts) ? [] : [`does not say ${counts}`]
+
+  for (const { name, power } of cluster.nodes) {
+    const isShownOffline = /\boff/.test(card.table?.rows.find(([node]) => node === name)?.[1] ?? '')
+    if (isShownOffline === (power === 'on')) faults.push(`is wrong about ${name}, which is ${power}`)
+  }
+  return faults
+}
+
+function judgeDown(card: Message, cluster: SimCluster): string[] {
+  const isOn = (node: string): boolean => cluster.nodes.some(({ name, power }) => name === node && power === 'on')
+  const guests = listGuests(cluster).filter(({ template, node }) => !template && isOn(node))
+  const headings: Record<string, string> = { stopped: 'Stopped, with no sign of a failure', paused: 'Paused' }
+
+  return guests.flatMap((guest) => {
+    const state = findProcess(cluster, guest)?.qmpstatus ?? 'stopped'
+    const heading = card.fields?.find(({ value }) =>
+      value.includes(`${guest.vmid} (${currentName(guest)}) on ${guest.node}`),
+    )?.name
+    return heading === headings[state] ? [] : [`lists ${guest.vmid}, which is ${state}, under ${heading}`]
+  })
+}
+
+function judgeHealth(card: Message, cluster: SimCluster): string[] {
+  const guests = listGuests(cluster)
+  const text = JSON.stringify([card.fields, card.files])
+  const faults = [...text.matchAll(/(?:VM|CT) (\d+) \(([\w-]+)\)/g)]
+    .filter(([, vmid, name]) => !guests.some((guest) => guest.vmid === Number(vmid) && currentName(guest) === name))
+    .map(([title]) => `names ${title}, which does not exist`)
+
+  const hasUnusedDisk = guests.some(({ keys }) => Object.keys(keys).some((key) => key.startsWith('unused')))
+  if (hasUnusedDisk !== text.includes('unused disk')) faults.push('is wrong about unused disks')
+  if (/\blocked\b/.test(text) && guests.every(({ lock }) => !lock)) faults.push('reports a lock')
+  if (/\bfailed\b/.test(text)) faults.push('reports a failure')
+  return faults
+}
+
+function judgeHaStatus(card: Message, cluster: SimCluster): string[] {
+  const { resources, manager } = cluster.nodes[0]!.config.ha
+  const describe = (title: string, node: string, state: string): string =>
+    manager.disarm ? title : `${title} on ${node}: ${state}`
+
+  const expected = listGuests(cluster)
+    .filter((guest) => resources.has(formatSid(guest)))
+    .map((guest) => {
+      const state = findProcess(cluster, guest)?.qmpstatus ?? 'stopped'
+      return describe(`${currentName(guest)} (${formatSid(guest)})`, guest.node, state)
+    })
+  const shown = (card.table?.rows ?? []).map(([title, node, state]) =>
+    describe(title!, node!, /paused|running|stopped/.exec(state!)?.[0] ?? state!),
+  )
+  return listDifferences(expected, shown)
+}
+
+const judges = { status: judgeStatus, down: judgeDown, health: judgeHealth, 'ha status': judgeHaStatus }
+
+/** What is wrong with the incidents, the four answers and their buttons, in a cluster that has come to rest. */
+export async function judgeAnswers(trial: Trial): Promise<string[]> {
+  if (hasFault(trial.cluster)) return []
+
+  const incidents = await trial.listOpenIncidents()
+  const faults = incidents.map(({ timeline }) => `an incident is open: ${JSON.stringify(timeline)}`)
+
+  const buttonLines = new Set<string>()
+  for (const [line, judge] of Object.entries(judges)) {
+    const card = await trial.ask(line)
+    const found = card.state === 'refused' ? ['is refused'] : judge(card, trial.cluster)
+    if (found.length > 0) faults.push(`${line} ${found.join(', ')}: ${JSON.stringify(card.fields)}`)
+
+    for (const action of [...(card.actions ?? []), ...(card.abridged?.actions ?? [])])
+      if (action.line !== undefined && !opensForm(action.id)) buttonLines.add(action.line)
+  }
+
+  // Each is only planned, so that it does not change the cluster for the next.
+  for (const line of buttonLines) {
+    const { state, error } = await trial.ask(`${line} --explain`)
+    if (state === 'refused') faults.push(`the button "${line}" is refused: ${error?.says}`)
+  }
+  return faults
+}

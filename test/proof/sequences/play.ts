@@ -1,0 +1,105 @@
+/**
+ * Checks that commands know of each other. The model is Quorum itself, given the same lines one by one with a rest after each.
+ *
+ * Typed ahead, the lines must leave the cluster as the model does. Typed by two people at once, they must leave it as some order
+ * of them does. In both cases, and after a cancel, Quorum's answers must be true.
+ */
+import fc from 'fast-check'
+import { loadCatalogue } from '../../../src/app/runtime.ts'
+import type { Message } from '../../../src/core/message.ts'
+import { drawSequences, type Sequence } from './draw.ts'
+import { describeState, judgeAnswers, listDifferences } from './judge.ts'
+import { type Sent, type Site, Trial } from './trial.ts'
+
+/** The lines that have succeeded, and the state that they have left. */
+interface Model {
+  lines: string[]
+  state: string[]
+}
+
+const hasSucceeded = ({ state, form }: Message): boolean => !form && ['ok', 'warning', 'info'].includes(state)
+
+/** Like the `check` of a command in fast-check's model-based tests, a refusal leaves the line out. */
+function playOneByOne(
+  site: Site,
+  candidates: readonly string[],
+  length: number,
+): Promise<Model & { hasFailedJob: boolean }> {
+  return Trial.run(site, 'unwatched', async (trial) => {
+    const lines: string[] = []
+    let hasFailedJob = false
+    for (const line of candidates) {
+      if (lines.length === length) break
+
+      const card = await trial.ask(line)
+      if (hasSucceeded(card)) lines.push(line)
+      if (card.state === 'failed') hasFailedJob = true
+      if (card.job) await trial.rest()
+    }
+    return { lines, hasFailedJob, state: describeState(trial.cluster) }
+  })
+}
+
+async function typeTogether(trial: Trial, lines: readonly string[], { manner, cancel }: Sequence): Promise<Sent[]> {
+  const sent: Sent[] = []
+  for (const [index, line] of lines.entries())
+    sent.push(await trial.type(line, manner === 'at once' && index % 2 === 1 ? 'web:luis' : 'web:ana'))
+
+  const cancelled = sent[cancel.index % sent.length]!
+  let tickCount = 0
+  await trial.finish(sent, async () => {
+    const button = cancelled.message?.actions?.find(({ id }) => id === 'cancel')
+    if (manner === 'cancelled' && button && tickCount++ === cancel.afterTicks) await trial.press(cancelled, button)
+  })
+  await trial.rest()
+  return sent
+}
+
+function listOrders(lines: readonly string[]): string[][] {
+  if (lines.length === 0) return [[]]
+  return lines.flatMap((line, index) => listOrders(lines.toSpliced(index, 1)).map((rest) => [line, ...rest]))
+}
+
+/** The order in which the cards have ended is the likeliest, so it is tried first. */
+async function matchesSomeOrder(site: Site, sent: readonly Sent[], state: readonly string[]): Promise<boolean> {
+  const ended = sent.toSorted((a, b) => a.endedAtMs! - b.endedAtMs!).map(({ line }) => line)
+  for (const order of listOrders(ended)) {
+    const model = await playOneByOne(site, order, order.length)
+    if (listDifferences(model.state, state).length === 0) return true
+  }
+  return false
+}
+
+/** Returns what did not hold. A sequence is `unfit` unless two of its lines succeed one by one. */
+export async function playSequence(site: Site, sequence: Sequence): Promise<string[] | 'unfit'> {
+  const { manner, candidates, length } = sequence
+  const model = await playOneByOne(site, candidates, length)
+  if (model.lines.length < 2 || model.hasFailedJob) return 'unfit'
+
+  const { sent, state, faults } = await Trial.run(site, 'watched', async (trial) => ({
+    sent: await typeTogether(trial, model.lines, sequence),
+    state: describeState(trial.cluster),
+    faults: await judgeAnswers(trial),
+  }))
+
+  const differences = manner === 'cancelled' ? [] : listDifferences(model.state, state)
+  const isOtherOrder = manner === 'at once' && differences.length > 0 && (await matchesSomeOrder(site, sent, state))
+  if (!isOtherOrder) faults.push(...differences.slice(0, 12))
+  if (faults.length === 0) return []
+
+  const ends = sent.map(({ line, message }) => `${line} → ${message!.state}: ${message!.error?.says ?? message!.title}`)
+  return [manner, ...ends, ...faults]
+}
+
+/** Plays the first fit sequence of a seed. Returns what did not hold, with the command that repeats it. */
+export async function playSeed(site: Site, seed: number): Promise<string[]> {
+  const property = fc.asyncProperty(drawSequences(await loadCatalogue()), async (sequence) => {
+    const faults = await playSequence(site, sequence)
+    fc.pre(faults !== 'unfit')
+    if (faults.length > 0) throw new Error(faults.join('\n    '))
+  })
+
+  // Four lines need no shrinking, which would take minutes.
+  const { failed, errorInstance } = await fc.check(property, { seed, numRuns: 1, endOnFailure: true })
+  return failed ? [`PROOF_SEED=${seed} npm test -- sequences.test -t 'seed ${seed}$'\n    ${errorInstance}`] : []
+}

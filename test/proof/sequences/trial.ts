@@ -1,0 +1,244 @@
+/**
+ * One try of some lines: a new bot and worker, in front of the examples' cluster as it was saved.
+ *
+ * Lines and clicks go into the bot's inbox, and cards are read from the outbox. The cluster's time jumps ahead only while a job runs.
+ * So a line that has waited is planned in the very second in which the job before it ended, while Proxmox's lists still lag.
+ *
+ * A worker's watcher measures its waits in real time, and would judge nothing within a trial. The trial therefore takes the lease
+ * with a watcher on the cluster's clock. The worker makes incidents of its events as usual.
+ */
+import '../../fixtures/local-network.ts'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { startBot } from '../../../src/app/bot/bot.ts'
+import { createWatcher } from '../../../src/app/features/watch/watch.ts'
+import { startWorker } from '../../../src/app/worker/worker.ts'
+import type { Action, Message } from '../../../src/core/message.ts'
+import { Inbox } from '../../../src/engine/messaging/inbox.ts'
+import { CardStore } from '../../../src/engine/messaging/outbox.ts'
+import { connect, type Redis } from '../../../src/engine/store/redis.ts'
+import { IncidentStore } from '../../../src/features/incidents/incident-store.ts'
+import type { Incident } from '../../../src/features/incidents/incidents.ts'
+import { EventLog } from '../../../src/features/watch/event-log.ts'
+import type { WatchState } from '../../../src/features/watch/state.ts'
+import type { Watcher } from '../../../src/features/watch/watcher.ts'
+import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
+import type { ProxmoxWriter } from '../../../src/proxmox/port.ts'
+import type { SimCluster } from '../../../src/simulator/model/model.ts'
+import { isIdle, rewindCluster, saveCluster, settle } from '../../../src/simulator/saved-cluster.ts'
+import { prepareExamples } from '../../commands/fixtures/example-cluster.ts'
+import { longTakeoverMs, type ProcessSettings } from '../../fixtures/bot-and-worker.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
+
+const prefix = 'trial'
+const tickMs = 20
+/** A job that is not waiting sends its next request sooner than this. */
+const quietMs = 4
+const tickSeconds = 5
+const watchIntervalSeconds = 12
+/** The watcher calls a guest dead after 30 s, and needs some polls before and after. */
+const restSeconds = 60
+const endTimeoutMs = 90_000
+
+/** What the trials of a process share, one after the other. */
+export interface Site {
+  installation: TestInstallation
+  bot: ProcessSettings
+  worker: ProcessSettings
+  savedCluster: Buffer
+}
+
+const openProxmox = ({ sim: { endpoints, token, ca } }: TestInstallation): ProxmoxWriter =>
+  createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
+
+export async function openSite(): Promise<Site> {
+  const installation = await TestInstallation.start({ transport: 'pipes', speed: 200 })
+  installation.isLab = true
+  const { sim } = installation
+  // The same line then chooses the same node each time.
+  for (const [index, node] of sim.cluster.nodes.entries()) node.hardware.memory *= 4 - index
+
+  const proxmox = openProxmox(installation)
+  await prepareExamples(sim.cluster, proxmox)
+  await proxmox.close()
+  // What runs at a time of day would run in some trials and not in others.
+  sim.cluster.nodes[0]!.config.replication!.clear()
+  // Its finding would cost each trial a plan for the same button.
+  delete sim.cluster.nodes[1]!.proxyCertificate
+  await settle(sim.cluster)
+
+  const settings = {
+    roles: [{ role: 'admin', who: ['web:ana', 'web:luis'] }],
+    approvals: { drill: 0, destroys: 0 },
+    watch: { agents: 'off', probes: 'off' },
+  }
+  const bot = await installation.settingsOf('bot', prefix, settings)
+  const worker = await installation.settingsOf('worker', prefix, settings)
+  return { installation, bot: { ...bot, config: { ...bot.config, chat: {} } }, worker, savedCluster: saveCluster(sim) }
+}
+
+type Person = 'web:ana' | 'web:luis'
+
+/** A line or a click, with the newest state of the card that answers it. */
+export interface Sent {
+  line: string
+  person: Person
+  card: string
+  message?: Message | undefined
+  endedAtMs?: number | undefined
+}
+
+const hasEnded = ({ message }: Sent): boolean =>
+  message !== undefined && (message.form !== undefined || !['queued', 'running', 'waiting'].includes(message.state))
+
+let idCount = 0
+
+export class Trial {
+  readonly cluster: SimCluster
+  readonly #site: Site
+  readonly #redis: Redis
+  readonly #inbox: Inbox
+  readonly #cards: CardStore
+  readonly #events: EventLog<WatchState>
+  readonly #confirmed = new Set<string>()
+  readonly #closers: (() => Promise<unknown>)[] = []
+  #watcher: Watcher | undefined
+  #watchedAtSeconds = 0
+  #requestCount = 0
+
+  private constructor(site: Site) {
+    const { sim, recordCrypto } = site.installation
+    this.cluster = sim.cluster
+    this.cluster.intercept = (_call, carryOut) => {
+      this.#requestCount++
+      return carryOut()
+    }
+    this.#site = site
+    this.#redis = connect(site.bot.environment.redis!, 'queue', () => {})
+    const subscriber = this.#redis.duplicate({ lazyConnect: true })
+    this.#closers.push(async () => subscriber.disconnect())
+    this.#inbox = new Inbox(this.#redis, prefix, recordCrypto)
+    this.#cards = new CardStore(this.#redis, prefix, recordCrypto)
+    this.#events = new EventLog({ redis: this.#redis, subscriber, prefix, recordCrypto, cluster: 'main' })
+  }
+
+  static async run<T>(site: Site, watch: 'watched' | 'unwatched', play: (trial: Trial) => Promise<T>): Promise<T> {
+    await rewindCluster(site.installation.sim, site.savedCluster)
+    const trial = new Trial(site)
+    try {
+      await trial.#events.acquireLease('trial', longTakeoverMs)
+      if (watch === 'watched') await trial.#startWatcher()
+      await trial.#startProcesses()
+      return await play(trial)
+    } finally {
+      await Promise.all([trial.#inbox.close(), ...trial.#closers.map((close) => close())])
+      await trial.#redis.flushall()
+      trial.#redis.disconnect()
+    }
+  }
+
+  readonly #labTime = (): number => Math.round(this.cluster.clock.now() * 1000)
+
+  async #startWatcher(): Promise<void> {
+    const proxmox = openProxmox(this.#site.installation)
+    this.#closers.push(() => proxmox.close())
+    this.#watcher = createWatcher({
+      cluster: 'main',
+      log: this.#events,
+      proxmox,
+      pollMs: watchIntervalSeconds * 1000,
+      holder: 'trial',
+      clock: { now: Date.now, steady: this.#labTime },
+      clusterTime: this.#labTime,
+      warn: () => {},
+    })
+    for (let polls = 0; polls < 2; polls++) await this.#pass(watchIntervalSeconds)
+  }
+
+  async #startProcesses(): Promise<void> {
+    const { installation, bot, worker } = this.#site
+    const dataDir = join(installation.folder, `trial${++idCount}`)
+    const environment = { ...bot.environment, dataDir, takeoverMs: longTakeoverMs }
+    const options = { environment, labTime: this.#labTime, tempo: 40 }
+
+    const processes = await Promise.all([startBot({ ...bot, ...options }), startWorker({ ...worker, ...options })])
+    this.#closers.push(...processes.map(({ close }) => close))
+  }
+
+  async #pass(seconds: number): Promise<void> {
+    const { clock } = this.cluster
+    await clock.advance(seconds)
+    if (clock.now() - this.#watchedAtSeconds < watchIntervalSeconds) return
+
+    this.#watchedAtSeconds = clock.now()
+    await this.#watcher?.pollOnce()
+  }
+
+  async type(line: string, person: Person = 'web:ana'): Promise<Sent> {
+    const event = `event${++idCount}`
+    await this.#inbox.said({ event, identity: person, target: 'web:general', text: `/pve ${line}`, locales: ['en'] })
+    return { line, person, card: `c-${this.#site.installation.recordCrypto.name(event)}` }
+  }
+
+  async press({ card, person }: Sent, { id, plan }: Action): Promise<void> {
+    const click = { event: `event${++idCount}`, identity: person, target: 'web:general', card, locales: ['en'] }
+    await this.#inbox.clicked(plan === undefined ? { ...click, action: id } : { ...click, action: id, plan })
+  }
+
+  /** Confirms every question, until all of these cards have ended. */
+  async finish(lines: readonly Sent[], onTick?: () => Promise<void>): Promise<void> {
+    const deadlineMs = Date.now() + endTimeoutMs
+    while (!lines.every(hasEnded)) {
+      if (Date.now() > deadlineMs) throw new Error(`no end of ${JSON.stringify(lines.filter((one) => !hasEnded(one)))}`)
+
+      await delay(tickMs)
+      await this.#waitUntilQuiet()
+      await Promise.all(lines.filter((sent) => !hasEnded(sent)).map((sent) => this.#follow(sent)))
+      await onTick?.()
+      if (lines.some(({ message }) => message?.state === 'running' && message.job)) await this.#pass(tickSeconds)
+    }
+  }
+
+  /** On a busy machine, minutes of the cluster would otherwise pass between two reads of a job. */
+  async #waitUntilQuiet(): Promise<void> {
+    for (let tries = 0; tries < 10; tries++) {
+      const countBefore = this.#requestCount
+      await delay(quietMs)
+      if (this.#requestCount === countBefore) return
+    }
+  }
+
+  async #follow(sent: Sent): Promise<void> {
+    const card = await this.#cards.get(sent.card)
+    sent.message = card?.message
+    if (hasEnded(sent)) sent.endedAtMs = Date.now()
+
+    const confirm = card?.message.actions?.find(({ id }) => id === 'confirm')
+    const question = `${sent.card} ${card?.version}`
+    if (!confirm || hasEnded(sent) || this.#confirmed.has(question)) return
+    this.#confirmed.add(question)
+    await this.press(sent, confirm)
+  }
+
+  async ask(line: string): Promise<Message> {
+    const sent = await this.type(line)
+    await this.finish([sent])
+    return sent.message!
+  }
+
+  /** Lets tasks, HA and Proxmox's lists come to rest. HA repeats a migration that fails without end, hence the limit. */
+  async rest(): Promise<void> {
+    let idleSeconds = 0
+    for (let rounds = 0; rounds < 60 && idleSeconds < restSeconds; rounds++) {
+      await this.#pass(watchIntervalSeconds)
+      idleSeconds = isIdle(this.cluster) ? idleSeconds + watchIntervalSeconds : 0
+    }
+  }
+
+  async listOpenIncidents(): Promise<Incident[]> {
+    const store = new IncidentStore(this.#redis, prefix, this.#site.installation.recordCrypto)
+    const { lastCursor } = await this.#events.loadState()
+    await until(async () => (await store.readPosition('main')).cursor >= lastCursor, 'the worker to read all events')
+    return (await store.newest()).filter(({ state }) => state !== 'resolved')
+  }
+}
