@@ -211,7 +211,8 @@ export default defineWorker({
             ? await readCondition(proxmox, location)
             : judgeState(await proxmox.guestState(location))
         const hasEnded = wantedState === 'running' ? hasStartEnded(latest) : latest.condition === wantedState
-        return hasEnded ? describeResult(latest, location.node) : undefined
+        // Until its manager has learnt of the stop, HA drops any further request for the guest.
+        return hasEnded && location.haState !== 'request_stop' ? describeResult(latest, location.node) : undefined
       }
 
       const result = await pollUntil(findResult, {

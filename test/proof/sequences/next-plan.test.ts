@@ -29,3 +29,8 @@ test('of two guests that must be apart, the card says where each has gone', asyn
   expect(outcome?.warnings).toEqual([])
   expect(outcome?.fields?.[0]?.value).toMatch(/"db".*"pve2".*\n.*"post".*"pve3"/)
 })
+
+test('HA migrates a guest that it has just stopped', async () => {
+  await done(harness, 'vm stop web')
+  expect((await done(harness, 'ha migrate web pve2')).outcome?.values).toMatchObject({ node: 'pve2' })
+})
