@@ -111,7 +111,7 @@ export default defineCommand({
   aliases: { es: ['programar'] },
   role: 'operator',
   risk: 'changes',
-  subjects: { changes: ['backup-jobs'] },
+  subjects: { changes: ['backup-jobs'], uses: ['storage:{storage}'] },
   somePlansNeed: ['approval'],
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({

@@ -40,6 +40,7 @@ import { defineTexts, interpolate } from '../../src/core/language.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { anyNode } from '../../src/core/work/subjects.ts'
 import haConfig, { awaitGuests, type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
 const text = defineTexts({
@@ -111,7 +112,7 @@ export default defineCommand({
   aliases: { es: ['agregar'] },
   role: 'operator',
   risk: 'changes',
-  subjects: { uses: ['ha'] },
+  subjects: { uses: ['ha', anyNode] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     guest: arg.guest(),

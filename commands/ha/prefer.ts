@@ -33,13 +33,14 @@ import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { anyNode } from '../../src/core/work/subjects.ts'
 import haConfig from '../../workers/ha/ha-config.ts'
 
 export default defineCommand({
   aliases: { es: ['preferir'] },
   role: 'operator',
   risk: 'changes',
-  subjects: { changes: ['group:{name}', 'ha'] },
+  subjects: { changes: ['group:{name}', 'ha'], uses: [anyNode] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     name: arg.text(),

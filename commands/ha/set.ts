@@ -34,6 +34,7 @@ import { UserError, type UserErrorFactory } from '../../src/core/errors.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { anyNode } from '../../src/core/work/subjects.ts'
 import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
 const text = defineTexts({
@@ -93,7 +94,7 @@ export default defineCommand({
   aliases: { es: ['ajustar'] },
   role: 'operator',
   risk: 'changes',
-  subjects: { uses: ['ha'] },
+  subjects: { uses: ['ha', anyNode] },
   overtakes: ['node reboot'],
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({

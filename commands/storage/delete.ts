@@ -84,7 +84,7 @@ export default defineCommand({
   aliases: { es: ['eliminar', 'borrar'] },
   role: 'admin',
   risk: 'endangers',
-  subjects: { changes: ['file:{volume}'], uses: ['guest:*'] },
+  subjects: { changes: ['file:{volume}'], uses: ['guest:*', 'storage:{volume}'] },
   somePlansNeed: ['approval'],
   permissions: [readPermissions.storages, readPermissions.guests, readPermissions.nodes],
   args: z.object({ volume: arg.text(), node: arg.node().optional(), unprotect: arg.boolean().optional() }),

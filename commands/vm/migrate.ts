@@ -218,6 +218,7 @@ export default defineCommand({
   aliases: { es: ['migrar'] },
   role: 'operator',
   risk: 'changes',
+  subjects: { uses: ['guests-on:{node}'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     guest: arg.guest(),

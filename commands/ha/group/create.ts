@@ -13,13 +13,14 @@ import { defineCommand } from '../../../src/core/command.ts'
 import { UserError } from '../../../src/core/errors.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
+import { anyNode } from '../../../src/core/work/subjects.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 
 export default defineCommand({
   aliases: { en: ['add'], es: ['crear'] },
   role: 'operator',
   risk: 'changes',
-  subjects: { changes: ['group:{name}'], uses: ['ha'] },
+  subjects: { changes: ['group:{name}'], uses: ['ha', anyNode] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     name: arg.text(),

@@ -12,13 +12,14 @@ import { settleNodes } from '../../../src/cluster/ha/settle-request.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
+import { anyNode } from '../../../src/core/work/subjects.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 
 export default defineCommand({
   aliases: { es: ['ajustar'] },
   role: 'operator',
   risk: 'changes',
-  subjects: { changes: ['group:{name}', 'ha'] },
+  subjects: { changes: ['group:{name}', 'ha'], uses: [anyNode] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     name: arg.text({ names: 'group' }),

@@ -14,6 +14,7 @@ import { type Bilingual, defineTexts } from '../../core/language.ts'
 import { readPermissions } from '../../core/permissions.ts'
 import type { Template } from '../../core/placeholders.ts'
 import { arg } from '../../core/values/args.ts'
+import { anyNode } from '../../core/work/subjects.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import {
   findNamedGuests,
@@ -65,7 +66,7 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
     aliases,
     role: 'operator',
     risk: 'changes',
-    subjects: { changes: ['group:{name?}'], uses: ['ha'] },
+    subjects: { changes: ['group:{name?}'], uses: ['ha', anyNode] },
     permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
     args: z.object({ guests: arg.text(), name: arg.text().optional() }),
     positionals: ['guests'],

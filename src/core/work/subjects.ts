@@ -24,9 +24,14 @@ export const everything = '*'
 export const members = 'members'
 /** A command that creates a guest uses this, so that a line with a VMID that does not exist yet can wait for it. */
 export const nextVmid = 'next-vmid'
+/** A command uses this if its guests may end up on a node that its line does not name. */
+export const anyNode = 'guests-on:*'
 
 /** For a command that takes a node out of service or returns it. Whether it may do so depends on the other nodes and on HA. */
-export const wholeNode: Subjects = { changes: ['node:{node}', 'guests-on:{node}'], uses: ['node:*', 'member:*', 'ha'] }
+export const wholeNode: Subjects = {
+  changes: ['node:{node}', 'guests-on:{node}'],
+  uses: ['node:*', 'member:*', 'ha', anyNode],
+}
 export const newGuest: Subjects = { changes: [], uses: [nextVmid, 'guests-on:{node}', 'storage:{storage}'] }
 
 type Values = Readonly<Record<string, string>>
@@ -107,7 +112,7 @@ function declareArgument(name: string, { args }: Command, values: Values): Parti
       return values[name]!.includes(':') ? uses('storage') : {}
     case 'iso':
     case 'template':
-      return uses('file')
+      return { uses: [`file:{${name}}`, values[name]!.includes(':') ? `storage:{${name}}` : 'storage:*'] }
     default:
       return {}
   }
@@ -128,7 +133,7 @@ function toName(kind: string, item: string): string {
   return item.split(kind === 'address' ? '/' : ':')[0]!
 }
 
-const Placement = z.object({ node: z.string().optional(), storage: z.string().optional() })
+const Placement = z.object({ node: z.string(), target: z.string(), storage: z.string() }).partial()
 
 /** The subjects of a job: those of its line, with what its plan has chosen in place of a `*` or a selection of guests. */
 export function listJobSubjects(job: OrderedJob, command: Command | undefined, locks: readonly string[]): Subjects {
@@ -141,8 +146,9 @@ export function listJobSubjects(job: OrderedJob, command: Command | undefined, l
   changes.push(...locks.filter((lock) => lock.startsWith('guest:')))
   changes.push(...listNames(locks, 'file').map((volume) => `file:${toName('file', volume.toLowerCase())}`))
 
-  const { node = job.node, storage = '*' } = Placement.safeParse(job.payload).data ?? {}
-  const chosen: Record<string, string> = { 'guests-on:*': `guests-on:${node}`, 'storage:*': `storage:${storage}` }
+  const { node = job.node, target = '*', storage = '*' } = Placement.safeParse(job.payload).data ?? {}
+  const destination = line.uses.includes(nextVmid) ? node : target
+  const chosen: Record<string, string> = { [anyNode]: `guests-on:${destination}`, 'storage:*': `storage:${storage}` }
   const uses = line.uses.map((subject) => chosen[subject]?.toLowerCase() ?? subject)
   return { changes, uses: uses.filter((subject) => subject !== everything) }
 }
