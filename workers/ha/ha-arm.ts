@@ -12,7 +12,7 @@ import { z } from 'zod'
 import { vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { armEffect, disarmEffect, isArmed, isDisarmedWith, readArming } from '../../src/cluster/ha/arming.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { known, observe } from '../../src/core/observed.ts'
+import { bestEffort, known, observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { withoutReturned } from '../../src/features/power/left-ignored.ts'
@@ -86,6 +86,13 @@ export default defineWorker({
       return payload.to === 'armed' ? isArmed(arming) : isDisarmedWith(payload.mode, arming)
     }
 
+    /** HA drops requests for a guest until its node has resumed work. The guests of a node that is rebooting stay frozen. */
+    async function waitUntilThawed(): Promise<void> {
+      const areThawed = async (): Promise<true | undefined> =>
+        (await proxmox.haStatus()).every(({ state }) => state !== 'freeze') || undefined
+      await bestEffort(pollUntil(areThawed, { intervalMs: 1000, timeoutMs: 30_000 }), 'HA is armed either way')
+    }
+
     const sids = payload.to === 'armed' ? payload.sids : undefined
     const count = sids ? await runStep('ask', () => returnToHa(sids), returnIteration) : 0
     const fields = optionalField(translate('returned'), count > 0 && translate('starts', { count }))
@@ -100,6 +107,7 @@ export default defineWorker({
       const checkDone = async () => (await isAsWanted()) || undefined
       const verified = await observe(pollUntil(checkDone, { intervalMs: 1000, timeoutMs: doneTimeoutMs }))
       if (!verified.isKnown) return { verified }
+      if (verified.value && payload.to === 'armed') await waitUntilThawed()
       if (verified.value) return { verified, values: { now: translate(payload.to) }, fields }
 
       const { state } = await readArming(proxmox)

@@ -41,7 +41,7 @@ export default defineWorker({
     [sid, ...along]
       .filter((moved) => how === 'relocate' || kindOfSid(moved) === 'lxc')
       .map((moved) => ({ vmid: vmidOfSid(moved), effect: 'restarts' })),
-  locks: ({ sid }) => ['ha', `guest:${vmidOfSid(sid)}`],
+  locks: ({ sid, along }) => ['ha', ...[sid, ...along].map((moved) => `guest:${vmidOfSid(moved)}`)],
   text: {
     en: {
       steps: { ask: 'Send the request to HA', taken: 'Wait until HA begins', moved: 'Wait until it has ended' },
@@ -147,7 +147,8 @@ export default defineWorker({
       const waitForEnd = () => pollUntil(findEnd, { intervalMs: 1000, timeoutMs: endTimeoutMs })
 
       let end = await waitForEnd()
-      if (end?.node === target && failsBack) {
+      // HA leaves a stopped guest where it is.
+      if (end?.node === target && end.state === 'started' && failsBack) {
         const isLeaving = async () => ((await readLocation())?.heading === target ? undefined : true)
         if (await pollUntil(isLeaving, { intervalMs: 1000, timeoutMs: beginTimeoutMs })) end = await waitForEnd()
       }

@@ -34,3 +34,9 @@ test('HA migrates a guest that it has just stopped', async () => {
   await done(harness, 'vm stop web')
   expect((await done(harness, 'ha migrate web pve2')).outcome?.values).toMatchObject({ node: 'pve2' })
 })
+
+test('HA stops a guest right after it was armed', async () => {
+  await done(harness, 'ha disarm', 'admin')
+  await done(harness, 'ha arm', 'admin')
+  expect((await done(harness, 'vm stop db')).outcome?.warnings).toEqual([])
+})
