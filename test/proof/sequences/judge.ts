@@ -23,7 +23,7 @@ export function describeState(cluster: SimCluster): string[] {
     .filter((line) => !/\.rules\.[^.]+\.order:/.test(line))
     .map((line) =>
       line
-        .replace(/^((?:shared|nodes\.\w+\.volumes)\..*?)\.\d+:/, '$1:')
+        .replace(/^((?:shared|nodes\.\w+\.volumes)\..*?)\.\d+: /, '$1: ')
         .replace(/\d{4}-\d\d-\d\d[T ][\d:.]+|\b\d{10}\b|(?<=quorum-|backup-)[\w-]{8,}/g, '…')
         .replace(newVmid, (vmid) => names.get(vmid) ?? 'new'),
     )
@@ -60,16 +60,21 @@ function judgeStatus(card: Message, cluster: SimCluster): string[] {
   return faults
 }
 
+/** Only a line of the trial can have stopped these. */
+const runningAtFirst = [100, 110, 111, 112]
+
 function judgeDown(card: Message, cluster: SimCluster): string[] {
   const isOn = (node: string): boolean => cluster.nodes.some(({ name, power }) => name === node && power === 'on')
   const guests = listGuests(cluster).filter(({ template, node }) => !template && isOn(node))
-  const headings: Record<string, string> = { stopped: 'Stopped, with no sign of a failure', paused: 'Paused' }
+  const headings: Record<string, string> = { stopped: 'Stopped on request', paused: 'Paused' }
 
   return guests.flatMap((guest) => {
     const state = findProcess(cluster, guest)?.qmpstatus ?? 'stopped'
     const heading = card.fields?.find(({ value }) =>
       value.includes(`${guest.vmid} (${currentName(guest)}) on ${guest.node}`),
     )?.name
+    const mayBeUnexplained = state === 'stopped' && !runningAtFirst.includes(guest.vmid)
+    if (mayBeUnexplained && heading === 'Stopped, with no sign of a failure') return []
     return heading === headings[state] ? [] : [`lists ${guest.vmid}, which is ${state}, under ${heading}`]
   })
 }

@@ -9,7 +9,7 @@ import { loadCatalogue } from '../../../src/app/runtime.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { drawSequences, type Sequence } from './draw.ts'
 import { describeState, judgeAnswers, listDifferences } from './judge.ts'
-import { type Sent, type Site, Trial } from './trial.ts'
+import { describeSent, type Sent, type Site, Trial } from './trial.ts'
 
 /** The lines that have succeeded, and the state that they have left. */
 interface Model {
@@ -87,14 +87,13 @@ export async function playSequence(site: Site, sequence: Sequence): Promise<stri
   if (!isOtherOrder) faults.push(...differences.slice(0, 12))
   if (faults.length === 0) return []
 
-  const ends = sent.map(({ line, message }) => `${line} → ${message!.state}: ${message!.error?.says ?? message!.title}`)
-  return [manner, ...ends, ...faults]
+  return [manner, ...sent.map(describeSent), ...faults]
 }
 
 /** Plays the first fit sequence of a seed. Returns what did not hold, with the command that repeats it. */
 export async function playSeed(site: Site, seed: number): Promise<string[]> {
   const property = fc.asyncProperty(drawSequences(await loadCatalogue()), async (sequence) => {
-    const faults = await playSequence(site, sequence)
+    const faults = await playSequence(site, sequence).catch((error) => [String(error), JSON.stringify(sequence)])
     fc.pre(faults !== 'unfit')
     if (faults.length > 0) throw new Error(faults.join('\n    '))
   })

@@ -12,8 +12,11 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { startBot } from '../../../src/app/bot/bot.ts'
 import { createWatcher } from '../../../src/app/features/watch/watch.ts'
+import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { startWorker } from '../../../src/app/worker/worker.ts'
 import type { Action, Message } from '../../../src/core/message.ts'
+import { StoredWork } from '../../../src/engine/jobs/own-work.ts'
+import { Runs } from '../../../src/engine/jobs/runs.ts'
 import { Inbox } from '../../../src/engine/messaging/inbox.ts'
 import { CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
@@ -38,7 +41,7 @@ const tickSeconds = 5
 const watchIntervalSeconds = 12
 /** The watcher calls a guest dead after 30 s, and needs some polls before and after. */
 const restSeconds = 60
-const endTimeoutMs = 90_000
+const endTimeoutMs = 45_000
 
 /** What the trials of a process share, one after the other. */
 export interface Site {
@@ -91,6 +94,9 @@ export interface Sent {
 const hasEnded = ({ message }: Sent): boolean =>
   message !== undefined && (message.form !== undefined || !['queued', 'running', 'waiting'].includes(message.state))
 
+export const describeSent = ({ line, message }: Sent): string =>
+  `${line} → ${message?.state}: ${message?.error?.says ?? message?.progress?.label ?? message?.title}`
+
 let idCount = 0
 
 export class Trial {
@@ -142,7 +148,9 @@ export class Trial {
   async #startWatcher(): Promise<void> {
     const proxmox = openProxmox(this.#site.installation)
     this.#closers.push(() => proxmox.close())
+    const runs = new Runs(this.#redis, prefix, this.#site.installation.recordCrypto)
     this.#watcher = createWatcher({
+      work: new StoredWork(runs, await loadCatalogue()),
       cluster: 'main',
       log: this.#events,
       proxmox,
@@ -189,7 +197,7 @@ export class Trial {
   async finish(lines: readonly Sent[], onTick?: () => Promise<void>): Promise<void> {
     const deadlineMs = Date.now() + endTimeoutMs
     while (!lines.every(hasEnded)) {
-      if (Date.now() > deadlineMs) throw new Error(`no end of ${JSON.stringify(lines.filter((one) => !hasEnded(one)))}`)
+      if (Date.now() > deadlineMs) throw new Error(`no end of ${lines.map(describeSent).join('; ')}`)
 
       await delay(tickMs)
       await this.#waitUntilQuiet()
