@@ -12,12 +12,12 @@ const unused = defineFindingKind({
   en: {
     says: '{guest} has the unused disk {volid}.',
     button: 'Delete disk',
-    advice: 'It cannot be deleted while the guest is protected.',
+    advice: 'It cannot be deleted while the guest is protected, or a snapshot contains it.',
   },
   es: {
     says: '{guest} tiene el disco sin usar {volid}.',
     button: 'Eliminar disco',
-    advice: 'No se puede eliminar mientras el guest esté protegido.',
+    advice: 'No se puede eliminar mientras el guest esté protegido o un snapshot lo contenga.',
   },
 })
 
@@ -28,7 +28,7 @@ export const unusedDisks: Check = {
   checkGuests(_, guests) {
     // People hand a disk to another guest by detaching it here and attaching it there.
     const attached = new Set(guests.flatMap(({ config }) => parseConfig(config).disks.map(({ volid }) => volid)))
-    return guests.flatMap(({ guest, config }) => {
+    return guests.flatMap(({ guest, config, snapshots }) => {
       const { unusedDisks, isProtected } = parseConfig(config)
       return unusedDisks
         .filter(({ volid }) => !attached.has(volid))
@@ -38,7 +38,8 @@ export const unusedDisks: Check = {
             name: guest.name,
             volid,
           })
-          return isProtected ? diskFinding : { ...diskFinding, fix: `vm disk delete ${guest.vmid} ${key}` }
+          const mayBeKept = isProtected || snapshots.length > 0
+          return mayBeKept ? diskFinding : { ...diskFinding, fix: `vm disk delete ${guest.vmid} ${key}` }
         })
     })
   },
