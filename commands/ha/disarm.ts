@@ -20,7 +20,7 @@ export default defineCommand({
   aliases: { es: ['desactivar'] },
   role: 'admin',
   risk: 'endangers',
-  subjects: { changes: ['ha'] },
+  subjects: { changes: ['ha'], uses: ['guest:*'] },
   permissions: [readPermissions.cluster, readPermissions.nodes],
   args: z.object({ mode: arg.choice(['freeze', 'ignore']).prefault('freeze') }),
   positionals: ['mode'],

@@ -163,6 +163,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
     catalogue: runtime.catalogue,
     jobs: jobService,
     locks: runtime.locks,
+    work: runtime.work,
     ports: {
       runs: runtime.runs,
       takeoverMs: environment.takeoverMs,

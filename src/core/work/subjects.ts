@@ -133,7 +133,7 @@ function toName(kind: string, item: string): string {
   return item.split(kind === 'address' ? '/' : ':')[0]!
 }
 
-const Placement = z.object({ node: z.string(), target: z.string(), storage: z.string() }).partial()
+const Placement = z.object({ vmid: z.number(), node: z.string(), target: z.string(), storage: z.string() }).partial()
 
 /** The subjects of a job: those of its line, with what its plan has chosen in place of a `*` or a selection of guests. */
 export function listJobSubjects(job: OrderedJob, command: Command | undefined, locks: readonly string[]): Subjects {
@@ -146,10 +146,11 @@ export function listJobSubjects(job: OrderedJob, command: Command | undefined, l
   changes.push(...locks.filter((lock) => lock.startsWith('guest:')))
   changes.push(...listNames(locks, 'file').map((volume) => `file:${toName('file', volume.toLowerCase())}`))
 
-  const { node = job.node, target = '*', storage = '*' } = Placement.safeParse(job.payload).data ?? {}
+  const { vmid, node = job.node, target = '*', storage = '*' } = Placement.safeParse(job.payload).data ?? {}
   const destination = line.uses.includes(nextVmid) ? node : target
   const chosen: Record<string, string> = { [anyNode]: `guests-on:${destination}`, 'storage:*': `storage:${storage}` }
   const uses = line.uses.map((subject) => chosen[subject]?.toLowerCase() ?? subject)
+  if (vmid !== undefined) uses.push(`guests-on:${node.toLowerCase()}`)
   return { changes, uses: uses.filter((subject) => subject !== everything) }
 }
 

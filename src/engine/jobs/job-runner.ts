@@ -14,6 +14,7 @@ import { Cancelled, LostJob, Unavailable, UserError } from '../../core/errors.ts
 import { isForRoot } from '../../core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
 import type { Identity } from '../../core/roles.ts'
+import type { OwnWork } from '../../core/work/own-work.ts'
 import { announceDueStart } from '../../orders/notify.ts'
 import { isBeforeDue } from '../../orders/schedule.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
@@ -23,6 +24,7 @@ import { acquireLocks, keepLock } from './acquire-locks.ts'
 import type { AuditedJobEnds } from './audited-job-ends.ts'
 import { wholeJob } from './cancellation.ts'
 import { checkStart } from './check-start.ts'
+import { findEarlierJob } from './earlier-job.ts'
 import { AlreadyEnded } from './effects.ts'
 import type { EndedJobs } from './ended-jobs.ts'
 import { buildWaitingForVersionCard } from './job-card.ts'
@@ -44,6 +46,8 @@ export interface JobRunnerOptions extends Planning {
   catalogue: Catalogue
   jobs: JobService
   locks: Locks
+  /** Without it, only locks keep jobs apart. */
+  work?: OwnWork
   /** @throws UserError `unknown-cluster` */
   proxmox(cluster: string): ProxmoxWriterPort
   board(cluster: string): RedisTaskBoard
@@ -224,7 +228,8 @@ export class JobRunner {
       return { type: 'needs-root' }
     }
 
-    const blocker = await acquireLocks(record, { ...this.#options, runs: ports.runs })
+    let blocker = await acquireLocks(record, { ...this.#options, runs: ports.runs })
+    if (!run.hasBegun) blocker ??= await findEarlierJob(record, this.#options)
     if (!blocker) return { type: 'locks-acquired' }
 
     if (await run.mustRestore()) {

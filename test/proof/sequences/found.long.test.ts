@@ -1,10 +1,16 @@
 /** Sequences that once went wrong. A seed would draw other lines as soon as the examples change. */
 import { afterAll, expect, test } from 'vitest'
+import type { Sequence } from './draw.ts'
 import { playSequence } from './play.ts'
 import { openSite } from './trial.ts'
 
 const site = await openSite()
 afterAll(() => site.installation.close())
+
+function play(manner: Sequence['manner'], lines: string): Promise<string[] | 'unfit'> {
+  const candidates = lines.split('; ')
+  return playSequence(site, { manner, candidates, length: candidates.length, cancel: { index: 0, afterTicks: 0 } })
+}
 
 const addStorage = 'storage add isos type:nfs server:172.16.1.20 export:/volume1/NASAccess content:iso'
 
@@ -14,8 +20,12 @@ test.for([
   'node reboot pve2; vm migrate db1; node drain pve2 local:true',
   'ha group create web pve3 guests:ha1; vm shutdown node:pve3',
   'vm stop ha3; ha migrate ha3 pve2',
+  'vm stop ha1; ha disarm',
+  'vm set app1 cores:2; vm disk detach app1 scsi0',
 ])('typed ahead, these end as they do one by one: %s', async (lines) => {
-  const candidates = lines.split('; ')
-  const cancel = { index: 0, afterTicks: 0 }
-  expect(await playSequence(site, { manner: 'typed ahead', candidates, length: candidates.length, cancel })).toEqual([])
+  expect(await play('typed ahead', lines)).toEqual([])
+})
+
+test('a drain takes along the VM that a colleague has ordered before it was confirmed', async () => {
+  expect(await play('at once', 'node drain pve1 local:true; vm create new1 template:debian-12-template')).toEqual([])
 })

@@ -86,7 +86,9 @@ function judgeHealth(card: Message, cluster: SimCluster): string[] {
     .filter(([, vmid, name]) => !guests.some((guest) => guest.vmid === Number(vmid) && currentName(guest) === name))
     .map(([title]) => `names ${title}, which does not exist`)
 
-  const hasUnusedDisk = guests.some(({ keys }) => Object.keys(keys).some((key) => key.startsWith('unused')))
+  const hasUnusedDisk = guests.some(
+    ({ keys, template }) => !template && Object.keys(keys).some((key) => key.startsWith('unused')),
+  )
   if (hasUnusedDisk !== text.includes('unused disk')) faults.push('is wrong about unused disks')
   if (/\blocked\b/.test(text) && guests.every(({ lock }) => !lock)) faults.push('reports a lock')
   if (/\bfailed\b/.test(text)) faults.push('reports a failure')

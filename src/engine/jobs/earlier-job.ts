@@ -1,0 +1,38 @@
+/**
+ * Holds a job back while a colleague's earlier job works on the same subjects.
+ *
+ * A line waits for such a job before it is planned, but an open question holds no colleague back. So `vm create` may have chosen
+ * pve1 by the time that `node drain pve1` is confirmed, and the two share no lock. Afterwards the job is planned again as usual.
+ *
+ * It never waits for a job that is itself waiting for a lock, so no jobs can wait for each other.
+ */
+import type { OwnOrder, OwnWork } from '../../core/work/own-work.ts'
+import { dependsOn, listJobSubjects, withoutWildcards } from '../../core/work/subjects.ts'
+import type { Catalogue } from '../../syntax/catalogue.ts'
+import { listJobLocks } from './locks.ts'
+import type { JobRecord } from './runs.ts'
+
+/** Names the job and the shared subject, as for a lock that is held. */
+export async function findEarlierJob(
+  record: JobRecord,
+  { catalogue, work }: { catalogue: Catalogue; work?: OwnWork },
+): Promise<{ lock: string; holder: string } | undefined> {
+  const command = catalogue.get(record.path)?.command
+  // The card names the other job, which somebody with a role in a pool may not see.
+  if (!command || !work || record.within) return undefined
+
+  const subjects = withoutWildcards(listJobSubjects(record, command, listJobLocks(record, catalogue)))
+  const isAwaited = (other: OwnOrder): boolean =>
+    other.requester !== record.requester &&
+    other.createdAt < record.createdAt &&
+    (command.waitsOnlyFor?.includes(other.path) ?? !command.overtakes?.includes(other.path)) &&
+    dependsOn(subjects, withoutWildcards(other.subjects))
+
+  const jobs = await work.listUnfinished(record.cluster, isAwaited)
+  const job = jobs.find(({ state }) => state === 'queued' || state === 'running')
+  if (!job) return undefined
+
+  const { changes, uses } = job.subjects
+  const shared = [...subjects.changes.filter((one) => uses.includes(one)), ...changes]
+  return { lock: `${record.cluster}:${shared[0]}`, holder: job.id }
+}
