@@ -20,7 +20,7 @@ export default defineCommand({
   aliases: { es: ['desactivar'] },
   role: 'admin',
   risk: 'endangers',
-  subjects: { changes: ['ha'], uses: ['guest:*'] },
+  subjects: { changes: ['ha'] },
   permissions: [readPermissions.cluster, readPermissions.nodes],
   args: z.object({ mode: arg.choice(['freeze', 'ignore']).prefault('freeze') }),
   positionals: ['mode'],

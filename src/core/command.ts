@@ -118,6 +118,8 @@ export interface RunPlan {
   obstacle?: UserError | undefined
   /** Planned again, it would add once more what it has added, such as 10 GiB to a disk. Its job cannot be retried. */
   isCumulative?: boolean | undefined
+  /** HA carries it out, so it must not run beside a change of HA. */
+  usesHa?: boolean | undefined
 }
 
 /** Something small that is done at once, without a job: a change of Quorum's own data, or a use of a VM's console. */

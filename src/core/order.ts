@@ -153,8 +153,9 @@ export interface OrderedJob extends Order, Approved {
   essentials?: Record<string, string> | string | undefined
   /** Somebody had to confirm it. */
   isConfirmed?: boolean
-  /** This is copied from its `RunPlan`. */
+  /** These two are copied from its `RunPlan`. */
   isCumulative?: boolean | undefined
+  usesHa?: boolean | undefined
   /** The latest time at which it may begin, in milliseconds. Without one, it must begin within a day. */
   startBy?: number
   /** The role that the plan asks of the requester, where that is more than the command's. */

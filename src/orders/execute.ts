@@ -287,6 +287,7 @@ async function prepareJob(
     plan: planHash(order, plan, services),
     isConfirmed: agreement !== undefined,
     isCumulative: plan.isCumulative,
+    usesHa: plan.usesHa,
     approvedBy: agreement?.approvedBy ?? [],
     title: plan.running ?? plan.title,
     shows: fields,

@@ -33,7 +33,7 @@ export const guardsByQuickTest: Record<string, string[]> = {
 /** These report a failure, or end a wait that has lasted too long. */
 const results = codes(`
   all-failed apt-disconnected apt-locked apt-unfinished ceph-no-result chrony-not-running
-  cluster-fell-silent create-failed create-no-quorum device-failed frozen-again guests-still-run ha-not-saved in-error
+  cluster-fell-silent create-failed create-no-quorum device-failed frozen-again frozen-in-ha guests-still-run ha-not-saved in-error
   boot-stalled join-no-api
   join-half-done join-no-vote join-without-certificate move-failed network-not-so network-still-pending never-back
   no-quorum-yet node-not-saved node-without-api none-returned not-back not-rescued not-there-after not-woken

@@ -89,7 +89,8 @@ export default defineWorker({
     /** HA drops requests for a guest until its node has resumed work. The guests of a node that is rebooting stay frozen. */
     async function waitUntilThawed(): Promise<void> {
       const areThawed = async (): Promise<true | undefined> =>
-        (await proxmox.haStatus()).every(({ state }) => state !== 'freeze') || undefined
+        (await proxmox.haStatus()).every(({ crmState }) => crmState !== 'freeze' && crmState !== 'request_stop') ||
+        undefined
       await bestEffort(pollUntil(areThawed, { intervalMs: 1000, timeoutMs: 30_000 }), 'HA is armed either way')
     }
 

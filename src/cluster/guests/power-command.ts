@@ -171,6 +171,8 @@ export function powerCommand<const En extends PowerText, const Es extends PowerT
         ? await readCondition(context.proxmox, facts.guest)
         : judgeState(facts.state)
       refuseImpossible(action, facts, condition)
+      const needsHaNow = ['start', 'stop', 'shutdown'].includes(action) && facts.state.haManaged && !context.isForLater
+      if (needsHaNow && facts.guest.haState === 'freeze') throw powerError('frozen-in-ha', { name: facts.guest.name })
 
       const plan = planForGuest(context, command, facts, worker)
       if (plan.kind === 'run' && facts !== currentFacts) {
@@ -257,6 +259,7 @@ function planForGuest(
     },
     state: getConfirmedState(facts),
     essentials: getPlanEssentials(facts, job),
+    usesHa: state.haManaged,
   })
 }
 
@@ -343,6 +346,10 @@ const en = {
   },
   errors: {
     'is-container': { says: '{name} is a container, and this is only possible with VMs.', hint: 'ct show {vmid}' },
+    'frozen-in-ha': {
+      says: 'HA neither starts nor stops {name} while it is disarmed or the node restarts.',
+      hint: 'ha status',
+    },
     'is-template': { says: '{name} is a template, and templates cannot run.', hint: 'vm clone {called} name:NEW' },
     'is-paused': { says: '{name} is paused.', hint: 'vm resume {vmid}' },
     'is-halted': {
@@ -375,6 +382,10 @@ const es = defineTranslation(en, {
   },
   errors: {
     'is-container': { says: '{name} es un contenedor, y esto solo es posible con VM.', hint: 'ct show {vmid}' },
+    'frozen-in-ha': {
+      says: 'HA no inicia ni detiene {name} mientras está desarmada o el nodo se reinicia.',
+      hint: 'ha status',
+    },
     'is-template': {
       says: '{name} es una plantilla, y las plantillas no se pueden iniciar.',
       hint: 'vm clone {called} name:NEW',

@@ -150,6 +150,7 @@ export function listJobSubjects(job: OrderedJob, command: Command | undefined, l
   const destination = line.uses.includes(nextVmid) ? node : target
   const chosen: Record<string, string> = { [anyNode]: `guests-on:${destination}`, 'storage:*': `storage:${storage}` }
   const uses = line.uses.map((subject) => chosen[subject]?.toLowerCase() ?? subject)
+  if (job.usesHa) uses.push('ha')
   if (vmid !== undefined) uses.push(`guests-on:${node.toLowerCase()}`)
   return { changes, uses: uses.filter((subject) => subject !== everything) }
 }

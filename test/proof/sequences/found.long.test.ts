@@ -20,12 +20,15 @@ test.for([
   'node reboot pve2; vm migrate db1; node drain pve2 local:true',
   'ha group create web pve3 guests:ha1; vm shutdown node:pve3',
   'vm stop ha3; ha migrate ha3 pve2',
-  'vm stop ha1; ha disarm',
   'vm set app1 cores:2; vm disk detach app1 scsi0',
 ])('typed ahead, these end as they do one by one: %s', async (lines) => {
   expect(await play('typed ahead', lines)).toEqual([])
 })
 
-test('a drain takes along the VM that a colleague has ordered before it was confirmed', async () => {
-  expect(await play('at once', 'node drain pve1 local:true; vm create new1 template:debian-12-template')).toEqual([])
+test.for([
+  'node drain pve2 local:true; vm create new1 node:pve2',
+  'vm stop ha1; ha disarm',
+  'vm stop ha3; ha group set ha-rule nodes:pve3',
+])('a question is confirmed after a colleague has begun, and both end as in some order: %s', async (lines) => {
+  expect(await play('at once', lines)).toEqual([])
 })

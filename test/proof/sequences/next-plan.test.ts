@@ -35,8 +35,10 @@ test('HA migrates a guest that it has just stopped', async () => {
   expect((await done(harness, 'ha migrate web pve2')).outcome?.values).toMatchObject({ node: 'pve2' })
 })
 
-test('HA stops a guest right after it was armed', async () => {
+test('a stop is refused while HA is disarmed, and works right after it was armed', async () => {
   await done(harness, 'ha disarm', 'admin')
+  expect((await harness.say('vm stop db')).error?.code).toBe('frozen-in-ha')
+
   await done(harness, 'ha arm', 'admin')
   expect((await done(harness, 'vm stop db')).outcome?.warnings).toEqual([])
 })
