@@ -31,6 +31,7 @@ import { describeJob, isUnderWay, listNodeActFields, readOwnActs } from '../src/
 import { readCluster } from '../src/features/incidents/read-cluster.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 import { warnOfLeftIgnored } from '../src/features/power/left-ignored.ts'
+import type { Proxmox } from '../src/proxmox/port.ts'
 
 const maxGuests = 20
 const maxIncidents = 5
@@ -169,7 +170,7 @@ export default defineCommand({
       stopped,
       inJob,
       requested,
-    } = groupGuests(guests, incidents, acts.bySid)
+    } = groupGuests(await withRequestedStates(guests, proxmox, signal), incidents, acts.bySid)
     const down = [...frozen, ...broken, ...silent, ...failed]
     const unknownCount = unknown.length + unfamiliar.length
     const isLate = ({ node }: ObservedGuest): boolean => lateNodes.includes(node)
@@ -322,4 +323,18 @@ function groupGuests(
     else groups.stopped.push(observed)
   }
   return groups
+}
+
+/** A disarmed HA lists each of its guests as `freeze`, also one that it was told to keep stopped. */
+async function withRequestedStates(
+  guests: readonly ObservedGuest[],
+  proxmox: Proxmox,
+  signal: AbortSignal,
+): Promise<readonly ObservedGuest[]> {
+  const isInDoubt = ({ haState, running }: ObservedGuest): boolean => haState === 'freeze' && !running
+  const resources = guests.some(isInDoubt) ? await observe(proxmox.haResources({ signal })) : undefined
+  if (!resources?.isKnown) return guests
+
+  const states = new Map(resources.value.map(({ sid, state }) => [sid, state]))
+  return guests.map((one) => (isInDoubt(one) ? { ...one, haState: states.get(one.guest) ?? one.haState } : one))
 }
