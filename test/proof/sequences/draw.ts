@@ -18,8 +18,8 @@ export interface Sequence {
   cancel: { index: number; afterTicks: number }
 }
 
-/** These need root's shell, a person, or minutes of real time. */
-const unfitCommands = /^(?:node (?:update|sync-time|renew-certificate|rescue|wake)|backup (?:test|verify))\b/
+/** These need root, a person, or minutes of real time. */
+const unfitCommands = /^(?:node (?:update|sync-time|renew-certificate|rescue|wake)|backup (?:test|verify)|vm device)\b/
 /** An example that is refused for such a reason succeeds after another line. */
 const passingRefusals = [
   'not-running',

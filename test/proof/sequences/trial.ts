@@ -15,6 +15,7 @@ import { createWatcher } from '../../../src/app/features/watch/watch.ts'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { startWorker } from '../../../src/app/worker/worker.ts'
 import type { Action, Message } from '../../../src/core/message.ts'
+import { Expectations } from '../../../src/engine/jobs/expectations.ts'
 import { StoredWork } from '../../../src/engine/jobs/own-work.ts'
 import { Runs } from '../../../src/engine/jobs/runs.ts'
 import { Inbox } from '../../../src/engine/messaging/inbox.ts'
@@ -26,7 +27,6 @@ import { EventLog } from '../../../src/features/watch/event-log.ts'
 import type { WatchState } from '../../../src/features/watch/state.ts'
 import type { Watcher } from '../../../src/features/watch/watcher.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
-import type { ProxmoxWriter } from '../../../src/proxmox/port.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { isIdle, rewindCluster, saveCluster, settle } from '../../../src/simulator/saved-cluster.ts'
 import { prepareExamples } from '../../commands/fixtures/example-cluster.ts'
@@ -51,7 +51,7 @@ export interface Site {
   savedCluster: Buffer
 }
 
-const openProxmox = ({ sim: { endpoints, token, ca } }: TestInstallation): ProxmoxWriter =>
+const openProxmox = ({ sim: { endpoints, token, ca } }: TestInstallation): ReturnType<typeof createProxmoxWriter> =>
   createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
 
 export async function openSite(): Promise<Site> {
@@ -95,7 +95,7 @@ const hasEnded = ({ message }: Sent): boolean =>
   message !== undefined && (message.form !== undefined || !['queued', 'running', 'waiting'].includes(message.state))
 
 export const describeSent = ({ line, message }: Sent): string =>
-  `${line} → ${message?.state}: ${message?.error?.says ?? message?.progress?.label ?? message?.title}`
+  `${line} → ${message?.state}: ${message?.error?.says ?? message?.text ?? message?.progress?.label ?? message?.title}`
 
 let idCount = 0
 
@@ -148,9 +148,11 @@ export class Trial {
   async #startWatcher(): Promise<void> {
     const proxmox = openProxmox(this.#site.installation)
     this.#closers.push(() => proxmox.close())
-    const runs = new Runs(this.#redis, prefix, this.#site.installation.recordCrypto)
+    const { recordCrypto } = this.#site.installation
+    const runs = new Runs(this.#redis, prefix, recordCrypto)
+    const expectations = new Expectations({ redis: this.#redis, prefix, recordCrypto, now: Date.now })
     this.#watcher = createWatcher({
-      work: new StoredWork(runs, await loadCatalogue()),
+      work: new StoredWork(runs, await loadCatalogue(), expectations),
       cluster: 'main',
       log: this.#events,
       proxmox,
