@@ -44,7 +44,7 @@ const readField = ({ fields = [] }: Message, name: string): string =>
   fields.find((field) => field.name.startsWith(name))?.value ?? ''
 
 /** No trial breaks anything, but lines can: HA may be told to start or move a guest where it cannot run. */
-const hasFault = ({ nodes }: SimCluster): boolean =>
+export const hasFault = ({ nodes }: SimCluster): boolean =>
   nodes.some(({ tasks }) => tasks.some(({ user, exitstatus = 'OK' }) => user === 'root@pam' && exitstatus !== 'OK'))
 
 function judgeStatus(card: Message, cluster: SimCluster): string[] {

@@ -8,7 +8,7 @@ import fc from 'fast-check'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { drawSequences, type Sequence } from './draw.ts'
-import { describeState, judgeAnswers, listDifferences } from './judge.ts'
+import { describeState, hasFault, judgeAnswers, listDifferences } from './judge.ts'
 import { describeSent, type Sent, type Site, Trial } from './trial.ts'
 
 /** The lines that have succeeded, and the state that they have left. */
@@ -35,6 +35,8 @@ function playOneByOne(
       if (hasSucceeded(card)) lines.push(line)
       if (card.state === 'failed') hasFailedJob = true
       if (card.job) await trial.rest()
+      // HA drops every request for a guest that it keeps failing to move, so further jobs would only run out of time.
+      if (hasFault(trial.cluster)) return { lines, hasFailedJob: true, state: describeState(trial.cluster) }
     }
     return { lines, hasFailedJob, state: describeState(trial.cluster) }
   })
