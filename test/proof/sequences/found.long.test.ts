@@ -1,0 +1,34 @@
+/** Sequences that once went wrong. A seed would draw other lines as soon as the examples change. */
+import { afterAll, expect, test } from 'vitest'
+import type { Sequence } from './draw.ts'
+import { playSequence } from './play.ts'
+import { openSite } from './trial.ts'
+
+const site = await openSite()
+afterAll(() => site.installation.close())
+
+function play(manner: Sequence['manner'], lines: string): Promise<string[] | 'unfit'> {
+  const candidates = lines.split('; ')
+  return playSequence(site, { manner, candidates, length: candidates.length, cancel: { index: 0, afterTicks: 0 } })
+}
+
+const addStorage = 'storage add isos type:nfs server:172.16.1.20 export:/volume1/NASAccess content:iso'
+
+test.for([
+  `${addStorage}; vm cdrom web1 isos:iso/debian-12.iso; storage delete isos:iso/ubuntu-24.04.iso`,
+  'storage delete NASAccess:iso/ubuntu-24.04.iso; storage remove NASAccess',
+  'node reboot pve2; vm migrate db1; node drain pve2 local:true',
+  'ha group create web pve3 guests:ha1; vm shutdown node:pve3',
+  'vm stop ha3; ha migrate ha3 pve2',
+  'vm set app1 cores:2; vm disk detach app1 scsi0',
+])('typed ahead, these end as they do one by one: %s', async (lines) => {
+  expect(await play('typed ahead', lines)).toEqual([])
+})
+
+test.for([
+  'node drain pve2 local:true; vm create new1 node:pve2',
+  'vm stop ha1; ha disarm',
+  'vm stop ha3; ha group set ha-rule nodes:pve3',
+])('a question is confirmed after a colleague has begun, and both end as in some order: %s', async (lines) => {
+  expect(await play('at once', lines)).toEqual([])
+})
