@@ -171,7 +171,8 @@ export function powerCommand<const En extends PowerText, const Es extends PowerT
         ? await readCondition(context.proxmox, facts.guest)
         : judgeState(facts.state)
       refuseImpossible(action, facts, condition)
-      const needsHaNow = ['start', 'stop', 'shutdown'].includes(action) && facts.state.haManaged && !context.isForLater
+      // HA stores a start in its configuration, but drops the request to stop a frozen guest.
+      const needsHaNow = ['stop', 'shutdown'].includes(action) && facts.state.haManaged && !context.isForLater
       if (needsHaNow && facts.guest.haState === 'freeze') throw powerError('frozen-in-ha', { name: facts.guest.name })
 
       const plan = planForGuest(context, command, facts, worker)
@@ -347,7 +348,7 @@ const en = {
   errors: {
     'is-container': { says: '{name} is a container, and this is only possible with VMs.', hint: 'ct show {vmid}' },
     'frozen-in-ha': {
-      says: 'HA neither starts nor stops {name} while it is disarmed or the node restarts.',
+      says: 'HA does not stop {name} while it is disarmed or the node restarts.',
       hint: 'ha status',
     },
     'is-template': { says: '{name} is a template, and templates cannot run.', hint: 'vm clone {called} name:NEW' },
@@ -383,7 +384,7 @@ const es = defineTranslation(en, {
   errors: {
     'is-container': { says: '{name} es un contenedor, y esto solo es posible con VM.', hint: 'ct show {vmid}' },
     'frozen-in-ha': {
-      says: 'HA no inicia ni detiene {name} mientras está desarmada o el nodo se reinicia.',
+      says: 'HA no detiene {name} mientras está desarmada o el nodo se reinicia.',
       hint: 'ha status',
     },
     'is-template': {
