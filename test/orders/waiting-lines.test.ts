@@ -70,7 +70,7 @@ describe('a line waits', () => {
 
   test("for its own person's open question, but not for a colleague's", async () => {
     await type('vm stop web1')
-    expect((await type('vm set web1 cores:3')).text).toContain('first needs an answer')
+    expect((await type('vm set web1 cores:3')).text).toContain('still asks a question')
     expect((await type('vm set web1 cores:4', 'admin')).title).not.toContain('Waiting')
   })
 
