@@ -182,7 +182,3 @@ export function dependsOn(later: Subjects, earlier: Subjects): boolean {
     overlap(later.changes, earlierUses)
   )
 }
-
-/** Whether this creates or changes the guest, which it may know by either its VMID or its name. */
-export const changesGuest = ({ changes }: Subjects, { vmid, name }: { vmid: number; name: string }): boolean =>
-  changes.includes(`guest:${vmid}`) || changes.includes(`guest:${name.toLowerCase()}`)
