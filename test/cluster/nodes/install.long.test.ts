@@ -193,7 +193,7 @@ test('no answer file is sent after a window has ended or was closed', async () =
   await windows.open('pve4', { ...window, until: Date.now() + 60_000 }, 'three')
   const older = { ...question(), iso: { release: '8.2', isorelease: '1' } }
   expect((await post(`/answer/${token}`, older)).status).toBe(403)
-  expect((await cardTitled('The installer of pve4 does not support')).message.text).toContain('Proxmox VE 8.2')
+  expect((await cardTitled('The installer of pve4 got no answer file')).message.text).toContain('Proxmox VE 8.2')
   await chat.say('admin', 'node prepare pve4 open:off')
   await cardTitled('pve4 can no longer fetch its answer file')
   expect((await post(`/answer/${token}`, question())).status).toBe(404)

@@ -101,14 +101,28 @@ test('what can cost points names its price before it is confirmed, and only in t
   const { name, node } = night.services.find((service) => service.isCritical && service.name !== withIso)!
   const others = night.services.map((service) => service.name).join()
 
-  expect(await student.say(`drill run ${node} kind:power accept:${others}`)).toContain('with two VMs that is 3')
-  expect(await student.say(`vm reboot ${name}`)).toContain('without need costs 1 point')
-  expect(await student.say(`vm delete ${crashed}`)).toContain('costs 2 points')
+  async function askAndCancel(line: string) {
+    const question = await student.say(line)
+    await student.say('no')
+    return question
+  }
+
+  expect(await askAndCancel(`drill run ${node} kind:power accept:${others}`)).toContain('with two VMs that is 3')
+  expect(await askAndCancel(`vm reboot ${name}`)).toContain('without need costs 1 point')
+  expect(await askAndCancel(`vm delete ${crashed}`)).toContain('costs 2 points')
   expect(await student.say(`vm resume ${frozen}`)).not.toContain('In the exam')
   expect((await student.web.get('classroom/lab')).course.lesson.cutWarning).toContain('that is 3')
 
   await student.order('learn exam finish')
   expect(await student.say(`vm reboot ${name}`)).not.toContain('In the exam')
+  await student.leave()
+})
+
+test("a pasted block runs in order in a student's own cluster", async () => {
+  const student = await seatInExam('paster')
+  await student.say(`/pve vm start ${crashed}\n/pve vm stop ${crashed}`)
+  const { message } = await student.web.card(({ message }) => message.state === 'waiting' && !!message.request)
+  expect(message.title).toMatch(new RegExp(`^Stop .*${crashed}`))
   await student.leave()
 })
 
