@@ -112,6 +112,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   subjects: { changes: ['backup-jobs'], uses: ['storage:{storage}'] },
+  readsWithout: 'at',
   somePlansNeed: ['approval'],
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({

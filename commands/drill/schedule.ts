@@ -120,6 +120,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'endangers',
   subjects: { changes: ['drill-schedules'], uses: ['guest:*', 'ha'] },
+  readsWithout: 'when',
   approval: 'drill',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({

@@ -22,6 +22,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   subjects: { changes: ['ha'] },
+  readsWithout: 'to',
   permissions: [readPermissions.cluster, readPermissions.nodes],
   args: z.object({ to: arg.choice(policies).optional() }),
   positionals: ['to'],

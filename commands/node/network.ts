@@ -141,6 +141,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'endangers',
   subjects: { changes: ['node:{nodes}', 'bridge:{iface?}'], uses: ['member:*'] },
+  readsWithout: 'iface',
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
   args: z.object({
     nodes: arg.text().optional(),

@@ -261,6 +261,8 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
   workers?: readonly Pick<Worker, 'permissions'>[]
   /** What it changes and uses beyond what the kinds of its arguments show, such as `node:{node}`. See work/subjects.ts. */
   subjects?: { changes?: readonly string[]; uses?: readonly string[] }
+  /** Without this argument it only shows the present state, and so waits for nothing. */
+  readsWithout?: keyof z.output<S> & string
   /** The commands that it overrules or helps along, and so never waits for. */
   overtakes?: readonly string[]
   /** For a command that is urgent, or changes nothing in the cluster: the only commands that it waits for. */

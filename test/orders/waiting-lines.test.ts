@@ -101,6 +101,7 @@ describe('a line does not wait', () => {
   test.each([
     ['vm set web1 cores:3', 'queued', undefined],
     ['vm show db1', 'info', undefined],
+    ['drill schedule', 'info', undefined],
     ['vm start db1 --explain', 'info', undefined],
     ['vm start db2', 'refused', 'unknown-guest-near'],
     ['vm migrate db1 pve9', 'refused', 'unknown-node'],

@@ -41,7 +41,8 @@ type Values = Readonly<Record<string, string>>
  * is the wildcard `*`, and `{node?}` is nothing. A command that only reads, or needs no cluster, has no subjects.
  */
 export function listLineSubjects(command: Command, values: Values): Subjects {
-  const isApart = command.risk === 'reads' || command.cluster === false || command.waitsOnlyFor?.length === 0
+  const isRead = command.risk === 'reads' || (command.readsWithout !== undefined && !(command.readsWithout in values))
+  const isApart = isRead || command.cluster === false || command.waitsOnlyFor?.length === 0
   if (isApart) return { changes: [], uses: [] }
 
   const given = Object.keys(values).filter((name) => Object.hasOwn(command.args.shape, name))

@@ -9,10 +9,10 @@ import type { Chat } from '../../fixtures/web-chat.ts'
  * A cluster, a Redis and a bot for one story: two installations on one cluster would take each other's numbers. The stories run one
  * after the other, since their simulators and bots share this process: started together, they starve each other on a busy machine.
  */
-async function openInstallation() {
+async function openInstallation(settings = {}) {
   const installation = await TestInstallation.start()
   onTestFinished(() => installation.close())
-  return { installation, bot: await installation.bot('q') }
+  return { installation, bot: await installation.bot('q', settings) }
 }
 
 const guests = async (installation: TestInstallation, name: string) => {
@@ -107,17 +107,19 @@ describe('worker processes', () => {
   })
 
   test('two nodes are shut down at once: the second job sees that quorum would be lost now, and asks again', async () => {
-    const { installation, bot } = await openInstallation()
+    const settings = { roles: [{ role: 'admin', who: ['web:admin', 'web:colleague'] }] }
+    const people = ['admin', 'colleague']
+    const { installation, bot } = await openInstallation(settings)
     installation.sim.cluster.clock.setSpeed(20)
     const questions = []
-    for (const node of ['pve2', 'pve3']) {
-      await bot.say('admin', `node shutdown ${node}`)
+    for (const [i, node] of ['pve2', 'pve3'].entries()) {
+      await bot.say(people[i]!, `node shutdown ${node}`)
       const isAsked = ({ title, actions }: Message) => title.includes(node) && actions?.[0]?.id === 'confirm'
       questions.push(await bot.card(isAsked, `the question about ${node}`, 'general', 20_000))
     }
     expect(questions.map(({ message }) => message.fields?.[0]?.value)).toEqual(Array(2).fill('3 → 2 of 3, 2 needed'))
-    for (const { id } of questions) await bot.click('admin', id, 'confirm')
-    const worker = await installation.worker('q', {}, [], realTakeover)
+    for (const [i, { id }] of questions.entries()) await bot.click(people[i]!, id, 'confirm')
+    const worker = await installation.worker('q', settings, [], realTakeover)
     const again = await bot.card(({ text }) => text?.includes('new plan') === true, 'a new question', 'general', 40_000)
     expect(again.message.fields?.[0]?.value).toBe('2 → 1 of 3, 2 needed')
     expect(installation.sim.cluster.nodes.filter(({ power }) => power === 'on')).toHaveLength(2)

@@ -64,7 +64,7 @@ test('a node that is shut down: its guest restarts on the predicted node, fails 
   const card = await world.orderDrill('drill run pve1 kind:shutdown accept:db')
   await until(() => world.node('pve1').power === 'stopping', 'the shutdown')
   const second = await world.answerTo(
-    'drill run pve2 expect:nothing',
+    'drill run pve2 expect:nothing --explain',
     ({ state }) => state === 'refused',
     'operator',
     'es',
