@@ -27,7 +27,7 @@ export async function forgetLab({ runtime, services }: ProcessContext): Promise<
   }
 
   await deleteRecords(runtime)
-  await endOpenCards(runtime, text)
+  await endOpenCards(runtime)
 
   // Hosts in no cluster each answer for themselves, so the bot must ask the first again, as the new worker will.
   for (const [cluster, known] of runtime.nodes) {
@@ -50,7 +50,7 @@ async function deleteRecords({ queueRedis, prefix, recordCrypto }: Runtime): Pro
 }
 
 /** Nothing else would ever end the cards of the deleted jobs and questions. */
-async function endOpenCards({ queueRedis, prefix, cards, outbox }: Runtime, text: string): Promise<void> {
+async function endOpenCards({ queueRedis, prefix, cards, outbox }: Runtime): Promise<void> {
   for await (const { id: key } of scanKeys(queueRedis, `${prefix}:card:`, 'hash')) {
     const card = await cards.get(key)
     if (!card || card.student !== undefined || card.message.event) continue
@@ -60,6 +60,7 @@ async function endOpenCards({ queueRedis, prefix, cards, outbox }: Runtime, text
     if (!isOpen) continue
 
     const { version, sent, posted, posting, wasThrottled, replaced, attached, offer, ...content } = card
+    const text = strings[card.language ?? 'en'].common.labReset
     await outbox.put({ ...content, message: { title, state: 'warning', text } })
   }
 }
