@@ -36,7 +36,9 @@ async function startSite({ onTestFinished, signal }: TestContext, options: SimOp
     password: root.password,
   }))
   const power = Object.fromEntries(hosts.map(({ name }) => [name, { webhook: `${control}/api/lab/nodes/${name}` }]))
-  const roles = [{ role: 'admin', who: ['web:admin', 'web:operator'] }]
+  const roles = [
+    { role: 'admin', who: ['web:admin', 'web:operator', ...everydayLines.map((line) => `web:${authorOf(line)}`)] },
+  ]
   const config = { hosts, power, roles, channels }
 
   // Only in the lab does Quorum follow a clock that runs fast.
@@ -55,15 +57,16 @@ async function startSite({ onTestFinished, signal }: TestContext, options: SimOp
   }
 
   /** Types a line in a channel of its own. */
-  async function type(line: string) {
+  async function type(line: string, user = 'admin') {
     const channel = `line-${++channelCount}`
-    const id = await chat.ask('admin', line, channel)
+    const id = await chat.ask(user, line, channel)
     const waitUntil = (fits: (message: Message) => boolean) =>
       waitForCard(channel, (card) => card.id === id && fits(card.message))
     return { id, waitUntil }
   }
 
-  const answerTo = async (line: string): Promise<Message> => (await type(line)).waitUntil((card) => !isAtWork(card))
+  const answerTo = async (line: string): Promise<Message> =>
+    (await type(line, authorOf(line))).waitUntil((card) => !isAtWork(card))
 
   /** Confirms and approves what a line asks for, and expects its job to end in this state. */
   async function carryOut(line: string, endState: Message['state'] = 'ok'): Promise<Message> {
@@ -115,6 +118,9 @@ const everydayLines = [
   'capacity',
   'cluster shutdown',
 ]
+
+/** Questions stay open here, and would hold back the other lines of their person. */
+const authorOf = (line: string): string => `admin${everydayLines.indexOf(line)}`
 
 /** Leaves out what changes with time alone: loads, uptimes, and whether a guest has been asked for its answer yet. */
 const toVerdict = ({ state, title, text, error, fields, actions }: Message) => ({

@@ -44,6 +44,8 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
     const card = await chat.answerTo('admin', line, `line${index}`)
     const ms = Math.round(performance.now() - beganMs)
     stopRecording()
+    // An open question would hold back the next lines.
+    if (card.state === 'waiting') await chat.answerTo('admin', 'no', `line${index}`)
 
     const inARow = countInARow(requests)
     figures.push({

@@ -1,5 +1,5 @@
 /** What people see of a drill and of a failover, in a cluster with one VM under HA (Win11) and one without (db). */
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { foldReplies } from '../../../src/core/cards/replies.ts'
 import { forPeople, type Message } from '../../../src/core/message.ts'
 import { DrillWorld } from './world.ts'
@@ -15,6 +15,15 @@ beforeAll(async () => {
   installation.sim.cluster.clock.setSpeed(20)
 })
 afterAll(() => world?.close())
+
+// An open question would hold back the next test's line.
+afterEach(async () => {
+  for (const { id, message } of await world.chat.messages('ops')) {
+    if (!message.actions?.some((action) => action.id === 'confirm')) continue
+    await world.chat.click('admin', id, 'cancel')
+    await world.chat.card(({ state }, card) => card.id === id && state !== 'waiting', 'the cancel', 'ops')
+  }
+})
 
 const listLabels = ({ actions = [] }: Message): string[] => actions.map(({ label }) => label)
 const listFieldNames = ({ fields = [] }: Message): string[] => fields.map(({ name }) => name)

@@ -78,7 +78,7 @@ test('status says that a cluster which still answers is shutting down, while tha
   const record = makeShutdownRecord(atMs)
   await harness.power.saveShutdown('main', record)
   const job = { id: record.shown.job, worker: 'cluster-shutdown', title: 'Shut down main' }
-  Object.assign(harness.services.jobs, { list: async () => [job] })
+  Object.assign(harness.services.work, { listUnfinished: async () => [job] })
 
   expect(await harness.say('status')).toMatchObject({ title: 'Cluster main is shutting down', state: 'warning' })
   expect((await harness.say('estado', 'viewer', 'es')).title).toBe('El clúster main se está apagando')
