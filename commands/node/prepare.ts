@@ -84,7 +84,7 @@ const text = defineTexts({
         says: 'quorum.yaml has no installation settings for "{given}". Hosts that have them: {names}',
         hint: 'In quorum.yaml, under `hosts:`, add install: and mac: (`docs/guide/cluster.md`)',
       },
-      'partial-wwn': { says: installEn.why['partial-wwn'], hint: 'Then: `node prepare {host}`' },
+      'partial-wwn': { says: installEn.why['partial-wwn'], hint: 'help node prepare' },
       'install-missing': { says: 'Settings are missing for {host}: {missing}.', hint: '{line}' },
       'install-setting': { says: '"{given}" is not valid for {arg}. Example: {example}.', hint: '{line}' },
     },
@@ -132,7 +132,7 @@ const text = defineTexts({
         says: 'quorum.yaml no tiene ajustes de instalación para «{given}». Los equipos que los tienen: {names}',
         hint: 'En quorum.yaml, bajo `hosts:`, agrega install: y mac: (`docs/es/cluster.md`)',
       },
-      'partial-wwn': { says: installEs.why['partial-wwn'], hint: 'Después: `node prepare {host}`' },
+      'partial-wwn': { says: installEs.why['partial-wwn'], hint: 'help node prepare' },
       'install-missing': { says: 'Faltan ajustes para {host}: {missing}.', hint: '{line}' },
       'install-setting': { says: '«{given}» no es válido para {arg}. Ejemplo: {example}.', hint: '{line}' },
     },
@@ -189,7 +189,7 @@ export default defineCommand({
 
     const { name: host, disk, serial, mac, filesystem } = machine
     const namesOneDisk = 'serial' in disk || isWholeWwn(disk.wwn)
-    if (!namesOneDisk && args.open !== 'off') throw userError('partial-wwn', { host, wwn: disk.wwn })
+    if (!namesOneDisk && args.open !== 'off') throw userError('partial-wwn', { wwn: disk.wwn })
 
     const diskId = 'serial' in disk ? disk.serial : disk.wwn
     const settings = mergeSettings(args, machine.settings, userError)
