@@ -5,6 +5,7 @@
  * by root. So the account of Quorum's own work is asked. An act that goes wrong opens an incident, and what an open
  * incident names is never put down to a job.
  */
+import { z } from 'zod'
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { shortJobId } from '../../core/job-id.ts'
@@ -135,6 +136,8 @@ async function keepPresent(
 /** The node's time is read in whole seconds, and its answer takes a while. */
 const clockToleranceMs = 10_000
 
+const StopThroughHa = z.object({ awaits: z.object({ sid: z.string(), state: z.enum(['stopped', 'disabled']) }) })
+
 async function readStopJobs(
   { services, proxmox, cluster, signal }: Context,
   sids: readonly string[],
@@ -143,22 +146,33 @@ async function readStopJobs(
 ): Promise<Map<string, OwnJob | undefined>> {
   const stopsByVmid = findLastStops(tasks)
   let clusterSeconds: Promise<number | undefined> | undefined
+  let haJobs: Promise<OwnJob[]> | undefined
+
+  /** `ha set web1 state:stopped` starts no task. HA then stops the guest as root. */
+  async function findRequestedState(sid: string): Promise<Pick<NodeOutage, 'job' | 'untilMs'> | undefined> {
+    haJobs ??= services.work.listEnded(cluster, ({ worker, values }) => worker === 'ha-config' && 'state' in values)
+    const job = (await haJobs).find(({ payload }) => StopThroughHa.safeParse(payload).data?.awaits.sid === sid)
+    return job && { job, untilMs: job.endedAt! }
+  }
 
   async function findJob(sid: string): Promise<OwnJob | undefined> {
     const stop = stopsByVmid.get(vmidOfSid(sid))
     if (!stop) return undefined
-    if (!isByHa(stop) || !isByNodeShutdown(stop, tasks)) return services.work.findByTask(cluster, stop.upid)
+    if (!isByHa(stop)) return services.work.findByTask(cluster, stop.upid)
 
-    const outage = outages.find(({ node, guests }) => node === stop.node && guests.includes(sid))
-    if (!outage || Date.now() < outage.untilMs) return outage?.job
+    const cause = isByNodeShutdown(stop, tasks)
+      ? outages.find(({ node, guests }) => node === stop.node && guests.includes(sid))
+      : await findRequestedState(sid)
+    if (!cause) return services.work.findByTask(cluster, stop.upid)
+    if (Date.now() < cause.untilMs) return cause.job
 
-    // A stop after the job's end belongs to a later shutdown of the node. The clocks differ, so ages are compared.
+    // A stop after the job's end has another cause. The clocks differ, so ages are compared.
     clusterSeconds ??= bestEffort(proxmox.nodeTime('localhost', { signal, wait: 'probe' }), 'no job is named')
     const nowSeconds = await clusterSeconds
     if (nowSeconds === undefined) return undefined
 
     const stopAgeMs = (nowSeconds - stop.starttime) * 1000
-    return stopAgeMs + clockToleranceMs >= Date.now() - outage.untilMs ? outage.job : undefined
+    return stopAgeMs + clockToleranceMs >= Date.now() - cause.untilMs ? cause.job : undefined
   }
 
   return new Map(await Promise.all(sids.map(async (sid) => [sid, await findJob(sid)] as const)))

@@ -19,6 +19,7 @@ test.for([
   'storage delete NASAccess:iso/ubuntu-24.04.iso; storage remove NASAccess',
   'node reboot pve2; vm migrate db1; node drain pve2 local:true',
   'ha group create web pve3 guests:ha1; vm shutdown node:pve3',
+  'ha set ha3 state:stopped; ha unrule ha-rule',
   'vm stop ha3; ha migrate ha3 pve2',
   'vm set app1 cores:2; vm disk detach app1 scsi0',
 ])('typed ahead, these end as they do one by one: %s', async (lines) => {
