@@ -12,9 +12,9 @@ import { redact } from '../core/redact.ts'
 import type { Arrival, Arrivals } from '../core/work/arrivals.ts'
 import {
   changesSelection,
-  dependsOn,
   listGuestReferences,
   listLineSubjects,
+  matchDependencies,
   members,
   nextVmid,
   type Subjects,
@@ -133,7 +133,7 @@ const isVmid = (reference: string): boolean => /^\d+$/.test(reference)
 function mayDependOn(later: Arrival, earlier: Arrival): boolean {
   const isOwn = later.identity === earlier.identity
   const count = (subjects: Subjects): Subjects => (isOwn ? subjects : withoutWildcards(subjects))
-  if (dependsOn(count(later.subjects), count(earlier.subjects))) return true
+  if (matchDependencies(count(later.subjects))(count(earlier.subjects))) return true
 
   const mayInclude = ({ subjects }: Arrival, { guests }: Arrival): boolean =>
     guests.length > 0 && (changesSelection(subjects) || subjects.changes.includes('ha'))

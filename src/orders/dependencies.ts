@@ -15,11 +15,11 @@ import type { Values } from '../core/placeholders.ts'
 import { listExistingSubjects, listUnknownNodes, resolveSubjects } from '../core/work/resolve-subjects.ts'
 import {
   changesSelection,
-  dependsOn,
   everything,
   listGuestReferences,
   listLineSubjects,
   listNames,
+  matchDependencies,
   members,
   nextVmid,
   type Subjects,
@@ -115,11 +115,12 @@ async function selectRelated(order: Order, earlier: EarlierWork[], services: Dis
   const { changes, uses } = resolve(typed)
   const comingGuests = resources ? await listComingGuests(order, awaitable, resources, services) : []
   const subjects = { changes: comingGuests.length > 0 ? [...changes, nextVmid] : changes, uses }
-  const shared = await limitToSharedSubjects(subjects, order, resources, services)
+  const dependsOnOwn = matchDependencies(subjects)
+  const dependsOnOthers = matchDependencies(await limitToSharedSubjects(subjects, order, resources, services))
 
   const related = awaitable.filter((work) => {
-    if (!isOwn(work)) return dependsOn(shared, withoutWildcards(work.subjects))
-    return dependsOn(subjects, work.stage === 'job' ? work.subjects : resolve(work.subjects))
+    if (!isOwn(work)) return dependsOnOthers(withoutWildcards(work.subjects))
+    return dependsOnOwn(work.stage === 'job' ? work.subjects : resolve(work.subjects))
   })
 
   // A shutdown that a forced stop overrules ends as cancelled, which must not drop the line after both.

@@ -4,7 +4,7 @@
  * `vm stop 100`, `vm stop web1`, `vm stop tag:lab` and `node drain pve1` may all concern one guest, although they share no word.
  */
 import type { ProxmoxPort } from '../ports.ts'
-import { listNames, members, type Subjects } from './subjects.ts'
+import { changesSelection, listNames, members, type Subjects } from './subjects.ts'
 
 type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
 type Guest = Resources['guests'][number]
@@ -22,7 +22,10 @@ export function resolveSubjects(subjects: Subjects, resources: Resources): Subje
   const changes = [...subjects.changes]
   const uses = [...subjects.uses]
 
-  for (const guest of resources.guests) {
+  const names = new Set(listNames([...changes, ...uses], 'guest'))
+  const isNamed = ({ vmid, name }: Guest): boolean => names.has(String(vmid)) || names.has(name.toLowerCase())
+
+  for (const guest of changesSelection(subjects) ? resources.guests : resources.guests.filter(isNamed)) {
     const aliases = listAliases(guest)
     const selections = listSelections(guest)
     if ([...aliases, ...selections].some((subject) => subjects.changes.includes(subject))) {

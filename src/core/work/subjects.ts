@@ -165,21 +165,25 @@ export const withoutWildcards = ({ changes, uses }: Subjects): Subjects => ({
   uses: uses.filter((subject) => !subject.endsWith(':*')),
 })
 
-const covers = (pattern: string, subject: string): boolean =>
-  pattern === subject || (pattern.endsWith('*') && subject.startsWith(pattern.slice(0, -1)))
+/** Returns a test for whether a subject is one of these. A wildcard on either side counts. */
+function matchAny(subjects: readonly string[]): (subject: string) => boolean {
+  const exact = new Set(subjects)
+  const prefixes = subjects.filter((subject) => subject.endsWith('*')).map((wildcard) => wildcard.slice(0, -1))
+  for (const subject of subjects) exact.add(everything).add(subject.replace(/:.*/, ':*'))
 
-const overlap = (some: readonly string[], others: readonly string[]): boolean =>
-  some.some((one) => others.some((other) => covers(one, other) || covers(other, one)))
+  return (subject) => exact.has(subject) || prefixes.some((prefix) => subject.startsWith(prefix))
+}
 
-/** Whether the later command could end differently once the earlier one has ended. */
-export function dependsOn(later: Subjects, earlier: Subjects): boolean {
-  if (later.uses.includes(everything)) return true
+/**
+ * Returns a test for whether the later command could end differently once an earlier one has ended. It is made once,
+ * since a line is compared with every unfinished job.
+ */
+export function matchDependencies(later: Subjects): (earlier: Subjects) => boolean {
+  if (later.uses.includes(everything)) return () => true
 
+  const isNeeded = matchAny([...later.changes, ...later.uses])
+  const isChanged = matchAny(later.changes)
   // `storage remove` waits for any guest that may be leaving the storage, but holds back only those that name it.
-  const earlierUses = earlier.uses.filter((subject) => subject !== 'guest:*')
-  return (
-    overlap(later.changes, earlier.changes) ||
-    overlap(later.uses, earlier.changes) ||
-    overlap(later.changes, earlierUses)
-  )
+  const isDisturbed = (subject: string): boolean => subject !== 'guest:*' && isChanged(subject)
+  return ({ changes, uses }) => changes.some(isNeeded) || uses.some(isDisturbed)
 }

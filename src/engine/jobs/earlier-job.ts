@@ -7,7 +7,7 @@
  * It never waits for a job that is itself waiting for a lock, so no jobs can wait for each other.
  */
 import type { OwnOrder, OwnWork } from '../../core/work/own-work.ts'
-import { dependsOn, listJobSubjects, withoutWildcards } from '../../core/work/subjects.ts'
+import { listJobSubjects, matchDependencies, withoutWildcards } from '../../core/work/subjects.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { listJobLocks } from './locks.ts'
 import type { JobRecord } from './runs.ts'
@@ -22,11 +22,12 @@ export async function findEarlierJob(
   if (!command || !work || record.within) return undefined
 
   const subjects = withoutWildcards(listJobSubjects(record, command, listJobLocks(record, catalogue)))
+  const dependsOn = matchDependencies(subjects)
   const isAwaited = (other: OwnOrder): boolean =>
     other.requester !== record.requester &&
     other.createdAt < record.createdAt &&
     (command.waitsOnlyFor?.includes(other.path) ?? !command.overtakes?.includes(other.path)) &&
-    dependsOn(subjects, withoutWildcards(other.subjects))
+    dependsOn(withoutWildcards(other.subjects))
 
   const jobs = await work.listUnfinished(record.cluster, isAwaited)
   const job = jobs.find(({ state }) => state === 'queued' || state === 'running')

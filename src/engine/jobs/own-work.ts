@@ -21,6 +21,7 @@ export class StoredWork implements OwnWork {
   readonly #catalogue: Catalogue
   readonly #expectations: Expectations
   readonly #orders = new Map<string, OwnOrder>()
+  readonly #ordersByQueue = new WeakMap<readonly string[], OwnOrder[]>()
   readonly #current: CurrentJobs
 
   constructor(runs: Runs, catalogue: Catalogue, expectations: Expectations) {
@@ -36,10 +37,16 @@ export class StoredWork implements OwnWork {
 
   async listOrders(cluster: string): Promise<OwnOrder[]> {
     const ids = await this.#runs.queuedIds()
+    const orders = this.#ordersByQueue.get(ids) ?? (await this.#readOrders(ids))
+    this.#ordersByQueue.set(ids, orders)
+    return orders.filter((order) => order.cluster === cluster)
+  }
+
+  async #readOrders(ids: readonly string[]): Promise<OwnOrder[]> {
     await Promise.all(ids.filter((id) => !this.#orders.has(id)).map((id) => this.#readJob(id)))
     return ids
       .map((id) => this.#orders.get(id))
-      .filter((order): order is OwnOrder => order?.cluster === cluster)
+      .filter((order) => order !== undefined)
       .sort((a, b) => b.createdAt - a.createdAt)
   }
 

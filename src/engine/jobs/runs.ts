@@ -170,6 +170,7 @@ export class Runs {
   readonly monitor: RecordMonitor
   readonly #recordCrypto: RecordCrypto
   readonly #track: TrackRecord
+  #queued: { reply: string; ids: readonly string[] } = { reply: '', ids: [] }
 
   constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
     this.redis = redis
@@ -278,10 +279,12 @@ export class Runs {
   }
 
   /** The jobs that are queued or run, in no order. One that has just ended may still be among them. */
-  async queuedIds(): Promise<string[]> {
+  async queuedIds(): Promise<readonly string[]> {
     const lists = ['wait', 'active', 'delayed'].map((list) => `${this.prefix}:jobs:${list}`)
-    const ids = String(await this.redis.eval(queuedScript, 4, ...lists, this.#scheduledKey()))
-    return ids.split(' ').filter(Boolean)
+    const reply = String(await this.redis.eval(queuedScript, 4, ...lists, this.#scheduledKey()))
+    // While the queue is unchanged, callers get the same array, and can keep what they have made of it.
+    if (reply !== this.#queued.reply) this.#queued = { reply, ids: reply.split(' ').filter(Boolean) }
+    return this.#queued.ids
   }
 
   /** A job without its steps, in one round trip. */

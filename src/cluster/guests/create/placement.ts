@@ -51,8 +51,9 @@ export function placeGuest<T extends Choice>(choice: T, cluster: Cluster, { jobs
   const isOutgrown = !planned.some(hasRoomNow) && choice.nodes.some(hasRoomNow)
   const allowed = planned.length === 0 || isOutgrown ? choice.nodes : planned
 
-  const changes = new Set(jobs.flatMap(({ endedAt, subjects }) => (endedAt === undefined ? subjects.changes : [])))
-  const undisturbed = allowed.filter((node) => !changes.has(`guests-on:${node.toLowerCase()}`))
+  const isChanged = (subject: string): boolean =>
+    jobs.some(({ endedAt, subjects }) => endedAt === undefined && subjects.changes.includes(subject))
+  const undisturbed = allowed.filter((node) => !isChanged(`guests-on:${node.toLowerCase()}`))
   const nodes = undisturbed.length > 0 ? undisturbed : allowed
 
   return { ...choice, nodes: [...new Set([room.choose({ ...choice, nodes }), ...nodes])] }
@@ -92,16 +93,21 @@ class Room {
 
 function predictRoom({ nodes, guests }: Cluster, jobs: readonly OwnJob[]): Room {
   const room = new Room(nodes)
-  const placedNames = new Set(jobs.map(({ placement }) => placement?.name))
-  const targetsBySid = new Map(jobs.flatMap(listMoves).map(({ sid, target }) => [sid, target]))
-  const started = new Set(jobs.flatMap(({ path, subjects }) => (/^(vm|ct) start$/.test(path) ? subjects.changes : [])))
+  const placedNames = new Set<string>()
+  const targetsBySid = new Map<string, string>()
+  const started = new Set<number>()
+  for (const job of jobs) {
+    if (job.placement) placedNames.add(job.placement.name)
+    for (const { sid, target } of listMoves(job)) targetsBySid.set(sid, target)
+    for (const { vmid } of listStarts(job)) started.add(vmid)
+  }
 
   const placedGuests = new Map<string, Guest>()
   for (const guest of guests) {
     const { vmid, name, kind, status, uptime } = guest
     const isRunning = status === 'running'
     const target = isRunning ? targetsBySid.get(`${kind === 'qemu' ? 'vm' : 'ct'}:${vmid}`) : undefined
-    const isBooting = isRunning ? uptime < bootSeconds : started.has(`guest:${vmid}`)
+    const isBooting = isRunning ? uptime < bootSeconds : started.has(vmid)
 
     if (placedNames.has(name)) placedGuests.set(name, guest)
     else if (target !== undefined || isBooting) room.reserve(target ?? guest.node, guest.maxMemory, guest)
@@ -117,6 +123,13 @@ function predictRoom({ nodes, guests }: Cluster, jobs: readonly OwnJob[]): Room 
     if (!hasMovedOn) room.reserve(node, placement.memoryBytes, guest)
   }
   return room
+}
+
+function listStarts({ path, payload }: OwnJob): readonly { vmid: number }[] {
+  if (path !== 'vm start' && path !== 'ct start') return []
+
+  const order = payload as { vmid: number; guests?: { vmid: number }[] }
+  return order.guests ?? [order]
 }
 
 interface Move {
