@@ -212,7 +212,8 @@ export default defineWorker({
             : judgeState(await proxmox.guestState(location))
         const hasEnded = wantedState === 'running' ? hasStartEnded(latest) : latest.condition === wantedState
         // Until its manager has learnt of the stop, HA drops any further request for the guest.
-        return hasEnded && location.haState !== 'request_stop' ? describeResult(latest, location.node) : undefined
+        const isStopOpen = wantedState === 'stopped' && location.haState === 'request_stop'
+        return hasEnded && !isStopOpen ? describeResult(latest, location.node) : undefined
       }
 
       const result = await pollUntil(findResult, {
