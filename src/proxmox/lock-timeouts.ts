@@ -12,6 +12,8 @@ import type { Proxmox } from './port.ts'
 export const lockTimeout = /can't lock file '[^']+' - got timeout|cfs-lock '[^']+' error: got lock request timeout/
 const storageLock = /\/pve-storage-|cfs-lock 'storage-/
 const guestLock = /^can't lock file '[^']*\/(?:lock|pve-config)-(\d+)\.(?:conf|lock)'/
+/** A replication holds this one. It encloses a whole migration or rollback. */
+const migrationLock = /^can't lock file '[^']*\/pve-migrate-\d+'/
 
 /** These do all their work inside the lock of the guest that the task is filed under. */
 const singleLockTasks =
@@ -27,6 +29,7 @@ export async function isRepeatableTask(proxmox: Proxmox, upid: string, exit: str
 
   const [, node = '', , , , type = '', id = ''] = upid.split(':')
   if (storageLock.test(exit)) return type === 'imgdel' || (allocatingTasks.test(type) && hasCleanedUp(proxmox, upid))
+  if (migrationLock.test(exit)) return /^(?:qmigrate|vzmigrate|qmrollback)$/.test(type)
   if (guestLock.exec(exit)?.[1] !== id) return false
   if (!snapshotTasks.test(type)) return singleLockTasks.test(type)
 

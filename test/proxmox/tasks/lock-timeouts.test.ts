@@ -17,6 +17,7 @@ test.each([
   ['qmclone', `clone failed: ${ofStorage}`],
   ['qmclone', ofGuest(100)],
   ['qmsnapshot', ofGuest(100)],
+  ['qmigrate', "can't lock file '/var/lock/pve-manager/pve-migrate-100' - got timeout"],
   ['vzstart', "can't lock file '/run/lock/lxc/pve-config-100.lock' - got timeout"],
 ])('%s is tried again after: %s', async (type, exit) => {
   expect(await isRepeated(type, exit)).toBe(true)
