@@ -191,7 +191,7 @@ async function planCopy(context: Context, plan: RestorePlan, method: RestoreMeth
     risk: warnings.length > 0 ? 'endangers' : 'changes',
     explain: { shell: [restoreLine(payload, args.vmid, { unique: !keepsMacs })], clicks: [translate('copyClick')] },
   }
-  return planJob(backupRestore.job(payload), warnOfNamesakes(details, { name, guests, work: plan.work }, strings))
+  return planJob(backupRestore.job(payload), warnOfNamesakes(details, { name, guests }, strings))
 }
 
 async function planOverwrite(context: Context, plan: RestorePlan, method: RestoreMethod): Promise<Plan> {

@@ -130,7 +130,7 @@ export default defineCommand({
     const [closed, work] = await Promise.all([readClosedNodes(context, source.nodes), readCurrentWork(context)])
     const placement = await placeClone(context, source, closed, work)
     const wanted = { ...args, node: placement.nodes[0]! }
-    const { order, plan, shellLine } = await planClone(context, source, wanted, { closed, work, placement })
+    const { order, plan, shellLine } = await planClone(context, source, wanted, { closed, placement })
     if (source.state.status === 'running') plan.warnings.push(translate('live', { name: guest.name }))
 
     const values = {

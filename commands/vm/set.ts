@@ -11,7 +11,6 @@ import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { planConfigChanges } from '../../src/cluster/guests/config-change.ts'
 import { limitToKeys } from '../../src/cluster/guests/config-permissions.ts'
 import { warnOfNamesakes } from '../../src/cluster/guests/create/namesakes.ts'
-import { readCurrentWork } from '../../src/cluster/guests/create/placement.ts'
 import type { GuestFacts } from '../../src/cluster/guests/guest.ts'
 import { guestCommandDefaults, readUnlockedGuest, type WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import {
@@ -204,8 +203,7 @@ export default defineCommand({
     if (plan.kind !== 'run' || args.name === undefined) return plan
 
     const guests = facts.guests.filter(({ vmid }) => vmid !== facts.guest.vmid)
-    const work = await readCurrentWork(context)
-    return warnOfNamesakes(plan, { name: args.name, guests, work }, services.strings[caller.language])
+    return warnOfNamesakes(plan, { name: args.name, guests }, services.strings[caller.language])
   },
 })
 

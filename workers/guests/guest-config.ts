@@ -10,7 +10,7 @@
 import { z } from 'zod'
 import { ConfigChange, hasChange, paramsOfChanges } from '../../src/cluster/guests/config-change.ts'
 import { isCloudInitKey } from '../../src/cluster/guests/create/cloud-init.ts'
-import { findNewName, listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
+import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import {
@@ -28,11 +28,14 @@ import { defineWorker } from '../../src/core/worker.ts'
 
 const diskKey = /^(?:scsi|virtio|sata|ide|efidisk|tpmstate|mp)\d+$/
 
+const findRename = (changes: readonly ConfigChange[]): ConfigChange | undefined =>
+  changes.find(({ key }) => key === 'name' || key === 'hostname')
+
 export default defineWorker({
   payload: GuestId.extend({ digest: z.string().optional(), changes: z.array(ConfigChange).min(1) }),
   permissions: [...configPermissions, { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit'] }],
   locks(payload) {
-    const name = findNewName(payload)
+    const name = findRename(payload.changes)?.value
     return name === undefined ? listGuestLocks(payload) : listNamingLocks({ ...payload, name })
   },
   text: {
@@ -71,7 +74,7 @@ export default defineWorker({
       ])
       if (missing) throw new UserError('not-there-after', { what: `${missing.label}: ${missing.after}` })
 
-      const rename = changes.find(({ key }) => key === 'name' || key === 'hostname')
+      const rename = findRename(changes)
       if (rename) await waitUntilListed(context, ({ name }) => name === rename.after)
 
       const verified = known({ status, pendingKeys: pending.map(({ key }) => key) })

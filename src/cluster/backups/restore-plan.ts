@@ -67,7 +67,6 @@ export interface RestorePlan extends ChosenBackup {
   resources: Resources
   node: string
   nodeChoice: Omit<GuestPlacement, 'name'>
-  work: CurrentWork
   placement: Placement
   /** The settings that Proxmox restores only for root@pam. */
   rootOnlyKeys: string[]
@@ -105,7 +104,6 @@ export async function planRestore(context: Context, day: ChosenDay | undefined):
     resources,
     node,
     nodeChoice,
-    work,
     placement: placeDisks({ kind, node, storages, given: args.storage, archived, current }),
     rootOnlyKeys: findRootOnlyKeys(kind, Object.keys(archived).length > 0 ? archived : current),
     title: guestTitle({ kind, vmid, name }),

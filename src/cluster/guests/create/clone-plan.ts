@@ -26,7 +26,7 @@ import { type CloneOrder, cloneOptions } from './clone-guest.ts'
 import { type ClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
 import { nextVmid, refuseTakenVmid } from './create-guest.ts'
 import { warnOfNamesakes } from './namesakes.ts'
-import { type CurrentWork, toStorageLock } from './placement.ts'
+import { toStorageLock } from './placement.ts'
 
 /** Each command has its own text for `source-is-local`, because the next step differs. */
 export type CloneContext = CommonPlanContext & {
@@ -58,7 +58,7 @@ export async function planClone(
   { proxmox, cluster, services, caller, signal, userError }: CloneContext,
   source: GuestFacts,
   wanted: WantedClone,
-  { closed, work, placement }: { closed: ClosedNodes; work: CurrentWork; placement: Omit<GuestPlacement, 'name'> },
+  { closed, placement }: { closed: ClosedNodes; placement: Omit<GuestPlacement, 'name'> },
 ): Promise<PlannedClone> {
   const strings = services.strings[caller.language]
   const { guest } = source
@@ -108,7 +108,7 @@ export async function planClone(
   const options = shellOptions(cloneOptions(order, guest.node))
   return {
     order,
-    plan: warnOfNamesakes(plan, { name, guests: source.guests, work }, strings),
+    plan: warnOfNamesakes(plan, { name, guests: source.guests }, strings),
     shellLine: `${source.tool} clone ${guest.vmid} ${vmid ?? nextVmid} ${options}   # ${guest.node}`,
   }
 }

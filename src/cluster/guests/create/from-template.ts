@@ -117,7 +117,7 @@ export async function planFromTemplate(
   const limits = { given: args.node, eligible, cluster, closed, work }
   const { placement } = await chooseNode(proxmox, template, calculateSizes(template, settings), limits)
   const node = placement.nodes[0]!
-  const clone = await planClone(context, template, { ...args, node, storage }, { closed, work, placement })
+  const clone = await planClone(context, template, { ...args, node, storage }, { closed, placement })
 
   const config = { ...template.config, ...settings }
   const hasUserSnippet = parseConfig(config).snippets.some(({ part }) => part === 'user')

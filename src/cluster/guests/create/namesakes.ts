@@ -10,7 +10,6 @@ import { interpolate } from '../../../core/language.ts'
 import type { Strings } from '../../../core/ports.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import { listGuestLocks } from '../guest-job.ts'
-import type { CurrentWork } from './placement.ts'
 
 /** The locks of a job that gives a guest this name. */
 export const listNamingLocks = (guest: { vmid?: number | undefined; name: string }): string[] => [
@@ -18,40 +17,15 @@ export const listNamingLocks = (guest: { vmid?: number | undefined; name: string
   `guest:${guest.name.toLowerCase()}`,
 ]
 
-/** The payload of the worker `guest-config`. */
-interface ConfigOrder {
-  vmid: number
-  name: string
-  changes?: readonly { key: string; value?: string | undefined }[]
-}
-
-export const findNewName = ({ changes = [] }: ConfigOrder): string | undefined =>
-  changes.find(({ key }) => key === 'name' || key === 'hostname')?.value
-
-/** Proxmox's list keeps the old name of a guest for up to 10 s. */
-function applyRenames(guests: readonly Guest[], { jobs }: CurrentWork): readonly Guest[] {
-  let renamed = guests
-  for (const { worker, payload, endedAt } of jobs) {
-    const order = payload as ConfigOrder
-    const name = worker === 'guest-config' ? findNewName(order) : undefined
-    if (name === undefined || endedAt === undefined) continue
-
-    renamed = renamed.map((guest) =>
-      guest.vmid === order.vmid && guest.name === order.name ? { ...guest, name } : guest,
-    )
-  }
-  return renamed
-}
-
 type NamingPlan = Pick<RunPlan, 'fields' | 'warnings' | 'risk'> & Partial<Pick<RunPlan, 'state' | 'essentials'>>
 
 /** If one of the guests has the name, the plan needs a confirmation, and one that was given without knowing that does not count. */
 export function warnOfNamesakes<T extends NamingPlan>(
   plan: T,
-  { name, guests, work }: { name: string; guests: readonly Guest[]; work: CurrentWork },
+  { name, guests }: { name: string; guests: readonly Guest[] },
   { common, newGuest }: Strings,
 ): T {
-  const vmids = findVmidsByName(applyRenames(guests, work), name).join(', ')
+  const vmids = findVmidsByName(guests, name).join(', ')
   if (vmids === '') return plan
 
   return {

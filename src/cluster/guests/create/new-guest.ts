@@ -145,7 +145,7 @@ export async function planNewGuest(
   return {
     ...layout,
     storages: resources.storages,
-    plan: warnOfNamesakes(plan, { name, guests: resources.guests, work }, strings),
+    plan: warnOfNamesakes(plan, { name, guests: resources.guests }, strings),
   }
 }
 
