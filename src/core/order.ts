@@ -129,7 +129,7 @@ export interface PendingOrders {
   find(card: string): Promise<PendingOrder | undefined>
   /** The orders of one account that wait for a decision or for other work. */
   listOf(requester: Identity): Promise<PendingOrder[]>
-  /** Everybody's orders that wait for other work. */
+  /** Everybody's orders that wait for other work, oldest first. */
   listWaiting(): Promise<PendingOrder[]>
   /** Stores a version if the one before it is still the newest (none, for version 1). Returns whether it was stored. */
   save(pending: PendingOrder): Promise<boolean>

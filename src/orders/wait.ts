@@ -114,6 +114,13 @@ function describeDependency({ line, job, isQuestion }: OrderOutcome, { language 
   return job === undefined ? interpolate(forLine, { line }) : interpolate(forJob, { line, job: shortJobId(job) })
 }
 
+/**
+ * Only its plan may show that a line concerns the next: after `ha together a b`, `ha migrate a` moves b too. So the
+ * lines of one person that have waited for the same work are planned one after the other.
+ */
+const isPlannedFirst = ({ order, waitsFor = [] }: PendingOrder, later: PendingOrder): boolean =>
+  order.requester === later.order.requester && waitsFor.some((card) => later.waitsFor?.includes(card))
+
 /** One round of the loop. */
 export async function sendWaitEnds(services: DispatchServices, send: (end: Click) => Promise<void>): Promise<void> {
   const waiting = await services.pendingOrders.listWaiting()
@@ -121,11 +128,15 @@ export async function sendWaitEnds(services: DispatchServices, send: (end: Click
   for (const { order } of waiting) awaitedCards.delete(order.card)
   const outcomes = await Promise.all([...awaitedCards].map((card) => readOutcome(card, services)))
 
+  const released: PendingOrder[] = []
   for (const pending of waiting) {
     const { order, waitsFor = [], version, expiresAt, hasBegun } = pending
     const ended = outcomes.filter(({ card, state }) => waitsFor.includes(card) && state !== 'open')
     const isOver = ended.length === new Set(waitsFor).size || findObstacle(pending, ended) || expiresAt < services.now()
-    if (!isOver || hasBegun) continue
+    if (!isOver || released.some((earlier) => isPlannedFirst(earlier, pending))) continue
+
+    released.push(pending)
+    if (hasBegun) continue
 
     const { card, requester: identity, target, language } = order
     // A bot of an earlier release takes this event for a click, so its action must decide nothing.
