@@ -138,14 +138,19 @@ async function limitToSharedSubjects(
 ): Promise<Subjects> {
   // A scheduled order is planned again at its time.
   if (order.dueAtMs !== undefined) return { changes: [], uses: [] }
-  if ((await requesterRights(order, services)).pools === undefined) return withoutWildcards(subjects)
+  if ((await readPoolLimit(order, services)) === undefined) return withoutWildcards(subjects)
 
   const visible = resources?.guests.map(({ vmid }) => `guest:${vmid}`) ?? []
   return { changes: subjects.changes.filter((subject) => visible.includes(subject)), uses: [] }
 }
 
+/** The pools to which the requester's role is limited, if it is. */
+async function readPoolLimit(order: Order, services: DispatchServices): Promise<readonly string[] | undefined> {
+  return services.access.knowsPools ? (await requesterRights(order, services)).pools : undefined
+}
+
 async function readVisibleResources(order: Order, services: DispatchServices): Promise<Resources | undefined> {
-  const { pools } = await requesterRights(order, services)
+  const pools = await readPoolLimit(order, services)
   const proxmox = limitToPools(getPlanReader(services, order.cluster), pools)
   const reading = proxmox.pace.within('plan', (signal) => readResources(proxmox, signal))
   return bestEffort(reading, 'the names are then compared as they were typed')
@@ -214,7 +219,7 @@ export async function findCreatingJob(
   if (!/^unknown-(?:guest|storage|node)/.test(code)) return undefined
 
   const name = String(values.given).toLowerCase()
-  const { pools } = await requesterRights(order, services)
+  const pools = await readPoolLimit(order, services)
   const jobs = await services.work.listUnfinished(order.cluster, ({ subjects, requester }) => {
     const maySee = pools === undefined || requester === order.requester
     return maySee && listNames(subjects.changes, 'guest', 'storage', 'member').includes(name)

@@ -142,6 +142,7 @@ async function askAgain(order: Order, plan: RunPlan, services: DispatchServices)
 /** Hides a job from its own plan: a drill is refused while other jobs run, and must not count itself. */
 const withoutJob = (work: OwnWork, hiddenId: string): OwnWork => ({
   listUnfinished: async (...query) => (await work.listUnfinished(...query)).filter(({ id }) => id !== hiddenId),
+  listRunning: async (...query) => (await work.listRunning(...query)).filter(({ id }) => id !== hiddenId),
   listOrders: async (cluster) => (await work.listOrders(cluster)).filter(({ id }) => id !== hiddenId),
   find: (id) => work.find(id),
   // Of two jobs that choose a node at the same moment, only the later one gives way.

@@ -25,6 +25,8 @@ const maxRatio = 1.1
 
 const lines: Record<string, string> = {
   'vm list': '/pve vm list',
+  status: '/pve status',
+  down: '/pve down',
   'vm start': '/pve vm start guest-0',
   'vm create': '/pve vm create name:fresh disk:1G memory:512M',
 }

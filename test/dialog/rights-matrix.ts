@@ -117,6 +117,7 @@ export function startDispatch() {
     work: {
       find: async () => undefined,
       listOrders: async () => [],
+      listRunning: async () => [],
       listUnfinished: async () => [],
       listCurrent: async () => [],
       listEnded: async () => [],

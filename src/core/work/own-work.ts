@@ -52,6 +52,8 @@ export interface OwnWork {
   listOrders(cluster: string): Promise<OwnOrder[]>
   /** The jobs that are queued or run, newest first. Those that wait for their time are left out. */
   listUnfinished(cluster: string, filter?: WorkFilter): Promise<OwnJob[]>
+  /** Those of the unfinished jobs that a worker has begun. The length of the queue does not slow this down. */
+  listRunning(cluster: string, filter?: WorkFilter): Promise<OwnJob[]>
   /**
    * The unfinished jobs and those of the last minute, oldest first. They come from memory, so this stays fast beside hundreds
    * of jobs, but the plan and the state of an unfinished one may be old.

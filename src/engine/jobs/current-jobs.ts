@@ -5,6 +5,7 @@
  * the queue, and callers that arrive during a reading share the next one.
  */
 
+import { setImmediate } from 'node:timers/promises'
 import { steadyNow } from '../../core/time.ts'
 import type { OwnJob } from '../../core/work/own-work.ts'
 import type { Runs } from './runs.ts'
@@ -30,7 +31,9 @@ export class CurrentJobs {
   }
 
   list(): Promise<OwnJob[]> {
-    this.#nextReading ??= this.#reading.then(() => {
+    this.#nextReading ??= this.#reading.then(async () => {
+      // A plan's requests to Proxmox leave first, so that this reading costs it no time.
+      await setImmediate()
       this.#nextReading = undefined
       const jobs = this.#read()
       this.#reading = Promise.allSettled([jobs])
@@ -46,10 +49,7 @@ export class CurrentJobs {
     const isCurrent = ({ id, createdAt, endedAt = createdAt }: OwnJob): boolean => queued.has(id) || endedAt > sinceMs
 
     const unfinished = this.#jobs.filter(({ endedAt }) => endedAt === undefined)
-    // A job frees its locks before it leaves the queue, and the next holder of a name must know of a rename at once.
-    const perhapsEnded = unfinished.filter(
-      ({ id, worker, values }) => !queued.has(id) || (worker === 'guest-config' && 'name' in values),
-    )
+    const perhapsEnded = unfinished.filter(({ id }) => !queued.has(id))
     const outdated = new Set([...perhapsEnded, ...this.#pickUnsettled(unfinished)])
     const kept = this.#jobs.filter((job) => !outdated.has(job))
 

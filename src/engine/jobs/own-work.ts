@@ -55,6 +55,11 @@ export class StoredWork implements OwnWork {
     return jobs.filter(({ endedAt }) => endedAt === undefined)
   }
 
+  async listRunning(cluster: string, filter?: WorkFilter): Promise<OwnJob[]> {
+    const jobs = await this.#read(await this.#runs.takenIds(), cluster, filter)
+    return jobs.filter(({ state }) => state === 'running')
+  }
+
   async listCurrent(cluster: string): Promise<OwnJob[]> {
     return (await this.#current.list()).filter((job) => job.cluster === cluster)
   }
@@ -105,8 +110,9 @@ export class StoredWork implements OwnWork {
     this.#orders.set(id, order)
     if (this.#orders.size > maxCachedOrders) this.#orders.delete(this.#orders.keys().next().value!)
 
+    // Node 20 gives each object that begins with a spread a shape of its own, which makes loops over them slow.
     const { payload, title, node, placement } = record
-    return { ...order, ...view, payload, title, node, placement, cancelledBy }
+    return { payload, title, node, placement, cancelledBy, ...order, ...view }
   }
 
   #describe(record: JobRecord): OwnOrder {

@@ -105,11 +105,12 @@ if redis.call('ZREM', KEYS[1], ARGV[1]) == 1 then redis.call('ZADD', KEYS[2], 'N
 
 /**
  * BullMQ's lists have every unfinished job. The delayed ones wait for a lock, for a retry, or for their time.
- * KEYS wait active delayed scheduled. Returns the ids in one string, which is far cheaper to parse than hundreds.
+ * KEYS active delayed scheduled [wait]. Returns the ids in one string, which is far cheaper to parse than hundreds.
  */
 const queuedScript = `
 local function join(...) return table.concat(redis.call(...), ' ') .. ' ' end
-return join('LRANGE', KEYS[1], 0, -1) .. join('LRANGE', KEYS[2], 0, -1) .. join('ZDIFF', 2, KEYS[3], KEYS[4])`
+local waiting = KEYS[4] and join('LRANGE', KEYS[4], 0, -1) or ''
+return waiting .. join('LRANGE', KEYS[1], 0, -1) .. join('ZDIFF', 2, KEYS[2], KEYS[3])`
 
 /** KEYS run bullLock [counter]; ARGV view hasEnded token. Returns 0 if a token was given that no longer owns the job. */
 const viewScript = `
@@ -187,6 +188,7 @@ export class Runs {
   #indexKey = () => `${this.prefix}:runs`
   /** Jobs that wait for their time have an index of their own, so that a thousand of them hide no job that runs. */
   #scheduledKey = () => `${this.prefix}:runs-scheduled`
+  #takenKeys = () => [`${this.prefix}:jobs:active`, `${this.prefix}:jobs:delayed`, this.#scheduledKey()]
   #claimKey = (cluster: string, name: string) => `${this.prefix}:claim:${cluster}:${name}`
   #cardJobKey = (card: string) => `${this.prefix}:card-job:${card}`
 
@@ -280,11 +282,16 @@ export class Runs {
 
   /** The jobs that are queued or run, in no order. One that has just ended may still be among them. */
   async queuedIds(): Promise<readonly string[]> {
-    const lists = ['wait', 'active', 'delayed'].map((list) => `${this.prefix}:jobs:${list}`)
-    const reply = String(await this.redis.eval(queuedScript, 4, ...lists, this.#scheduledKey()))
+    const reply = String(await this.redis.eval(queuedScript, 4, ...this.#takenKeys(), `${this.prefix}:jobs:wait`))
     // While the queue is unchanged, callers get the same array, and can keep what they have made of it.
     if (reply !== this.#queued.reply) this.#queued = { reply, ids: reply.split(' ').filter(Boolean) }
     return this.#queued.ids
+  }
+
+  /** Like `queuedIds`, without the jobs that wait for a worker. */
+  async takenIds(): Promise<string[]> {
+    const reply = String(await this.redis.eval(queuedScript, 3, ...this.#takenKeys()))
+    return reply.split(' ').filter(Boolean)
   }
 
   /** A job without its steps, in one round trip. */

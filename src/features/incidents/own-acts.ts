@@ -40,8 +40,13 @@ export const actTexts = defineTexts({
   },
 })
 
+export type NamedJob = Pick<OwnJob, 'id' | 'title' | 'requester' | 'requesterName'>
+
 /** The title of a drill is the question that was confirmed. */
-export const describeJob = ({ id, title, requester, requesterName = requester }: OwnJob, language: Language): string =>
+export const describeJob = (
+  { id, title, requester, requesterName = requester }: NamedJob,
+  language: Language,
+): string =>
   interpolate(actTexts[language].job, { title: title.replace(/^¿|\?$/g, ''), who: requesterName, id: shortJobId(id) })
 
 export const isUnderWay = (job: OwnJob | undefined): boolean => job !== undefined && job.endedAt === undefined
@@ -107,10 +112,10 @@ async function findActs(context: Context, question: Question): Promise<OwnActs> 
 async function readRunningJobs({ services, cluster }: Context, sids: readonly string[]): Promise<Map<string, OwnJob>> {
   const sidBySubject = new Map(sids.map((sid) => [`guest:${vmidOfSid(sid)}`, sid]))
   const changesAny: WorkFilter = ({ subjects }) => subjects.changes.some((subject) => sidBySubject.has(subject))
-  const jobs = sids.length === 0 ? [] : await services.work.listUnfinished(cluster, changesAny)
+  const jobs = sids.length === 0 ? [] : await services.work.listRunning(cluster, changesAny)
 
   const bySid = new Map<string, OwnJob>()
-  for (const job of jobs.filter(({ state }) => state === 'running')) {
+  for (const job of jobs) {
     for (const sid of job.subjects.changes.flatMap((subject) => sidBySubject.get(subject) ?? [])) bySid.set(sid, job)
   }
   return bySid
@@ -156,8 +161,7 @@ async function readStopJobs(
   }
 
   async function findJob(sid: string): Promise<OwnJob | undefined> {
-    const stop = stopsByVmid.get(vmidOfSid(sid))
-    if (!stop) return undefined
+    const stop = stopsByVmid.get(vmidOfSid(sid))!
     if (!isByHa(stop)) return services.work.findByTask(cluster, stop.upid)
 
     const cause = isByNodeShutdown(stop, tasks)
@@ -175,7 +179,8 @@ async function readStopJobs(
     return stopAgeMs + clockToleranceMs >= Date.now() - cause.untilMs ? cause.job : undefined
   }
 
-  return new Map(await Promise.all(sids.map(async (sid) => [sid, await findJob(sid)] as const)))
+  const stoppedSids = sids.filter((sid) => stopsByVmid.has(vmidOfSid(sid)))
+  return new Map(await Promise.all(stoppedSids.map(async (sid) => [sid, await findJob(sid)] as const)))
 }
 
 /** By VMID: the last request to stop a guest that has been neither started nor replaced since. */

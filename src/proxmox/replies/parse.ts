@@ -77,20 +77,21 @@ export const ListText = z
   .default('')
   .transform((text) => text.split(/[,; ]+/).filter((part) => part !== ''))
 
-/** Checked without copying it: a list can have 10,000 rows, and is read once for each type. */
-const TypedRow = z.custom<{ type: string }>((row) => typeof (row as { type?: unknown } | null)?.type === 'string', {
-  path: ['type'],
-  error: 'expected a row with a type',
-})
-
 /**
  * The rows of some types in a list. Rows of other types, such as those of a later version, are skipped; a row of a wanted
  * type must be right.
  */
 export function rowsOf<T>(types: readonly string[], row: z.ZodType<T>): z.ZodType<T[]> {
-  return z.array(TypedRow).transform((rows, context) =>
+  return z.array(z.unknown()).transform((rows, context) =>
     rows.flatMap((value, index) => {
-      if (!types.includes(value.type)) return []
+      // A schema would be slow here: a list can have 10,000 rows, and is read once for each type.
+      const type = (value as { type?: unknown } | null)?.type
+      if (typeof type !== 'string') {
+        context.addIssue({ code: 'custom', message: 'expected a row with a type', path: [index, 'type'] })
+        return []
+      }
+      if (!types.includes(type)) return []
+
       const parsed = row.safeParse(value)
       if (parsed.success) return [parsed.data]
       const { path, message } = findDeepestIssue(parsed.error.issues[0] as z.core.$ZodIssue)
