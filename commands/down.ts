@@ -31,6 +31,7 @@ import { describeJob, isUnderWay, listNodeActFields, readOwnActs } from '../src/
 import { readCluster } from '../src/features/incidents/read-cluster.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 import { warnOfLeftIgnored } from '../src/features/power/left-ignored.ts'
+import { isPowerJob } from '../src/features/power/planned-outage.ts'
 import type { Proxmox } from '../src/proxmox/port.ts'
 
 const maxGuests = 20
@@ -170,7 +171,7 @@ export default defineCommand({
       stopped,
       inJob,
       requested,
-    } = groupGuests(await withRequestedStates(guests, proxmox, signal), incidents, acts.bySid)
+    } = groupGuests(await withRequestedStates(guests, acts.bySid, proxmox, signal), incidents, acts.bySid)
     const down = [...frozen, ...broken, ...silent, ...failed]
     const unknownCount = unknown.length + unfamiliar.length
     const isLate = ({ node }: ObservedGuest): boolean => lateNodes.includes(node)
@@ -325,16 +326,25 @@ function groupGuests(
   return groups
 }
 
-/** A disarmed HA lists each of its guests as `freeze`, also one that it was told to keep stopped. */
+/**
+ * A disarmed HA does not list what is wanted of its guests. It calls each `freeze`, also one that it was told to keep
+ * stopped. In the mode `ignore`, one that a job has stopped stays `started`.
+ */
 async function withRequestedStates(
   guests: readonly ObservedGuest[],
+  jobsBySid: ReadonlyMap<string, OwnJob>,
   proxmox: Proxmox,
   signal: AbortSignal,
 ): Promise<readonly ObservedGuest[]> {
-  const isInDoubt = ({ haState, running }: ObservedGuest): boolean => haState === 'freeze' && !running
-  const resources = guests.some(isInDoubt) ? await observe(proxmox.haResources({ signal })) : undefined
-  if (!resources?.isKnown) return guests
+  // The guests that the shutdown of the cluster has stopped are meant to run again.
+  const isMeantToBeOff = (job: OwnJob | undefined): boolean => job !== undefined && !isPowerJob(job)
+  const isInDoubt = ({ guest, haState, running }: ObservedGuest): boolean =>
+    !running && (haState === 'freeze' || (haState === 'started' && isMeantToBeOff(jobsBySid.get(guest))))
+  const entries = guests.some(isInDoubt) ? await observe(proxmox.haStatus({ signal })) : undefined
+  if (!entries?.isKnown) return guests
 
-  const states = new Map(resources.value.map(({ sid, state }) => [sid, state]))
+  const states = new Map(
+    entries.value.map(({ sid, state, requestState }) => [sid, state === 'ignore' ? 'ignored' : requestState]),
+  )
   return guests.map((one) => (isInDoubt(one) ? { ...one, haState: states.get(one.guest) ?? one.haState } : one))
 }

@@ -6,11 +6,13 @@
  * incidents go through `observe`, which turns a failure into "unknown" with its reason. Each topic becomes a `Line`
  * with a state and perhaps a problem. The title names the first problems, and says "healthy" only if there are none.
  */
+
 import { z } from 'zod'
 import { summarizeCeph } from '../src/cluster/ceph/problems.ts'
 import { isCephType, readCeph } from '../src/cluster/ceph/read.ts'
 import { findStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
 import { sidOf } from '../src/cluster/guests/ha-state.ts'
+import { findArming } from '../src/cluster/ha/arming.ts'
 import { listSpareFields, readSpareNodes, withoutSpares } from '../src/cluster/hosts/spare-nodes.ts'
 import { readVotersOf } from '../src/cluster/hosts/voters.ts'
 import { describeBoot } from '../src/cluster/nodes/boot.ts'
@@ -48,7 +50,7 @@ import { createRenderContext } from '../src/features/incidents/cards/incident-li
 import { isOnlyAboutNodes } from '../src/features/incidents/maintenance.ts'
 import { listNodeActFields, readOwnActs } from '../src/features/incidents/own-acts.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
-import { isShuttingDown } from '../src/features/power/planned-outage.ts'
+import { isPowerJob, isShuttingDown } from '../src/features/power/planned-outage.ts'
 
 const maxProblemsInTitle = 2
 const maxIncidents = 50
@@ -109,7 +111,7 @@ export default defineCommand({
       observe(readVotes()),
       observe(proxmox.haStatus({ signal })),
       observe(proxmox.clusterTasks({ signal })),
-      observe(services.work.listUnfinished(cluster).then((all) => all.slice(0, maxTasks))),
+      observe(services.jobs.list({ cluster, live: true, limit: maxTasks })),
       observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
       services.drains.list(cluster),
       readSpareNodes({ proxmox, services, cluster, signal }),
@@ -143,25 +145,31 @@ export default defineCommand({
     const otherIncidents = mapObserved(incidents, (open) =>
       open.filter((incident) => !isOnlyAboutNodes(incident, spares)),
     )
-    const liveJobs = jobs.isKnown ? jobs.value : []
+    const namedJobs = mapObserved(jobs, (all) =>
+      all.map((job) => ({ ...job, requesterName: services.access.nameOf(job.requester) })),
+    )
+    const powerJobs = shutdown ? await services.work.listUnfinished(cluster, isPowerJob) : []
+    // A guest that is stopped while HA ignores all guests keeps the state `started`.
+    const isHaIgnoring = ha.isKnown && findArming(ha.value).mode === 'ignore'
     const acts = await readOwnActs(
       { proxmox, services, cluster, signal },
       {
         offlineNodes: [...downNodes].filter((node) => !spares.includes(node)),
         sids: guests.filter((guest) => guest.haState !== undefined && judgeGuest(guest) === 'stopped').map(sidOf),
         incidents: incidents.isKnown ? incidents.value : [],
+        tasks: isHaIgnoring && tasks.isKnown ? tasks.value : [],
       },
     )
     const guestsWithoutJob = guests.filter((guest) => !acts.bySid.has(sidOf(guest)))
     const otherLines: Line[] = [
-      ...owedStartLines(shutdown, liveJobs, caller, texts),
+      ...owedStartLines(shutdown, powerJobs, caller, texts),
       ...bootLines,
       ...troubleLines(guestsWithoutJob, downNodes, texts, await services.signals?.read(cluster)),
       haSummary,
       storage,
       ...ceph.map((line) => ({ ...line, problem: `Ceph: ${line.value.split(' · ')[0]}` })),
       tasksLine(tasks, guests, texts),
-      jobsLine(jobs, texts),
+      jobsLine(namedJobs, texts),
       incidentsLine(otherIncidents, renderContext, texts),
       await readHealthLine(services, cluster, caller, quorum.state),
     ]
@@ -174,7 +182,7 @@ export default defineCommand({
     )
     let state: State = lines.some((line) => line.state === 'failed') ? 'failed' : 'warning'
     let title = translate('title', { cluster, problems: problems.slice(0, maxProblemsInTitle).join(', ') })
-    if (isShuttingDown(shutdown, liveJobs)) {
+    if (isShuttingDown(shutdown, powerJobs)) {
       title = translate('shuttingDown', { cluster })
     } else if (problems.length === 0) {
       state = 'ok'
@@ -210,7 +218,7 @@ export default defineCommand({
     if (quorum.state === 'info') card.isPartlyUnknown = true
 
     // An incident names guests of all pools.
-    if (caller.pools || isShuttingDown(shutdown, liveJobs)) return answer(card)
+    if (caller.pools || isShuttingDown(shutdown, powerJobs)) return answer(card)
 
     const situation = {
       downNodes: neededNodes.filter((node) => !isUp(node) && !boots.has(node.name)),

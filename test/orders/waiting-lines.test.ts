@@ -90,6 +90,7 @@ describe('a line waits', () => {
     await type('vm start db1')
     const { id, job } = await type('vm reboot db1')
     expect((await type('job list')).table!.rows[0]).toContain('vm reboot db1')
+    expect((await type('status')).fields!.find(({ name }) => /jobs/i.test(name))!.value).toContain('vm reboot db1')
 
     expect((await type(`job cancel ${job}`, 'viewer')).error?.code).toBe('not-allowed')
     await type(`job cancel ${job}`)

@@ -32,7 +32,7 @@ import { describeTask } from '../../proxmox/tasks/task-titles.ts'
 import { incidentTitle } from '../incidents/cards/incident-card.ts'
 import type { RenderContext } from '../incidents/cards/incident-lines.ts'
 import type { Incident } from '../incidents/incidents.ts'
-import { describeJob } from '../incidents/own-acts.ts'
+import { describeJob, type NamedJob } from '../incidents/own-acts.ts'
 import { isPowerJob } from '../power/planned-outage.ts'
 import type { ShutdownRecord } from '../power/shutdown-record.ts'
 import { type ClusterSignals, findVerdict } from '../watch/signals/signals.ts'
@@ -291,7 +291,7 @@ export function tasksLine(tasks: Observed<Task[]>, guests: readonly Guest[], tex
   return line
 }
 
-export function jobsLine(reading: Observed<OwnJob[]>, { translate, strings, language }: Texts): Line {
+export function jobsLine(reading: Observed<NamedJob[]>, { translate, strings, language }: Texts): Line {
   if (!reading.isKnown) return buildListLine(translate('jobs'), [], strings.common.unknown)
 
   const jobs = reading.value

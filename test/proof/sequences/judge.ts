@@ -52,6 +52,7 @@ function judgeStatus(card: Message, cluster: SimCluster): string[] {
   const runningCount = guests.filter((guest) => findProcess(cluster, guest)?.qmpstatus === 'running').length
   const counts = `${runningCount} of ${guests.length} running`
   const faults = readField(card, 'Guests').startsWith(counts) ? [] : [`does not say ${counts}`]
+  if (readField(card, 'Stopped, but') !== '') faults.push('warns of a guest that was stopped on request')
 
   for (const { name, power } of cluster.nodes) {
     const isShownOffline = /\boff/.test(card.table?.rows.find(([node]) => node === name)?.[1] ?? '')
