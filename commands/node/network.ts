@@ -140,7 +140,7 @@ export default defineCommand({
   aliases: { es: ['red'] },
   role: 'admin',
   risk: 'endangers',
-  subjects: { changes: ['node:{nodes}', 'bridge:{iface?}'], uses: ['member:*'] },
+  subjects: { changes: ['node:{nodes}', 'guests-on:{nodes}', 'bridge:{iface?}'], uses: ['member:*'] },
   readsWithout: 'iface',
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
   args: z.object({
