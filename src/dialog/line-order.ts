@@ -135,8 +135,10 @@ function mayDependOn(later: Arrival, earlier: Arrival): boolean {
   const count = (subjects: Subjects): Subjects => (isOwn ? subjects : withoutWildcards(subjects))
   if (matchDependencies(count(later.subjects))(count(earlier.subjects))) return true
 
-  const mayInclude = ({ subjects }: Arrival, { guests }: Arrival): boolean =>
-    guests.length > 0 && (changesSelection(subjects) || subjects.changes.includes('ha'))
+  const changesUnnamedGuests = ({ subjects }: Arrival): boolean =>
+    changesSelection(subjects) || subjects.changes.includes('ha')
+  const mayInclude = (one: Arrival, other: Arrival): boolean =>
+    changesUnnamedGuests(one) && (other.guests.length > 0 || changesUnnamedGuests(other))
   const changesByVmid = later.guests.some((one) => isVmid(one) && later.subjects.changes.includes(`guest:${one}`))
   return (
     mayInclude(later, earlier) ||
