@@ -31,6 +31,7 @@ import {
   possibleApprovers,
 } from './approvals.ts'
 import { checkDecider, validApprovals } from './deciders.ts'
+import { findDependencies } from './dependencies.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { actNow, followPlan, planOrWait, startJob } from './execute.ts'
 import { formCard } from './form.ts'
@@ -40,6 +41,7 @@ import { auditOrder, planOrder } from './planning.ts'
 import { describeRequest, formatFormLine } from './request.ts'
 import { locateOrder, requireRequesterRole } from './rights.ts'
 import { findNameFault } from './typed-name.ts'
+import { waitFor } from './wait.ts'
 
 type Decider = Pick<Click, 'identity' | 'target' | 'action'>
 
@@ -133,7 +135,8 @@ async function confirmOrApprove(click: Click, asked: PendingOrder, services: Dis
 
   const order = await locateOrder(await checkWaitingOrder(asked.order, services), services)
   const pending = { ...asked, order }
-  const plan = await planOrder(order, services)
+  const plan = await planOrder(order, services).catch((error) => waitInsteadOfRefusing(error, click, asked, services))
+  if (plan === 'waits') return
   if (plan.kind === 'answer') {
     await services.pendingOrders.remove(pending)
     return closeCards(pending, services, () => ({ state: 'info', ...plan.answer }))
@@ -152,6 +155,27 @@ async function confirmOrApprove(click: Click, asked: PendingOrder, services: Dis
   if (click.action === 'approve') return approve(click, pending, plan, services)
   if (pending.kind === 'confirm') return confirm(click, pending, plan, services)
   await confirmAgain(click, pending, plan, services)
+}
+
+/**
+ * An open question holds no colleague back, so their backup may have locked the guest by the time of the click. The
+ * order then waits for that job, and asks again.
+ */
+async function waitInsteadOfRefusing(
+  error: unknown,
+  click: Click,
+  pending: PendingOrder,
+  services: DispatchServices,
+): Promise<'waits'> {
+  const mayWait = error instanceof UserError && pending.kind === 'confirm' && !click.countdown
+  // A click that is delivered again may already have queued its job.
+  if (!mayWait || (await services.work.find(jobIdOf(pending.order)))) throw error
+
+  const dependencies = await findDependencies(pending.order, services)
+  if (dependencies.length === 0) throw error
+
+  await waitFor(dependencies, pending.order, services, pending)
+  return 'waits'
 }
 
 /** Nobody has confirmed, so neither the card nor the audit trail says so. */

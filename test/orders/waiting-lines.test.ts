@@ -1,5 +1,6 @@
 /** Lines beside each other, in a real bot. Its worker is started late, so that a job stays unfinished for as long as a test needs. */
 
+import { setTimeout as delay } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { nameAnswerCard } from '../../src/core/cards/block-cards.ts'
 import type { Message } from '../../src/core/message.ts'
@@ -72,6 +73,28 @@ describe('a line waits', () => {
     await type('vm stop web1')
     expect((await type('vm set web1 cores:3')).text).toContain('still asks a question')
     expect((await type('vm set web1 cores:4', 'admin')).title).not.toContain('Waiting')
+  })
+
+  test("for a colleague's job that has locked the guest before its Confirm, and then asks again", async () => {
+    const stop = await type('vm stop web1')
+    await type('vm set web1 memory:3G', 'admin')
+    const guest = installation.sim.cluster.nodes[0]!.config.guests.get(100)!
+    guest.lock = 'snapshot'
+    await bot.click('operator', stop.id, 'confirm')
+    const { title } = await cardIn(stop.id, 'queued').finally(() => delete guest.lock)
+    expect(title).toBe('Waiting: vm stop web1')
+
+    await withWorker(async () => expect((await cardIn(stop.id, 'waiting')).title).toBe('Stop VM 100 (web1)'))
+  })
+
+  test('for a line that is still being planned, if both select guests', async () => {
+    const { cluster } = installation.sim
+    cluster.intercept = (_call, carryOut) => delay(100).then(carryOut)
+    onTestFinished(() => void delete cluster.intercept)
+
+    await bot.say('operator', '/pve vm reboot tag:web')
+    const [card] = await paste(['vm shutdown node:pve1'])
+    expect((await cardIn(card!, 'queued', 'waiting')).text).toContain('Waits for `vm reboot tag:web`')
   })
 
   test('without keeping a typed yes from the question before it', async () => {
