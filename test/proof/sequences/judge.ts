@@ -71,9 +71,9 @@ function judgeDown(card: Message, cluster: SimCluster): string[] {
 
   return guests.flatMap((guest) => {
     const state = findProcess(cluster, guest)?.qmpstatus ?? 'stopped'
-    const heading = card.fields?.find(({ value }) =>
-      value.includes(`${guest.vmid} (${currentName(guest)}) on ${guest.node}`),
-    )?.name
+    // A cancelled restore leaves a guest without a name.
+    const title = (guest.keys.name ?? guest.keys.hostname) ? `${guest.vmid} (${currentName(guest)})` : guest.vmid
+    const heading = card.fields?.find(({ value }) => value.includes(`${title} on ${guest.node}`))?.name
     const mayBeUnexplained = state === 'stopped' && !runningAtFirst.includes(guest.vmid)
     if (mayBeUnexplained && heading === 'Stopped, with no sign of a failure') return []
     return heading === headings[state] ? [] : [`lists ${guest.vmid}, which is ${state}, under ${heading}`]

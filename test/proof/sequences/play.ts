@@ -17,6 +17,8 @@ interface Model {
   state: string[]
 }
 
+const rename = /^(?:vm|ct) set (\w+) name:(\w+)/
+
 const hasSucceeded = ({ state, form }: Message): boolean => !form && ['ok', 'warning', 'info'].includes(state)
 
 /** Like the `check` of a command in fast-check's model-based tests, a refusal leaves the line out. */
@@ -62,10 +64,19 @@ function listOrders(lines: readonly string[]): string[][] {
   return lines.flatMap((line, index) => listOrders(lines.toSpliced(index, 1)).map((rest) => [line, ...rest]))
 }
 
+/** A question is about a guest, not its name. So a line that was asked before a rename may be carried out after it. */
+function followRename(lines: readonly string[]): string[][] {
+  const renameIndex = lines.findIndex((line) => rename.test(line))
+  if (renameIndex < 0) return []
+
+  const [, oldName, newName] = rename.exec(lines[renameIndex]!)!
+  return [lines.map((line, index) => (index > renameIndex ? line.replace(oldName!, newName!) : line))]
+}
+
 /** The order in which the cards have ended is the likeliest, so it is tried first. */
 async function matchesSomeOrder(site: Site, sent: readonly Sent[], state: readonly string[]): Promise<boolean> {
   const ended = sent.toSorted((a, b) => a.endedAtMs! - b.endedAtMs!).map(({ line }) => line)
-  for (const order of listOrders(ended)) {
+  for (const order of listOrders(ended).flatMap((lines) => [lines, ...followRename(lines)])) {
     const model = await playOneByOne(site, order, order.length)
     if (listDifferences(model.state, state).length === 0) return true
   }
