@@ -42,6 +42,8 @@ async function readOnce(card: string, services: DispatchServices): Promise<Order
     if (decision?.isDropped) return 'cancelled'
     // A job that has reached its result despite a cancel ends as a warning. Nobody wants what was to follow it.
     if (job?.state === 'warning' && isCancelRequested) return 'cancelled'
+    // The question that has replaced a job may have ended without another one.
+    if (job?.state === 'cancelled' && message?.state === 'ok' && message.job === undefined) return 'done'
     if (job) return judgeJob(job)
 
     // Its line is still being read.

@@ -9,7 +9,7 @@
  * This can run again after a crash, as long as the job has stored no step. The id of a replacing job follows from the
  * order, so there is still only one.
  */
-import { type Answer, approvalClasses, type RunPlan } from '../core/command.ts'
+import { type Answer, approvalClasses, type ChangePlan, type RunPlan } from '../core/command.ts'
 import { requireSameGuests } from '../core/guests/guest-identity.ts'
 import { type Order, type OrderedJob, settlePlacement } from '../core/order.ts'
 import type { OwnWork } from '../core/work/own-work.ts'
@@ -69,9 +69,17 @@ export async function replan(
 
   const plan = await planOrder(pinGuest(job, seen, services), services)
   if (plan.kind === 'answer') return { kind: 'answered', answer: plan.answer }
-  if (plan.kind === 'act') throw new Error(`${job.path} plans no job any more`)
 
   const nextOrder = toNextOrder(job)
+  const replaceByQuestion = async (): Promise<Replanned> => {
+    await requireStillRunning()
+    await askAgain(nextOrder, plan, services)
+    await notifyOfChangedPlan(nextOrder, plan.title, services.outbox)
+    return { kind: 'replaced' }
+  }
+  // The change may need no job any more: an HA group that has lost its last guest is only stored in Quorum.
+  if (plan.kind === 'act') return replaceByQuestion()
+
   if (hasDueTime(job)) {
     const obstacle = findObstacle(job, plan, history, services)
     if (!obstacle) return { kind: 'go', job: await dateDueJob(job, plan, services) }
@@ -88,12 +96,7 @@ export async function replan(
 
   const hasChanged = !isAgreedPlan(plan, job.plan, job, services)
   const needsConfirmation = approvalClasses(entry.command, plan).length > 0
-  if (hasChanged && needsConfirmation) {
-    await requireStillRunning()
-    await askAgain(nextOrder, plan, services)
-    await notifyOfChangedPlan(nextOrder, plan.title, services.outbox)
-    return { kind: 'replaced' }
-  }
+  if (hasChanged && needsConfirmation) return replaceByQuestion()
 
   if (!hasSameLocks(job, plan, services)) {
     await requireStillRunning()
@@ -129,7 +132,7 @@ async function dateDueJob(job: DueJob, plan: RunPlan, services: DispatchServices
 }
 
 /** The bot removes the question that started a job after it has queued the job, so that can happen at any moment here. */
-async function askAgain(order: Order, plan: RunPlan, services: DispatchServices): Promise<void> {
+async function askAgain(order: Order, plan: ChangePlan, services: DispatchServices): Promise<void> {
   const answered = await services.pendingOrders.find(order.card)
   await askToConfirm(order, plan, services, { after: answered, isChanged: true })
   if (answered === undefined) return

@@ -238,6 +238,22 @@ test('lines that are sent without a pause end as they would one by one', async (
   })
 })
 
+test('a job that a colleague has made needless asks again, and the line behind it still runs', async () => {
+  await type('ha add web1', 'admin')
+  const group = await type('ha group create old pve1 guests:web1', 'admin')
+  await withWorker(() => cardIn(group.id, 'ok', 'warning'))
+
+  const deletion = await type('ha group delete old', 'admin')
+  await type('ha group create new pve1 guests:web1')
+  await bot.click('admin', deletion.id, 'confirm')
+  await cardIn(deletion.id, 'queued')
+  const next = await type('ha group create old pve2', 'admin')
+
+  await withWorker(() => cardIn(deletion.id, 'waiting'))
+  await bot.click('admin', deletion.id, 'confirm')
+  expect((await cardIn(next.id, 'ok', 'refused')).state).toBe('ok')
+})
+
 test('a line whose person has lost the role during its wait is refused', async () => {
   await type('vm set db1 cores:4', 'admin')
   const { id } = await type('vm start db1')
