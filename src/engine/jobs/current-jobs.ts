@@ -43,7 +43,7 @@ export class CurrentJobs {
   }
 
   async #read(): Promise<OwnJob[]> {
-    const [queuedIds, newestIds] = await Promise.all([this.#runs.queuedIds(), this.#runs.ids(newestJobCount)])
+    const [queuedIds, newestIds] = await Promise.all([this.#runs.queue.queuedIds(), this.#runs.ids(newestJobCount)])
     const queued = new Set(queuedIds)
     const sinceMs = Date.now() - keepEndedMs
     const isCurrent = ({ id, createdAt, endedAt = createdAt }: OwnJob): boolean => queued.has(id) || endedAt > sinceMs

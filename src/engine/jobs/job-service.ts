@@ -145,7 +145,7 @@ export class JobService implements Jobs {
 
   async #listLiveIds(): Promise<string[]> {
     const { runs } = this.#options
-    const queued = new Set(await runs.queuedIds())
+    const queued = new Set(await runs.queue.queuedIds())
     return (await runs.ids()).filter((id) => queued.has(id))
   }
 

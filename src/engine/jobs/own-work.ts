@@ -36,7 +36,7 @@ export class StoredWork implements OwnWork {
   }
 
   async listOrders(cluster: string): Promise<OwnOrder[]> {
-    const ids = await this.#runs.queuedIds()
+    const ids = await this.#runs.queue.queuedIds()
     const orders = this.#ordersByQueue.get(ids) ?? (await this.#readOrders(ids))
     this.#ordersByQueue.set(ids, orders)
     return orders.filter((order) => order.cluster === cluster)
@@ -51,12 +51,12 @@ export class StoredWork implements OwnWork {
   }
 
   async listUnfinished(cluster: string, filter?: WorkFilter): Promise<OwnJob[]> {
-    const jobs = await this.#read(await this.#runs.queuedIds(), cluster, filter)
+    const jobs = await this.#read(await this.#runs.queue.queuedIds(), cluster, filter)
     return jobs.filter(({ endedAt }) => endedAt === undefined)
   }
 
   async listRunning(cluster: string, filter?: WorkFilter): Promise<OwnJob[]> {
-    const jobs = await this.#read(await this.#runs.takenIds(), cluster, filter)
+    const jobs = await this.#read(await this.#runs.queue.takenIds(), cluster, filter)
     return jobs.filter(({ state }) => state === 'running')
   }
 

@@ -23,6 +23,7 @@ import { readLossTime } from '../store/data-loss.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { RecordMonitor, RecordState, TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
+import { QueueLists } from './queue-lists.ts'
 
 /** A job as it was ordered. It is signed and never changes. */
 export interface JobRecord extends OrderedJob {
@@ -103,15 +104,6 @@ return 1`
 const unscheduleScript = `
 if redis.call('ZREM', KEYS[1], ARGV[1]) == 1 then redis.call('ZADD', KEYS[2], 'NX', ARGV[2], ARGV[1]) end`
 
-/**
- * BullMQ's lists have every unfinished job. The delayed ones wait for a lock, for a retry, or for their time.
- * KEYS active delayed scheduled [wait]. Returns the ids in one string, which is far cheaper to parse than hundreds.
- */
-const queuedScript = `
-local function join(...) return table.concat(redis.call(...), ' ') .. ' ' end
-local waiting = KEYS[4] and join('LRANGE', KEYS[4], 0, -1) or ''
-return waiting .. join('LRANGE', KEYS[1], 0, -1) .. join('ZDIFF', 2, KEYS[2], KEYS[3])`
-
 /** KEYS run bullLock [counter]; ARGV view hasEnded token. Returns 0 if a token was given that no longer owns the job. */
 const viewScript = `
 if ARGV[3] ~= '' and redis.call('GET', KEYS[2]) ~= ARGV[3] then return 0 end
@@ -169,14 +161,15 @@ export class Runs {
   readonly redis: Redis
   readonly prefix: string
   readonly monitor: RecordMonitor
+  readonly queue: QueueLists
   readonly #recordCrypto: RecordCrypto
   readonly #track: TrackRecord
-  #queued: { reply: string; ids: readonly string[] } = { reply: '', ids: [] }
 
   constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
     this.redis = redis
     this.prefix = prefix
     this.monitor = recordCrypto.monitor
+    this.queue = new QueueLists(redis, prefix, this.#scheduledKey())
     this.#recordCrypto = recordCrypto
     this.#track = recordCrypto.monitor.register('job', async (id) =>
       this.#countRevision(id, await redis.hgetall(this.#runKey(id))),
@@ -188,7 +181,6 @@ export class Runs {
   #indexKey = () => `${this.prefix}:runs`
   /** Jobs that wait for their time have an index of their own, so that a thousand of them hide no job that runs. */
   #scheduledKey = () => `${this.prefix}:runs-scheduled`
-  #takenKeys = () => [`${this.prefix}:jobs:active`, `${this.prefix}:jobs:delayed`, this.#scheduledKey()]
   #claimKey = (cluster: string, name: string) => `${this.prefix}:claim:${cluster}:${name}`
   #cardJobKey = (card: string) => `${this.prefix}:card-job:${card}`
 
@@ -278,20 +270,6 @@ export class Runs {
   /** Newest first, without the jobs that wait for their time. */
   async ids(limit: number = maxStoredJobs): Promise<string[]> {
     return this.redis.zrevrange(this.#indexKey(), 0, limit - 1)
-  }
-
-  /** The jobs that are queued or run, in no order. One that has just ended may still be among them. */
-  async queuedIds(): Promise<readonly string[]> {
-    const reply = String(await this.redis.eval(queuedScript, 4, ...this.#takenKeys(), `${this.prefix}:jobs:wait`))
-    // While the queue is unchanged, callers get the same array, and can keep what they have made of it.
-    if (reply !== this.#queued.reply) this.#queued = { reply, ids: reply.split(' ').filter(Boolean) }
-    return this.#queued.ids
-  }
-
-  /** Like `queuedIds`, without the jobs that wait for a worker. */
-  async takenIds(): Promise<string[]> {
-    const reply = String(await this.redis.eval(queuedScript, 3, ...this.#takenKeys()))
-    return reply.split(' ').filter(Boolean)
   }
 
   /** A job without its steps, in one round trip. */
