@@ -209,13 +209,16 @@ async function planForSelection(context: PowerContext, { action, bulk, text }: P
   const { timeout: seconds, force } = args
   const afterTimeout = force ? 'thenStopped' : 'thenRunningWithoutHa'
 
-  return planBulkJob(context, await selectGuests(context), bulk!, {
+  const selected = await selectGuests(context)
+  const plan = planBulkJob(context, selected, bulk!, {
     worker: 'guest-power',
     options: { action, timeoutSeconds: seconds, force: force || undefined, maySkip: true },
     fields: optionalField(translate('timeout'), seconds && translate(afterTimeout, { seconds })),
     warnings: text.en.warning ? [translate('warning', { vmid: filterText(args) })] : [],
     shell: (guest) => `${guestCliName(guest)} ${action} ${guest.vmid}`,
   })
+  if (plan.kind === 'run') plan.usesHa = selected.guests.some(({ haState }) => haState !== undefined)
+  return plan
 }
 
 function planForGuest(

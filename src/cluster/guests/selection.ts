@@ -171,7 +171,6 @@ export function planBulkJob<Name extends string = never>(
       clicks: [strings.guests.clickEach, translate('click', values)],
     },
   }
-  if (worker === 'guest-power') details.usesHa = guests.some(({ haState }) => haState !== undefined)
   if (plan.risk) details.risk = plan.risk
   return planJob(job, details)
 }
