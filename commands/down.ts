@@ -31,7 +31,7 @@ import { describeJob, isUnderWay, listNodeActFields, readOwnActs } from '../src/
 import { readCluster } from '../src/features/incidents/read-cluster.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 import { warnOfLeftIgnored } from '../src/features/power/left-ignored.ts'
-import { isPowerJob } from '../src/features/power/planned-outage.ts'
+import { leavesGuestOff } from '../src/features/power/planned-outage.ts'
 import type { Proxmox } from '../src/proxmox/port.ts'
 
 const maxGuests = 20
@@ -336,10 +336,8 @@ async function withRequestedStates(
   proxmox: Proxmox,
   signal: AbortSignal,
 ): Promise<readonly ObservedGuest[]> {
-  // The guests that the shutdown of the cluster has stopped are meant to run again.
-  const isMeantToBeOff = (job: OwnJob | undefined): boolean => job !== undefined && !isPowerJob(job)
   const isInDoubt = ({ guest, haState, running }: ObservedGuest): boolean =>
-    !running && (haState === 'freeze' || (haState === 'started' && isMeantToBeOff(jobsBySid.get(guest))))
+    !running && (haState === 'freeze' || (haState === 'started' && leavesGuestOff(jobsBySid.get(guest))))
   const entries = guests.some(isInDoubt) ? await observe(proxmox.haStatus({ signal })) : undefined
   if (!entries?.isKnown) return guests
 

@@ -48,9 +48,9 @@ import {
 import { statusTexts } from '../src/features/health/status-texts.ts'
 import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
 import { isOnlyAboutNodes } from '../src/features/incidents/maintenance.ts'
-import { listNodeActFields, readOwnActs } from '../src/features/incidents/own-acts.ts'
+import { isUnderWay, listNodeActFields, readOwnActs } from '../src/features/incidents/own-acts.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
-import { isPowerJob, isShuttingDown } from '../src/features/power/planned-outage.ts'
+import { isPowerJob, isShuttingDown, leavesGuestOff } from '../src/features/power/planned-outage.ts'
 
 const maxProblemsInTitle = 2
 const maxIncidents = 50
@@ -111,6 +111,7 @@ export default defineCommand({
       observe(readVotes()),
       observe(proxmox.haStatus({ signal })),
       observe(proxmox.clusterTasks({ signal })),
+      // This is only shown. Unlike `services.work`, it includes the lines that still wait to become jobs.
       observe(services.jobs.list({ cluster, live: true, limit: maxTasks })),
       observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
       services.drains.list(cluster),
@@ -160,7 +161,10 @@ export default defineCommand({
         tasks: isHaIgnoring && tasks.isKnown ? tasks.value : [],
       },
     )
-    const guestsWithoutJob = guests.filter((guest) => !acts.bySid.has(sidOf(guest)))
+    const guestsWithoutJob = guests.filter((guest) => {
+      const job = acts.bySid.get(sidOf(guest))
+      return !isUnderWay(job) && !leavesGuestOff(job)
+    })
     const otherLines: Line[] = [
       ...owedStartLines(shutdown, powerJobs, caller, texts),
       ...bootLines,

@@ -37,6 +37,9 @@ const outageTexts = defineTexts({
 export const isPowerJob = ({ worker }: { worker: string }): boolean =>
   worker === 'cluster-shutdown' || worker === 'cluster-start'
 
+/** For the job that has stopped a guest. Those that the shutdown of the cluster has stopped are meant to run again. */
+export const leavesGuestOff = (job: { worker: string } | undefined): boolean => job !== undefined && !isPowerJob(job)
+
 /** When the last node got its command. It is 0 if none did. */
 const findLastCommandMs = ({ nodes }: ShutdownRecord): number =>
   Math.max(0, ...nodes.map(({ commandedAtMs = 0 }) => commandedAtMs))
