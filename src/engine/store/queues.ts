@@ -40,7 +40,14 @@ export const takeover = { lockDuration: 10_000, stalledInterval: 5_000, maxStall
 
 /** Opens a BullMQ queue. Errors of its connection are logged where the connection was made. */
 export function openQueue<T = unknown>(name: string, { redis, prefix }: Installation, defaults: JobsOptions): Queue<T> {
-  const queue = new Queue<T>(name, { connection: redis as never, prefix, defaultJobOptions: defaults })
+  const queue = new Queue<T>(name, {
+    connection: redis as never,
+    prefix,
+    defaultJobOptions: defaults,
+    // BullMQ asks for the version once. If Redis is away just then, the queue repeats that error for as long as the
+    // process lives. `refuseOldServer` checks the version instead.
+    skipVersionCheck: true,
+  })
   queue.on('error', () => {})
   return queue as Queue<T>
 }

@@ -8,6 +8,7 @@ import { generate } from 'selfsigned'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { readEnvironment } from '../../../src/config.ts'
 import { lossTimeLua, readLossTime, recordLoss } from '../../../src/engine/store/data-loss.ts'
+import { openQueue } from '../../../src/engine/store/queues.ts'
 import { connect, connectOnce, waitUntilConnected } from '../../../src/engine/store/redis.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 
@@ -122,6 +123,21 @@ test('a request that Redis leaves unanswered fails', async () => {
   const [waiting, behind] = [redis.blpop('never-filled', 0), redis.multi().ping().exec()]
 
   await Promise.all([waiting, behind].map((request) => expect(request).rejects.toThrow('Command timed out')))
+})
+
+test('a queue that was opened while Redis did not answer takes jobs afterwards', async () => {
+  const { redis: other, prefix } = testRedis.newKeyspace()
+  const redis = await connectForRequests()
+  const silence = expect(redis.blpop(`${prefix}:silence`, 0)).rejects.toThrow('Command timed out')
+  const queue = openQueue('inbox', { redis, prefix }, {})
+  onTestFinished(() => queue.close())
+  await expect(queue.count()).rejects.toThrow('Command timed out')
+  await silence
+
+  await other.lpush(`${prefix}:silence`, 'ended')
+  await queue.add('said', {}, { jobId: 'one' })
+
+  expect(await queue.getJobState('one')).toBe('waiting')
 })
 
 test('a request that Redis answers while this process is busy does not fail', async () => {
