@@ -1,7 +1,7 @@
 /** What the answers and the watcher say during and after Quorum's own acts. Win11 is under HA, and db is not. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { forPeople } from '../../../src/core/message.ts'
-import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { Channel, fieldOf, tasksOf } from '../../cluster/guests/installation.ts'
 import { DrillWorld } from '../../features/drills/world.ts'
 import { until } from '../../until.ts'
@@ -11,7 +11,7 @@ const speed = 20
 const sim = () => world.installation.sim.cluster
 
 beforeAll(async () => {
-  world = await DrillWorld.start()
+  world = await DrillWorld.start({ approvals: { destroys: 0 } })
   const { installation, more } = world
   await world.startGuestWithoutHa(107, 'db')
   ;[world.chat] = await Promise.all([installation.bot('acts', more), installation.localWorker('acts', more)])
@@ -152,4 +152,24 @@ test('none of this has opened an incident, and a later failure is not put down t
   await world.advanceUntil(() => !world.node('pve1').member, 'the loss')
   await sim().clock.sleep(20)
   expect(fieldOf(await type('down'), 'On request')).toBeUndefined()
+})
+
+async function powerOnByHand() {
+  for (const node of sim().nodes) if (node.power === 'off') powerOn(sim(), node)
+  await world.advanceUntil(() => sim().nodes.every(({ member }) => member), 'the return')
+  await sim().clock.sleep(60)
+}
+
+test('a guest that the shutdown of the cluster has stopped is missed once the nodes are back', async () => {
+  await powerOnByHand()
+  await type('vm start Win11')
+  // HA then lists the guest as `started` throughout, just as after a `vm stop`.
+  await type('ha disarm mode:ignore')
+  expect((await type('cluster shutdown')).error).toBeUndefined()
+  await world.advanceUntil(() => sim().nodes.every(({ power }) => power === 'off'), 'the shutdown')
+
+  await powerOnByHand()
+
+  for (const line of ['status', 'down'])
+    expect(fieldOf(await type(line), 'Stopped, but should be running')).toContain('Win11')
 })
