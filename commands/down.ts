@@ -328,7 +328,7 @@ function groupGuests(
 
 /**
  * A disarmed HA does not list what is wanted of its guests. It calls each `freeze`, also one that it was told to keep
- * stopped. In the mode `ignore`, one that a job has stopped stays `started`.
+ * stopped or that was removed from it. In the mode `ignore`, one that a job has stopped stays `started`.
  */
 async function withRequestedStates(
   guests: readonly ObservedGuest[],
@@ -344,5 +344,5 @@ async function withRequestedStates(
   const states = new Map(
     entries.value.map(({ sid, state, requestState }) => [sid, state === 'ignore' ? 'ignored' : requestState]),
   )
-  return guests.map((one) => (isInDoubt(one) ? { ...one, haState: states.get(one.guest) ?? one.haState } : one))
+  return guests.map((one) => (isInDoubt(one) ? { ...one, haState: states.get(one.guest) ?? 'ignored' } : one))
 }

@@ -13,9 +13,9 @@ import { Flag, Num, omitUndefined, rowsOf, Text } from './parse.ts'
 const entryTypes = ['quorum', 'master', 'fencing', 'lrm', 'service'] as const
 
 /** An entry of the HA status. Most fields belong to one type of entry. */
-export type HaEntry = z.output<typeof HaStatusReply>[number]
+export type HaEntry = z.output<typeof HaEntryRows>[number]
 
-export const HaStatusReply = rowsOf(
+const HaEntryRows = rowsOf(
   entryTypes,
   z
     .object({
@@ -53,6 +53,17 @@ export const HaStatusReply = rowsOf(
       })
     }),
 )
+
+/**
+ * A disarmed manager lists a guest that was removed from HA until it is armed again, although it has no more say over it.
+ * Such an entry lacks the requested state, which comes from the configuration.
+ */
+function withoutRemovedGuests(entries: HaEntry[]): HaEntry[] {
+  if (!entries.some(({ armedState }) => armedState === 'disarmed')) return entries
+  return entries.filter(({ type, requestState }) => type !== 'service' || requestState !== undefined)
+}
+
+export const HaStatusReply: z.ZodType<HaEntry[]> = HaEntryRows.transform(withoutRemovedGuests)
 
 /** `GET /cluster/ha/status/manager_status`: the state of the HA manager, with details that the HA status list lacks. */
 export interface ManagerStatus {

@@ -22,6 +22,8 @@ test.for([
   'ha set ha3 state:stopped; ha unrule ha-rule',
   'vm stop ha3; ha migrate ha3 pve2',
   'ha disarm mode:ignore; vm stop ha3',
+  'ha disarm; ha remove ha1; vm shutdown ha1',
+  'ha disarm mode:ignore; ha remove ha1; vm migrate ha1 pve2; vm stop ha1',
   'ha unrule ha-rule; ha together ha1 ha2; ha migrate ha1 pve3; ha migrate ha2 pve1',
   'vm create new1 node:pve3; node network pve3 vmbr1 type:bridge ports:eno2; ha migrate ha1 pve3',
   'vm set app1 cores:2; vm disk detach app1 scsi0',
