@@ -151,6 +151,8 @@ export function listJobSubjects(job: OrderedJob, command: Command | undefined, l
   const destination = line.uses.includes(nextVmid) ? node : target
   const chosen: Record<string, string> = { [anyNode]: `guests-on:${destination}`, 'storage:*': `storage:${storage}` }
   const uses = line.uses.map((subject) => chosen[subject]?.toLowerCase() ?? subject)
+  // A change of HA locks no guest, and another line may know that guest only by its VMID.
+  uses.push(...(job.seen?.vmids ?? []).map((seen) => `guest:${seen}`))
   if (job.usesHa) uses.push('ha')
   if (vmid !== undefined) uses.push(`guests-on:${node.toLowerCase()}`)
   return { changes, uses: uses.filter((subject) => subject !== everything) }

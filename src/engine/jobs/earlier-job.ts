@@ -4,9 +4,9 @@
  * A line waits for such a job before it is planned, but an open question holds no colleague back. So `vm create` may have chosen
  * pve1 by the time that `node drain pve1` is confirmed, and the two share no lock. Afterwards the job is planned again as usual.
  *
- * It never waits for a job that is itself waiting for a lock, so no jobs can wait for each other.
+ * A job that is held back gives up its locks, so no jobs can wait for each other.
  */
-import type { OwnOrder, OwnWork } from '../../core/work/own-work.ts'
+import type { OwnJob, OwnOrder, OwnWork } from '../../core/work/own-work.ts'
 import { listJobSubjects, matchDependencies, withoutWildcards } from '../../core/work/subjects.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { listJobLocks } from './locks.ts'
@@ -25,15 +25,22 @@ export async function findEarlierJob(
   const dependsOn = matchDependencies(subjects)
   const isAwaited = (other: OwnOrder): boolean =>
     other.requester !== record.requester &&
-    other.createdAt < record.createdAt &&
     (command.waitsOnlyFor?.includes(other.path) ?? !command.overtakes?.includes(other.path)) &&
     dependsOn(withoutWildcards(other.subjects))
 
   const jobs = await work.listUnfinished(record.cluster, isAwaited)
-  const job = jobs.find(({ state }) => state === 'queued' || state === 'running')
+  const job = jobs.find((other) => goesFirst(other, record))
   if (!job) return undefined
 
   const { changes, uses } = job.subjects
   const shared = [...subjects.changes.filter((one) => uses.includes(one)), ...changes]
   return { lock: `${record.cluster}:${shared[0]}`, holder: job.id }
+}
+
+function goesFirst({ id, state, createdAt }: OwnJob, record: JobRecord): boolean {
+  if (state === 'running' || state === 'retrying') return true
+  if (state !== 'queued' && state !== 'waiting-for-lock') return false
+
+  // Two clicks can come in the same millisecond.
+  return createdAt === record.createdAt ? id < record.id : createdAt < record.createdAt
 }

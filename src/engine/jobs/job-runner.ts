@@ -229,7 +229,11 @@ export class JobRunner {
     }
 
     let blocker = await acquireLocks(record, { ...this.#options, runs: ports.runs })
-    if (!run.hasBegun) blocker ??= await findEarlierJob(record, this.#options)
+    if (!blocker && !run.hasBegun) {
+      blocker = await findEarlierJob(record, this.#options)
+      // The earlier job may still need one of them.
+      if (blocker) await jobs.releaseLocks(record)
+    }
     if (!blocker) return { type: 'locks-acquired' }
 
     if (await run.mustRestore()) {

@@ -1,0 +1,37 @@
+/** Two people have confirmed jobs for one guest. The jobs share no lock, and one line has its name, the other its VMID. */
+import { expect, test } from 'vitest'
+import { loadCatalogue } from '../../../src/app/runtime.ts'
+import type { OwnJob, OwnWork, WorkFilter } from '../../../src/core/work/own-work.ts'
+import { findEarlierJob } from '../../../src/engine/jobs/earlier-job.ts'
+import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
+
+const catalogue = await loadCatalogue()
+const removal = {
+  id: 'j-b',
+  createdAt: 1000,
+  cluster: 'main',
+  requester: 'web:ana',
+  path: 'ha remove',
+  values: { guest: 'web1' },
+  seen: { vmids: [100] },
+  worker: 'ha-config',
+  payload: { changes: [] },
+} as unknown as JobRecord
+
+test.for([
+  ['is older', 'waits', { id: 'j-c', createdAt: 999, state: 'queued' }],
+  ['is older and waits itself', 'waits', { id: 'j-c', createdAt: 999, state: 'waiting-for-lock' }],
+  ['is as old, with a lower id', 'waits', { id: 'j-a', createdAt: 1000, state: 'queued' }],
+  ['is as old, with a higher id', 'runs', { id: 'j-c', createdAt: 1000, state: 'queued' }],
+  ['is newer', 'runs', { id: 'j-a', createdAt: 1001, state: 'waiting-for-lock' }],
+  ['is newer and has begun', 'waits', { id: 'j-c', createdAt: 1001, state: 'running' }],
+  ['has its result', 'runs', { id: 'j-a', createdAt: 999, state: 'ok' }],
+] as const)('beside a job that %s, a job %s', async ([, expected, facts]) => {
+  const subjects = { changes: ['guest:100'], uses: [] }
+  const shutdown = { ...facts, requester: 'web:luis', path: 'vm shutdown', subjects } as unknown as OwnJob
+  const work = { listUnfinished: async (_: string, filter: WorkFilter) => [shutdown].filter(filter) } as OwnWork
+
+  const blocker = await findEarlierJob(removal, { catalogue, work })
+
+  expect(blocker).toEqual(expected === 'waits' ? { lock: 'main:guest:100', holder: facts.id } : undefined)
+})
