@@ -13,6 +13,7 @@ import type { ChangePlan } from '../core/command.ts'
 import { refuseAll, UserError } from '../core/errors.ts'
 import { interpolate, type Language } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
+import { bestEffort } from '../core/observed.ts'
 import { type Decision, jobIdOf, type Order, type PendingOrder } from '../core/order.ts'
 import type { Strings } from '../core/ports.ts'
 import type { Access, Identity } from '../core/roles.ts'
@@ -37,6 +38,7 @@ import { actNow, followPlan, planOrWait, startJob } from './execute.ts'
 import { formCard } from './form.ts'
 import { type Agreement, shortTitle, showChange, showOnCard } from './order-card.ts'
 import { checkWaitingOrder } from './order-guests.ts'
+import type { OrderOutcome } from './order-outcome.ts'
 import { auditOrder, planOrder } from './planning.ts'
 import { describeRequest, formatFormLine } from './request.ts'
 import { locateOrder, requireRequesterRole } from './rights.ts'
@@ -123,7 +125,6 @@ async function submitForm(click: Click, pending: PendingOrder, services: Dispatc
   await services.pendingOrders.remove(pending, toDecision(click, services))
 }
 
-/** Plans once more: people decide about the plan on the card, and only that one is carried out. */
 async function confirmOrApprove(click: Click, asked: PendingOrder, services: DispatchServices): Promise<void> {
   if (click.plan !== undefined && click.plan !== asked.plan) throw new UserError('old-plan')
 
@@ -133,10 +134,43 @@ async function confirmOrApprove(click: Click, asked: PendingOrder, services: Dis
   // An approval does not replace the requester's own role.
   await requireRequesterRole(asked.order, services)
 
+  if (asked.kind === 'confirm' && !click.countdown) await agreeOrWait(click, asked, services)
+  else await agree(click, asked, services)
+}
+
+/**
+ * An open question holds no colleague back, so by the time of the click their job may have locked the guest or rebooted
+ * the node. If that keeps the order from going on, it waits for that job, and asks again.
+ */
+async function agreeOrWait(click: Click, asked: PendingOrder, services: DispatchServices): Promise<void> {
+  const findEarlierWork = (): Promise<OrderOutcome[]> =>
+    bestEffort(findDependencies(asked.order, services), 'the plan names what is wrong', [])
+
+  // That job may begin or end while the cluster is being read.
+  const before = await findEarlierWork()
+  try {
+    await agree(click, asked, services)
+  } catch (error) {
+    const isExpected = error instanceof UserError || services.explain(error) !== undefined
+    if (!isExpected || !(await isStillAsked(asked, services))) throw error
+
+    const dependencies = before.length > 0 ? before : await findEarlierWork()
+    if (dependencies.length === 0) throw error
+    await waitFor(dependencies, asked.order, services, asked)
+  }
+}
+
+/** This click, or an earlier delivery of it, may have replaced the question or begun to queue its job. */
+async function isStillAsked({ order, version }: PendingOrder, services: DispatchServices): Promise<boolean> {
+  const [stored, card] = await Promise.all([services.pendingOrders.find(order.card), services.outbox.find(order.card)])
+  return stored?.version === version && card?.message.state === 'waiting'
+}
+
+/** Plans once more: people decide about the plan on the card, and only that one is carried out. */
+async function agree(click: Click, asked: PendingOrder, services: DispatchServices): Promise<void> {
   const order = await locateOrder(await checkWaitingOrder(asked.order, services), services)
   const pending = { ...asked, order }
-  const plan = await planOrder(order, services).catch((error) => waitInsteadOfRefusing(error, click, asked, services))
-  if (plan === 'waits') return
+  const plan = await planOrder(order, services)
   if (plan.kind === 'answer') {
     await services.pendingOrders.remove(pending)
     return closeCards(pending, services, () => ({ state: 'info', ...plan.answer }))
@@ -155,27 +189,6 @@ async function confirmOrApprove(click: Click, asked: PendingOrder, services: Dis
   if (click.action === 'approve') return approve(click, pending, plan, services)
   if (pending.kind === 'confirm') return confirm(click, pending, plan, services)
   await confirmAgain(click, pending, plan, services)
-}
-
-/**
- * An open question holds no colleague back, so their backup may have locked the guest by the time of the click. The
- * order then waits for that job, and asks again.
- */
-async function waitInsteadOfRefusing(
-  error: unknown,
-  click: Click,
-  pending: PendingOrder,
-  services: DispatchServices,
-): Promise<'waits'> {
-  const mayWait = error instanceof UserError && pending.kind === 'confirm' && !click.countdown
-  // A click that is delivered again may already have queued its job.
-  if (!mayWait || (await services.work.find(jobIdOf(pending.order)))) throw error
-
-  const dependencies = await findDependencies(pending.order, services)
-  if (dependencies.length === 0) throw error
-
-  await waitFor(dependencies, pending.order, services, pending)
-  return 'waits'
 }
 
 /** Nobody has confirmed, so neither the card nor the audit trail says so. */

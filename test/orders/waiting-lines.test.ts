@@ -8,6 +8,7 @@ import { RedisPendingOrders } from '../../src/engine/jobs/pending-orders.ts'
 import { Runs } from '../../src/engine/jobs/runs.ts'
 import { fail } from '../../src/simulator/base/fault.ts'
 import { type LocalBot, TestInstallation, until } from '../fixtures/test-installation.ts'
+import { gate } from '../fixtures/test-redis.ts'
 import { isAnswer } from '../fixtures/web-chat.ts'
 
 const prefix = 'waiting'
@@ -85,6 +86,32 @@ describe('a line waits', () => {
     expect(title).toBe('Waiting: vm stop web1')
 
     await withWorker(async () => expect((await cardIn(stop.id, 'waiting')).title).toBe('Stop VM 100 (web1)'))
+  })
+
+  test("for a colleague's job that ends while its Confirm is planned, and then asks again", async () => {
+    const stop = await type('vm stop web1')
+    const other = await type('vm set web1 memory:4G', 'admin')
+    const { cluster } = installation.sim
+    const read = gate()
+    onTestFinished(() => void delete cluster.intercept)
+    cluster.intercept = async ({ path }, carryOut) => {
+      if (!path.endsWith('/100/config')) return carryOut()
+
+      delete cluster.intercept
+      const reply = await carryOut()
+      await read.pass()
+      return { ...reply, data: { ...(reply.data as object), lock: 'snapshot' } }
+    }
+    const findRevision = async () => (await listAnswers()).find(({ id }) => id === stop.id)!.revision
+    const asked = await findRevision()
+
+    await bot.click('operator', stop.id, 'confirm')
+    await read.arrived
+    await withWorker(() => cardIn(other.id, 'ok', 'warning'))
+    read.open()
+
+    await until(async () => (await findRevision()) > asked, 'the wait')
+    expect((await cardIn(stop.id, 'waiting')).title).toBe('Stop VM 100 (web1)')
   })
 
   test('for a line that is still being planned, if both select guests', async () => {
