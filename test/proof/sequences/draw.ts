@@ -14,8 +14,8 @@ export interface Sequence {
   /** More than are needed, since a line that is refused in its turn is left out. */
   candidates: readonly string[]
   length: number
-  /** Which line is cancelled, and how many moments after its card first offers that. */
-  cancel: { index: number; afterTicks: number }
+  /** Which line is cancelled, or confirmed late beside a colleague, and how many moments after its card first offers that. */
+  click: { index: number; afterTicks: number }
 }
 
 /** These need root, a person, or minutes of real time. */
@@ -82,7 +82,7 @@ export function drawSequences(catalogue: Catalogue): fc.Arbitrary<Sequence> {
       manner: fc.constantFrom(...manners),
       candidates,
       length: fc.constantFrom(2, 2, 3, 4),
-      cancel: fc.record({ index: fc.nat(11), afterTicks: fc.constantFrom(0, 1, 2, 3, 5, 8) }),
+      click: fc.record({ index: fc.nat(11), afterTicks: fc.constantFrom(0, 1, 2, 3, 5, 8) }),
     }),
   )
 }

@@ -7,9 +7,9 @@ import { openSite } from './trial.ts'
 const site = await openSite()
 afterAll(() => site.installation.close())
 
-function play(manner: Sequence['manner'], lines: string): Promise<string[] | 'unfit'> {
+function play(manner: Sequence['manner'], lines: string, afterTicks = 0): Promise<string[] | 'unfit'> {
   const candidates = lines.split('; ')
-  return playSequence(site, { manner, candidates, length: candidates.length, cancel: { index: 0, afterTicks: 0 } })
+  return playSequence(site, { manner, candidates, length: candidates.length, click: { index: 1, afterTicks } })
 }
 
 const addStorage = 'storage add isos type:nfs server:172.16.1.20 export:/volume1/NASAccess content:iso'
@@ -37,4 +37,13 @@ test.for([
   'vm stop ha3; ha group set ha-rule nodes:pve3',
 ])('a question is confirmed after a colleague has begun, and both end as in some order: %s', async (lines) => {
   expect(await play('at once', lines)).toEqual([])
+})
+
+test.for([
+  ['node reboot pve3; node drain pve3', 8],
+  ['vm disk add app1 50G; vm rollback app1 clean; vm delete app1', 20],
+  ['vm shutdown 110; ha remove ha1', 1],
+  ['vm cdrom web1 debian-12.iso; vm migrate web1 pve2 local:true; ha add web1 anyway:true', 0],
+] as const)('the second question is confirmed late, and all end as in some order: %s', async ([lines, afterTicks]) => {
+  expect(await play('at once', lines, afterTicks)).toEqual([])
 })

@@ -44,16 +44,18 @@ function playOneByOne(
   })
 }
 
-async function typeTogether(trial: Trial, lines: readonly string[], { manner, cancel }: Sequence): Promise<Sent[]> {
+async function typeTogether(trial: Trial, lines: readonly string[], { manner, click }: Sequence): Promise<Sent[]> {
   const sent: Sent[] = []
   for (const [index, line] of lines.entries())
     sent.push(await trial.type(line, manner === 'at once' && index % 2 === 1 ? 'web:luis' : 'web:ana'))
 
-  const cancelled = sent[cancel.index % sent.length]!
+  const chosen = sent[click.index % sent.length]!
+  if (manner === 'at once') chosen.ticksToConfirm = click.afterTicks
+
   let tickCount = 0
   await trial.finish(sent, async () => {
-    const button = cancelled.message?.actions?.find(({ id }) => id === 'cancel')
-    if (manner === 'cancelled' && button && tickCount++ === cancel.afterTicks) await trial.press(cancelled, button)
+    const button = chosen.message?.actions?.find(({ id }) => id === 'cancel')
+    if (manner === 'cancelled' && button && tickCount++ === click.afterTicks) await trial.press(chosen, button)
   })
   await trial.rest()
   return sent
@@ -75,7 +77,10 @@ function followRename(lines: readonly string[]): string[][] {
 
 /** The order in which the cards have ended is the likeliest, so it is tried first. */
 async function matchesSomeOrder(site: Site, sent: readonly Sent[], state: readonly string[]): Promise<boolean> {
-  const ended = sent.toSorted((a, b) => a.endedAtMs! - b.endedAtMs!).map(({ line }) => line)
+  // A colleague's forced stop cancels a shutdown or reboot, and what was to follow that is rightly dropped.
+  const isOverruled = sent.some(({ message }) => message?.text?.startsWith('Stopped by'))
+  const kept = sent.filter(({ message }) => !isOverruled || message?.error?.code !== 'line-dropped')
+  const ended = kept.toSorted((a, b) => a.endedAtMs! - b.endedAtMs!).map(({ line }) => line)
   for (const order of listOrders(ended).flatMap((lines) => [lines, ...followRename(lines)])) {
     const model = await playOneByOne(site, order, order.length)
     if (listDifferences(model.state, state).length === 0) return true

@@ -89,6 +89,10 @@ export interface Sent {
   card: string
   message?: Message | undefined
   endedAtMs?: number | undefined
+  /** How long its person still hesitates. */
+  ticksToConfirm?: number
+  /** The private card that would refuse its last click. */
+  refusalCard?: string
 }
 
 const hasEnded = ({ message }: Sent): boolean =>
@@ -190,8 +194,10 @@ export class Trial {
     return { line, person, card: `c-${this.#site.installation.recordCrypto.name(event)}` }
   }
 
-  async press({ card, person }: Sent, { id, plan }: Action): Promise<void> {
+  async press(sent: Sent, { id, plan }: Action): Promise<void> {
+    const { card, person } = sent
     const click = { event: `event${++idCount}`, identity: person, target: 'web:general', card, locales: ['en'] }
+    sent.refusalCard = `r-${this.#site.installation.recordCrypto.name(click.event)}`
     await this.#inbox.clicked(plan === undefined ? { ...click, action: id } : { ...click, action: id, plan })
   }
 
@@ -225,9 +231,25 @@ export class Trial {
 
     const confirm = card?.message.actions?.find(({ id }) => id === 'confirm')
     const question = `${sent.card} ${card?.version}`
-    if (!confirm || hasEnded(sent) || this.#confirmed.has(question)) return
+    if (!confirm || hasEnded(sent)) return
+    if (this.#confirmed.has(question)) return this.#giveUpIfRefused(sent)
+
+    if (sent.ticksToConfirm) {
+      sent.ticksToConfirm--
+      return
+    }
     this.#confirmed.add(question)
     await this.press(sent, confirm)
+  }
+
+  /** A colleague may have deleted the guest. The question then stays open, and the refusal counts as the line's answer. */
+  async #giveUpIfRefused(sent: Sent): Promise<void> {
+    const refusal = await this.#cards.get(sent.refusalCard!)
+    if (!refusal?.message.error) return
+
+    await this.press(sent, { id: 'cancel', label: '' })
+    sent.message = refusal.message
+    sent.endedAtMs = Date.now()
   }
 
   async ask(line: string): Promise<Message> {
