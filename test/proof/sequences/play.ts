@@ -77,9 +77,10 @@ function followRename(lines: readonly string[]): string[][] {
 
 /** The order in which the cards have ended is the likeliest, so it is tried first. */
 async function matchesSomeOrder(site: Site, sent: readonly Sent[], state: readonly string[]): Promise<boolean> {
-  // A colleague's forced stop cancels a shutdown or reboot, and what was to follow that is rightly dropped.
-  const isOverruled = sent.some(({ message }) => message?.text?.startsWith('Stopped by'))
-  const kept = sent.filter(({ message }) => !isOverruled || message?.error?.code !== 'line-dropped')
+  // A colleague can overrule a job or make it impossible, and what was to follow it is rightly dropped. That job's own line
+  // is still compared, so it must end alike in some order.
+  const hasObstacle = sent.some(({ message }) => message?.state === 'failed' || message?.text?.startsWith('Stopped by'))
+  const kept = sent.filter(({ message }) => !hasObstacle || message?.error?.code !== 'line-dropped')
   const ended = kept.toSorted((a, b) => a.endedAtMs! - b.endedAtMs!).map(({ line }) => line)
   for (const order of listOrders(ended).flatMap((lines) => [lines, ...followRename(lines)])) {
     const model = await playOneByOne(site, order, order.length)
