@@ -56,11 +56,14 @@ const HaEntryRows = rowsOf(
 
 /**
  * A disarmed manager lists a guest that was removed from HA until it is armed again, although it has no more say over it.
- * Such an entry lacks the requested state, which comes from the configuration.
+ * Its state is `deleting`. The mode `ignore` hides every state, and there only the lack of a requested state shows it.
  */
 function withoutRemovedGuests(entries: HaEntry[]): HaEntry[] {
   if (!entries.some(({ armedState }) => armedState === 'disarmed')) return entries
-  return entries.filter(({ type, requestState }) => type !== 'service' || requestState !== undefined)
+
+  const isRemoved = ({ state, requestState }: HaEntry): boolean =>
+    state === 'deleting' || (state === 'ignore' && requestState === undefined)
+  return entries.filter((entry) => !isRemoved(entry))
 }
 
 export const HaStatusReply: z.ZodType<HaEntry[]> = HaEntryRows.transform(withoutRemovedGuests)
