@@ -11,6 +11,7 @@ import { outages } from './scenarios/outages.ts'
 import { powerCut } from './scenarios/power-cut.ts'
 import { properties } from './scenarios/properties.ts'
 import { proxmoxFaults } from './scenarios/proxmox-faults.ts'
+import { redisFailover } from './scenarios/redis-failover.ts'
 import { rollback } from './scenarios/rollback.ts'
 import { sentinel } from './scenarios/sentinel.ts'
 import { sequences } from './scenarios/sequences.ts'
@@ -23,6 +24,7 @@ export const scenarios: readonly Scenario[] = [
   powerCut,
   rollback,
   sentinel,
+  redisFailover,
   hosts,
   upgrade,
   proxmoxFaults,

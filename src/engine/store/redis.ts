@@ -9,6 +9,10 @@ import { isIP } from 'node:net'
 import { type ConnectionOptions, checkServerIdentity } from 'node:tls'
 import { Redis, type RedisOptions } from 'ioredis'
 import type { RedisAddress } from '../../config/redis-url.ts'
+import { followFailovers, isRefusedByReplica, leavingEvent, PrimaryConnector, reconnectAll } from './failover.ts'
+
+/** A primary whose host has failed closes no connection. BullMQ blocks for 10 s at most. */
+const socketTimeout = 15_000
 
 function toRedisOptions(address: RedisAddress): RedisOptions {
   const login: RedisOptions = { db: address.db }
@@ -18,14 +22,13 @@ function toRedisOptions(address: RedisAddress): RedisOptions {
   if (address.kind === 'unix') return { ...login, path: address.path }
 
   if (address.kind === 'tcp') {
-    const tcp: RedisOptions = { ...login, host: address.host, port: address.port }
+    const tcp: RedisOptions = { ...login, host: address.host, port: address.port, socketTimeout }
     if (address.tls) tcp.tls = buildTlsOptions(address)
     return tcp
   }
 
-  // A master whose host has failed closes no connection; BullMQ blocks for 10 s at most. `failoverDetector` is
-  // not used, because it ends a connection for good if the failover is announced while it reconnects.
-  const sentinel: RedisOptions = { ...login, sentinels: address.sentinels, name: address.master, socketTimeout: 15_000 }
+  // `failoverDetector` is not used: it ends a connection for good if the failover is announced while it reconnects.
+  const sentinel: RedisOptions = { ...login, sentinels: address.sentinels, name: address.master, socketTimeout }
   if (address.sentinelPassword) sentinel.sentinelPassword = address.sentinelPassword.reveal()
   return address.tls ? { ...sentinel, tls: buildTrustOptions(address.ca), enableTLSForSentinelMode: true } : sentinel
 }
@@ -62,6 +65,10 @@ const timeoutStepMs = 250
  */
 class RequestRedis extends Redis {
   override sendCommand(...[command, stream]: Parameters<Redis['sendCommand']>): unknown {
+    // A command that has failed while it waited for a connection must not take effect afterwards. A transaction,
+    // which comes with a stream, can only be sent whole.
+    if (command.isSettled && !stream) return command.promise
+
     let waitedMs = 0
     const timer = setInterval(() => {
       waitedMs += timeoutStepMs
@@ -74,9 +81,43 @@ class RequestRedis extends Redis {
   }
 }
 
-const optionsByMode = {
-  queue: { maxRetriesPerRequest: null },
-  request: { maxRetriesPerRequest: 1, enableOfflineQueue: false, connectTimeout: requestTimeoutMs },
+type Settings = Omit<RedisOptions, 'replyMapping'>
+
+/** The results of `reconnectOnError` with which ioredis connects again, by what becomes of the refused command. */
+const refusedCommand = { fails: 1, isSentAgain: 2 } as const
+
+/** BullMQ copies these settings for its own connections. */
+function buildSettings(address: RedisAddress, outcome: keyof typeof refusedCommand): Settings {
+  return {
+    ...toRedisOptions(address),
+    retryStrategy,
+    reconnectOnError(error) {
+      if (!isRefusedByReplica(error)) return false
+      reconnectAll(address)
+      return refusedCommand[outcome]
+    },
+  }
+}
+
+function connectForQueues(address: RedisAddress): Redis {
+  const settings: Settings = { ...buildSettings(address, 'isSentAgain'), maxRetriesPerRequest: null }
+  if (address.kind === 'tcp') settings.Connector = PrimaryConnector
+  return new Redis(settings)
+}
+
+/** It accepts a replica, so that people are told that Redis is read-only, and not that it is away. */
+function connectForRequests(address: RedisAddress): Redis {
+  const failFast = { maxRetriesPerRequest: 1, enableOfflineQueue: false, connectTimeout: requestTimeoutMs }
+  const redis = new RequestRedis({ ...buildSettings(address, 'fails'), ...failFast })
+
+  // The moment between two connections is no outage, so a command waits for the second within its time limit.
+  redis.on(leavingEvent, () => {
+    redis.options.enableOfflineQueue = true
+  })
+  redis.on('ready', () => {
+    redis.options.enableOfflineQueue = false
+  })
+  return redis
 }
 
 /**
@@ -84,10 +125,8 @@ const optionsByMode = {
  * two seconds, so that a person in a chat learns at once that Redis does not answer.
  */
 export function connect(address: RedisAddress, mode: 'queue' | 'request', onError: (error: Error) => void): Redis {
-  const options = { ...toRedisOptions(address), ...optionsByMode[mode], retryStrategy }
-  const settings = options as Omit<RedisOptions, 'replyMapping'>
-
-  const redis = mode === 'queue' ? new Redis(settings) : new RequestRedis(settings)
+  const redis = mode === 'queue' ? connectForQueues(address) : connectForRequests(address)
+  followFailovers(redis, address)
   redis.on('error', onError)
   return redis
 }
@@ -106,7 +145,7 @@ export async function connectOnce(
     sentinelRetryStrategy: neverRetry,
   }
 
-  const redis = new Redis({ ...toRedisOptions(address), ...singleAttempt } as Omit<RedisOptions, 'replyMapping'>)
+  const redis = new Redis({ ...toRedisOptions(address), ...singleAttempt } as Settings)
   redis.on('error', () => {})
   await redis.connect()
   return redis

@@ -1,21 +1,9 @@
-import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdtemp, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { parseRedisUrl } from '../../../src/config.ts'
-import { connect, type Redis } from '../../../src/engine/store/redis.ts'
-import { findFreePort } from '../../fixtures/free-port.ts'
+import { RedisServers, untilReplicated } from '../../engine/store/redis-servers.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { untilLossNotice, withAlerts } from '../loss-notice.ts'
 import type { Scenario, Tried } from '../scenario.ts'
 import { Workload } from '../workload.ts'
-
-interface Server {
-  port: number
-  child: ChildProcess
-  redis: Redis
-}
-
-type StartServer = (config: string[], ...flags: string[]) => Promise<Server>
 
 /**
  * The master is killed, frozen, or killed with a worker while its replica is behind. A point is a `vm create` in
@@ -28,29 +16,19 @@ export const sentinel: Scenario = {
   cases: async ({ short }) => (short ? [] : ['killed', 'frozen', 'replica behind']),
   async run(name) {
     const installation = await TestInstallation.start({ speed: 0 })
-    const servers: Server[] = []
+    const servers = new RedisServers(installation.folder)
     try {
-      return await failOver(name, installation, async (config, ...flags) => {
-        const server = await startServer(installation.folder, config, flags)
-        servers.push(server)
-        await until(() => server.redis.status === 'ready', 'redis-server')
-        return server
-      })
+      return await failOver(name, installation, servers)
     } finally {
-      for (const { child, redis } of servers) {
-        redis.disconnect()
-        child.kill('SIGKILL')
-      }
+      servers.close()
       await installation.close()
     }
   },
 }
 
-async function failOver(name: string, installation: TestInstallation, start: StartServer): Promise<Tried> {
-  const master = await start(['repl-diskless-sync-delay 0'])
-  const replica = await start([`replicaof 127.0.0.1 ${master.port}`])
-  await untilReplicated(master, replica)
-  const monitor = await start([`sentinel monitor main 127.0.0.1 ${master.port} 1`], '--sentinel')
+async function failOver(name: string, installation: TestInstallation, servers: RedisServers): Promise<Tried> {
+  const [master, replica] = await servers.startPair()
+  const monitor = await servers.start([`sentinel monitor main 127.0.0.1 ${master.port} 1`], '--sentinel')
   // By default, a failover that was aborted is tried again only after six minutes.
   await monitor.redis.call('SENTINEL', 'SET', 'main', 'failover-timeout', 10_000)
   const envOf = (host: string) => ({
@@ -92,18 +70,4 @@ async function failOver(name: string, installation: TestInstallation, start: Sta
   if (isBehind) await Promise.all([startWorker('c'), untilLossNotice(bot)])
   const failures = await jobs.findFailures(bot)
   return { points: jobs.size, failures: failures.map((failure) => `${name}: ${failure}`) }
-}
-
-async function untilReplicated(master: Server, replica: Server): Promise<void> {
-  const mark = await master.redis.incr('mark')
-  await until(async () => Number(await replica.redis.get('mark').catch(() => 0)) === mark, 'the replica')
-}
-
-async function startServer(folder: string, config: string[], flags: string[]): Promise<Server> {
-  const port = await findFreePort()
-  const cwd = await mkdtemp(join(folder, 'server-'))
-  await writeFile(join(cwd, 'redis.conf'), ['bind 127.0.0.1', `port ${port}`, ...config].join('\n'))
-  const script = 'exec "$(command -v redis-server || command -v valkey-server)" redis.conf "$@"'
-  const child = spawn('/bin/sh', ['-c', script, 'sh', ...flags], { cwd, stdio: 'ignore' })
-  return { port, child, redis: connect(parseRedisUrl(`redis://127.0.0.1:${port}`)!, 'queue', () => {}) }
 }
