@@ -14,16 +14,20 @@ export const Code = {
   unknownUser: 10_013,
   unknownWebhook: 10_015,
   unknownInteraction: 10_062,
+  directMessagesTooFast: 40_003,
   tooLarge: 40_005,
   alreadyAcknowledged: 40_060,
   missingAccess: 50_001,
   invalidToken: 50_027,
+  invalidRecipient: 50_033,
   invalidBody: 50_035,
   threadExists: 160_004,
 } as const
 
 /** These say nothing about the message: the token is wrong, or the request came too slowly or too soon. */
 const temporaryStatuses = [401, 408, 429]
+/** Rate limits that can come with another status than 429: slow mode, of a channel, of a server, and of a resource. */
+const tooFastCodes = [Code.directMessagesTooFast, 20_016, 20_028, 20_029, 40_062]
 const tooLargeStatus = 413
 const notFoundStatus = 404
 
@@ -36,6 +40,7 @@ export const isCode = (error: unknown, ...codes: readonly number[]): boolean => 
 /** Discord will not accept this request, however often it is sent. An answer without a code comes from a proxy. */
 export function isGone(error: unknown): error is DiscordAPIError {
   if (!(error instanceof DiscordAPIError) || temporaryStatuses.includes(error.status)) return false
+  if (isCode(error, ...tooFastCodes)) return false
   return codeOf(error) !== undefined || error.status === tooLargeStatus
 }
 

@@ -12,7 +12,7 @@ import { type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
 import type { Message } from '../../core/message.ts'
 import type { ShownCard } from '../cards.ts'
 import { type Drawing, sendFirstAccepted } from './drawings.ts'
-import { Code, codeOf, isCode, isGone } from './errors.ts'
+import { Code, isCode, isGone } from './errors.ts'
 import { withMentions } from './mentions.ts'
 import { ephemeral, type MessageLocation, parsePlace, threadIdOf } from './place.ts'
 import { markerId } from './render.ts'
@@ -97,7 +97,7 @@ export class DiscordPoster {
       const body = { recipient_id: target }
       const directChannel = await this.#options.rest.post(Routes.userChannels(), { body }).catch((openError) => {
         // The target is not a person either, so "unknown channel" is the error to report.
-        throw codeOf(openError) === undefined ? openError : error
+        throw isCode(openError, Code.invalidRecipient, Code.unknownUser) ? error : openError
       })
       const { id } = directChannel as { id: string }
       this.#directMessages.set(target, id)

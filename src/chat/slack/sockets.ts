@@ -11,6 +11,8 @@ import { callTimeoutMs, clientOptions } from './clients.ts'
 const firstRetryDelayMs = 500
 const maxRetryDelayMs = 30_000
 const closeTimeoutMs = 1000
+/** The SDK would wait five minutes for the handshake, and for ever for the greeting that follows it. */
+const greetingTimeoutMs = 5000
 
 interface SocketOptions {
   appToken: Secret
@@ -41,12 +43,34 @@ export function openSocket({ appToken, apiUrl, logger, log }: SocketOptions): So
   const { client } = receiver
   const closeController = new AbortController()
 
+  async function connect(timeoutMs: number): Promise<void> {
+    let timer: NodeJS.Timeout | undefined
+    const startTimer = (): void => {
+      timer = setTimeout(dropSocket, timeoutMs)
+    }
+
+    client.once('connecting', startTimer)
+    try {
+      await client.start()
+    } finally {
+      client.off('connecting', startTimer)
+      clearTimeout(timer)
+    }
+  }
+
+  /** The first call asks Slack to close the socket, and the second ends the wait of 30 s for its answer. */
+  function dropSocket(): void {
+    client.websocket?.disconnect()
+    client.websocket?.disconnect()
+  }
+
   async function connectUntilClosed(onFirstTry: () => void): Promise<void> {
     let waitMs = firstRetryDelayMs
     while (!closeController.signal.aborted) {
       const disconnected = new Promise<void>((resolve) => client.once('disconnected', () => resolve()))
       try {
-        await client.start()
+        // Each failure adds time, so that a slow network still gets its socket.
+        await connect(greetingTimeoutMs + waitMs)
         onFirstTry()
         waitMs = firstRetryDelayMs
         await disconnected

@@ -123,6 +123,21 @@ test('an alert has its title in the push notification, and is one card even if i
   expect(discord.violations).toEqual([])
 })
 
+test('a direct message is tried again after "too fast", and another refusal is reported as it came', async () => {
+  const { discord, sender, card } = await adapter()
+  const page = card(
+    { title: 'Node pve1 offline', state: 'failed' },
+    { key: 'page', target: `discord:${discord.users.eva}` },
+  )
+  discord.error('create_dm', 50_001)
+  await expect(sender.post(page, false, undefined)).rejects.toThrow('50001')
+
+  discord.error('create_dm', 40_003)
+  await expect(sender.post(page, false, undefined)).rejects.toMatchObject({ code: 40_003 })
+  await sender.post(page, true, undefined)
+  expect(discord.messages('dm-eva')).toHaveLength(1)
+})
+
 test.each(['hidden', 'ideas'])(
   'an alert that the channel "%s" refuses reaches the admin, and others are warned',
   async (channel) => {

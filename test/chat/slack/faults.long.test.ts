@@ -141,9 +141,10 @@ describe('connections end', () => {
     expect(slack.violations).toEqual([])
   })
 
-  test('a refused reconnection is no unhandled rejection, and is tried again', async () => {
+  test('a refused or unanswered reconnection is no unhandled rejection, and is tried again', async () => {
     await open()
     slack.error('apps.connections.open', 'invalid_auth', 3)
+    slack.withhold('handshake', 'hello')
     slack.dropSockets()
     await slack.until(() => slack.calls('apps.connections.open').some(({ outcome }) => outcome === 'invalid_auth'))
     await slack.until(() => slack.sockets() === 2)

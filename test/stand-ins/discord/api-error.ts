@@ -10,6 +10,7 @@ const TEXTS = {
   10013: [404, 'Unknown User'],
   10015: [404, 'Unknown Webhook'],
   10062: [404, 'Unknown interaction'],
+  40003: [400, 'You are opening direct messages too fast'],
   40060: [400, 'Interaction has already been acknowledged.'],
   50001: [403, 'Missing Access'],
   50007: [403, 'Cannot send messages to this user'],

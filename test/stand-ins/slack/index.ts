@@ -119,6 +119,7 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
     sockets: socketMode.sockets,
     refresh: socketMode.refresh,
     dropSockets: socketMode.dropSockets,
+    withhold: socketMode.withhold,
     deliverTo(url) {
       sender = url === undefined ? socketMode.sender : httpCarrier(url, signingSecret)
     },

@@ -19,6 +19,8 @@ export interface SocketModeControls {
   refresh(options?: { reason?: DisconnectReason; count?: number }): void
   /** Cuts the TCP connections without a word. */
   dropSockets(): void
+  /** Each of the next sockets is accepted, but never gets that answer. */
+  withhold(...answers: ('handshake' | 'hello')[]): void
 }
 
 export interface SocketMode extends SocketModeControls {
@@ -32,6 +34,7 @@ export interface SocketMode extends SocketModeControls {
 export function createSocketMode(port: () => number, changed: () => void): SocketMode {
   const server = new WebSocketServer({ noServer: true })
   const tickets = new Set<string>()
+  const withheld: string[] = []
   let live: WebSocket[] = []
   const pending = new Map<string, (ack: Fields) => void>()
   const pings = setInterval(() => {
@@ -79,6 +82,7 @@ export function createSocketMode(port: () => number, changed: () => void): Socke
     dropSockets() {
       for (const ws of live) ws.terminate()
     },
+    withhold: (...answers) => void withheld.push(...answers),
     open() {
       const ticket = randomUUID()
       tickets.add(ticket)
@@ -87,7 +91,14 @@ export function createSocketMode(port: () => number, changed: () => void): Socke
     upgrade(request, socket, head) {
       const { pathname, searchParams } = new URL(request.url ?? '/', 'http://stand-in')
       const known = pathname === '/link/' && tickets.delete(searchParams.get('ticket') ?? '')
-      if (known) server.handleUpgrade(request, socket, head, accept)
+      const missing = withheld.shift()
+      if (missing === 'handshake')
+        socket
+          .resume()
+          .on('end', () => socket.destroy())
+          .on('error', () => {})
+      else if (missing === 'hello') server.handleUpgrade(request, socket, head, (ws) => ws.on('error', () => {}))
+      else if (known) server.handleUpgrade(request, socket, head, accept)
       else socket.end('HTTP/1.1 404 Not Found\r\nconnection: close\r\n\r\n')
     },
     sender({ id, kind, payload, retry }) {
