@@ -112,5 +112,14 @@ test('only keys with hyphens are written differently before 9.0', () => {
 test('a time zone is written as the installer knows it, or refused', () => {
   const build = (timezone: string) => buildAnswerFile({ ...install, timezone }, reportTo, release('9.2'))
   expect(build('Etc/UTC')).toContain('timezone = "UTC"')
-  expect(() => build('Etc/GMT+5')).toThrow(/answer-misfit.*global\.timezone/)
+  expect(build('Asia/Calcutta')).toContain('"Asia/Kolkata"')
+  for (const zone of ['Europe/Kiev', 'Europe/Kyiv']) expect(build(zone)).toContain('"Europe/Kyiv"')
+  for (const zone of ['Etc/GMT+5', 'America/Montreal', 'Europe/madrid'])
+    expect(() => build(zone)).toThrow(/answer-misfit.*global\.timezone/)
+})
+
+test('a country needs its code of ISO 3166-1', () => {
+  const build = (country: string) => buildAnswerFile({ ...install, country }, reportTo, release('9.2'))
+  expect(build('gb')).toContain('country = "gb"')
+  for (const code of ['uk', 'en', 'eu', 'su']) expect(() => build(code)).toThrow(/answer-misfit.*global\.country/)
 })

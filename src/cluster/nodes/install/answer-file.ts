@@ -13,8 +13,8 @@ import { z } from 'zod'
 import { type Filesystem, keyboards } from '../../../config/install-kinds.ts'
 import { createErrorFactory } from '../../../core/errors.ts'
 import type { Secret } from '../../../core/secret.ts'
-import { isTimeZone } from '../../../core/time.ts'
 import type { InstallSettings } from './install.ts'
+import { hasInstallerZone, isInstallerCountry, toInstallerZone } from './places.ts'
 import { installEn } from './texts.ts'
 
 /** These errors are shown in the message about the installation, which has no next step. */
@@ -64,7 +64,7 @@ export function buildAnswerFile(
       country,
       fqdn,
       mailto,
-      timezone: timezone === 'Etc/UTC' ? 'UTC' : timezone,
+      timezone: toInstallerZone(timezone),
       'root-password-hashed': passwordHash.reveal(),
       'reboot-on-error': false,
     },
@@ -139,8 +139,6 @@ export const keyFor = (key: string, release: Release): string => (release.major 
 
 const address = z.union([z.ipv4(), z.ipv6()])
 const udevProperties = z.record(z.string().regex(/^[A-Z][A-Z0-9_]*$/), z.string().min(1))
-/** The installer takes `UTC` and the zones of zone.tab, which has no names such as `US/Eastern` or `Etc/GMT+5`. */
-const installerZone = /^(?:UTC$|(?:Africa|America|Antarctica|Arctic|Asia|Atlantic|Australia|Europe|Indian|Pacific)\/)/
 const singleDisk = z.strictObject({ raid: z.literal('raid0') })
 
 /**
@@ -150,10 +148,10 @@ const singleDisk = z.strictObject({ raid: z.literal('raid0') })
 export const answerKeys = {
   global: {
     keyboard: z.enum(keyboards),
-    country: z.string().regex(/^[a-z]{2}$/),
+    country: z.string().refine(isInstallerCountry),
     fqdn: z.string().regex(/^(?=.{3,253}$)[a-z0-9-]{1,63}(?:\.[a-z0-9-]{1,63})+$/i),
     mailto: z.string().regex(/^[^\s@]+@[^\s@]+$/),
-    timezone: z.string().regex(installerZone).refine(isTimeZone),
+    timezone: z.string().refine(hasInstallerZone),
     'root-password-hashed': z.string().regex(/^\$/),
     'reboot-on-error': z.boolean(),
   },
