@@ -3,7 +3,8 @@
  *
  * Proxmox alone cannot answer this. Its list of guests keeps the last report of a failed node for a while, and it shows
  * a guest that crashed like one that was stopped on purpose. So a stopped guest counts as failed only if an open
- * incident names it, or if high availability (HA) wants it to run and no job of Quorum is working on it.
+ * incident names it, if its last start has failed, or if high availability (HA) wants it to run and
+ * no job of Quorum is working on it.
  */
 
 import { z } from 'zod'
@@ -22,6 +23,7 @@ import type { OwnJob } from '../src/core/work/own-work.ts'
 import { guestsStillDown, isStoppedByHa, type ObservedGuest } from '../src/features/incidents/affected.ts'
 import { incidentTitle } from '../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext, guestTitle } from '../src/features/incidents/cards/incident-lines.ts'
+import { readFailedStarts } from '../src/features/incidents/faults/failed-starts.ts'
 import { describeNamedCauses } from '../src/features/incidents/faults/fault-card.ts'
 import { activeFaultsOf } from '../src/features/incidents/faults/guest-fault.ts'
 import { describeUnseenBeginning } from '../src/features/incidents/faults/time-ranges.ts'
@@ -57,6 +59,9 @@ export default defineCommand({
         incidentCount: 'no node or guest is down, but {count} incidents are open',
         noQuorum: 'The cluster has no quorum: nothing can be started or changed.',
         nodes: 'Nodes that are off or unreachable',
+        cutOff: 'Nodes that are on, but cut off from the cluster',
+        cutOffCount: '{count} of {nodeCount} nodes cut off',
+        runningCutOff: 'Still running on a node that is cut off',
         failed: 'Stopped, but should be running',
         frozen: 'Frozen by an I/O error',
         nothing: 'No node or guest is known to have failed.',
@@ -94,6 +99,9 @@ export default defineCommand({
         incidentCount: 'ningún nodo ni guest está caído, pero hay {count} incidentes abiertos',
         noQuorum: 'El clúster no tiene quórum: no se puede iniciar ni cambiar nada.',
         nodes: 'Nodos apagados o inalcanzables',
+        cutOff: 'Nodos encendidos, pero desconectados del clúster',
+        cutOffCount: '{count} de {nodeCount} nodos sin conexión con el clúster',
+        runningCutOff: 'Aún en ejecución en un nodo desconectado',
         failed: 'Detenidos, pero deberían estar en ejecución',
         frozen: 'Congelados por un error de E/S',
         nothing: 'No se conoce ninguna falla de un nodo o guest.',
@@ -136,17 +144,20 @@ export default defineCommand({
     const context = createRenderContext(services.strings, services.access, caller)
     const signals = await services.signals?.read(cluster)
     const listing = proxmox.resources({ signal })
-    const [{ nodes, guests, isQuorate, lateNodes = [] }, openIncidents, outage, tasks, spares] = await Promise.all([
-      readCluster(proxmox, { isWanted: () => true, signals, listing, wait: 'probe', signal }),
-      services.incidents.list({ cluster, live: true, limit: 50 }),
-      listing.then((resources) => readStorageOutage(proxmox, resources, caller.language, { signal })),
-      observe(proxmox.clusterTasks({ signal })),
-      readSpareNodes({ proxmox, services, cluster, signal }),
-    ])
+    const [{ nodes, guests, isQuorate, lateNodes = [], cutOffNodes = [] }, openIncidents, outage, tasks, spares] =
+      await Promise.all([
+        readCluster(proxmox, { isWanted: () => true, signals, listing, wait: 'probe', signal }),
+        services.incidents.list({ cluster, live: true, limit: 50 }),
+        listing.then((resources) => readStorageOutage(proxmox, resources, caller.language, { signal })),
+        observe(proxmox.clusterTasks({ signal })),
+        readSpareNodes({ proxmox, services, cluster, signal }),
+      ])
 
     const incidents = openIncidents.filter((incident) => !isOnlyAboutNodes(incident, spares))
     const neededNodes = withoutSpares(nodes, spares)
     const offline = neededNodes.filter(({ answers }) => !answers).map(({ name }) => name)
+    const cutOff = offline.filter((node) => cutOffNodes.includes(node))
+    const unreachable = offline.filter((node) => !cutOff.includes(node))
     const acts = await readOwnActs(
       { proxmox, services, cluster, signal },
       {
@@ -156,8 +167,16 @@ export default defineCommand({
         tasks: tasks.isKnown ? tasks.value : [],
       },
     )
+    const judgedGuests = await withRequestedStates(guests, acts.bySid, proxmox, signal)
+    const failedStarts = tasks.isKnown
+      ? await readFailedStarts({ proxmox, services, cluster, signal }, judgedGuests, tasks.value)
+      : []
+    const faultBySid = new Map(
+      [...incidents.flatMap(activeFaultsOf), ...failedStarts].map((problem) => [problem.fault.guest, problem]),
+    )
     const {
       running,
+      runningCutOff,
       failed,
       frozen,
       broken,
@@ -171,13 +190,12 @@ export default defineCommand({
       stopped,
       inJob,
       requested,
-    } = groupGuests(await withRequestedStates(guests, acts.bySid, proxmox, signal), incidents, acts.bySid)
+    } = groupGuests(judgedGuests, incidents, new Set(faultBySid.keys()), acts.bySid)
     const down = [...frozen, ...broken, ...silent, ...failed]
     const unknownCount = unknown.length + unfamiliar.length
     const isLate = ({ node }: ObservedGuest): boolean => lateNodes.includes(node)
     const unreached = unknown.filter((guest) => !isLate(guest))
-    const downSids = new Set(down.map(({ guest }) => guest))
-    const faults = incidents.flatMap(activeFaultsOf).filter(({ fault }) => downSids.has(fault.guest))
+    const faults = down.flatMap(({ guest }) => faultBySid.get(guest) ?? [])
     const haResources = guests.map(({ guest, haState = '' }) => ({ sid: guest, requestState: haState }))
     const [leftIgnored] = warnOfLeftIgnored(await services.power.readShutdown(cluster), haResources, caller.language)
 
@@ -199,7 +217,8 @@ export default defineCommand({
     const counts = { nodeCount: neededNodes.length, runningCount: running.length, guestCount: guests.length }
     const problems: string[] = []
     if (!isQuorate) problems.push(translate('quorumLost'))
-    if (offline.length > 0) problems.push(translate('offlineCount', { ...counts, count: offline.length }))
+    if (unreachable.length > 0) problems.push(translate('offlineCount', { ...counts, count: unreachable.length }))
+    if (cutOff.length > 0) problems.push(translate('cutOffCount', { ...counts, count: cutOff.length }))
     if (down.length > 0) problems.push(translate('failedCount', { count: down.length }))
     if (outage) problems.push(outage.summary)
     if (unknownCount > 0) problems.push(translate('unknownCount', { count: unknownCount }))
@@ -214,7 +233,9 @@ export default defineCommand({
     const card = {
       title: verdict.charAt(0).toUpperCase() + verdict.slice(1),
       fields: [
-        ...tonedField(translate('nodes'), offline.join(', '), 'bad'),
+        ...tonedField(translate('nodes'), unreachable.join(', '), 'bad'),
+        ...tonedField(translate('cutOff'), cutOff.join(', '), 'bad'),
+        ...tonedField(translate('runningCutOff'), listGuests(runningCutOff), 'warning'),
         ...listNodeActFields(acts, caller.language),
         ...tonedField(translate('failed'), listGuests(failed), 'bad'),
         ...tonedField(translate('frozen'), listGuests(frozen), 'bad'),
@@ -280,17 +301,23 @@ const groupByCondition = {
   unknown: 'unknown',
 } as const satisfies Record<SignalledCondition, string>
 
-type Groups = Record<(typeof groupByCondition)[SignalledCondition] | 'failed' | 'inJob' | 'requested', ObservedGuest[]>
+const groupByCutOffState = { running: 'runningCutOff', stopped: 'stopped' } as const
+
+type Groups = Record<
+  (typeof groupByCondition)[SignalledCondition] | 'failed' | 'runningCutOff' | 'inJob' | 'requested',
+  ObservedGuest[]
+>
 
 function groupGuests(
   guests: readonly ObservedGuest[],
   incidents: readonly Incident[],
+  withFault: ReadonlySet<string>,
   jobsBySid: ReadonlyMap<string, OwnJob>,
 ): Groups {
   const ranBefore = new Map(incidents.flatMap(guestsStillDown).map((affected) => [affected.guest, affected]))
-  const withFault = new Set(incidents.flatMap(activeFaultsOf).map(({ fault }) => fault.guest))
   const groups: Groups = {
     running: [],
+    runningCutOff: [],
     failed: [],
     frozen: [],
     broken: [],
@@ -310,7 +337,9 @@ function groupGuests(
     const before = ranBefore.get(observed.guest)
     const job = jobsBySid.get(observed.guest)
     const isWantedByHa = observed.haState !== undefined && observed.haState !== 'ignored' && !isStoppedByHa(observed)
-    const group = groupByCondition[observed.condition ?? 'unknown']
+    const group = observed.cutOff
+      ? groupByCutOffState[observed.cutOff.state]
+      : groupByCondition[observed.condition ?? 'unknown']
     // A guest that has failed is backed up like any other.
     const hasFailed = before !== undefined || withFault.has(observed.guest) || observed.haState === 'error'
 

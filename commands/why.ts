@@ -106,15 +106,16 @@ export default defineCommand({
     }
     if (spares.includes(node.name)) return answer(spareNodeCard(node.name, services.strings[caller.language]))
 
-    const [history, outage, qdevice, acts] = await Promise.all([
+    const [history, outage, qdevice, acts, cutOffNodes] = await Promise.all([
       readNodeHistory(proxmox, node, { services, signal }),
       readStorageOutage(proxmox, { ...snapshot, nodes: [node] }, caller.language, { signal }),
       bestEffort(readLikelyQdevice(proxmox, snapshot.nodes.length, { signal }), 'the card claims nothing about votes'),
       readOwnActs(context, { offlineNodes: listAbsentNodes([node]), sids: [], incidents: snapshot.incidents }),
+      proxmox.cutOffNodes(listAbsentNodes([node]), { signal }),
     ])
     const facts = {
       name: node.name,
-      snapshot,
+      snapshot: { ...snapshot, cutOffNodes },
       incidents: snapshot.incidents,
       history,
       job: acts.byNode.get(node.name),

@@ -29,6 +29,7 @@ import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { chooseStorage } from '../../src/cluster/guests/create/choose-storage.ts'
 import { refuseTakenVmid } from '../../src/cluster/guests/create/create-guest.ts'
 import { warnOfNamesakes } from '../../src/cluster/guests/create/namesakes.ts'
+import { warnOfUnfitCards } from '../../src/cluster/guests/create/node-networks.ts'
 import { toStorageLock } from '../../src/cluster/guests/create/placement.ts'
 import { ownerInName } from '../../src/cluster/guests/disks/disk-facts.ts'
 import { checkOtherUsers } from '../../src/cluster/guests/disks/shared-disks.ts'
@@ -180,13 +181,14 @@ async function planCopy(context: Context, plan: RestorePlan, method: RestoreMeth
   const { guests, storages } = plan.resources
   const targetNames = [order.storage, ...plan.placement.disks.map(({ storage }) => storage)]
   const targets = storages.filter(({ node, storage }) => node === order.node && targetNames.includes(storage))
+  const unfitCards = await warnOfUnfitCards(context, order.node, parseConfig(plan.archived).nics)
 
   const details: Omit<RunPlan, 'kind' | 'job' | 'state'> = {
     title: translate('copyTitle', { guest: plan.title, name }),
     running: translate('copyRunning', { guest: plan.title, name }),
     node: order.node,
     placement: { ...plan.nodeChoice, name, storages: targets.map(toStorageLock) },
-    fields: [...plan.fields, ...storageField(order, plan, strings)],
+    fields: [...plan.fields, ...storageField(order, plan, strings), ...unfitCards],
     warnings: [...warnings, ...warnOfEmptyMounts(plan, strings)],
     risk: warnings.length > 0 ? 'endangers' : 'changes',
     explain: { shell: [restoreLine(payload, args.vmid, { unique: !keepsMacs })], clicks: [translate('copyClick')] },

@@ -67,7 +67,7 @@ const text = defineTexts({
       isMember: 'It is already in this group, and stays as it is.',
       tooFewNodes:
         'The cluster has only {count} nodes. HA needs three, or two and a connected QDevice, so that quorum survives the failure of one.',
-      noFailback: 'Before Proxmox VE 9 failback is a setting of the HA group, so it is ignored here.',
+      noFailback: 'Until all nodes run Proxmox VE 9, failback is a setting of the HA group, so it is ignored here.',
     },
     errors: {
       'ha-already': { says: '{name} is already managed by HA.', hint: '{next}' },
@@ -97,7 +97,8 @@ const text = defineTexts({
       isMember: 'Ya está en este grupo, y no cambia.',
       tooFewNodes:
         'El clúster solo tiene {count} nodos. HA necesita tres, o dos y un QDevice conectado, para que el quórum resista la falla de uno.',
-      noFailback: 'Antes de Proxmox VE 9 el failback es un ajuste del grupo de HA, así que aquí se ignora.',
+      noFailback:
+        'Hasta que todos los nodos tengan Proxmox VE 9, el failback es un ajuste del grupo de HA, así que aquí se ignora.',
     },
     errors: {
       'ha-already': { says: '{name} ya tiene HA.', hint: '{next}' },

@@ -27,7 +27,7 @@ import {
 import { listClicks } from '../../src/cluster/ha/clicks.ts'
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { shellCommand } from '../../src/cluster/ha/describe-changes.ts'
-import { draftsAfter, listGroups, requireResource } from '../../src/cluster/ha/groups.ts'
+import { draftsAfter, findStoredName, listGroups, requireResource } from '../../src/cluster/ha/groups.ts'
 import { defineCommand, planAction, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
@@ -114,9 +114,10 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
     const strings = services.strings[caller.language]
-    const rule = parseRuleName(args.name)
+    const typedName = parseRuleName(args.name)
     const typedNodes = parseNodes(args.order)
     const snapshot = await readHa(proxmox, signal)
+    const rule = findStoredName(snapshot, typedName)
     if (!typedNodes)
       throw new UserError('ha-bad-nodes', { given: args.order, rule, order: suggestRanking(snapshot.nodes) })
 

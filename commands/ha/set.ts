@@ -57,7 +57,7 @@ const text = defineTexts({
     },
     errors: {
       'ha-no-failback': {
-        says: 'Before Proxmox VE 9 failback is a setting of the HA group.',
+        says: 'Until all nodes run Proxmox VE 9, failback is a setting of the HA group.',
         hint: 'ha prefer {group} {nodes} failback:{failback}',
       },
     },
@@ -81,7 +81,7 @@ const text = defineTexts({
     },
     errors: {
       'ha-no-failback': {
-        says: 'Antes de Proxmox VE 9 el failback es un ajuste del grupo de HA.',
+        says: 'Hasta que todos los nodos tengan Proxmox VE 9, el failback es un ajuste del grupo de HA.',
         hint: 'ha prefer {group} {nodes} failback:{failback}',
       },
     },

@@ -10,7 +10,7 @@
  */
 
 import { z } from 'zod'
-import { describeOutage, readStorageOutage } from '../../src/cluster/ceph/storage-outages.ts'
+import { describeOutage, findFailoverOutage, readStorageOutage } from '../../src/cluster/ceph/storage-outages.ts'
 import { describeCondition, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
 import {
   disarmedState,
@@ -239,7 +239,8 @@ async function readStatus(
 
   const ha = judgeHaSnapshot(snapshot)
   const faults = listHaFaults(ha, language)
-  if (outage) faults.push({ summary: outage.summary, text: describeOutage(outage) })
+  const storageFault = outage ?? findFailoverOutage({ ...snapshot, guests }, language)
+  if (storageFault) faults.push({ summary: storageFault.summary, text: describeOutage(storageFault) })
 
   const quorum = snapshot.entries.find(({ type }) => type === 'quorum')
   const master = snapshot.entries.find(({ type }) => type === 'master')

@@ -5,11 +5,13 @@
  * guests together or apart, and is deleted here. workers/ha/ha-config.ts does both; a draft is deleted at once, without
  * a job.
  */
+
 import { z } from 'zod'
 import { parseRuleName, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { type HaChange, ruleSettings } from '../../src/cluster/ha/changes.ts'
 import { planChanges } from '../../src/cluster/ha/config-plan.ts'
 import { planDeletingGroup, readGroupFacts } from '../../src/cluster/ha/group-plans.ts'
+import { findStoredName } from '../../src/cluster/ha/groups.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -50,9 +52,10 @@ export default defineCommand({
   ],
   async plan(context) {
     const { args, cluster, translate } = context
-    const rule = parseRuleName(args.rule)
+    const typedName = parseRuleName(args.rule)
     const facts = await readGroupFacts(context)
     const { snapshot, groups, strings } = facts
+    const rule = findStoredName(snapshot, typedName)
 
     const group = groups.find(({ name }) => name === rule)
     if (group) return planDeletingGroup(haConfig, facts, group)

@@ -140,7 +140,8 @@ export default defineCommand({
       const { reason } = reading
       const mayBeUp = reason.isTimeout || reason.kind === 'error' || reason.kind === 'privilege'
       const needsPerson = isOffline && (await services.drills.listUnwakeableNodes(cluster, [node])).includes(node)
-      const { text, buttons } = adviseOnUnreachableNode({ node, needsPerson }, translate, strings)
+      const isCutOff = isOffline && (await proxmox.cutOffNodes([node], { signal })).includes(node)
+      const { text, buttons } = adviseOnUnreachableNode({ node, needsPerson, isCutOff }, translate, strings)
 
       const card: Answer = {
         title: writeTitle(isOffline ? 'offline' : 'unknown'),
@@ -219,10 +220,13 @@ function judgeHaOn(node: string, entries: Observed<HaEntry[]>, nodes: readonly N
 
 /** @param needsPerson Quorum has no means to power the node on */
 function adviseOnUnreachableNode(
-  { node, needsPerson }: { node: string; needsPerson: boolean },
+  { node, needsPerson, isCutOff }: { node: string; needsPerson: boolean; isCutOff: boolean },
   translate: Translate<typeof commandText.en.strings>,
   strings: Strings,
 ) {
+  const { cutOff, reconnect } = strings.ha.outlook
+  if (isCutOff) return { text: `${interpolate(cutOff, { node })} ${interpolate(reconnect, { node })}`, buttons: [] }
+
   const recoverButton = commandButton(`node recover ${node}`, translate('recover'))
   if (needsPerson) {
     return {

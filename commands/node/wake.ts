@@ -47,6 +47,7 @@ export default defineCommand({
       },
       errors: {
         'host-is-on': { says: 'Node {node} is already online.', hint: 'node list' },
+        'host-is-cut-off': { says: 'Node {node} is on, but cut off from the cluster.', hint: 'why {node}' },
         'power-on-by-hand': {
           says: '{node} has no Wake-on-LAN address and no power device. Use its power button or its BMC.',
           hint: 'why {node}',
@@ -69,6 +70,10 @@ export default defineCommand({
       },
       errors: {
         'host-is-on': { says: 'El nodo {node} ya está en línea.', hint: 'node list' },
+        'host-is-cut-off': {
+          says: 'El nodo {node} está encendido, pero desconectado del clúster.',
+          hint: 'why {node}',
+        },
         'power-on-by-hand': {
           says: '{node} no tiene dirección de Wake-on-LAN ni dispositivo de encendido. Usa su botón o su BMC.',
           hint: 'why {node}',
@@ -110,6 +115,9 @@ export default defineCommand({
     const target = findAnyNode(resources.nodes, args.node, cluster)
     const node = target.name
     if (isUp(target)) throw userError('host-is-on', { node })
+
+    const isCutOff = (await proxmox.cutOffNodes([node], { signal })).includes(node)
+    if (isCutOff) throw userError('host-is-cut-off', { node }).withCode('host-is-on')
 
     const sender = pickOnlineNode(resources.nodes)
     const powerControl = drills.powerControl(node)

@@ -114,7 +114,8 @@ const text = defineTexts({
       redundancy:
         'Proxmox does not know whether its disks are redundant. A single disk or RAID 0 is not. To check: {look}',
       multipath: 'Proxmox does not know whether there are several paths to the array. To check: multipath -ll',
-      thick: 'Thick LVM supports no linked clones, and snapshots only from Proxmox VE 9 on.',
+      thick:
+        'Thick LVM supports no linked clones, and no snapshots unless you enable snapshot-as-volume-chain in Proxmox VE 9.',
       clickId: 'ID: {id}; enter: {fields}; click "Add"',
     },
     errors: {
@@ -179,7 +180,8 @@ const text = defineTexts({
       redundancy:
         'Proxmox no sabe si sus discos son redundantes. Un solo disco o RAID 0 no lo es. Para revisarlo: {look}',
       multipath: 'Proxmox no sabe si hay varias rutas al arreglo. Para revisarlo: multipath -ll',
-      thick: 'LVM clásico no admite clones enlazados, e instantáneas solo desde Proxmox VE 9.',
+      thick:
+        'LVM clásico no admite clones enlazados, ni instantáneas salvo que actives snapshot-as-volume-chain en Proxmox VE 9.',
       clickId: 'ID: {id}; completa: {fields}; clic en «Add»',
     },
     errors: {

@@ -2,7 +2,10 @@ import { z } from 'zod'
 import { areOnSpares, readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { getFileName, isDriversIso, suggestPreset } from '../../src/cluster/storage/iso.ts'
+import { getStorageKey } from '../../src/cluster/storage/lost-storages.ts'
 import { volumeTypes } from '../../src/cluster/storage/storage-params.ts'
+import { probeStorages } from '../../src/cluster/storage/storage-probes.ts'
+import { isVolumeGroup } from '../../src/cluster/storage/storage-types.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
 import { rowButtons } from '../../src/core/cards/row-buttons.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
@@ -11,7 +14,7 @@ import { formButton } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { isRoleAtLeast } from '../../src/core/roles.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
-import type { Volume } from '../../src/proxmox/port.ts'
+import type { StorageOnNode, Volume } from '../../src/proxmox/port.ts'
 import { quote } from '../../src/syntax/write-line.ts'
 
 const maxRows = 60
@@ -45,6 +48,7 @@ export default defineCommand({
         download: 'Download an ISO',
         volume: 'Volume',
         empty: 'This storage is empty.',
+        lunsInUse: 'Proxmox does not list the LUNs of {storages} on which an LVM volume is in use.',
         more: 'Showing {shown} of {count}. To see fewer, add storage: or content:.',
         unread: 'Cannot be read now: {storages}',
       },
@@ -65,6 +69,7 @@ export default defineCommand({
         download: 'Descargar una ISO',
         volume: 'Volumen',
         empty: 'Está vacío.',
+        lunsInUse: 'Proxmox no lista las LUN de {storages} que tienen un volumen LVM en uso.',
         more: 'Se muestran {shown} de {count}. Para ver menos, agrega storage: o content:.',
         unread: 'No se puede leer ahora: {storages}',
       },
@@ -101,6 +106,15 @@ export default defineCommand({
     if (storageName !== undefined) selected = selected.filter(({ storage }) => storage === storageName)
     if (content !== undefined) selected = selected.filter((storage) => storage.content.includes(content))
 
+    // LVM lists a missing group as empty.
+    const selectedKeys = new Set(selected.map(getStorageKey))
+    const isSelected = (row: StorageOnNode): boolean => selectedKeys.has(getStorageKey(row))
+    const probed = await probeStorages(proxmox, { nodes, storages }, (row) => isSelected(row) && isVolumeGroup(row), {
+      signal,
+      wait: 'long',
+    })
+    selected = markOfflineStorages(probed.storages.filter(isSelected), nodes)
+
     const { volumes, unread } = await readVolumes(services.volumes(cluster), selected, { content, signal })
     const [readError] = unread.values()
     const isNamedStorageUnread = storageName !== undefined && volumes.length === 0 && readError !== undefined
@@ -116,7 +130,9 @@ export default defineCommand({
     ])
 
     const notes: string[] = []
-    if (volumes.length === 0 && unread.size === 0) notes.push(translate('empty'))
+    const arrays = new Set(selected.filter(({ type }) => type === 'iscsi').map(({ storage }) => storage))
+    if (arrays.size > 0) notes.push(translate('lunsInUse', { storages: [...arrays].join(', ') }))
+    else if (volumes.length === 0 && unread.size === 0) notes.push(translate('empty'))
     if (volumes.length > shown.length) notes.push(translate('more', { shown: shown.length, count: volumes.length }))
     if (unread.size > 0) notes.push(translate('unread', { storages: [...unread.keys()].join(', ') }))
 

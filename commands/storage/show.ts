@@ -69,7 +69,7 @@ export default defineCommand({
     const { storage, type } = section
 
     const [reach, { users, unread }, risks] = await Promise.all([
-      readStorageAvailability(withQuickRefusal(proxmox, section), section, {
+      readStorageAvailability(withQuickRefusal(proxmox, section, snapshot), section, {
         nodes: withoutSpares(snapshot.nodes, spares),
         strings,
       }),

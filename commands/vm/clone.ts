@@ -7,10 +7,12 @@
  */
 
 import { z } from 'zod'
+import { parseFixedAddresses } from '../../src/cluster/guests/config/nics.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { byFreeMemory, chooseNode, isLargeEnough } from '../../src/cluster/guests/create/choose-node.ts'
-import { nodesForClone, planClone } from '../../src/cluster/guests/create/clone-plan.ts'
+import { nodesForClone, planClone, warnOfInheritedAddresses } from '../../src/cluster/guests/create/clone-plan.ts'
 import { type ClosedNodes, listMostOpen, readClosedNodes } from '../../src/cluster/guests/create/closed-nodes.ts'
+import { createNetworkTest, warnOfUnfitCards } from '../../src/cluster/guests/create/node-networks.ts'
 import { type CurrentWork, placeGuest, readCurrentWork } from '../../src/cluster/guests/create/placement.ts'
 import { type GuestFacts, readGuest, refuseRunning } from '../../src/cluster/guests/guest.ts'
 import { type CommonPlanContext, defineCommand, planJob } from '../../src/core/command.ts'
@@ -121,7 +123,7 @@ export default defineCommand({
     { input: 'vm clone debian-12-template', asks: true },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, signal } = context
+    const { args, proxmox, cluster, translate, services, caller, signal } = context
     const source = await readGuest(proxmox, args.source, cluster, signal, args.node)
     const { guest } = source
     // Proxmox copies neither a container nor the state of a TPM while the guest runs.
@@ -132,6 +134,10 @@ export default defineCommand({
     const wanted = { ...args, node: placement.nodes[0]! }
     const { order, plan, shellLine } = await planClone(context, source, wanted, { closed, placement })
     if (source.state.status === 'running') plan.warnings.push(translate('live', { name: guest.name }))
+    plan.fields.push(
+      ...warnOfInheritedAddresses(parseFixedAddresses(source.config), services.strings[caller.language]),
+      ...(await warnOfUnfitCards(context, order.node, parseConfig(source.config).nics)),
+    )
 
     const values = {
       what: translate(guest.kind === 'qemu' ? 'vm' : 'container'),
@@ -160,26 +166,30 @@ export default defineCommand({
 
 /** By default the node of the source, unless it is closed or other jobs need it, and another one can take the clone. */
 async function placeClone(
-  { args, proxmox, cluster }: CommonPlanContext<{ node?: string | undefined; storage?: string | undefined }>,
+  context: CommonPlanContext<{ node?: string | undefined; storage?: string | undefined }>,
   source: GuestFacts,
   closed: ClosedNodes,
   work: CurrentWork,
 ): Promise<Omit<GuestPlacement, 'name'>> {
+  const { args, proxmox, cluster } = context
   const { node, cpus } = source.guest
   const memoryBytes = parseConfig(source.config).memoryMiB * MiB
   if (args.node !== undefined)
     return { nodes: [findNode(source.nodes, args.node, cluster).name], memoryBytes, prefers: 'usual' }
 
   const eligible = nodesForClone(source, args.storage)
-  const required = { cores: cpus, memoryBytes }
+  const hasNetworks = createNetworkTest(context, () => parseConfig(source.config).nics)
+  const required = { cores: cpus, memoryBytes, hasNetworks }
   if (closed.has(node))
     return (await chooseNode(proxmox, source, required, { given: undefined, eligible, cluster, closed, work }))
       .placement
 
   const others = eligible.filter((other) => isUp(other) && isLargeEnough(other, required)).sort(byFreeMemory)
-  return placeGuest(
+  const placement = placeGuest(
     { nodes: listMostOpen([{ name: node }, ...others], closed), memoryBytes, prefers: 'usual' },
     source,
     work,
   )
+  const chosen = placement.nodes[0]!
+  return chosen === node || (await hasNetworks(chosen)) ? placement : { ...placement, nodes: [node] }
 }

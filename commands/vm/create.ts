@@ -30,6 +30,7 @@ import {
   type VmSpec,
   vmOptions,
   wantsDrivers,
+  warnOfWindowsImage,
 } from '../../src/cluster/guests/create/presets.ts'
 import { imageErrors, planFromImage } from '../../src/cluster/guests/create/provision.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
@@ -333,12 +334,12 @@ async function planEmptyVm(context: Context, planned: PlannedGuest, preset: Pres
 }
 
 function collectWarnings(
-  { translate }: Context,
+  { translate, services, caller }: Context,
   { node, storages, iso }: PlannedGuest,
   { name, preset, storage, storageType, version, cores, memoryMiB, diskGiB }: VmSpec,
   drivers: Iso | undefined,
 ): string[] {
-  const warnings: string[] = []
+  const warnings = warnOfWindowsImage({ iso: iso?.volid, preset }, services.strings[caller.language])
 
   const hasRawTpmFile = prefersQcow2('scsi0', storageType, version) && !prefersQcow2('tpmstate0', storageType, version)
   if (isWindows11(preset) && hasRawTpmFile) warnings.push(translate('rawTpm', { storage }))

@@ -53,7 +53,7 @@ const text = defineTexts({
       'under-ha': { says: '{name} is managed by HA (state: {state}).', hint: 'ha remove {vmid}' },
       'has-clones': {
         says: 'Linked clones use this template and would lose their disks: {clones}.',
-        hint: 'vm delete {first}',
+        hint: 'vm show {first}',
       },
     },
   },
@@ -84,7 +84,7 @@ const text = defineTexts({
       'under-ha': { says: 'HA administra {name} (estado: {state}).', hint: 'ha remove {vmid}' },
       'has-clones': {
         says: 'Hay clones enlazados que usan esta plantilla y perderían sus discos: {clones}.',
-        hint: 'vm delete {first}',
+        hint: 'vm show {first}',
       },
     },
   },

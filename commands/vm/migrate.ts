@@ -82,6 +82,14 @@ const text = defineTexts({
         hint: 'vm disk move {vmid} {key}',
         button: 'Move the disk',
       },
+      'migrate-storage-lost': {
+        says: '{key} is on {storage}, which {node} cannot use now.',
+        hint: 'storage show {storage}',
+      },
+      'migrate-disk-lost': {
+        says: 'The VM cannot migrate live: its own node has lost {storage}, which holds {key}.',
+        hint: 'storage show {storage}',
+      },
       'migrate-host-file': {
         says: '{key} is {storage}, a file or device of its node.',
         hint: 'vm disk detach {vmid} {key}   # or, if every node has it, set shared=1 on it as root@pam',
@@ -164,6 +172,14 @@ const text = defineTexts({
         says: 'El disco {key} está en {storage}, que {node} no tiene.',
         hint: 'vm disk move {vmid} {key}',
         button: 'Mover el disco',
+      },
+      'migrate-storage-lost': {
+        says: '{key} está en {storage}, que {node} no puede usar ahora.',
+        hint: 'storage show {storage}',
+      },
+      'migrate-disk-lost': {
+        says: 'La VM no puede migrar en caliente: su propio nodo perdió {storage}, donde está {key}.',
+        hint: 'storage show {storage}',
       },
       'migrate-host-file': {
         says: '{key} es {storage}, un archivo o dispositivo de su nodo.',

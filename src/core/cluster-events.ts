@@ -82,6 +82,17 @@ export type EventKind = (typeof eventKinds)[number]
 export const severities = ['info', 'warning', 'critical'] as const
 export type Severity = (typeof severities)[number]
 
+/** What depends on a storage that a node has lost, as read right after the loss. */
+export interface StorageDependents {
+  /** The storages that are or may be on the same NAS or array, itself included. */
+  neighbours: readonly string[]
+  /** Of an array: the volume groups that may be on it, although they do not name it. */
+  assumedGroups: readonly string[]
+  /** The names of the node's running guests with a disk on it. */
+  guests: readonly string[]
+  hasUnreadGuests: boolean
+}
+
 /** A change in a cluster. Reported once, stored as JSON. */
 export interface ClusterEvent {
   kind: EventKind
@@ -105,6 +116,8 @@ export interface ClusterEvent {
   from?: string
   to?: string
   storage?: string
+  /** With `storage.lost`, once it is part of an incident. */
+  dependents?: StorageDependents
   /** Milliseconds, our clock: time of the poll that showed it. */
   seenAt?: number
   /** The node was shut down or rebooted on request. */

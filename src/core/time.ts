@@ -127,9 +127,13 @@ export const timestampsAsText = (text: string): string =>
   text.replace(timestampPattern, '$3').replace(brokenMarkPattern, '')
 
 /** JSON from outside with U+FFFD for the marks of a moment: nobody can write one into a card. */
-export const replaceTimestampMarks = (json: string): string =>
+export function replaceTimestampMarks(json: string): string {
+  // An answer can have megabytes, and a plain search is much faster than the pattern.
+  if (!['\\u', '\uFDD0', '\uFDD1'].some((part) => json.includes(part))) return json
+
   // Every escape is matched, so that `\\\\ufdd0`, a backslash and five letters, stays what it is.
-  json.replace(/\\(?:ufdd[01]|[\s\S])|[\uFDD0\uFDD1]/gi, (match) => (match.length === 2 ? match : '\uFFFD'))
+  return json.replace(/\\(?:ufdd[01]|[\s\S])|[\uFDD0\uFDD1]/gi, (match) => (match.length === 2 ? match : '\uFFFD'))
+}
 
 export function isTimeZone(name: string): boolean {
   try {

@@ -127,6 +127,8 @@ export interface RunContext<P, E extends WorkerStrings> extends RunServices {
   endExpectation(result: { succeeded: boolean }): Promise<void>
   /** Tells a worker with `restores` whether it should end early. Such a worker is never interrupted, so it must ask. */
   readStopRequest(): Promise<StopRequest | undefined>
+  /** Whether an earlier run of this job has finished the step. */
+  hasFinishedStep(step: keyof E['steps'] & string, iteration: number): boolean
   /** Reserves a name in this cluster (`vmid:105`) for some hours. Returns whether this job has got it. */
   claim(name: string): Promise<boolean>
   /** Runs `work`, which starts and awaits the task of `step`, once few enough other jobs use the storages of the plan's `placement`. */
@@ -310,6 +312,8 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
   leftovers?(
     context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox' | 'translate' | 'strings'> & {
       results: StoredSteps<keyof E['steps'] & string>
+      /** The tasks that the whole job has caused. */
+      upids: readonly string[]
       isCancelled?: boolean
     },
   ): Promise<Leftover[]>

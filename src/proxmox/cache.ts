@@ -57,8 +57,7 @@ export function withCache(
   return {
     ...proxmox,
     resources: () => readCached('resources', () => proxmox.resources()),
-    haRules: () => readCached('haRules', () => proxmox.haRules()),
-    haGroups: () => readCached('haGroups', () => proxmox.haGroups()),
+    haAffinities: () => readCached('haAffinities', () => proxmox.haAffinities()),
     haResources: () => readCached('haResources', () => proxmox.haResources()),
     appliances: (node) => readCached('appliances', () => proxmox.appliances(node)),
     storageContents: (node, storage, content) =>

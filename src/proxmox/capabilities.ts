@@ -1,12 +1,5 @@
-/** Derives from the version of Proxmox VE which features a cluster has, so that callers need not compare versions. */
+/** Remembers the version of Proxmox VE, on which some features depend. During an upgrade it is that of the node that answered. */
 import type { Capabilities, Version } from './port.ts'
-
-/** HA rules have replaced HA groups in 9.0. */
-const toCapabilities = (version: Version): Capabilities => ({
-  version,
-  haRules: version.major >= 9,
-  haGroups: version.major < 9,
-})
 
 /** The cluster may be upgraded while Quorum is running. */
 const validForMs = 10 * 60_000
@@ -24,7 +17,7 @@ export class CapabilityProbe {
 
   get(): Promise<Capabilities> {
     if (this.#cached && this.#now() - this.#cached.since < validForMs) return this.#cached.answer
-    const entry = { since: this.#now(), answer: this.#readVersion().then(toCapabilities) }
+    const entry = { since: this.#now(), answer: this.#readVersion().then((version) => ({ version })) }
     this.#cached = entry
     entry.answer.catch(() => {
       if (this.#cached === entry) this.#cached = undefined

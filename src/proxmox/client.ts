@@ -29,6 +29,7 @@ import { CapabilityProbe } from './capabilities.ts'
 import { withClusterProof } from './cluster-identity.ts'
 import { PveError, TfaRequired } from './errors/errors.ts'
 import { nodeReads } from './find-nodes.ts'
+import { createAffinityReader } from './ha-affinities.ts'
 import type { CallOptions } from './http/call-options.ts'
 import type { Auth } from './http/credentials.ts'
 import { Endpoints, endpointOrigin } from './http/endpoints.ts'
@@ -189,6 +190,7 @@ function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Clien
       missingStatistics.fill(await clusterCalls.resources(callOptions), callOptions),
     ...guestReads(client),
     ...withoutRemovedNodes(haReads(client), getMembers),
+    haAffinities: createAffinityReader(haReads(client), now),
     ...healthReads(client),
     ...hostReads(client),
     ...nodeCalls,

@@ -8,7 +8,7 @@
  * Reading the cluster's status also tells the client which node answers at an endpoint, and which nodes are cut off
  * from the majority (the quorum) and should be asked later.
  */
-import { listAbsentNodes } from '../core/evidence/node-liveness.ts'
+import { hasQuorum, listAbsentNodes } from '../core/evidence/node-liveness.ts'
 import { observe } from '../core/observed.ts'
 import type { Client } from './calls/api.ts'
 import { askAgainIfSlow } from './http/ask-again.ts'
@@ -92,6 +92,25 @@ export function nodeReads(
     return [...new Set(answeringNodes.map(({ name }) => name))].sort()
   }
 
+  async function cutOffNodes(
+    absentNodes: readonly string[],
+    { signal, wait = 'urgent' }: CallOptions = {},
+  ): Promise<string[]> {
+    if (absentNodes.length === 0) return []
+
+    const ownOrigins = absentNodes.flatMap((node) => endpoints.findOwnOrigin(node) ?? [])
+    const requests = [...new Set([...ownOrigins, ...endpoints.unidentified])].map((only) => {
+      // A node that is off takes the whole time limit.
+      const request: RequestOptions = { only, wait: endpoints.isSilent(only) ? 'glance' : wait }
+      if (signal) request.signal = signal
+      return clusterStatus(request)
+    })
+
+    const minorities = (await collectAnswers(requests)).filter((status) => !hasQuorum(status))
+    const members = minorities.flatMap((status) => status.members)
+    return absentNodes.filter((node) => members.some(({ name, local }) => local && name === node))
+  }
+
   return {
     clusterStatus(options?: CallOptions): Promise<ClusterStatus> {
       const status = clusterStatus(options)
@@ -116,6 +135,8 @@ export function nodeReads(
      * monitored while that node is offline. Fails like any other call if no endpoint answers.
      */
     reachableNodes,
+    /** Those of these nodes, which the cluster calls offline, that answer at their own address without quorum. It never fails. */
+    cutOffNodes,
   }
 }
 

@@ -13,6 +13,12 @@ export const knownErrors: readonly [message: RegExp, code: SharedErrorCode, exam
     "unable to create VM 100 - VM 100 already exists on node 'pve1'",
   ],
   [/(?:VM|CT) (?<vmid>\d+) already exists/i, 'vmid-taken', "CT 100 already exists on node 'pve1'"],
+  // A guest on another node has the VMID.
+  [
+    /\/(?:qemu-server|lxc)\/(?<vmid>\d+)\.conf' failed: File exists/i,
+    'vmid-taken',
+    "close (rename) atomic file '/etc/pve/nodes/pve1/qemu-server/113.conf' failed: File exists",
+  ],
   [/checksum mismatch \(file change by other user/i, 'guest-changed', 'checksum mismatch (file change by other user?)'],
   [
     /detected modified configuration/i,

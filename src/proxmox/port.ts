@@ -26,6 +26,7 @@ import type { nodeReads } from './find-nodes.ts'
 import type { CallOptions } from './http/call-options.ts'
 import type { Pace } from './http/pace.ts'
 import type { Version } from './replies/cluster.ts'
+import type { HaAffinities } from './replies/ha-config.ts'
 
 export type * from './replies/access.ts'
 export type * from './replies/ceph.ts'
@@ -45,8 +46,6 @@ export type * from './replies/usage.ts'
 /** Features of the cluster's version. Whether HA can be disarmed shows in the `fencing` entry of the HA status. */
 export interface Capabilities {
   version: Version
-  haRules: boolean
-  haGroups: boolean
 }
 
 /** Read-only calls. A token with the role PVEAuditor is enough for most; calls/ notes the exceptions. */
@@ -73,6 +72,8 @@ export interface Proxmox
   /** Gives time limits over several reads, which follow how fast the cluster answers. */
   readonly pace: Pace
   capabilities(options?: CallOptions): Promise<Capabilities>
+  /** The HA groups or the HA rules, whichever can be changed now. */
+  haAffinities(options?: CallOptions): Promise<HaAffinities>
   /** The node that was asked about the cluster since this `steadyNow` because none has quorum. Only `withQuorumCheck` adds it. */
   nodeReadWithoutQuorum?(sinceMs: number): string | undefined
   /** Only the client of a plan has it, which asks each thing once. See src/orders/read-once.ts. */

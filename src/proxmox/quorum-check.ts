@@ -26,7 +26,7 @@ const clusterCalls = [
   'managerStatus',
   'haResources',
   'haRules',
-  'haGroups',
+  'haAffinities',
   'clusterOptions',
   'storageConfig',
   'clusterTasks',

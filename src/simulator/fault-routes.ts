@@ -17,7 +17,7 @@ import {
   stopGuestAgent,
   vanishGuest,
 } from './faults/guest-faults.ts'
-import { exhaustMemory, hangNetworkCard } from './faults/node-faults.ts'
+import { cutQnetdHost, exhaustMemory, hangNetworkCard, splitNetwork } from './faults/node-faults.ts'
 import { fillStorage, freeStorage } from './faults/storage-faults.ts'
 import { labState } from './lab-state.ts'
 import { fillFileSystem } from './model/file-systems.ts'
@@ -44,6 +44,8 @@ const GUEST_FAULTS: Record<string, (sim: SimCluster, vmid: number) => void> = {
 
 const NODE_FAULTS: Record<string, (sim: SimCluster, node: SimNode) => void> = {
   'hung-card': hangNetworkCard,
+  split: splitNetwork,
+  'qnetd-host-cut': cutQnetdHost,
   'out-of-memory': exhaustMemory,
   'power-key': (sim, node) => shutDown(sim, node, 'shutdown', 'power-key'),
   poweroff: (sim, node) => shutDown(sim, node, 'shutdown', 'shell'),

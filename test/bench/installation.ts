@@ -2,12 +2,14 @@ import { type ChildProcess, fork, type Serializable, spawn } from 'node:child_pr
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 
 /** The folder of the compiled bench; `../../src` beside it is the product. */
 const here = import.meta.dirname
 export const cli = join(here, '../../src/cli.js')
+/** The program of the checkout that `BENCH_BASELINE` names, built with `npm run build`. Some parts run it in turn. */
+export const baselineCli = process.env.BENCH_BASELINE && resolve(process.env.BENCH_BASELINE, 'dist/src/cli.js')
 export const root = join(here, '../../..')
 
 /** How long a process may take to end when it is asked to. */

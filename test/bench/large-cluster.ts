@@ -74,8 +74,9 @@ export function configureClusters({ sim, folder }: TestInstallation, poll: strin
 export async function startBotProcess(
   bench: BenchInstallation,
   environment: Record<string, string>,
+  program = cli,
 ): Promise<{ chat: Chat; pid: number; stop(): Promise<void> }> {
-  const bot = bench.spawn([cli, 'bot'], environment)
+  const bot = bench.spawn([program, 'bot'], environment)
   const chat = new Chat(JSON.parse(await lineWith(bot, '"web chat"')).url)
   return { chat, pid: bot.pid!, stop: () => ended(bot) }
 }

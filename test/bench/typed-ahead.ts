@@ -5,14 +5,13 @@
  * sample's job is cancelled. `BENCH_BASELINE=FOLDER` names another checkout, built with `npm run build -- --bundle`,
  * whose bot gets the same lines in turn.
  */
-import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import { realTakeover, TestInstallation } from '../fixtures/test-installation.ts'
 import { Chat, isAnswer, type Listed } from '../fixtures/web-chat.ts'
 import { ChatStream } from './chat-stream.ts'
 import { type Figure, median } from './figures.ts'
-import { type BenchInstallation, cli, lineWith } from './installation.ts'
+import { type BenchInstallation, baselineCli, cli, lineWith } from './installation.ts'
 import { onRequests } from './requests.ts'
 
 const backlogSize = 300
@@ -41,8 +40,7 @@ interface Bot {
 export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const own = await startBot(cli, bench)
   const bots = [own]
-  const baseline = process.env.BENCH_BASELINE
-  if (baseline) bots.push(await startBot(resolve(baseline, 'dist/src/cli.js'), bench))
+  if (baselineCli) bots.push(await startBot(baselineCli, bench))
 
   const idle = await timeAnswers(bots, 0)
   bench.say(`ordering ${backlogSize} jobs`)

@@ -103,7 +103,9 @@ describe('a LUN', () => {
   test('whose group exists is said to stay untouched', async () => {
     await planOf(on(free, 'vg_array'))
     const card = await harness.say('blueprint apply site', 'admin')
-    expect(warningsOf(card)).toEqual([expect.stringContaining(`${free} (4 TiB): not written to`)])
+    expect(warningsOf(card)).toEqual([
+      expect.stringContaining(`${free}: not written to. The volume group vg_array (10 TiB)`),
+    ])
   })
 
   test('that is to be wiped is shown as that, and wants the approval of another person', async () => {

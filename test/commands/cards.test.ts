@@ -5,7 +5,7 @@ import type { Message } from '../../src/core/message.ts'
 import { arrangeTable } from '../../src/core/table.ts'
 import { timestampsAsText } from '../../src/core/time.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
-import { cutNetwork } from '../../src/simulator/endpoints/nodes/node-power.ts'
+import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 let harness: CommandHarness
@@ -100,7 +100,7 @@ describe('while all is well', () => {
 
 describe('six minutes after a node has failed', () => {
   beforeAll(async () => {
-    cutNetwork(harness.sim.cluster, harness.sim.cluster.nodes[1]!)
+    cutPower(harness.sim.cluster, harness.sim.cluster.nodes[1]!)
     await harness.sim.cluster.clock.advance(360)
   })
 

@@ -50,6 +50,7 @@ async function upToEffect(job: string, at: number, claimedByOthers: string[] = [
         await new Promise((resolve) => setTimeout(resolve, 50))
       }
     },
+    hasFinishedStep: () => false,
     addCardFields: async () => {},
     translate: (key: string) => key,
     userError: UserError.unchecked,

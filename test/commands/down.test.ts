@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { cutNetwork } from '../../src/simulator/endpoints/nodes/node-power.ts'
+import { cutNetwork, cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 test('"what is down" names the nodes and guests, and calls unknown what cannot be reached', async () => {
@@ -15,6 +15,23 @@ test('"what is down" names the nodes and guests, and calls unknown what cannot b
 
   cutNetwork(cluster, cluster.nodes[1]!)
   await cluster.clock.advance(20)
+  expect(await harness.say('down', 'viewer')).toMatchObject({
+    title: '1 of 3 nodes cut off',
+    state: 'failed',
+    fields: [
+      { name: 'Nodes that are on, but cut off from the cluster', value: 'pve2' },
+      { name: 'Still running on a node that is cut off', value: 'VM 101 (mail) on pve2' },
+      spare,
+    ],
+  })
+  for (const line of ['why pve2', 'why mail', 'node status pve2', 'node check', 'node wake pve2']) {
+    const { title, text, fields, actions, table, error } = await harness.say(line, 'admin')
+    const shown = JSON.stringify([title, text, fields, actions, table, error])
+    expect(shown, line).toContain('is on, but cut off')
+    expect(shown, line).not.toMatch(/power (it )?on|power cut|power button/i)
+  }
+
+  cutPower(cluster, cluster.nodes[1]!)
   expect(await harness.say('what is down?', 'viewer')).toMatchObject({
     title: '1 of 3 nodes down, 1 guest in an unknown state',
     state: 'failed',

@@ -135,7 +135,7 @@ describe('what is in the way is refused with the next step', () => {
         expect(await refused('vm delete 9000')).toMatchObject({
           code: 'has-clones',
           says: expect.stringContaining('120'),
-          hint: 'vm delete 120',
+          hint: 'vm show 120',
         }),
     )
     site().storages.get('local')!.content.pop()

@@ -102,6 +102,7 @@ const outsideOfChat: Record<string, string[]> = {
     'src/features/health/checks/votes.ts',
     'qdevice-ended',
     'out-of-reach',
+    'lacksVote',
   ],
   'no API adds a corosync link or shows the votes that corosync expects now': ['second-link', 'unclear', 'lostUnclear'],
   'no API installs Proxmox or its updates': ['src/app/install.ts parts', 'join-version', 'join-version-line'],

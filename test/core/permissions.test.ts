@@ -25,6 +25,7 @@ const calls: Record<string, string[]> = {
   haStatus: ['GET /cluster/ha/status/current'],
   managerStatus: ['GET /cluster/ha/status/manager_status'],
   haResources: ['GET /cluster/ha/resources'],
+  haAffinities: ['GET /cluster/ha/groups', 'GET /cluster/ha/rules'],
   haRules: ['GET /cluster/ha/rules'],
   haGroups: ['GET /cluster/ha/groups'],
   clusterOptions: ['GET /cluster/options'],

@@ -11,6 +11,7 @@ export const guardsByQuickTest: Record<string, string[]> = {
     'no-space-for-copy',
     'room-unknown',
   ],
+  'test/cluster/ha/upgrade.test.ts': ['ha-groups-not-migrated'],
   'test/core/evidence/hidden-lists.test.ts': ['list-hidden'],
   'test/commands/read-backs.test.ts': ['update-votes-unread'],
   'test/commands/storage.test.ts': ['is-base', 'lun-changed', 'lun-not-proved', 'storage-other', 'vg-elsewhere'],
@@ -36,6 +37,7 @@ const results = codes(`
   cluster-fell-silent create-failed create-no-quorum device-failed frozen-again frozen-in-ha guests-still-run ha-not-saved in-error
   boot-stalled join-no-api
   join-half-done join-no-vote join-without-certificate move-failed network-not-so network-still-pending never-back
+  ha-start-failed
   no-quorum-yet node-not-saved node-without-api none-returned not-back not-rescued not-there-after not-woken
   packages-not-installed policy-not-saved power-device realm-not-there realm-still-there replication-failed
   replication-slow shutdown-interrupted still-cut still-listed still-moving still-no-quorum still-scheduled still-set
@@ -77,7 +79,8 @@ const impossible = codes(`
   other-first raw-disk-without-snapshots rescue-nothing retake-of-whom snapshots-unsupported start-left-process
   storage-differs storage-gone storage-of-kind storage-under-ha storages-unread template-in-vmids template-under-ha
   template-without-disk too-little-memory twice two-storages unknown-backup unknown-guest unknown-person
-  unknown-schedule unknown-storage unknown-vmids user-from-snippet which-schedule which-unused-disk whole-class
+  unknown-schedule unknown-storage unknown-vmids user-from-snippet vlan-not-allowed which-schedule which-unused-disk
+  whole-class
 `)
 
 export const refusalsThatGuardNeither: string[] = [...results, ...rights, ...availability, ...impossible]

@@ -125,7 +125,7 @@ const calls: [path: RegExp, ask: Ask, needed: string[]][] = [
   [/^\/nodes\/(\w+)\/config$/, ([node]) => proxmox.wakeAddress(node!), []],
   [
     /^\/nodes\/(\w+)\/network$/,
-    ([node]) => Promise.all([proxmox.hostNetwork(node!), proxmox.addresses(node!)]),
+    ([node]) => Promise.all([proxmox.hostNetwork(node!), proxmox.addresses(node!), proxmox.guestNetworks(node!)]),
     ['*.iface', '*.type'],
   ],
   [/^\/nodes\/(\w+)\/disks\/list$/, ([node]) => proxmox.hostDisks(node!, false), ['*.devpath']],

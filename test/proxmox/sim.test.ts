@@ -68,7 +68,7 @@ test('a read token and root’s password both see the cluster', async () => {
       tls: { fingerprints: sim.fingerprints },
     })
     await expect(reader.clusterStatus()).resolves.toMatchObject({ cluster: { quorate: true, nodes: 3 } })
-    await expect(reader.capabilities()).resolves.toMatchObject({ haRules: true })
+    await expect(reader.capabilities()).resolves.toMatchObject({ version: { major: 9 } })
     const [first] = (await reader.resources()).nodes
     expect(Math.abs((await reader.nodeTime(first?.name ?? '')) - (await reader.nodeTime('pve2')))).toBeLessThan(60)
     for (const call of [

@@ -314,6 +314,7 @@ const steady = (value: unknown) =>
   typeof value === 'string'
     ? value
         .replace(/\w{3} \w{3} [ \d]\d [\d:]{8} \d{4}/g, 'TIME')
+        .replace(/^\d{4}-\d\d-\d\dT[\d:]{8}(?= \(cast vote\)$|$)/, 'TIME')
         .replace(/password: \S+/, 'PASSWORD')
         .replace(/^instance-id: \w{40}/, 'ID')
         .replace(/creation-qemu=.*,ctime=\d+/, 'META')

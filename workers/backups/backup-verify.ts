@@ -13,7 +13,7 @@
 import { findSharedDevices, isolationParams } from '../../src/cluster/backups/isolation.ts'
 import { needsRoot, restoreCopy, restorePermissions } from '../../src/cluster/backups/restore.ts'
 import { testCopyTag } from '../../src/cluster/backups/test-copy.ts'
-import { describeLeftGuests } from '../../src/cluster/guests/create/create-guest.ts'
+import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
 import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
 import { hasAgent } from '../../src/cluster/guests/guest.ts'
 import { runTask, taskType } from '../../src/cluster/guests/guest-job.ts'

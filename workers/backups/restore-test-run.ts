@@ -7,7 +7,7 @@
  * The result of each guest is a stored step. After a crash only the unfinished test goes on, from its own stored steps.
  */
 import { z } from 'zod'
-import { describeLeftGuests } from '../../src/cluster/guests/create/create-guest.ts'
+import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
 import { GuestId } from '../../src/cluster/guests/guest-job.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'

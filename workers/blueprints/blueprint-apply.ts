@@ -53,12 +53,12 @@ export default defineWorker({
     en: {
       steps: { parts: 'Apply the steps' },
       done: 'Blueprint {name} applied: {count} steps',
-      strings: { running: 'running', done: 'done', existed: 'already done' },
+      strings: { running: 'running', done: 'done', existed: 'already done', unfinished: 'not finished' },
     },
     es: {
       steps: { parts: 'Aplicar los pasos' },
       done: 'Plano {name} aplicado: {count} pasos',
-      strings: { running: 'en curso', done: 'hecho', existed: 'ya estaba hecho' },
+      strings: { running: 'en curso', done: 'hecho', existed: 'ya estaba hecho', unfinished: 'sin terminar' },
     },
   },
   async run({ payload, proxmox, job, runStep, runChild, addCardFields, translate }) {
@@ -67,9 +67,13 @@ export default defineWorker({
     for (const [i, current] of payload.parts.entries()) {
       const name = numbered(current.title, i)
       await addCardFields([{ name, value: translate('running') }])
+      const markUnfinished = async (error: unknown): Promise<never> => {
+        await addCardFields([{ name, value: translate('unfinished') }])
+        throw error
+      }
 
       // The answer is stored, so that after a crash the child's own half-done work does not count as existing.
-      const exists = await runStep('parts', () => existsAlready(proxmox, current), i + 1)
+      const exists = await runStep('parts', () => existsAlready(proxmox, current), i + 1).catch(markUnfinished)
       if (exists) {
         readings.push(known({ exists }))
         await addCardFields([{ name, value: translate('existed') }])
@@ -77,7 +81,7 @@ export default defineWorker({
       }
 
       const request = toJobRequest(current)
-      const outcome = await runChild({ n: i + 1, of: payload.parts.length }, request)
+      const outcome = await runChild({ n: i + 1, of: payload.parts.length }, request).catch(markUnfinished)
       // The payload chooses the worker, so its text is only known at run time.
       const done = interpolateUnchecked(request.worker.text[job.language].done, outcome.values)
       // A part whose result is unknown has a title that says so.

@@ -40,6 +40,7 @@ export default defineWorker({
       done: 'Validation of blueprint {name}: {result}',
       strings: {
         running: 'running',
+        unfinished: 'not finished',
         waits: 'not started',
         passed: 'passed',
         failed: 'FAILED',
@@ -57,6 +58,7 @@ export default defineWorker({
       done: 'Validación del plano {name}: {result}',
       strings: {
         running: 'en curso',
+        unfinished: 'sin terminar',
         waits: 'sin empezar',
         passed: 'superada',
         failed: 'FALLIDA',
@@ -83,7 +85,10 @@ export default defineWorker({
     for (const [i, expected] of payload.drills.entries()) {
       const field = fields[i]!
       await addCardFields([{ ...field, value: translate('running') }])
-      await runChild({ n: i + 1, of: payload.drills.length }, drill.job(expected.drill))
+      await runChild({ n: i + 1, of: payload.drills.length }, drill.job(expected.drill)).catch(async (error) => {
+        await addCardFields([{ ...field, value: translate('unfinished') }])
+        throw error
+      })
 
       const drillId = partJobId(job.id, i + 1)
       const findReport = async () => (await drills.list(job.cluster)).find((report) => report.id === drillId)

@@ -12,6 +12,7 @@
 
 import { z } from 'zod'
 import { isMember, readMembership, readTargetCluster } from '../../src/cluster/nodes/membership/join-facts.ts'
+import { warnOfLackingStorages } from '../../src/cluster/nodes/membership/join-storages.ts'
 import { createCertificate, waitForVote, waitUntilComplete } from '../../src/cluster/nodes/membership/joined-node.ts'
 import { forEachLink } from '../../src/cluster/nodes/membership/links.ts'
 import { startJoin } from '../../src/cluster/nodes/membership/start-join.ts'
@@ -109,7 +110,7 @@ export default defineWorker({
     })
     const wasMember = !target
     const names = { host, cluster, member, job: job.id }
-    const task = wasMember ? undefined : await startJoin(context, target, names)
+    const { task, lostStorages = [] } = wasMember ? {} : await startJoin(context, target, names)
 
     try {
       const membership = await runStep('vote', () => waitForVote(context, names, task))
@@ -125,7 +126,9 @@ export default defineWorker({
       const fingerprint = { name: translate('fingerprint', { node: host }), value: node.fingerprint ?? '' }
       await addCardFields([fingerprint])
 
-      const warnings: string[] = []
+      const warnings = wasMember
+        ? []
+        : await warnOfLackingStorages(proxmox, { host, members: target.members, lostStorages }, job.language)
       if (membership.nodes === 2 && !payload.more) warnings.push(translate('two'))
       if (needsCertificate) {
         warnings.push(translate('wasRepaired', { host }))

@@ -93,7 +93,9 @@ export default defineWorker({
     })
   },
   async leftovers({ payload, proxmox, translate }) {
-    const guest = (await proxmox.resources()).guests.find(({ vmid }) => vmid === payload.vmid)
+    const guest = (await proxmox.resources()).guests.find(
+      ({ vmid, name }) => vmid === payload.vmid && name === payload.name,
+    )
     return guest ? [translate('left', { guest: guestTitle(payload), node: guest.node })] : []
   },
 })

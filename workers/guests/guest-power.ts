@@ -2,7 +2,7 @@
  * Starts, stops, shuts down, reboots, resets, pauses or resumes a guest, and reads the result back.
  *
  * A successful task does not prove that result. For a guest that HA (Proxmox's high-availability manager) controls, the
- * task only passes on the request. A reboot task ends before the guest runs again, and a VM that was frozen by a disk
+ * task only passes on the request. A VM's reboot leaves the start to a second task, and a VM that was frozen by a disk
  * error can freeze again right after it is resumed. The step `check` waits for each of these. If HA takes too long, the
  * job ends with a warning, because HA may still act.
  *
@@ -24,6 +24,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker, type OutcomeWith } from '../../src/core/worker.ts'
+import { readStartError } from '../../src/proxmox/tasks/task-error.ts'
 
 const actions = Object.keys(stateAfter) as [PowerAction, ...PowerAction[]]
 
@@ -92,6 +93,7 @@ export default defineWorker({
       },
       errors: {
         'not-back': { says: '{name} ({vmid}) shut down but did not start again.', hint: 'vm start {vmid}' },
+        'ha-start-failed': { says: 'HA could not start {name} ({vmid}), and has given up.', hint: 'why {vmid}' },
         'frozen-again': {
           says: '{name} ({vmid}) was resumed and froze again: its disk still fails. Make room on its storage, or bring that back.',
           hint: 'why {vmid}',
@@ -117,6 +119,7 @@ export default defineWorker({
       },
       errors: {
         'not-back': { says: '{name} ({vmid}) se apagó, pero no volvió a iniciarse.', hint: 'vm start {vmid}' },
+        'ha-start-failed': { says: 'HA no pudo iniciar {name} ({vmid}) y dejó de intentarlo.', hint: 'why {vmid}' },
         'frozen-again': {
           says: '{name} ({vmid}) se reanudó y volvió a congelarse: su disco sigue fallando. Libera espacio en su almacenamiento o recupéralo.',
           hint: 'why {vmid}',
@@ -174,7 +177,7 @@ export default defineWorker({
       if (isDoneByHa) return waitForHa()
 
       if (wasFrozen) await checkNotFrozenAgain()
-      return describeResult(action === 'reboot' ? await waitForReboot() : await checkState(), node)
+      return action === 'reboot' ? waitForReboot() : describeResult(await checkState(), node)
     })
 
     /** A forced stop, from Quorum or from Proxmox's web interface, first interrupts the task that waits for the guest. */
@@ -201,7 +204,8 @@ export default defineWorker({
 
     async function waitForHa(): Promise<PowerOutcome> {
       let latest: ConditionReading | undefined
-      const findResult = async (): Promise<PowerOutcome | undefined> => {
+      let startError: string | undefined
+      const findResult = async (): Promise<PowerOutcome | 'given-up' | undefined> => {
         // HA may start it on another node.
         const location = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
         if (!location) return undefined
@@ -210,6 +214,12 @@ export default defineWorker({
           wantedState === 'running'
             ? await readCondition(proxmox, location)
             : judgeState(await proxmox.guestState(location))
+        if (wantedState === 'running' && latest.condition === 'stopped') {
+          startError = (await readStartError(proxmox, location, starttime)) ?? startError
+          // Until then HA tries again, also on another node.
+          if (startError !== undefined && location.haState === 'error') return 'given-up'
+        }
+
         const hasEnded = wantedState === 'running' ? hasStartEnded(latest) : latest.condition === wantedState
         // Until its manager has learnt of the stop, HA drops any further request for the guest.
         const isStopOpen = wantedState === 'stopped' && location.haState === 'request_stop'
@@ -220,28 +230,32 @@ export default defineWorker({
         intervalMs: 2000,
         timeoutMs: haTimeoutMs + (timeoutSeconds ?? 0) * 1000,
       })
-      return (
-        result ?? {
-          verified: known(latest),
-          values: { guest, now: translate('waiting') },
-          warnings: [translate('late', { vmid })],
-        }
-      )
+      if (result === 'given-up') throw userError('ha-start-failed', { name, vmid }, { raw: startError })
+      if (result) return result
+
+      const warnings = [translate('late', { vmid })]
+      if (startError !== undefined) warnings.push(startError)
+      return { verified: known(latest), values: { guest, now: translate('waiting') }, warnings }
     }
 
-    async function waitForReboot(): Promise<ConditionReading> {
-      const findRestart = async (): Promise<ConditionReading | undefined> => {
-        const { uptime } = await proxmox.guestState({ node, kind, vmid })
+    async function waitForReboot(): Promise<PowerOutcome> {
+      const findRestart = async (): Promise<ConditionReading | 'left-to-ha' | { error: string } | undefined> => {
+        const { uptime, haManaged } = await proxmox.guestState({ node, kind, vmid })
         const isOldProcess = uptime > (await proxmox.nodeTime(node)) - starttime
         if (isOldProcess) return undefined
 
         const reading = await readCondition(proxmox, { node, kind, vmid })
-        return hasStartEnded(reading) ? reading : undefined
+        if (reading.condition !== 'stopped') return hasStartEnded(reading) ? reading : undefined
+        if (haManaged) return 'left-to-ha'
+
+        const error = await readStartError(proxmox, { node, vmid }, starttime)
+        return error === undefined ? undefined : { error }
       }
 
-      const reading = await pollUntil(findRestart, { intervalMs: 1000, timeoutMs: rebootTimeoutMs })
-      if (!reading) throw userError('not-back', { name, vmid })
-      return reading
+      const end = await pollUntil(findRestart, { intervalMs: 1000, timeoutMs: rebootTimeoutMs })
+      if (end === 'left-to-ha') return waitForHa()
+      if (!end || 'error' in end) throw userError('not-back', { name, vmid }, { raw: end?.error })
+      return describeResult(end, node)
     }
 
     async function checkNotFrozenAgain(): Promise<void> {

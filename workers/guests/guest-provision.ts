@@ -10,7 +10,6 @@
 import { z } from 'zod'
 import {
   createGuest,
-  describeLeftGuests,
   hasCreatedGuest,
   hasGuestOfEarlierRun,
   resumeOrCreate,
@@ -21,6 +20,7 @@ import {
   startNewGuest,
   waitForAddress,
 } from '../../src/cluster/guests/create/first-start.ts'
+import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'

@@ -22,6 +22,7 @@ import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+import { readStartError } from '../../src/proxmox/tasks/task-error.ts'
 
 /** The task ends before the guest has started, and its configuration can stay locked for 30 s. */
 const startTimeoutMs = 60_000
@@ -43,7 +44,7 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, runStep, pollUntil, strings } = context
+    const { payload, proxmox, job, runStep, pollUntil, strings } = context
     const { snapshot, start } = payload
     const guest = await locateGuest(context)
 
@@ -54,8 +55,9 @@ export default defineWorker({
       const target = await readGuestSnapshot(proxmox, guest, snapshot)
       if (!target?.isCurrent) throw new UserError('not-there-after', { what: snapshot })
 
-      const hasProcess = async () => (await proxmox.guestState(guest)).status !== 'stopped' || undefined
-      if (start) await pollUntil(hasProcess, { intervalMs: 1000, timeoutMs: startTimeoutMs })
+      const findStartEnd = async () =>
+        (await proxmox.guestState(guest)).status !== 'stopped' || readStartError(proxmox, guest, job.ordered.at)
+      if (start) await pollUntil(findStartEnd, { intervalMs: 1000, timeoutMs: startTimeoutMs })
 
       // A snapshot with memory starts the VM by itself.
       const warnings = start || target.hasMemory ? await warnUnlessWorking(context, [payload]) : []

@@ -6,7 +6,8 @@
  * If Redis has lost the steps, `hasCreatedGuest` recognizes the clone by the job's id in its description.
  */
 import { CloneOrder, cloneGuest, clonePermissions } from '../../src/cluster/guests/create/clone-guest.ts'
-import { describeLeftGuests, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
+import { hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
+import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'

@@ -9,10 +9,17 @@
  * has lost the steps, `hasCreatedGuest` recognizes the VM by the job's id in its description.
  */
 import { z } from 'zod'
-import { createGuest, describeLeftGuests, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
+import { createGuest, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
 import { describeMissingStart, readStartedState, startNewGuest } from '../../src/cluster/guests/create/first-start.ts'
+import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
-import { driversUrl, presets, vmOptions, wantsDrivers } from '../../src/cluster/guests/create/presets.ts'
+import {
+  driversUrl,
+  presets,
+  vmOptions,
+  wantsDrivers,
+  warnOfWindowsImage,
+} from '../../src/cluster/guests/create/presets.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { createPermissions, guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { chooseBridge } from '../../src/cluster/guests/network.ts'
@@ -127,6 +134,7 @@ export default defineWorker({
 
       const lacksDrivers = wantsDrivers(payload.preset) && !drivers
       if (lacksDrivers) warnings.push(translate('noDrivers', { node, vmid, url: driversUrl }))
+      warnings.push(...warnOfWindowsImage(payload, strings))
 
       const nextCommands = payload.start ? (['vm screen', 'vm show'] as const) : (['vm start'] as const)
       return {

@@ -9,12 +9,7 @@
  */
 import { parseList, parseOptions, printOptions } from '../../src/cluster/guests/config/grammar.ts'
 import { cloneGuest, clonePermissions } from '../../src/cluster/guests/create/clone-guest.ts'
-import {
-  describeLeftGuests,
-  hasCreatedGuest,
-  hasGuestOfEarlierRun,
-  resumeOrCreate,
-} from '../../src/cluster/guests/create/create-guest.ts'
+import { hasCreatedGuest, hasGuestOfEarlierRun, resumeOrCreate } from '../../src/cluster/guests/create/create-guest.ts'
 import {
   describeMissingStart,
   describeStartedGuest,
@@ -22,6 +17,7 @@ import {
   waitForAddress,
 } from '../../src/cluster/guests/create/first-start.ts'
 import { TemplateOrder } from '../../src/cluster/guests/create/from-template.ts'
+import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'

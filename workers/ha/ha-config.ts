@@ -14,28 +14,17 @@
 import { z } from 'zod'
 import { titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
-import { formatRankedNodes } from '../../src/cluster/ha/affinity.ts'
-import {
-  areEqual,
-  type GroupChange,
-  GroupSettings,
-  groupSettings,
-  HaChange,
-  type ResourceChange,
-  type RuleChange,
-  ruleSettings,
-  toResourceSettings,
-} from '../../src/cluster/ha/changes.ts'
+import { GroupSettings, HaChange } from '../../src/cluster/ha/changes.ts'
 import { followMoves, type Move, moveTimeoutMs, readDueMoves } from '../../src/cluster/ha/follow-moves.ts'
-import { UserError } from '../../src/core/errors.ts'
+import { areAllWritten, isWritten, writeChange } from '../../src/cluster/ha/write-changes.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { observe } from '../../src/core/observed.ts'
-import { requestEach } from '../../src/core/parallel.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
+import { readStartError } from '../../src/proxmox/tasks/task-error.ts'
 
 /** The HA manager works in rounds of 10 s, and a guest may take a minute to stop. */
 const applyTimeoutMs = 180_000
@@ -149,8 +138,8 @@ export default defineWorker({
       const request = {
         call: `${chooseHttpMethod(haChange)} /cluster/ha/${haChange.what}s`,
         id: haChange.id,
-        isDone: () => isWritten(proxmox, haChange),
-        send: () => writeSection(proxmox, haChange),
+        isDone: () => isWritten(context, haChange),
+        send: () => writeChange(context, haChange),
       }
       await applyOnce('change', request, index + 1)
     }
@@ -159,7 +148,7 @@ export default defineWorker({
     const verified = await confirmChange(
       { runStep, pollUntil },
       'change',
-      () => areAllWritten(proxmox, changes),
+      () => areAllWritten(context, changes),
       notSavedError,
     )
 
@@ -218,7 +207,11 @@ export default defineWorker({
 
       const services = applied.value ?? (await readServices(proxmox, guests))
       const failed = services.find(hasFailed)
-      if (failed) throw userError('in-error', { name: failed.name, guest: failed.vmid })
+      if (failed) {
+        const { name, vmid, node } = failed
+        const raw = node && (await readStartError(proxmox, { node, vmid }, job.ordered.at))
+        throw userError('in-error', { name, guest: vmid }, { raw })
+      }
 
       // HA reports `started` for every guest that has a process, even if it does not work.
       const startedGuests = services.filter((service) => isApplied(service) && service.state === 'started')
@@ -240,7 +233,7 @@ export default defineWorker({
     })
   },
   async leftovers({ payload: { changes }, proxmox, translate }) {
-    const areWritten = await Promise.all(changes.map((change) => isWritten(proxmox, change)))
+    const areWritten = await Promise.all(changes.map((change) => isWritten({ payload: { changes }, proxmox }, change)))
     return changes.filter((_, index) => areWritten[index]).map(({ what, id }) => translate('left', { what, id }))
   },
 })
@@ -267,83 +260,4 @@ async function readServices(
     const service = entries.find((entry) => entry.type === 'service' && entry.sid === sid)
     return { name, vmid: vmidOfSid(sid), state: service?.state ?? 'gone', node: service?.node }
   })
-}
-
-async function isWritten(proxmox: ProxmoxWriterPort, change: HaChange): Promise<boolean> {
-  const { settings } = await readSection(proxmox, change)
-  return areEqual(settings, change.to)
-}
-
-/** Of several changes of one section, only the last still shows. */
-async function areAllWritten(proxmox: ProxmoxWriterPort, changes: readonly HaChange[]): Promise<boolean> {
-  const lastChanges = new Map(changes.map((change) => [`${change.what}/${change.id}`, change]))
-  const areWritten = await requestEach([...lastChanges.values()], (change) => isWritten(proxmox, change))
-  return areWritten.every(Boolean)
-}
-
-/** Reads the current settings of a section, and the digest with which Proxmox detects concurrent changes. */
-async function readSection(
-  proxmox: ProxmoxWriterPort,
-  { what, id }: HaChange,
-): Promise<{ settings: HaChange['to']; digest?: string | undefined }> {
-  if (what === 'resource') {
-    const { haRules } = await proxmox.capabilities()
-    const resource = (await proxmox.haResources()).find(({ sid }) => sid === id)
-    return { settings: resource ? toResourceSettings(resource, haRules) : null, digest: resource?.digest }
-  }
-
-  if (what === 'rule') {
-    const rule = (await proxmox.haRules()).find((candidate) => candidate.rule === id)
-    return { settings: rule ? ruleSettings(rule) : null, digest: rule?.digest }
-  }
-
-  const group = (await proxmox.haGroups()).find((candidate) => candidate.group === id)
-  return { settings: group ? groupSettings(group) : null, digest: group?.digest }
-}
-
-/** @throws UserError `ha-changed-meanwhile` if the section has changed since the plan */
-async function writeSection(proxmox: ProxmoxWriterPort, change: HaChange): Promise<void> {
-  const { settings, digest } = await readSection(proxmox, change)
-  if (!areEqual(settings, change.was)) throw new UserError('ha-changed-meanwhile', { what: change.id })
-
-  if (change.what === 'resource') return writeResource(proxmox, change, digest)
-  if (change.what === 'rule') return writeRule(proxmox, change, digest)
-  return writeGroup(proxmox, change, digest)
-}
-
-function writeResource(proxmox: ProxmoxWriterPort, change: ResourceChange, digest: string | undefined): Promise<void> {
-  const { id, was: before, to: after } = change
-  if (!after) return proxmox.deleteHaResource(id)
-
-  const { state, maxRestart, maxRelocate, failback, group, comment } = after
-  const params = { state, max_restart: maxRestart, max_relocate: maxRelocate, failback, group, comment }
-  if (!before) return proxmox.createHaResource({ sid: id, ...params })
-
-  const optionalKeys = ['group', 'comment'] as const
-  const deletedKeys = optionalKeys.filter((key) => before[key] !== undefined && after[key] === undefined)
-  return proxmox.updateHaResource(id, { ...params, delete: deletedKeys.join(',') || undefined, digest })
-}
-
-function writeRule(proxmox: ProxmoxWriterPort, change: RuleChange, digest: string | undefined): Promise<void> {
-  const { id, was: before, to: after } = change
-  if (!after) return proxmox.deleteHaRule(id)
-
-  const resources = after.sids.join(',')
-  const affinity = after.kind === 'apart' ? 'negative' : 'positive'
-  const params =
-    after.kind === 'prefer'
-      ? { type: 'node-affinity', nodes: formatRankedNodes(after.nodes), strict: after.strict, resources }
-      : { type: 'resource-affinity', affinity, resources }
-
-  if (!before) return proxmox.createHaRule({ rule: id, ...params })
-  return proxmox.updateHaRule(id, { ...params, digest })
-}
-
-function writeGroup(proxmox: ProxmoxWriterPort, change: GroupChange, digest: string | undefined): Promise<void> {
-  const { id, was: before, to: after } = change
-  if (!after) return proxmox.deleteHaGroup(id)
-
-  const params = { nodes: formatRankedNodes(after.nodes), restricted: after.strict, nofailback: after.nofailback }
-  if (!before) return proxmox.createHaGroup({ group: id, ...params })
-  return proxmox.updateHaGroup(id, { ...params, digest })
 }

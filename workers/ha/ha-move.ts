@@ -18,6 +18,7 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
+import { readStartError } from '../../src/proxmox/tasks/task-error.ts'
 
 /** HA reads requests every ten seconds. A dropped request can be noticed only by this timeout. */
 const beginTimeoutMs = 60_000
@@ -158,7 +159,10 @@ export default defineWorker({
       const hasArrived = node === target && end.state !== 'error'
       const migrations = hasArrived ? [] : await readMigrations(proxmox, guest, job.ordered.at)
       const raw = findTaskError(migrations.at(-1))
-      if (end.state === 'error') throw userError('in-error', values, { raw })
+      if (end.state === 'error') {
+        const startError = await readStartError(proxmox, { node, vmid: guest }, job.ordered.at)
+        throw userError('in-error', values, { raw: startError ?? raw })
+      }
 
       const hasLeftSource = migrations.some(
         (task) => task.node === from && task.exit !== undefined && !findTaskError(task),

@@ -178,7 +178,8 @@ async function inspectPlannedLun(proxmox: ProxmoxWriterPort, { id, lun, vg, node
 
   const wasVisible = lun.size !== undefined
   const wipesWithoutConsent = current.holds === 'unproved' && lun.holds !== 'unproved'
-  if (wasVisible && (wipesWithoutConsent || current.size !== lun.size)) throw lunError('lun-changed', values)
+  const wipesOtherSize = current.holds === 'unproved' && current.size !== lun.size
+  if (wasVisible && (wipesWithoutConsent || wipesOtherSize)) throw lunError('lun-changed', values)
   if (wipesWithoutConsent) {
     throw new UserError('lun-not-proved', { ...values, line: `storage add ${id} type:lvm vg:${vg} base:${lun.volid}` })
   }

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { checkChangedAddresses } from '../../../src/cluster/guests/address-check.ts'
 import { freeSlot, planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
 import { limitToKeys } from '../../../src/cluster/guests/config-permissions.ts'
 import { guestCommandDefaults, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
@@ -46,8 +47,9 @@ export default defineCommand({
   async plan(context) {
     const { args, proxmox, services, caller } = context
     const facts = await readUnlockedGuest(context, args.guest)
-    await requireBridge(proxmox, facts.guest.node, args.bridge ?? defaultBridge)
+    await requireBridge(proxmox, facts.guest.node, { ...args, bridge: args.bridge ?? defaultBridge })
     const changes = nicChanges(facts, freeSlot(facts, 'net'), args, services.strings[caller.language])
-    return planConfigChanges(context, facts, guestConfig, { changes })
+    const plan = await planConfigChanges(context, facts, guestConfig, { changes })
+    return checkChangedAddresses(context, plan, facts, changes)
   },
 })

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { checkChangedAddresses } from '../../../src/cluster/guests/address-check.ts'
 import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
 import { limitToKeys } from '../../../src/cluster/guests/config-permissions.ts'
 import { guestCommandDefaults, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
@@ -68,14 +69,16 @@ export default defineCommand({
 
     const facts = await readUnlockedGuest(context, guest)
     const nic = findNic(facts, typedNic)
-    await requireBridge(proxmox, facts.guest.node, args.bridge)
+    await requireBridge(proxmox, facts.guest.node, args, facts.config[nic])
 
     const mayLoseConnection = facts.state.status !== 'stopped'
-    return planConfigChanges(context, facts, guestConfig, {
+    const changes = nicChanges(facts, nic, settings, services.strings[caller.language])
+    const plan = await planConfigChanges(context, facts, guestConfig, {
       values: { nic },
-      changes: nicChanges(facts, nic, settings, services.strings[caller.language]),
+      changes,
       warnings: mayLoseConnection ? [translate('interrupts')] : [],
       risk: mayLoseConnection ? 'endangers' : undefined,
     })
+    return checkChangedAddresses(context, plan, facts, changes)
   },
 })

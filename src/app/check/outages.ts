@@ -1,6 +1,6 @@
 /**
- * Finds what is broken now: a lost quorum, an offline node, a storage that a node cannot read, and a guest that is paused or
- * halted. `health` leaves these to `status` and the incidents, which `quorum check` does not have.
+ * Finds what is broken now: a lost quorum, an offline node, and a guest that is paused or halted.
+ * `health` leaves these to `status` and the incidents, which `quorum check` does not have.
  */
 import { describeCondition } from '../../cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../cluster/guests/guest.ts'
@@ -8,9 +8,8 @@ import { isTroubled } from '../../cluster/guests/troubles.ts'
 import { judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { interpolate, type Language } from '../../core/language.ts'
-import { joinNames } from '../../features/health/causes.ts'
 import type { FindingKind } from '../../features/health/check.ts'
-import type { Guest, StorageOnNode } from '../../proxmox/port.ts'
+import type { Guest } from '../../proxmox/port.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { chatTexts, texts } from './texts.ts'
 
@@ -37,39 +36,11 @@ export function findOutages({ node, status, resources }: ClusterReading, languag
     outages.push({ kind: 'node-offline', severity: 'critical', subject, topic: nodes, text })
   }
 
-  // The storages and guests of an offline node are unknown, which that node's line covers.
+  // The guests of an offline node are unknown, which that node's line covers.
   const isReachable = (row: { node: string }): boolean => !absentNodes.includes(row.node)
-  const storages = resources.storages.filter((storage) => isReachable(storage) && storage.status !== 'available')
   const guests = resources.guests.filter((guest) => isReachable(guest) && isTroubled(guest))
-  return [
-    ...outages,
-    ...storages.map((storage) => describeStorage(storage, language)),
-    ...guests.map((guest) => describeGuest(guest, language)),
-  ]
+  return [...outages, ...guests.map((guest) => describeGuest(guest, language))]
 }
-
-/** A storage that several nodes cannot read is one finding. */
-export function mergeOutages(outages: readonly CheckFinding[], language: Language): CheckFinding[] {
-  return outages.flatMap((outage) => {
-    if (outage.kind !== 'storage-unreadable') return outage
-
-    const storage = outage.subject.split('/')[0]!
-    const same = outages.filter(({ kind, subject }) => kind === outage.kind && subject.startsWith(`${storage}/`))
-    if (same[0] !== outage) return []
-
-    const nodes = same.map(({ subject }) => subject.slice(storage.length + 1))
-    const text = interpolate(texts[language].storageUnreadable, { storage, node: joinNames(nodes, language) })
-    return { ...outage, text }
-  })
-}
-
-const describeStorage = ({ storage, node }: StorageOnNode, language: Language): CheckFinding => ({
-  kind: 'storage-unreadable',
-  severity: 'critical',
-  subject: `${storage}/${node}`,
-  topic: texts[language].storage,
-  text: interpolate(texts[language].storageUnreadable, { storage, node }),
-})
 
 function describeGuest(guest: Guest, language: Language): CheckFinding {
   const values = {

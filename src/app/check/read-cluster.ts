@@ -7,6 +7,7 @@
 import { disarmedState } from '../../cluster/guests/ha-state.ts'
 import { readEachNodeStop } from '../../cluster/ha/node-stop.ts'
 import type { NodeLoss } from '../../cluster/ha/prediction/any-node-card.ts'
+import { withPossibleQdevice } from '../../cluster/hosts/voters.ts'
 import { listRemainingNodes } from '../../core/evidence/node-liveness.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { type Observed, observe } from '../../core/observed.ts'
@@ -19,6 +20,8 @@ import { askStorages } from './ask-storages.ts'
 export interface ClusterReading {
   /** The node that answered. */
   node: string
+  /** The other node of a pair. Only it knows whether it has the vote of a QDevice. */
+  partner: string | undefined
   status: ClusterStatus
   resources: Resources
   health: Summary
@@ -43,7 +46,11 @@ export async function readCluster(client: Proxmox, onProgress: (share: number) =
   const { resources, reading: ofStorages } = await askStorages(gateCalls(client, gate), listed)
   const node = status.members.find(({ local }) => local)?.name ?? client.cluster
   const cluster = status.cluster?.name ?? node
-  const proxmox = withSharedConfigs(client, (readCount) => onProgress(readCount / resources.guests.length))
+  const corrected: Proxmox = {
+    ...client,
+    resources: async (options) => ({ ...(await client.resources(options)), storages: resources.storages }),
+  }
+  const proxmox = withSharedConfigs(corrected, (readCount) => onProgress(readCount / resources.guests.length))
 
   const subject = { proxmox, services: { volumes: () => proxmox }, cluster, resources }
   const budget = { maxGuests: Infinity, agents: { maxCount: Infinity, signal }, gate, signal }
@@ -51,8 +58,10 @@ export async function readCluster(client: Proxmox, onProgress: (share: number) =
   const ofChecks = { ...report.ofChecks, 'storage activity': ofStorages }
   const health = await summarize(nothingStored, cluster, { ...report, ofChecks })
 
-  const losses = await observe(readLosses(gateCalls(proxmox, gate), listRemainingNodes(resources.nodes), signal))
-  return { node, status, resources, health, losses }
+  const partner = status.members.length === 2 ? status.members.find(({ local }) => !local)?.name : undefined
+  const predictor = partner === undefined ? proxmox : withPossibleQdevice(proxmox, status)
+  const losses = await observe(readLosses(gateCalls(predictor, gate), listRemainingNodes(resources.nodes), signal))
+  return { node, partner, status, resources, health, losses }
 }
 
 function withSharedConfigs(proxmox: Proxmox, onRead: (readCount: number) => void): Proxmox {

@@ -17,7 +17,7 @@ import { describeFileSystemCoverage } from '../../features/health/file-systems/c
 import { describeFinding, type LineContext } from '../../features/health/finding-lines.ts'
 import type { ListedFinding } from '../../features/health/report.ts'
 import { texts as healthTexts } from '../../features/health/texts.ts'
-import { type CheckFinding, findOutages, mergeOutages } from './outages.ts'
+import { type CheckFinding, findOutages } from './outages.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { chatTexts, texts } from './texts.ts'
 
@@ -55,8 +55,8 @@ export function judgeCluster(reading: ClusterReading, version: string, locale: L
   const groups =
     reader === 'terminal' ? groupByCause(health.active, lineContext) : health.active.map((listed) => [listed])
   const findings = [
-    ...(reader === 'terminal' ? mergeOutages(outages, locale.language) : outages),
-    ...groups.map((group) => toCheckFinding(group, lineContext)),
+    ...outages,
+    ...groups.map((group) => limitToOwnVote(toCheckFinding(group, lineContext), reading, locale)),
   ].sort((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity))
 
   const unreadLosses = listUnreadLosses(reading, locale)
@@ -91,6 +91,12 @@ function toCheckFinding(group: readonly ListedFinding[], context: LineContext): 
   return { kind: kind.id, severity: kind.severity, subject: finding.subject, topic, text: timestampsAsText(text) }
 }
 
+/** These findings speak of the whole cluster, and only one node of the pair was asked. */
+function limitToOwnVote(finding: CheckFinding, { node, partner }: ClusterReading, { language }: Locale): CheckFinding {
+  if (partner === undefined || !['votes-too-few', 'qdevice-disconnected'].includes(finding.kind)) return finding
+  return { ...finding, text: interpolate(texts[language].lacksVote, { node, partner }) }
+}
+
 /** Proxmox lists backups only to those who may also make and delete them, so no token that only reads can see their age. */
 function isHiddenFromAuditor({ check, reason, detail }: Summary['unknowns'][number]): boolean {
   return check === 'backups' && reason === 'privilege' && /^(?:VM\.Backup|Datastore\.Allocate)/.test(detail)
@@ -104,7 +110,14 @@ function describeLosses(losses: readonly NodeLoss[], { language }: Locale, reade
   return fields.map(({ name: node, value: text }) => {
     const { stop, facts } = losses.find((loss) => loss.stop.impact.node === node)!
     const guests = stop.impact.predictions.map(({ sid, outcome }) => ({ sid, outcome }))
-    return { node, state: rateSurvival(stop, facts), text, guests }
+    const state = rateSurvival(stop, facts)
+    const { assumedNodes } = stop.impact.after
+    if (!assumedNodes || !stop.objections.includes('quorum-unknown')) return { node, state, text, guests }
+
+    const note = interpolate(texts[language].unaskedVote, { nodes: assumedNodes.join(', ') })
+    // The short form would not name the guests that stay down either way, and that decide the state.
+    const fullText = card.fields?.find(({ name }) => name === node)?.value
+    return { node, state, text: `${state === 'failed' ? fullText : text}\n${note}`, guests }
   })
 }
 

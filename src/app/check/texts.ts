@@ -36,10 +36,12 @@ export const texts = defineTexts({
     quorum: 'Quorum',
     noQuorum:
       '{node} has no quorum, so it can start and change nothing, and what it reports may be out of date. Check another node too.',
+    lacksVote:
+      '{node} has no vote of a QDevice, so the failure of {partner} can cost quorum. If the cluster has one, look at `pvecm status` on {node}, and run the check on {partner} too. Otherwise add one, or a third node.',
+    unaskedVote:
+      'The cluster keeps quorum only with the vote of a QDevice on {nodes}. Run the check there to see that.',
     nodes: 'Nodes',
     nodeOffline: '{node} is offline, or cut off from the node that answered. Check its power and its network.',
-    storage: 'Storage',
-    storageUnreadable: '{storage} cannot be read on {node}. Check its disks, or its server and the network.',
     guests: 'Guests',
     guestNotWorking: 'The state of {guest} is: {condition}. `/pve why {vmid}`',
     more: '{count} more of this kind. To see all: --json',
@@ -58,10 +60,12 @@ export const texts = defineTexts({
     quorum: 'Quórum',
     noQuorum:
       '{node} no tiene quórum, así que no puede iniciar ni cambiar nada, y lo que informa puede estar desactualizado. Comprueba también otro nodo.',
+    lacksVote:
+      '{node} no tiene el voto de un QDevice, así que la falla de {partner} puede costar el quórum. Si el clúster tiene uno, mira `pvecm status` en {node} y haz la revisión también en {partner}. Si no, agrega uno o un tercer nodo.',
+    unaskedVote:
+      'El clúster solo conserva el quórum con el voto de un QDevice en {nodes}. Haz la revisión ahí para verlo.',
     nodes: 'Nodos',
     nodeOffline: '{node} está fuera de línea, o aislado del nodo que respondió. Revisa su energía y su red.',
-    storage: 'Almacenamiento',
-    storageUnreadable: '{storage} no se puede leer en {node}. Revisa sus discos, o su servidor y la red.',
     guests: 'Guests',
     guestNotWorking: 'El estado de {guest} es: {condition}. `/pve why {vmid}`',
     more: '{count} más de este tipo. Para verlos todos: --json',

@@ -79,13 +79,17 @@ export async function readBackups(
   const disabled = configured.filter((config) => config.disabled && config.content.includes('backup'))
   for (const name of disabled.map(({ storage }) => storage).sort()) unread.set(name, undefined)
 
+  // The backups of a guest usually have the same notes, and there may be tens of thousands.
+  const distinctNotes = new Set(volumes.map(({ volume }) => volume.notes ?? ''))
+  const shownNotes = new Map([...distinctNotes].map((notes) => [notes, redact(notes.slice(0, maxNotesLength))]))
+
   const backups = volumes.flatMap(({ storage, volume }): Backup[] => {
     const { volid, vmid, ctime: madeAt = 0, size: bytes, notes = '', verification } = volume
     if (vmid === undefined || bytes === unfinishedBytes) return []
 
     const kind = /:backup\/(?:vzdump-(?:lxc|openvz)-|ct\/)/.test(volid) ? 'lxc' : 'qemu'
     const isDamaged = verification?.state === 'failed'
-    return [{ volid, vmid, kind, madeAt, bytes, notes: redact(notes.slice(0, maxNotesLength)), isDamaged, storage }]
+    return [{ volid, vmid, kind, madeAt, bytes, notes: shownNotes.get(notes)!, isDamaged, storage }]
   })
   return { backups: backups.sort((a, b) => b.madeAt - a.madeAt), unread: [...unread.keys()], disabled, hidden }
 }

@@ -11,6 +11,7 @@ import { PveError } from '../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Proxmox, StorageConfig } from '../../proxmox/port.ts'
 import type { CephState, CephStatus } from '../../proxmox/replies/ceph-status.ts'
+import { isCephType } from '../storage/storage-types.ts'
 
 /** `silent`: its monitors do not answer. `unreadable`: the request failed for another reason. */
 export type CephReading = { state: 'absent' | 'silent' | 'unreadable' } | { state: 'running'; status: CephStatus }
@@ -19,8 +20,6 @@ export type CephReader = Pick<
   Proxmox,
   'clusterCephState' | 'cephState' | 'cephVersions' | 'clusterStatus' | 'storageConfig'
 >
-
-export const isCephType = ({ type }: { type: string }): boolean => type === 'rbd' || type === 'cephfs'
 
 /** A storage that names monitors is on a Ceph outside of the cluster. */
 export const isOnOwnCeph = (storage: StorageConfig): boolean =>

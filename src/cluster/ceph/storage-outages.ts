@@ -10,8 +10,10 @@ import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Resources } from '../../proxmox/port.ts'
+import { findStorageFaults, hasLostStorage, isUsable } from '../storage/lost-storages.ts'
+import { isCephType } from '../storage/storage-types.ts'
 import { listProblems } from './problems.ts'
-import { type CephReader, type CephReading, isCephType, readCeph } from './read.ts'
+import { type CephReader, type CephReading, readCeph } from './read.ts'
 import { judgeRedundancy } from './redundancy.ts'
 
 export interface StorageOutage {
@@ -28,6 +30,7 @@ const en = {
   cephUnknown: 'state of Ceph unknown',
   storage: 'storage {storages} cannot be read',
   cause: 'Storage {storages} cannot be read on {nodes}. Guests with disks on it may hang.',
+  noFailover: 'Storage {storages} cannot be read on {nodes}. HA cannot start guests with disks on it there.',
 } as const
 
 const texts = defineTexts({
@@ -37,6 +40,8 @@ const texts = defineTexts({
     cephUnknown: 'estado de Ceph desconocido',
     storage: 'el almacenamiento {storages} no se puede leer',
     cause: 'El almacenamiento {storages} no se puede leer en {nodes}. Los guests con discos en él pueden bloquearse.',
+    noFailover:
+      'El almacenamiento {storages} no se puede leer en {nodes}. HA no puede iniciar ahí los guests con discos en él.',
   },
 })
 
@@ -80,7 +85,29 @@ export function findStorageOutage(
   const cephOutage = ceph && findCephOutage(ceph, language)
   if (cephOutage) return cephOutage
 
-  const lostStorages = listDiskStorages(resources).filter(({ status }) => status !== 'available')
+  const lostStorages = listDiskStorages(resources).filter((row) => !isUsable(row))
+  return describeLostStorages(lostStorages, 'cause', language)
+}
+
+/** A shared storage that a node without guests has lost stops nothing now, but HA may choose that node. */
+export function findFailoverOutage(resources: Resources, language: Language): StorageOutage | undefined {
+  const faults = findStorageFaults(resources)
+  const sharedNames = new Set(
+    listDiskStorages(resources)
+      .filter(({ shared }) => shared)
+      .map(({ storage }) => storage),
+  )
+  const lostStorages = resources.storages.filter(
+    ({ node, storage }) => sharedNames.has(storage) && hasLostStorage(faults, node, storage),
+  )
+  return describeLostStorages(lostStorages, 'noFailover', language)
+}
+
+function describeLostStorages(
+  lostStorages: Resources['storages'],
+  cause: 'cause' | 'noFailover',
+  language: Language,
+): StorageOutage | undefined {
   const [first] = lostStorages
   if (!first) return undefined
 
@@ -89,7 +116,7 @@ export function findStorageOutage(
   return {
     state: 'warning',
     summary: interpolate(texts[language].storage, values),
-    cause: interpolate(texts[language].cause, values),
+    cause: interpolate(texts[language][cause], values),
     action: `\`/pve storage show ${first.storage}\``,
   }
 }

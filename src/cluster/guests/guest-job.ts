@@ -53,6 +53,7 @@ export type WithSteps<Step extends string, Payload = unknown> = Pick<
   | 'job'
   | 'proxmox'
   | 'runStep'
+  | 'hasFinishedStep'
   | 'startTaskOnce'
   | 'waitForTask'
   | 'pollUntil'

@@ -4,7 +4,7 @@
  *
  * Proxmox spreads that over several calls: `managed` is the configuration of each HA guest, `entries` is the status
  * list that its web interface shows, and `manager` is the internal state of the HA manager. Placement is configured by
- * `rules` from Proxmox VE 9, and by `groups` before; a snapshot has exactly one of the two.
+ * `rules` once all nodes run Proxmox VE 9, and by `groups` before; a snapshot has exactly one of the two.
  *
  * HA names a guest by its `sid`, such as `vm:100` or `ct:101`.
  */
@@ -15,46 +15,24 @@ import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { findGuest, readResources } from '../../core/guests/find.ts'
 import { observe, type Reason, unobserved } from '../../core/observed.ts'
 import type { Values } from '../../core/placeholders.ts'
-import type {
-  Guest,
-  HaEntry,
-  HaGroup,
-  HaResource,
-  HaRule,
-  ManagerStatus,
-  Proxmox,
-  Resources,
-} from '../../proxmox/port.ts'
+import type { Guest, HaAffinities, HaEntry, HaResource, ManagerStatus, Proxmox, Resources } from '../../proxmox/port.ts'
 import { guestTitle } from './guest.ts'
 import { wordUnmanaged } from './site-advice.ts'
 
 /** The HA state and configuration of a cluster, with its nodes, guests and storages. */
-export interface HaSnapshot extends Resources {
+export interface HaSnapshot extends Resources, HaAffinities {
   entries: HaEntry[]
   /** Missing if it cannot be read. */
   manager?: ManagerStatus
   /** Why `manager` is missing. */
   managerUnread?: Reason
   managed: HaResource[]
-  /** Affinity rules, from Proxmox VE 9. */
-  rules?: HaRule[]
-  /** HA groups, before Proxmox VE 9. */
-  groups?: HaGroup[]
 }
 
 /** Sends five requests at once, and one more for each guest that was created seconds ago. */
 export async function readHa(proxmox: Proxmox, signal: AbortSignal): Promise<HaSnapshot> {
-  const [state, affinities] = await Promise.all([readHaState(proxmox, signal), readAffinities(proxmox, signal)])
+  const [state, affinities] = await Promise.all([readHaState(proxmox, signal), proxmox.haAffinities({ signal })])
   return { ...state, ...affinities }
-}
-
-/** These wait for the cluster's version if that is not known yet. */
-export async function readAffinities(
-  proxmox: Proxmox,
-  signal: AbortSignal,
-): Promise<Pick<HaSnapshot, 'rules' | 'groups'>> {
-  const { haRules } = await proxmox.capabilities({ signal })
-  return haRules ? { rules: await proxmox.haRules({ signal }) } : { groups: await proxmox.haGroups({ signal }) }
 }
 
 export async function readHaState(

@@ -8,7 +8,8 @@ import type { z } from 'zod'
 import { UserError } from '../../core/errors.ts'
 import type { Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
-import type { GuestConfig, Proxmox } from '../../proxmox/port.ts'
+import type { GuestConfig, GuestNetwork, Proxmox } from '../../proxmox/port.ts'
+import { isInNetwork, networkOf } from '../hosts/ipv4.ts'
 import { isOn, parseOptions, printOptions } from './config/grammar.ts'
 import { parseConfig } from './config/parse.ts'
 import type { ConfigChange } from './config-change.ts'
@@ -36,16 +37,45 @@ export function findNic({ config, guest }: GuestFacts, typedKey: string | undefi
   throw new UserError('which-nic', { vmid: guest.vmid, nics: nicsOf(config).join(', ') || '-' })
 }
 
-/** Proxmox accepts any bridge for a stopped guest, which then cannot start. @throws UserError `unknown-bridge` */
-export async function requireBridge(proxmox: Proxmox, node: string, bridge: string | undefined): Promise<void> {
-  if (bridge === undefined) return
-  refuseUnknownBridge(await proxmox.bridges(node), node, bridge)
+/** Where a network card is plugged in. */
+export interface Connection {
+  bridge?: string | undefined
+  vlan?: number | undefined
 }
 
-/** @throws UserError `unknown-bridge` */
-export function refuseUnknownBridge(bridges: readonly string[], node: string, bridge: string): void {
-  if (!bridges.includes(bridge))
-    throw new UserError('unknown-bridge', { given: bridge, node, bridges: bridges.join(', ') || '-' })
+/** Proxmox accepts any bridge and VLAN for a stopped guest, which then cannot start. */
+export function canConnect(networks: readonly GuestNetwork[], { bridge, vlan }: Connection): boolean {
+  return bridge === undefined || networks.some(({ name, takesVlans }) => name === bridge && (takesVlans || !vlan))
+}
+
+/** @throws UserError `unknown-bridge`, `vlan-not-allowed` */
+export function refuseUnfitBridge(networks: readonly GuestNetwork[], node: string, { bridge, vlan }: Connection): void {
+  if (bridge === undefined || canConnect(networks, { bridge, vlan })) return
+
+  const names = networks.map(({ name }) => name).sort()
+  if (vlan && names.includes(bridge)) throw new UserError('vlan-not-allowed', { bridge, vlan, node })
+  throw new UserError('unknown-bridge', { given: bridge, node, bridges: names.join(', ') || '-' })
+}
+
+/** Checks a card's new bridge or VLAN together with what it keeps. @throws UserError as `refuseUnfitBridge` */
+export async function requireBridge(proxmox: Proxmox, node: string, typed: Connection, card?: string): Promise<void> {
+  if (typed.bridge === undefined && !typed.vlan) return
+
+  const networks = await proxmox.guestNetworks(node)
+  const { bridge, tag } = parseOptions(card)
+  // The token may not see the bridge that the card has.
+  if (typed.bridge === undefined && !canConnect(networks, { bridge })) return
+  refuseUnfitBridge(networks, node, { bridge: typed.bridge ?? bridge, vlan: typed.vlan ?? Number(tag) })
+}
+
+/** The bridge that a person has named, or else the usual one of those that take the VLAN. */
+export function chooseConnection(
+  networks: readonly GuestNetwork[],
+  { bridge, vlan }: Connection,
+): { bridge: string; vlan: number | undefined } {
+  const fitting = networks.filter(({ takesVlans }) => takesVlans || !vlan)
+  const names = (fitting.length > 0 ? fitting : networks).map(({ name }) => name)
+  return { bridge: bridge ?? chooseBridge(names), vlan: vlan || undefined }
 }
 
 /**
@@ -61,7 +91,15 @@ export function chooseBridge(bridges: readonly string[]): string {
 export function addressOptions({ ip, gateway }: NicArgs, before: Record<string, string> = {}) {
   const address = ip ?? before.ip ?? 'dhcp'
   if (address === 'dhcp' && gateway !== undefined) throw new UserError('gateway-without-address')
-  return { ip: address, gw: address === 'dhcp' ? undefined : (gateway ?? before.gw) }
+  return { ip: address, gw: address === 'dhcp' ? undefined : (gateway ?? keepGateway(address, before)) }
+}
+
+/** A gateway does not follow the address into another network. Hosting providers route a /32 through one outside it. */
+function keepGateway(address: string, { ip, gw }: Record<string, string>): string | undefined {
+  if (gw === undefined || isInNetwork(gw, address)) return gw
+
+  const staysInNetwork = networkOf(address) === networkOf(ip ?? '')
+  return staysInNetwork || address.endsWith('/32') ? gw : undefined
 }
 
 /**

@@ -14,8 +14,9 @@ import type { Strings } from '../../core/ports.ts'
 import type { ClusterOptions, ClusterStatus, Guest, GuestConfig, Proxmox } from '../../proxmox/port.ts'
 import type { Voters } from '../hosts/quorum.ts'
 import { readVoters, readVotersOf } from '../hosts/voters.ts'
+import { findStorageFaults } from '../storage/lost-storages.ts'
 import { readZfsCaches, type ZfsCaches } from './free-memory.ts'
-import { type HaSnapshot, readAffinities, readHa, readHaState, sidOf } from './ha-state.ts'
+import { type HaSnapshot, readHa, readHaState, sidOf } from './ha-state.ts'
 import { listStoppedByBackup } from './lock-task.ts'
 import type { HaObstacle } from './site-advice.ts'
 import { readStartFacts, readStartFactsAhead, type StartFacts } from './start-facts.ts'
@@ -45,7 +46,7 @@ export async function readPlacementFacts(
   const optionsReading = observe(proxmox.clusterOptions({ signal }))
   const [state, affinities, status, voters, options, guestFacts, zfsCaches, stoppedByBackup] = await Promise.all([
     stateReading,
-    readAffinities(proxmox, signal),
+    proxmox.haAffinities({ signal }),
     statusReading,
     statusReading.then((clusterStatus) => readVotersOf(clusterStatus, proxmox, { signal })),
     optionsReading,
@@ -95,7 +96,11 @@ async function readGuestNeeds(
     const config = await observe(proxmox.guestConfig(guest, { signal }))
     if (config.isKnown) configs.set(guest.vmid, config.value)
   })
-  return { ...(await readStartFacts(proxmox, [...configs.values()], signal)), configs }
+  return {
+    ...(await readStartFacts(proxmox, [...configs.values()], signal)),
+    configs,
+    storageFaults: findStorageFaults(ha),
+  }
 }
 
 /** What is predicted for one guest, as `ha/prediction/impact.ts` computes it. */

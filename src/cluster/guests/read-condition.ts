@@ -18,6 +18,7 @@ import { describeReason, type Observed, observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { RunContext } from '../../core/worker.ts'
 import type { GuestRef, Proxmox } from '../../proxmox/port.ts'
+import { readStartError } from '../../proxmox/tasks/task-error.ts'
 import { describeStatus } from './describe-guest.ts'
 import { taskType } from './guest-job.ts'
 
@@ -25,6 +26,8 @@ export interface ConditionReading {
   /** The word of Proxmox or QEMU. */
   status: string
   condition: GuestCondition
+  /** Why it is stopped, if a start has failed during the job. */
+  startError?: string | undefined
 }
 
 interface NamedGuest {
@@ -44,12 +47,14 @@ const texts = defineTexts({
   en: {
     state: '{name} ({vmid}) is not running normally. Its state: {status}. See `why {vmid}`',
     'start-failed': '{name} ({vmid}) has a process, but its start task failed. See `why {vmid}`',
+    notStarted: '{name} ({vmid}) did not start: {error}\nSee `why {vmid}`',
     starting: '{name} ({vmid}) has not finished starting. See `why {vmid}`',
     unread: 'It is unknown whether {name} ({vmid}) is running: {reason}',
   },
   es: {
     state: '{name} ({vmid}) no funciona con normalidad. Su estado: {status}. Consulta `why {vmid}`',
     'start-failed': '{name} ({vmid}) tiene un proceso, pero su tarea de inicio falló. Consulta `why {vmid}`',
+    notStarted: '{name} ({vmid}) no inició: {error}\nConsulta `why {vmid}`',
     starting: '{name} ({vmid}) no ha terminado de iniciar. Consulta `why {vmid}`',
     unread: 'No se sabe si {name} ({vmid}) está en ejecución: {reason}',
   },
@@ -90,9 +95,10 @@ export const isInTransition = ({ condition }: ConditionReading): boolean =>
 export function warnOfCondition(
   { job, strings }: Pick<Context, 'job' | 'strings'>,
   { name, vmid }: NamedGuest,
-  { status, condition }: ConditionReading,
+  { status, condition, startError }: ConditionReading,
 ): string[] {
   if (condition === 'works') return []
+  if (startError !== undefined) return [interpolate(texts[job.language].notStarted, { name, vmid, error: startError })]
 
   const key = condition === 'start-failed' || condition === 'starting' ? condition : 'state'
   return [interpolate(texts[job.language][key], { name, vmid, status: describeStatus(status, strings) })]
@@ -115,7 +121,11 @@ export async function warnUnlessWorking(context: Context, guests: readonly Named
     const resources = proxmox.resources()
     const readGuest = async (vmid: number): Promise<ConditionReading> => {
       const guest = (await resources).guests.find((candidate) => candidate.vmid === vmid)
-      return guest ? readCondition(proxmox, guest) : judgeState({ status: 'unknown' })
+      if (!guest) return judgeState({ status: 'unknown' })
+
+      const reading = await readCondition(proxmox, guest)
+      if (reading.condition !== 'stopped') return reading
+      return { ...reading, startError: await readStartError(proxmox, guest, job.ordered.at) }
     }
 
     await requestEach(guests.filter(isPending), async ({ vmid }) => {

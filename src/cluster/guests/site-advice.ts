@@ -24,9 +24,11 @@ export type HaObstacle = 'only-node' | 'no-replica' | 'tied' | 'unknown'
 
 export function findHaObstacle(nodes: readonly unknown[], blockers: readonly StartBlocker[]): HaObstacle | undefined {
   if (!hasSecondNode(nodes)) return 'only-node'
-  if (blockers.length === 0) return undefined
 
-  const certain = blockers.filter(({ code }) => code !== 'ha-start-unknown')
+  const lasting = blockers.filter(({ isOutage }) => !isOutage)
+  if (lasting.length === 0) return undefined
+
+  const certain = lasting.filter(({ code }) => code !== 'ha-start-unknown')
   if (certain.length === 0) return 'unknown'
   return certain.every(({ code, isReplicable }) => isReplicable || code === 'ha-no-replica') ? 'no-replica' : 'tied'
 }

@@ -9,6 +9,7 @@
  * but pve2. What cannot be read gives `ha-start-unknown`, so that it does not pass for safe.
  */
 import type { GuestConfig, GuestRef, ResourceMapping } from '../../proxmox/port.ts'
+import { getStorageKey, hasLostStorage } from '../storage/lost-storages.ts'
 import type { Device, MappedDevice } from './config/devices.ts'
 import { type Disk, type Drive, sourceOf } from './config/drives.ts'
 import { parseConfig } from './config/parse.ts'
@@ -39,6 +40,8 @@ export interface StartBlocker {
   }
   /** A replication job would remove this `ha-local-disk`. */
   isReplicable?: true
+  /** The configuration is right, but these nodes cannot use the storage now. */
+  isOutage?: true
 }
 
 type BlockerCode = StartBlocker['code']
@@ -69,11 +72,16 @@ export function findStartBlockers(
   }
 
   /** Adds one blocker for each kind of problem that a drive, device or NIC has on the other nodes. */
-  function addBlockers(key: string, storage: string, judge: (node: string) => BlockerCode | undefined): void {
+  function addBlockers(
+    key: string,
+    storage: string,
+    judge: (node: string) => BlockerCode | undefined,
+    marks: Pick<StartBlocker, 'isOutage'> = {},
+  ): void {
     const codes = new Set(targets.flatMap((node) => judge(node) ?? []))
     for (const code of codes) {
       const blockedNodes = targets.filter((node) => judge(node) === code)
-      const blocker: StartBlocker = { code, values: { key, storage, nodes: blockedNodes.join(', ') } }
+      const blocker: StartBlocker = { code, values: { key, storage, nodes: blockedNodes.join(', ') }, ...marks }
       if (code === 'ha-local-disk' && disks.some((disk) => disk.key === key && canReplicate(disk, facts))) {
         blocker.isReplicable = true
       }
@@ -82,17 +90,34 @@ export function findStartBlockers(
     }
   }
 
+  function addOutage(key: string, storage: string, code: BlockerCode, isConfigured: (node: string) => boolean): void {
+    const { storageFaults } = facts
+    if (!storageFaults?.size) return
+
+    const judge = (node: string): BlockerCode | undefined => {
+      const fault = storageFaults.get(getStorageKey({ node, storage }))
+      if (fault === undefined || !isConfigured(node)) return undefined
+      return fault === 'lost' ? code : 'ha-start-unknown'
+    }
+    addBlockers(key, storage, judge, { isOutage: true })
+  }
+
   if (isTemplate) blockers.push({ code: 'ha-template', values: { key: '', storage: '', nodes: '' } })
 
   for (const drive of drives) {
     const storage = 'storage' in drive ? drive.storage : undefined
     addBlockers(drive.key, storage ?? sourceOf(drive), (node) => judgeDrive(drive, guest.vmid, node, facts))
+    if (storage === undefined || drive.kind === 'unused') continue
+
+    const isConfigured = (node: string) => judgeDrive(drive, guest.vmid, node, facts) === undefined
+    addOutage(drive.key, storage, drive.kind === 'cdrom' ? 'ha-cdrom' : 'ha-storage', isConfigured)
   }
 
   // Quorum's tokens may not list snippets, so a copy on the local storage of another node cannot be seen.
   for (const { key, volid, storage } of snippets) {
     const isSharedWith = (node: string) => !isLocalStorage(storage, facts) && hasStorage(node, storage, facts)
     addBlockers(key, volid, (node) => (isSharedWith(node) ? undefined : 'ha-snippet'))
+    addOutage(key, storage, 'ha-storage', isSharedWith)
   }
 
   for (const device of devices) {
@@ -113,7 +138,11 @@ export function blockersAfterCopy(blockers: readonly StartBlocker[], facts: Star
     const { code, values } = blocker
     if (code !== 'ha-local-disk' && code !== 'ha-no-replica') return [blocker]
 
-    const nodesWithoutStorage = values.nodes.split(', ').filter((node) => !hasStorage(node, values.storage, facts))
+    const nodesWithoutStorage = values.nodes
+      .split(', ')
+      .filter(
+        (node) => !hasStorage(node, values.storage, facts) || hasLostStorage(facts.storageFaults, node, values.storage),
+      )
     return nodesWithoutStorage.length === 0
       ? []
       : [{ code: 'ha-storage', values: { ...values, nodes: nodesWithoutStorage.join(', ') } }]

@@ -10,6 +10,7 @@ import { bestEffort, type Observed, observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { steadyNow } from '../../core/time.ts'
 import type { GuestConfig, Proxmox, ResourceMapping, Resources, StorageConfig } from '../../proxmox/port.ts'
+import type { StorageFaults } from '../storage/lost-storages.ts'
 import type { MappedDevice } from './config/devices.ts'
 import { parseConfig } from './config/parse.ts'
 
@@ -25,6 +26,8 @@ export interface Replica {
 /** What decides where guests can start, apart from their own configurations. */
 export interface StartFacts {
   storages: StorageConfig[]
+  /** What nodes cannot use now. Without it only the configuration is judged, as for a lasting setting. */
+  storageFaults?: StorageFaults
   replicas: readonly Replica[] | 'unknown'
   /** The resource mappings that could be read. Proxmox leaves out a mapping that the token may not see, without an error. */
   mappings: readonly (ResourceMapping & { type: MappedDevice['mappingType'] })[]

@@ -279,6 +279,10 @@ export const guestErrorsEn = {
   },
   'which-nic': { says: 'Name one of its network cards: {nics}.', hint: 'vm show {vmid}' },
   'unknown-bridge': { says: 'Node {node} has no bridge {given}. It has: {bridges}.', hint: 'node network {node}' },
+  'vlan-not-allowed': {
+    says: '{bridge} on {node} is not VLAN aware, so a guest with VLAN {vlan} cannot start on it.',
+    hint: 'Use vlan:0 for no tag, or another bridge.',
+  },
   'missing-bridge': { says: 'The node has no bridge {bridge}.', hint: 'vm nic set {vmid} bridge:NAME' },
   'gateway-without-address': { says: 'A gateway needs a fixed IP address.', hint: 'ip:192.168.1.50/24' },
   'user-from-snippet': {
@@ -424,6 +428,10 @@ export const guestErrorsEs = translateErrors(guestErrorsEn, {
     'No se puede leer el contenido de {storages}: el almacenamiento no está disponible, este o un worker no respondió a tiempo, o Proxmox rechazó la solicitud.',
   'which-nic': 'Indica una de sus tarjetas de red: {nics}.',
   'unknown-bridge': 'El nodo {node} no tiene el bridge {given}. Tiene: {bridges}.',
+  'vlan-not-allowed': {
+    says: '{bridge} en {node} no admite VLAN, así que un guest con la VLAN {vlan} no puede iniciar ahí.',
+    hint: 'Usa vlan:0 para no etiquetar, u otro bridge.',
+  },
   'missing-bridge': 'El nodo no tiene el bridge {bridge}.',
   'gateway-without-address': 'Una puerta de enlace necesita una dirección IP fija.',
   'user-from-snippet': {

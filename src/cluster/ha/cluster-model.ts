@@ -30,6 +30,7 @@ import {
 } from '../guests/start-blockers.ts'
 import type { Replica } from '../guests/start-facts.ts'
 import type { Qdevice, Voters } from '../hosts/quorum.ts'
+import { hasLostStorage } from '../storage/lost-storages.ts'
 import { type Affinities, toAffinities } from './affinity.ts'
 
 /** A guest and what limits the nodes it can run on. */
@@ -53,6 +54,8 @@ export interface ModelGuest {
   replicas?: readonly Replica[]
   /** The keys of the devices that prevent a live migration. */
   offlineOnlyDevices?: readonly string[]
+  /** Those of its drives whose storage its own node has lost. */
+  lostDrives?: readonly { key: string; storage: string; cdrom: boolean }[]
   /** Its disks and drives, if its configuration was read. */
   drives?: readonly { key: string; storage: string; cdrom: boolean }[]
 }
@@ -165,10 +168,12 @@ export function modelGuest(guest: HaSnapshot['guests'][number], snapshot: Placem
 
   const nodeNames = snapshot.ha.nodes.map(({ name }) => name)
   const startBlockers = findStartBlockers(guest, config, snapshot, nodeNames)
+  const drives = storagesInUse(config)
   return {
     ...basics,
     onBoot: parseConfig(config).startsOnBoot,
-    drives: storagesInUse(config),
+    drives,
+    lostDrives: drives.filter(({ storage }) => hasLostStorage(snapshot.storageFaults, guest.node, storage)),
     listens: hasAgent({ guest, config }),
     startBlockers,
     migrationBlockers: blockersAfterCopy(startBlockers, snapshot),

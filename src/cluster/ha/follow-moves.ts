@@ -7,6 +7,7 @@
  *
  * HA repeats a failed migration without end, so the first failure ends the wait for that guest.
  */
+
 import { hasFailed } from '../../core/evidence/task-exit.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { RunContext, WorkerStrings } from '../../core/worker.ts'
@@ -16,6 +17,7 @@ import { listCompanions, toAffinities } from './affinity.ts'
 import type { HaChange } from './changes.ts'
 import { modelManagedGuest } from './cluster-model.ts'
 import { isStartedState } from './config-plan.ts'
+import { findGroup, listGroups } from './groups.ts'
 import { findFailbackTarget } from './selection.ts'
 
 /** An idle HA needs some rounds of 10 s to take up a guest. */
@@ -36,10 +38,10 @@ export type Move = Place & { from: string }
 
 const isMoving = (state: string): boolean => state === 'migrate' || state === 'relocate'
 
-function listChangedSids({ managed }: HaSnapshot, change: HaChange): string[] {
+function listChangedSids(snapshot: HaSnapshot, change: HaChange): string[] {
   if (change.what === 'resource') return [change.id]
   if (change.what === 'rule') return change.to?.sids ?? []
-  return managed.filter(({ group }) => group === change.id).map(({ sid }) => sid)
+  return findGroup(listGroups(snapshot, []), change.id)?.sids ?? []
 }
 
 /** Reads where HA has the guests that these changes concern. */

@@ -113,8 +113,8 @@ function resolveNodes({ snapshot, cluster }: GroupFacts, typedNodes: string): Ra
 }
 
 /** Failback is disabled before the rule changes and enabled after it, so that HA moves no guest by a half-made setting. */
-function computeRuleChanges(
-  { snapshot, groups }: GroupFacts,
+export function computeRuleChanges(
+  { snapshot, groups }: Pick<GroupFacts, 'snapshot' | 'groups'>,
   group: Group,
   { nofailback }: GroupArguments,
 ): HaChange[] {

@@ -8,7 +8,9 @@
  *
  * `snapshot.rules` exists only on clusters with rules. The functions here compute changes; they send nothing.
  */
+
 import { UserError } from '../../core/errors.ts'
+import { ruleOfGroup } from '../../proxmox/ha-affinities.ts'
 import type { HaResource, RankedNode } from '../../proxmox/port.ts'
 import { type HaSnapshot, vmidOfSid } from '../guests/ha-state.ts'
 import { wordUnmanaged } from '../guests/site-advice.ts'
@@ -26,6 +28,8 @@ export interface Group {
   /** On Proxmox VE 9 this is what joining guests get; each member can differ. */
   nofailback: boolean
   sids: string[]
+  /** A drain has disabled its failback, and Proxmox has since made it a rule and moved that setting to its guests. */
+  isHeldByDrain?: boolean
 }
 
 /** All groups of a cluster, sorted by name. */
@@ -49,7 +53,9 @@ function listRulesAndDrafts(snapshot: HaSnapshot, drafts: readonly Draft[]): Gro
 
   const groupsWithGuests = toAffinities(snapshot).nodeAffinities.map(({ name, nodes, strict, sids }) => {
     const draft = drafts.find((candidate) => candidate.name === name)
-    return { name, nodes, strict, sids, nofailback: draft?.nofailback ?? sids.every(neverFailsBack) }
+    const isHeldByDrain = hasDrainMark(snapshot.rules?.find(({ rule }) => rule === name)?.comment)
+    const nofailback = draft?.nofailback ?? (!isHeldByDrain && sids.every(neverFailsBack))
+    return { name, nodes, strict, sids, nofailback, isHeldByDrain }
   })
 
   const emptyGroups = drafts
@@ -67,7 +73,12 @@ function listRulesAndDrafts(snapshot: HaSnapshot, drafts: readonly Draft[]): Gro
 
 /** The group with this name. The upgrade to Proxmox VE 9 renames the group NAME to `ha-group-NAME`. */
 export function findGroup(groups: readonly Group[], typedName: string): Group | undefined {
-  return groups.find(({ name }) => name === typedName) ?? groups.find(({ name }) => name === `ha-group-${typedName}`)
+  return groups.find(({ name }) => name === typedName) ?? groups.find(({ name }) => name === ruleOfGroup(typedName))
+}
+
+/** The name under which the rule or group `name` is stored, or would be created. */
+export function findStoredName({ rules = [] }: Pick<HaSnapshot, 'rules'>, name: string): string {
+  return [name, ruleOfGroup(name)].find((candidate) => rules.some(({ rule }) => rule === candidate)) ?? name
 }
 
 /**
@@ -78,7 +89,7 @@ export function requireGroup(groups: readonly Group[], typedName: string): Group
   const group = findGroup(groups, typedName)
   if (group) return group
 
-  const spellings = [typedName.toLowerCase(), `ha-group-${typedName.toLowerCase()}`]
+  const spellings = [typedName.toLowerCase(), ruleOfGroup(typedName.toLowerCase())]
   const [match, ...others] = groups.filter(({ name }) => spellings.includes(name.toLowerCase()))
   if (!match || others.length > 0) throw new UserError('ha-no-group', { group: typedName })
   return match
@@ -92,7 +103,7 @@ export function readGroupArgument(
   groups: readonly Group[],
   { group, prefer }: { group?: string | undefined; prefer?: string | undefined },
 ): string | undefined {
-  if (group === undefined) return prefer
+  if (group === undefined) return prefer && (findGroup(groups, prefer)?.name ?? prefer)
   if (prefer !== undefined) throw new UserError('twice', { arg: 'group' })
   return group.toLowerCase() === 'none' ? 'none' : requireGroup(groups, group).name
 }
@@ -107,8 +118,8 @@ export function failbackAfterJoining(
   const staysInGroup = currentGroup?.name === newGroup?.name
   if (staysInGroup || hasDrainMark(resource.comment)) return resource.failback
 
-  if (newGroup?.nofailback) return false
-  return currentGroup?.nofailback === true || resource.failback
+  if (newGroup?.nofailback || newGroup?.isHeldByDrain) return false
+  return currentGroup?.nofailback || currentGroup?.isHeldByDrain || resource.failback
 }
 
 /** @throws UserError `ha-not-managed` */

@@ -77,6 +77,7 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
     async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
       const [snapshot, { version }] = await Promise.all([readHa(proxmox, signal), proxmox.capabilities({ signal })])
       refuseWithoutQuorum(snapshot, cluster)
+      if (!snapshot.rules && version.major >= 9) throw new UserError('ha-groups-not-migrated')
       if (!snapshot.rules)
         throw new UserError('ha-since-nine', { version: version.version, ...wordForNodes(snapshot.nodes) })
 

@@ -21,6 +21,7 @@ import { runTask, type WithSteps } from '../guests/guest-job.ts'
 import { vmidOfSid } from '../guests/ha-state.ts'
 import { type PlacementFacts, readPlacementFacts } from '../guests/prediction.ts'
 import { findBlocker, isLocalDisk, isLocalStorage, type StartBlocker } from '../guests/start-blockers.ts'
+import { hasLostStorage } from '../storage/lost-storages.ts'
 import { type ClusterModel, type ModelGuest, modelCluster } from './cluster-model.ts'
 
 /** What is needed to plan the migration of some guests. */
@@ -66,7 +67,13 @@ export const localDisksOf = (snapshot: PlacementFacts, vmid: number): Disk[] =>
 
 /** Something that prevents a migration. `key` is the drive or device. */
 export interface Obstacle {
-  why: (typeof reasonByBlocker)[keyof typeof reasonByBlocker] | 'snapshots' | 'cpu' | 'mapped-live'
+  why:
+    | (typeof reasonByBlocker)[keyof typeof reasonByBlocker]
+    | 'snapshots'
+    | 'cpu'
+    | 'mapped-live'
+    | 'storage-lost'
+    | 'disk-lost'
   key: string
   storage: string
 }
@@ -111,6 +118,10 @@ export function findObstacles(
   }
   if (!isLive) return obstacles
 
+  for (const { key, storage } of guest.lostDrives?.filter(({ cdrom }) => !cdrom) ?? []) {
+    if (!obstacles.some((obstacle) => obstacle.key === key)) obstacles.push({ why: 'disk-lost', key, storage })
+  }
+
   for (const key of guest.offlineOnlyDevices ?? []) {
     if (!obstacles.some((obstacle) => obstacle.key === key)) obstacles.push({ why: 'mapped-live', key, storage: '' })
   }
@@ -124,7 +135,12 @@ export function findObstacles(
   }
 
   /** Unlike a recovery by HA, a migration can move a template and copy what is local. */
-  function findMigrationReason({ code, isLate, values: { key, storage } }: StartBlocker): Obstacle['why'] | undefined {
+  function findMigrationReason({
+    code,
+    isLate,
+    isOutage,
+    values: { key, storage },
+  }: StartBlocker): Obstacle['why'] | undefined {
     if (code === 'ha-template') return undefined
     // Proxmox migrates without looking at snippets, and many admins keep a copy on each node.
     if (code === 'ha-snippet') return undefined
@@ -132,7 +148,8 @@ export function findObstacles(
     if (key === cloudInit?.key && isLocalStorage(storage, snapshot) && hasTargetStorage(storage)) return undefined
 
     const isCopied = localDisksOf(snapshot, vmid).some((disk) => disk.key === key)
-    if (!isCopied) return reasonByBlocker[code]
+    if (!isCopied) return isOutage && code === 'ha-storage' ? 'storage-lost' : reasonByBlocker[code]
+    if (hasLostStorage(snapshot.storageFaults, target, copy.storage ?? storage)) return 'storage-lost'
     if (!hasTargetStorage(storage)) return 'storage'
 
     // Thin LVM cannot export snapshots. While the VM runs, they get to the target only by replication.

@@ -10,10 +10,14 @@
 import { hasSecondNode } from '../../core/evidence/second-node.ts'
 import type { Language } from '../../core/language.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
-import type { Guest, Proxmox } from '../../proxmox/port.ts'
+import type { Guest, Proxmox, StorageOnNode } from '../../proxmox/port.ts'
 import { type CephLoss, isSafeLoss, readCephLoss, readCephLosses, requireSafeLoss } from '../ceph/loss.ts'
+import { storagesInUse } from '../guests/config/parse.ts'
 import { type PlacementFacts, readPlacementFacts } from '../guests/prediction.ts'
 import type { Voters } from '../hosts/quorum.ts'
+import { findStorageFaults } from '../storage/lost-storages.ts'
+import { probeStorages } from '../storage/storage-probes.ts'
+import { isCephType } from '../storage/storage-types.ts'
 import { type ClusterModel, modelCluster, votersOf } from './cluster-model.ts'
 import { type LossKind, type NodeImpact, type Prediction, predictNodeLoss } from './prediction/impact.ts'
 import { predictQuorum } from './prediction/quorum-outcome.ts'
@@ -91,6 +95,26 @@ export function judgeStop(model: ClusterModel, cephLoss: CephLoss, loss: { node:
   return { impact, cephLoss, objections: findObjections(loss.node, facts) }
 }
 
+/**
+ * The facts for the loss of a node, or of its way to a storage. The watcher needs a minute to confirm that a storage is
+ * lost, so the nodes are asked about those that the guests need. Ceph has checks of its own.
+ */
+export async function readLossFacts(
+  proxmox: Proxmox,
+  loss: { node: string; storage?: string | undefined },
+  signal: AbortSignal,
+): Promise<PlacementFacts> {
+  const facts = await readPlacementFacts(proxmox, (guest) => guest.node === loss.node, signal)
+  const drives = [...facts.configs.values()].flatMap((config) => storagesInUse(config))
+  const usedNames = new Set(drives.map(({ storage }) => storage))
+  const isNeeded = (row: StorageOnNode): boolean =>
+    row.storage === loss.storage || (row.shared && !isCephType(row) && usedNames.has(row.storage))
+
+  const { storages } = await probeStorages(proxmox, facts.ha, isNeeded, { signal, wait: 'long' })
+  const ha = { ...facts.ha, storages }
+  return { ...facts, ha, storageFaults: findStorageFaults(ha) }
+}
+
 /** Reads the cluster, Ceph and the guests of the node. */
 export async function readNodeStop(
   proxmox: Proxmox,
@@ -98,7 +122,7 @@ export async function readNodeStop(
   signal: AbortSignal,
 ): Promise<NodeStop & { snapshot: PlacementFacts }> {
   const [snapshot, cephLoss] = await Promise.all([
-    readPlacementFacts(proxmox, (guest) => guest.node === loss.node, signal),
+    readLossFacts(proxmox, loss, signal),
     readCephLoss(proxmox, { node: loss.node }, { signal }),
   ])
   return { snapshot, ...judgeStop(modelCluster(snapshot), cephLoss, loss) }

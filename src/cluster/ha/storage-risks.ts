@@ -14,13 +14,14 @@ import { isUp } from '../../core/evidence/node-liveness.ts'
 import { interpolateUnchecked } from '../../core/language.ts'
 import type { Placeholders, ValuesOf } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
-import type { Guest, GuestConfig, Node, Proxmox, StorageConfig, StorageOnNode } from '../../proxmox/port.ts'
+import type { Guest, GuestConfig, Node, Proxmox, StorageConfig } from '../../proxmox/port.ts'
 import { storagesInUse } from '../guests/config/parse.ts'
 import type { GuestFacts } from '../guests/guest.ts'
 import { type HaSnapshot, sidOf } from '../guests/ha-state.ts'
 import { findStartBlockers, isLocalStorage } from '../guests/start-blockers.ts'
 import { readStartFacts, type StartFacts } from '../guests/start-facts.ts'
 import { readConfigs, withoutOfflineNodes } from '../guests/storage-users.ts'
+import { findStorageFaults, hasLostStorage } from '../storage/lost-storages.ts'
 import { allowedNodesIn } from './affinity.ts'
 
 type RiskTexts = Strings['storage']['risks']
@@ -81,12 +82,16 @@ async function readHaRisks(
   const guests = await readConfigs(proxmox, withoutOfflineNodes(managed, snapshot.nodes), signal)
   const configs = guests.map(({ config }) => config)
   // The sections may have a change that is only planned.
-  const facts = { ...(await readStartFacts(proxmox, configs, signal)), storages: [...sections] }
+  const facts = {
+    ...(await readStartFacts(proxmox, configs, signal)),
+    storages: [...sections],
+    storageFaults: findStorageFaults(snapshot),
+  }
 
   const listAllowedNodes = allowedNodesIn(snapshot)
   const missingDisks = guests.flatMap(({ guest, config }) => {
     const targets = listAllowedNodes(sidOf(guest)).filter((node) => node !== guest.node)
-    return findMissingDisks(guest, config, { targets, facts, snapshot })
+    return findMissingDisks(guest, config, { targets, facts })
   })
   return mergeGuests(missingDisks)
 }
@@ -95,7 +100,7 @@ async function readHaRisks(
 function findMissingDisks(
   guest: Guest,
   config: GuestConfig,
-  { targets, facts, snapshot }: { targets: string[]; facts: StartFacts; snapshot: HaSnapshot },
+  { targets, facts }: { targets: string[]; facts: StartFacts },
 ): MissingDisk[] {
   const owner = { guest: `${guest.name} (${guest.vmid})`, node: guest.node }
   const drives = storagesInUse(config)
@@ -103,7 +108,9 @@ function findMissingDisks(
     drives.some(({ key }) => key === values.key),
   )
 
-  const missingDisks = blockers.map(({ code, values: { storage, nodes } }): MissingDisk => {
+  return blockers.map(({ code, isOutage, values: { storage, nodes } }): MissingDisk => {
+    if (isOutage) return { code: 'unreached', storage, nodes, ...owner }
+
     const lacksReplica = code === 'ha-no-replica' || code === 'ha-start-unknown'
     if (lacksReplica) return { code: 'unreplicated', storage, nodes, ...owner }
 
@@ -111,27 +118,6 @@ function findMissingDisks(
     if (isLocal) return { code: 'local', storage, nodes: '', ...owner }
     return { code: 'limited', storage, nodes, ...owner }
   })
-
-  const otherStorages = new Set(drives.map(({ storage }) => storage))
-  for (const { values } of blockers) otherStorages.delete(values.storage)
-  for (const storage of otherStorages) {
-    const nodes = listNodesLackingStorage(storage, targets, snapshot)
-    if (nodes.length > 0) missingDisks.push({ code: 'unreached', storage, nodes: nodes.join(', '), ...owner })
-  }
-  return missingDisks
-}
-
-/** Those of the nodes that are online and cannot use the storage now. */
-export function listNodesLackingStorage(
-  storage: string,
-  nodes: readonly string[],
-  cluster: { nodes: Nodes; storages: readonly StorageOnNode[] },
-): string[] {
-  const online = cluster.nodes.filter((member) => isUp(member) && nodes.includes(member.name))
-  return cluster.storages
-    .filter((entry) => entry.storage === storage && entry.status !== 'available')
-    .map(({ node }) => node)
-    .filter((node) => online.some(({ name }) => name === node))
 }
 
 /** One risk for all guests with the same problem on the same storage. */
@@ -212,9 +198,10 @@ export async function readGuestStorageRisks(
   const { guest, config } = facts
   const usedNames = new Set(storagesInUse(config).map(({ storage }) => storage))
 
+  const faults = findStorageFaults(facts)
   const risks: StorageRisk[] = []
   for (const storage of usedNames) {
-    const nodes = listNodesLackingStorage(storage, targets, facts)
+    const nodes = targets.filter((node) => hasLostStorage(faults, node, storage))
     if (nodes.length === 0) continue
 
     const values = { storage, nodes: nodes.join(', '), guests: `${guest.name} (${guest.vmid})` }

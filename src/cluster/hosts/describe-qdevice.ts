@@ -14,7 +14,7 @@ const texts = defineTexts({
     },
     disconnected: {
       summary: 'the QDevice is not connected to {nodes}',
-      text: 'The QDevice is not connected to corosync-qdevice on {nodes}, so its vote is missing there.',
+      text: 'The QDevice is not connected to corosync-qdevice on {nodes}, or votes for other nodes, so its vote is missing there.',
       advice: 'Check the service corosync-qnetd on the QDevice host, and the network to it.',
     },
     unread: {
@@ -36,7 +36,7 @@ const texts = defineTexts({
     },
     disconnected: {
       summary: 'el QDevice no está conectado con {nodes}',
-      text: 'El QDevice no está conectado con corosync-qdevice en {nodes}, así que ahí falta su voto.',
+      text: 'El QDevice no está conectado con corosync-qdevice en {nodes}, o vota por otros nodos, así que ahí falta su voto.',
       advice: 'Revisa el servicio corosync-qnetd en el host del QDevice y la red hasta él.',
     },
     unread: {

@@ -11,6 +11,7 @@ import { hasQuorum, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { known, type Observed, observe } from '../../core/observed.ts'
 import { NodeOutOfReach } from '../../proxmox/calls/qdevice.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
+import { QdeviceMemory } from '../../proxmox/http/qdevice-memory.ts'
 import type { ClusterStatus, Proxmox } from '../../proxmox/port.ts'
 import { countQdeviceVotes, type Qdevice, type QdeviceView, type Voters } from './quorum.ts'
 
@@ -124,9 +125,25 @@ function allowOutOfReach(error: unknown): 'out-of-reach' {
   throw error
 }
 
-export function toView({ state }: { state?: string }): 'connected' | 'disconnected' | 'ended' {
+/** Only a node that has the vote counts as connected. */
+export function toView({ state, hasVote }: QdeviceSample): 'connected' | 'disconnected' | 'ended' {
   if (state === undefined) return 'ended'
-  return /^connected/i.test(state) ? 'connected' : 'disconnected'
+  return (hasVote ?? /^connected/i.test(state)) ? 'connected' : 'disconnected'
+}
+
+/**
+ * For a caller that reaches one node of a pair and remembers nothing. Whatever that node lacks, the other may have the vote
+ * of a QDevice, so this client leaves that open.
+ */
+export function withPossibleQdevice(proxmox: Proxmox, status: Membership): Proxmox {
+  const qdeviceMemory = new QdeviceMemory()
+  qdeviceMemory.noteSeen(nameConfig(status))
+
+  const qdevice: Proxmox['qdevice'] = async (options) => {
+    const answer = await proxmox.qdevice(options)
+    return toView(answer) === 'connected' ? answer : {}
+  }
+  return { ...proxmox, qdevice, qdeviceMemory }
 }
 
 const nameConfig = ({ cluster, members }: Membership): string =>
@@ -140,6 +157,7 @@ export interface QdeviceSample {
   node?: string
   /** Absent if the service does not run, as in a cluster without a QDevice. */
   state?: string
+  hasVote?: boolean
   /** What else is known of the QDevice if there is no `state`. */
   setup?: 'configured' | 'removed'
 }

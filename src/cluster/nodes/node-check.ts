@@ -47,6 +47,7 @@ interface Disk {
 export interface NodeFacts {
   name: string
   online: boolean
+  isCutOff?: boolean
   /** Set for a host that is in no cluster: `measured`, or why it could not be. `no-worker`: none has root's password. */
   standalone?: 'measured' | 'no-worker' | 'no-login' | 'no-answer' | 'other-certificate' | 'other-host'
   /** Facts that could not be read are absent. */
@@ -96,13 +97,13 @@ type Result = Omit<Finding, 'topic' | 'node'>
 type Check = (host: NodeFacts, cluster: ClusterFacts) => Result
 
 const checks = {
-  reach({ online, standalone }) {
+  reach({ online, isCutOff, standalone }) {
     if (standalone === 'no-worker') return createResult('unknown', 'unseen', {}, 'root-worker')
     if (standalone === 'no-login') return createResult('unknown', 'no-entry', {}, 'host-password')
     if (standalone === 'other-certificate') return createResult('fail', standalone, {}, 'host-certificate')
     if (standalone === 'other-host') return createResult('fail', standalone, {}, 'host-endpoint')
     if (online) return createResult('pass', standalone ? 'online-alone' : 'online', {})
-    return createResult('fail', 'offline', {}, 'switch-on')
+    return createResult('fail', 'offline', {}, isCutOff ? 'reconnect' : 'switch-on')
   },
   architecture({ status }) {
     if (!status) return notReadable

@@ -5,7 +5,7 @@
  * node-check.ts shows it as unknown. Clocks are compared with the median of all nodes, not with Quorum's own, because
  * it is the nodes that must agree with each other.
  */
-import { listUpNodes } from '../../core/evidence/node-liveness.ts'
+import { listAbsentNodes, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { markOfflineStorages } from '../../core/guests/find.ts'
 import { bestEffort, observe } from '../../core/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
@@ -26,11 +26,12 @@ export async function readNodes(
   signal: AbortSignal,
 ): Promise<ClusterFacts> {
   const statusReading = proxmox.clusterStatus({ signal })
-  const [{ nodes, guests, storages }, { members }, corosync, device] = await Promise.all([
+  const [{ nodes, guests, storages }, { members }, corosync, device, cutOffNodes] = await Promise.all([
     proxmox.resources({ signal }),
     statusReading,
     orUndefined(proxmox.corosyncNodes({ signal })),
     observe(statusReading.then((status) => readQdevice(status, proxmox, { signal }))),
+    statusReading.then((status) => proxmox.cutOffNodes(listAbsentNodes(status.members), { signal })),
   ])
 
   const onlineNames = listUpNodes(nodes)
@@ -49,6 +50,7 @@ export async function readNodes(
     return omitUndefined({
       name,
       online: onlineNames.includes(name),
+      isCutOff: cutOffNodes.includes(name),
       served: servedStorages.reduce((sum, { total = 0 }) => sum + total, 0),
       promised: runningGuests.reduce((sum, { maxMemory }) => sum + maxMemory, 0),
       address: members.find((member) => member.name === name)?.ip,

@@ -77,6 +77,7 @@ export const hostsEn = {
     'host-certificate':
       'If it was installed again, put its new fingerprint under `hosts:` in quorum.yaml. To see it, on {node}: pvenode cert info',
     'host-endpoint': 'Correct `endpoint:` of {node} under `hosts:` in quorum.yaml.',
+    reconnect: 'It is on, but cut off from the cluster. See: why {node}',
     'switch-on': 'Power it on. To see how: why {node}',
     'other-host': 'Use another server: Proxmox VE runs on 64-bit Intel and AMD only.',
     bios: 'Enable VT-x or AMD-V (SVM) in its BIOS. VMs cannot run without it.',
@@ -192,6 +193,8 @@ export const hostsEn = {
     'local-disk': '{key} is on local storage. To copy it too: node drain {node} local:true',
     cdrom: 'its CD-ROM {key} is not available on other nodes. First: vm cdrom {guest} eject',
     storage: '{key} is on a storage that other nodes do not have',
+    'storage-lost': '{key} is on a storage that the target cannot use now. See: storage list',
+    'disk-lost': '{key} is on a storage that its node has lost, so it cannot migrate live. See: why {guest}',
     'host-file': '{key} is a folder, file or disk of this node',
     passthrough: '{key} is a device of this node',
     snapshots: '{key} is on local storage and has snapshots, which cannot be copied. See: vm snapshots {guest}',
@@ -286,6 +289,7 @@ export const hostsEs = defineTranslation(hostsEn, {
     'host-certificate':
       'Si se instaló de nuevo, pon su huella digital nueva bajo `hosts:` en quorum.yaml. Para verla, en {node}: pvenode cert info',
     'host-endpoint': 'Corrige `endpoint:` de {node} bajo `hosts:` en quorum.yaml.',
+    reconnect: 'Está encendido, pero desconectado del clúster. Mira: why {node}',
     'switch-on': 'Enciéndelo. Para ver cómo: why {node}',
     'other-host': 'Usa otro servidor: Proxmox VE solo funciona en Intel y AMD de 64 bits.',
     bios: 'Activa VT-x o AMD-V (SVM) en su BIOS. Sin eso no funcionan las VM.',
@@ -401,6 +405,9 @@ export const hostsEs = defineTranslation(hostsEn, {
     'local-disk': '{key} está en almacenamiento local. Para copiarlo también: node drain {node} local:true',
     cdrom: 'su CD-ROM {key} no está disponible en otros nodos. Primero: vm cdrom {guest} eject',
     storage: '{key} está en un almacenamiento que otros nodos no tienen',
+    'storage-lost': '{key} está en un almacenamiento que el destino no puede usar ahora. Mira: storage list',
+    'disk-lost':
+      '{key} está en un almacenamiento que su nodo perdió, así que no puede migrar en caliente. Mira: why {guest}',
     'host-file': '{key} es una carpeta, un archivo o un disco de este nodo',
     passthrough: '{key} es un dispositivo de este nodo',
     snapshots:

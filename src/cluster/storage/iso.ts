@@ -96,5 +96,5 @@ export const pickDriversIso = (volids: readonly string[]): string | undefined =>
 /** Windows cannot be installed on the default hardware. A form or an offer shows the suggestion, so it can be corrected. */
 export function suggestPreset(fileName: string): 'windows-10' | 'windows-11' | undefined {
   if (/win(?:dows)?[ _-]?11/i.test(fileName)) return 'windows-11'
-  return /^win|windows/i.test(fileName) ? 'windows-10' : undefined
+  return /^win|windows|_win_|_x64fre/i.test(fileName) ? 'windows-10' : undefined
 }

@@ -6,6 +6,8 @@
  * API shows neither what a LUN holds nor on which LUN a group is. So a group that exists is added without `base`, which
  * writes to no disk, and every other request needs the consent to erase the LUN. Proxmox itself refuses a LUN that
  * belongs to another group.
+ *
+ * A node does not list a LUN on which it has an active logical volume, so the LUN of an existing group may not show.
  */
 
 import { UserError } from '../../core/errors.ts'
@@ -17,6 +19,7 @@ import type { StorageParams } from './storage-params.ts'
 /** A LUN, and what is known about its contents. */
 export interface Lun {
   volid: string
+  /** In bytes: of the volume group if that exists, and otherwise of the LUN. */
   size: number
   /** `ours`: the volume group exists, so the LUN is not touched. `unproved`: the LUN is erased, and may contain data. */
   holds: 'ours' | 'unproved'
@@ -47,6 +50,14 @@ export async function inspectLun(
     volumes.storageContents(node, baseStorage, undefined, options),
     proxmox.volumeGroups(node, options),
   ])
+
+  const group = groups.find(({ name }) => name === vg)
+  if (group) {
+    const localDisk = findLocalDisk(group, await proxmox.hostDisks(node, false, options))
+    if (localDisk !== undefined) throw new UserError('vg-elsewhere', { base, vg, node, disk: localDisk })
+    return { volid: base, size: group.disks.reduce((sum, { size }) => sum + size, 0), holds: 'ours' }
+  }
+
   const lun = luns.find(({ volid }) => volid === base)
   if (!lun) {
     const array = { storage: baseStorage, type: 'iscsi', content: [] }
@@ -57,12 +68,7 @@ export async function inspectLun(
     throw new UserError('no-such-lun', { base, array: baseStorage, luns: available || '-' })
   }
 
-  const group = groups.find(({ name }) => name === vg)
-  if (!group) return { volid: base, size: lun.size, holds: 'unproved' }
-
-  const localDisk = findLocalDisk(group, await proxmox.hostDisks(node, false, options))
-  if (localDisk !== undefined) throw new UserError('vg-elsewhere', { base, vg, node, disk: localDisk })
-  return { volid: base, size: lun.size, holds: 'ours' }
+  return { volid: base, size: lun.size, holds: 'unproved' }
 }
 
 /**

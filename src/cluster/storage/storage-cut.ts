@@ -1,12 +1,13 @@
 /**
- * Records what a drill (a rehearsed failure) takes away when it cuts a node off from a storage. More than one name can
+ * Tells which storages fail together, in an outage or when a drill cuts a node off from one. More than one name can
  * be affected: losing an iSCSI storage also loses the LVM storages that are built on its disks (LUNs).
  */
-import { isUp } from '../../core/evidence/node-liveness.ts'
-import type { Node, Proxmox, StorageConfig } from '../../proxmox/port.ts'
+import { listUpNodes } from '../../core/evidence/node-liveness.ts'
+import type { Resources, StorageConfig } from '../../proxmox/port.ts'
+import { isUsable } from './lost-storages.ts'
 import { isOnLunOf, listGroupsPerhapsOn } from './lun.ts'
 import { listNamesWithSameData } from './storage-compare.ts'
-import { readState } from './storage-reach.ts'
+import { isCephType } from './storage-types.ts'
 
 /** A storage that a node loses in a drill, with its state before. */
 export interface StorageCut {
@@ -29,22 +30,35 @@ export function listStoragesLostWith(sections: readonly StorageConfig[], storage
   ]
 }
 
-/** Asks each node that may use the storage whether it can. */
-export async function readStorageCut(
-  proxmox: Pick<Proxmox, 'storageState'>,
+/** A storage, and all others that are or may be on the same NAS or array. */
+export function listStoragesOfSameServer(sections: readonly StorageConfig[], storage: string): string[] {
+  function listServers({ storage: name, type, shared, options }: StorageConfig): string[] {
+    if (isCephType({ type })) return [`monitors ${options.monhost}`]
+    if (type !== 'lvm') return [options.server ?? options.portal?.replace(/:3260$/, '') ?? `storage ${name}`]
+
+    const arrays = sections.filter(
+      (array) => array.type === 'iscsi' && listStoragesLostWith(sections, array.storage).includes(name),
+    )
+    const mayBeOnUnlistedArray = shared && options.base === undefined
+    return [...arrays.flatMap(listServers), mayBeOnUnlistedArray ? 'unlisted array' : `storage ${name}`]
+  }
+
+  const servers = sections.filter((section) => section.storage === storage).flatMap(listServers)
+  const neighbours = sections.filter((section) => listServers(section).some((server) => servers.includes(server)))
+  return [...new Set([storage, ...neighbours.map((section) => section.storage)])]
+}
+
+export function planStorageCut(
   storage: string,
-  { sections, nodes }: { sections: readonly StorageConfig[]; nodes: readonly Pick<Node, 'name' | 'status'>[] },
-): Promise<StorageCut> {
+  sections: readonly StorageConfig[],
+  { nodes, storages }: Pick<Resources, 'nodes' | 'storages'>,
+): StorageCut {
   const section = sections.find((candidate) => candidate.storage === storage)
-  const isAllowed = (node: string) => section && !section.disabled && (section.nodes?.includes(node) ?? true)
-  const allowedNodes = nodes.filter((member) => isUp(member) && isAllowed(member.name))
-  const answers = await Promise.all(
-    allowedNodes.map(async ({ name }) => ((await readState(proxmox, name, storage)).active ? [name] : [])),
-  )
+  const usableRows = storages.filter((row) => row.storage === storage && isUsable(row))
   return {
     storage,
     gone: listStoragesLostWith(sections, storage),
     shared: section?.shared ?? false,
-    reachedBy: answers.flat(),
+    reachedBy: listUpNodes(nodes).filter((name) => usableRows.some(({ node }) => node === name)),
   }
 }

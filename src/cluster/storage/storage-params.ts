@@ -11,6 +11,7 @@ import { UserError } from '../../core/errors.ts'
 import { findAnyNode } from '../../core/guests/find.ts'
 import { quoteForShell, shellOptions } from '../../core/shell.ts'
 import { sharingSupport } from './storage-features.ts'
+import { isCephType } from './storage-types.ts'
 
 export const storageTypes = [
   'nfs',
@@ -173,7 +174,7 @@ export type StorageSecret = 'password' | 'keyring'
 export function findSecretKind(type: StorageType, args: StorageArgs): StorageSecret | undefined {
   if (type === 'pbs' || (type === 'cifs' && args.username !== undefined)) return 'password'
   // Proxmox has the key of the cluster's own Ceph; only an external one needs a key.
-  return (type === 'rbd' || type === 'cephfs') && args.monhost !== undefined ? 'keyring' : undefined
+  return isCephType({ type }) && args.monhost !== undefined ? 'keyring' : undefined
 }
 
 /** Whether Proxmox accepts this storage name. */

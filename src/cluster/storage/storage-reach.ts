@@ -12,8 +12,11 @@ import type { Field } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { RunContext, WorkerStrings } from '../../core/worker.ts'
-import type { Node, Proxmox, StorageConfig, StorageState } from '../../proxmox/port.ts'
+import type { Node, Proxmox, Resources, StorageConfig, StorageState } from '../../proxmox/port.ts'
 import { readStorage } from './find-storage.ts'
+import { isUsable, listLvmBlockers } from './lost-storages.ts'
+import { probeArrays } from './storage-probes.ts'
+import { isArray, isCephType } from './storage-types.ts'
 
 type PollUntil = RunContext<never, WorkerStrings>['pollUntil']
 
@@ -91,25 +94,38 @@ export async function readStorageAvailability(
 }
 
 /** Whether a node can use a storage. An error counts as no, with its message as the reason. */
-export const readState = (
-  proxmox: Pick<Proxmox, 'storageState'>,
-  node: string,
-  storage: string,
-): Promise<StorageState> =>
+const readState = (proxmox: Pick<Proxmox, 'storageState'>, node: string, storage: string): Promise<StorageState> =>
   proxmox
     .storageState(node, storage)
     .catch((error: unknown) => ({ active: false, line: error instanceof Error ? error.message : String(error) }))
 
 /**
  * For a person who waits. The status of a dead storage takes 10 s and its reason another 10, so the reason is asked for
- * first. Ceph is left out, because a list of its volumes can hang while its status answers.
+ * first. Ceph is left out, because a list of its volumes can hang while its status answers. Where LVM may hang, the
+ * cluster's list gives the sizes.
  */
-export function withQuickRefusal(proxmox: Proxmox, { type }: StorageConfig): Pick<Proxmox, 'storageState'> {
-  if (type === 'rbd' || type === 'cephfs') return proxmox
+export function withQuickRefusal(
+  proxmox: Proxmox,
+  { type, options }: StorageConfig,
+  listed: Pick<Resources, 'nodes' | 'storages'>,
+): Pick<Proxmox, 'storageState'> {
+  if (isCephType({ type })) return proxmox
+
+  // With `base`, a lost array refuses the list before LVM is started.
+  const doesListStartLvm = type.startsWith('lvm') && options.base === undefined
   return {
     async storageState(node, storage) {
-      const state = await proxmox.tryStorage(node, storage)
-      return state.active ? proxmox.storageState(node, storage) : state
+      const rows = listed.storages.filter((row) => row.node === node)
+      const lostNames = isArray({ type }) ? [] : await probeArrays(proxmox, rows.filter(isUsable))
+      const mayLvmHang = lostNames.length > 0 || listLvmBlockers(rows).length > 0
+
+      const state = mayLvmHang && doesListStartLvm ? undefined : await proxmox.tryStorage(node, storage)
+      if (state?.active === false) return state
+      if (!mayLvmHang) return proxmox.storageState(node, storage)
+
+      const row = rows.find((candidate) => candidate.storage === storage)
+      if (!row || !isUsable(row) || lostNames.includes(storage)) return state ?? { active: false }
+      return row.total ? { active: true, total: row.total, free: row.total - (row.used ?? 0) } : { active: true }
     },
   }
 }

@@ -15,7 +15,7 @@ export const storageEn = {
   onlyReach: 'available on {nodes}',
   someReach: 'available on {count} of {all} nodes',
   groupKept:
-    '{lun} ({size}): not written to. The volume group {vg} exists and is used as it is; Proxmox does not show on which LUN it is.',
+    '{lun}: not written to. The volume group {vg} ({size}) exists and is used as it is; Proxmox does not show on which LUN it is.',
   mayBeOnArray:
     'The volume group of {storage} may be on a LUN of {array}; Proxmox does not show that. If so, nodes lose {storage} by their next boot. Guests on it: {guests}',
   risks: {
@@ -49,7 +49,7 @@ export const storageEs = defineTranslation(storageEn, {
   onlyReach: 'disponible en {nodes}',
   someReach: 'disponible en {count} de {all} nodos',
   groupKept:
-    '{lun} ({size}): no se escribe en ella. El grupo de volúmenes {vg} ya existe y se usa tal como está; Proxmox no muestra en qué LUN está.',
+    '{lun}: no se escribe en ella. El grupo de volúmenes {vg} ({size}) ya existe y se usa tal como está; Proxmox no muestra en qué LUN está.',
   mayBeOnArray:
     'El grupo de volúmenes de {storage} puede estar en una LUN de {array}; Proxmox no lo muestra. En ese caso, los nodos pierden {storage} a más tardar al reiniciarse. Guests que lo usan: {guests}',
   risks: {
@@ -74,7 +74,10 @@ export const storageErrorsEn = {
     says: '{base} is not a LUN: no iSCSI storage is called "{array}".',
     hint: 'storage add {array} type:iscsi portal:ADDRESS target:IQN',
   },
-  'no-such-lun': { says: '{array} has no LUN {base}. Available: {luns}.', hint: 'storage contents {array}' },
+  'no-such-lun': {
+    says: '{array} does not list the LUN {base}: it does not exist, or another volume group uses it. Available: {luns}.',
+    hint: 'storage contents {array}',
+  },
   'lun-not-proved': {
     says: 'The LUN {base} ({size}) may contain data. Proxmox would overwrite its first sector, so nothing was changed.',
     hint: '{line} wipe:true   # only if its data can be lost; another person must approve',
@@ -215,7 +218,7 @@ export const storageErrorsEs = translateErrors(storageErrorsEn, {
     says: '{base} no es una LUN: ningún almacenamiento iSCSI se llama «{array}».',
     hint: 'storage add {array} type:iscsi portal:DIRECCIÓN target:IQN',
   },
-  'no-such-lun': '{array} no tiene la LUN {base}. Disponibles: {luns}.',
+  'no-such-lun': '{array} no lista la LUN {base}: no existe, o la usa otro grupo de volúmenes. Disponibles: {luns}.',
   'lun-not-proved': {
     says: 'La LUN {base} ({size}) puede contener datos. Proxmox sobrescribiría su primer sector, así que no se cambió nada.',
     hint: '{line} wipe:true   # solo si sus datos se pueden perder; otra persona debe aprobar',

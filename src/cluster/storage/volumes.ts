@@ -8,6 +8,7 @@ import { UserError } from '../../core/errors.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Proxmox, StorageOnNode, Volume } from '../../proxmox/port.ts'
 import { findPrivilegeToSeeVolumes, isOpenContent, type VolumeSearch } from './hidden-volumes.ts'
+import { isUsable, listLvmBlockers } from './lost-storages.ts'
 
 /** Whether two entries are the same storage: all nodes see the same contents of a shared one. */
 export const isSameStorage = (a: StorageOnNode, b: StorageOnNode): boolean =>
@@ -42,7 +43,9 @@ export async function readVolumes(
   storages: readonly StorageOnNode[],
   { signal, ...search }: VolumeSearch & { signal?: AbortSignal } = {},
 ): Promise<VolumeList> {
-  const available = storages.filter(({ status }) => status === 'available')
+  const blockedNodes = new Set(listLvmBlockers(storages).map(({ node }) => node))
+  const mayHang = ({ node, type }: StorageOnNode): boolean => blockedNodes.has(node) && type.startsWith('lvm')
+  const available = storages.filter((storage) => isUsable(storage) && !mayHang(storage))
   const distinct = available.filter(
     (storage, index) => available.findIndex((other) => isSameStorage(other, storage)) === index,
   )

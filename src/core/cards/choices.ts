@@ -95,13 +95,14 @@ const listHostsToJoin = (cluster: string, members: Inventory['nodes'], own: OwnN
 /** From Proxmox VE 9 on a group is a node affinity rule, or a draft in Quorum while it has no guest. */
 export async function listHaGroups(proxmox: ProxmoxPort, { drafts }: OwnNames): Promise<NamedGroup[]> {
   const options = { wait: 'urgent' } as const
-  if (!(await proxmox.capabilities(options)).haRules) {
-    const [groups, managed] = await Promise.all([proxmox.haGroups(options), proxmox.haResources(options)])
+  const { rules, groups = [] } = await proxmox.haAffinities(options)
+  if (!rules) {
+    const managed = await proxmox.haResources(options)
     const listSids = (name: string): string[] => managed.filter(({ group }) => group === name).map(({ sid }) => sid)
     return groups.map(({ group, nodes }) => ({ name: group, nodes, sids: listSids(group) }))
   }
 
-  const [rules, kept] = await Promise.all([proxmox.haRules(options), drafts.list(proxmox.cluster)])
+  const kept = await drafts.list(proxmox.cluster)
   const empty = kept.filter(({ name }) => !rules.some(({ rule }) => rule === name))
   return [
     ...rules

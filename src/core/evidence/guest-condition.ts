@@ -62,7 +62,7 @@ const conditionByStatus: ReadonlyMap<string, GuestCondition> = new Map([
   ['unknown', 'unknown'],
 ])
 
-interface TaskFacts {
+export interface TaskFacts {
   type: string
   id: string
   node: string
@@ -153,7 +153,7 @@ export function markBackups<G extends StartedGuest>(
 export const isPauseTask = ({ type }: Pick<TaskFacts, 'type'>): boolean => type === 'qmpause' || type === 'qmsuspend'
 
 /** A start that fails like this has not touched the process that was there. */
-const harmlessStartError = /already running|is locked|can't lock file|no quorum/
+export const harmlessStartError = /already running|is locked|can't lock file|no quorum/
 
 interface StartedGuest extends GuestFacts {
   vmid: number

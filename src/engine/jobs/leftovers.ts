@@ -109,6 +109,7 @@ async function askWorker({ id, payload, language }: JobRecord, run: EndedRun): P
       translate,
       proxmox: proxmox(),
       results,
+      upids: await ports.runs.upids(id),
       isCancelled: run.isCancelled,
       strings: ports.strings[language],
     }

@@ -126,6 +126,7 @@ function createPartContext({ record, card, contextFor }: Parent, n: number, requ
       typeof step === 'string'
         ? context.runStep(inPart(step), work, iteration)
         : context.runStep(inPart(step.name), work, step.iteration),
+    hasFinishedStep: (name, iteration) => context.hasFinishedStep(inPart(name), iteration),
     startTaskOnce: (name, effect, iteration) => context.startTaskOnce(inPart(name), effect, iteration),
     applyOnce: (name, effect, iteration) => context.applyOnce(inPart(name), effect, iteration),
     secret: (name, ask) => context.secret(inPart(name), ask),

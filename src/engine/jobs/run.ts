@@ -322,6 +322,8 @@ export class Run {
         typeof step === 'string'
           ? this.#runStep(step, work, iteration, signal)
           : this.#runStep(step.name, work, step.iteration, signal),
+      hasFinishedStep: (name, iteration) =>
+        this.#options.stored.read(`step:${toStepId(name, iteration)}`) !== undefined,
       startTaskOnce: (name, effect, iteration) => this.#startTaskOnce(name, effect, iteration),
       applyOnce: (name, effect, iteration) =>
         this.#runStep(name, () => this.#applyOnce(toStepId(name, iteration), effect), iteration),

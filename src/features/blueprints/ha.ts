@@ -8,6 +8,7 @@
  *
  * Unlike storages and VMs, existing HA settings are changed to match the blueprint.
  */
+
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { sortByPriority } from '../../cluster/ha/affinity.ts'
 import {
@@ -19,6 +20,7 @@ import {
   toResourceSettings,
 } from '../../cluster/ha/changes.ts'
 import { shellCommand } from '../../cluster/ha/describe-changes.ts'
+import { findStoredName } from '../../cluster/ha/groups.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import { listClusterNodes } from './node-names.ts'
 import type { Blueprint } from './schema.ts'
@@ -107,7 +109,8 @@ function planRule(
   blueprint: Blueprint,
   current: ClusterFacts,
 ): Step | undefined {
-  const existing = current.ha.rules?.find(({ rule }) => rule === name)
+  const id = findStoredName(current.ha, name)
+  const existing = current.ha.rules?.find(({ rule }) => rule === id)
   const before = existing ? ruleSettings(existing) : null
   if (before && before.kind !== 'prefer') return compareSettings(title, [['kind', before.kind, 'prefer']])
 
@@ -119,7 +122,7 @@ function planRule(
   const existingSids = before?.sids ?? []
   const sids = [...new Set([...existingSids, ...wantedSids])].sort()
   const after = { kind: 'prefer' as const, sids, nodes, strict: before?.strict ?? false }
-  return planChange(title, { what: 'rule', id: name, was: before, to: after })
+  return planChange(title, { what: 'rule', id, was: before, to: after })
 }
 
 /** @param awaits the HA state that the job waits for */

@@ -7,6 +7,7 @@
  * placed on a node that should receive no guests at present.
  */
 import { findClosedNodes, warnOfClosedNode } from '../../cluster/guests/create/closed-nodes.ts'
+import { warnOfWindowsImage } from '../../cluster/guests/create/presets.ts'
 import { guestTitle } from '../../cluster/guests/guest.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { findStartBlockers } from '../../cluster/guests/start-blockers.ts'
@@ -27,6 +28,7 @@ export const describeWarnings = (blueprint: Blueprint, current: ClusterFacts, st
   ...listDiskWarnings(blueprint, current, strings),
   ...listStartWarnings(blueprint, current, strings),
   ...listNodeWarnings(blueprint, current, strings),
+  ...blueprint.guests.filter(({ id }) => !current.configs.has(id)).flatMap((vm) => warnOfWindowsImage(vm, strings)),
 ]
 
 /** An existing volume group is used wherever it is, which a copied entry with another LUN does not intend. */

@@ -90,6 +90,7 @@ export function checkNodeFault(facts: NodeFaultFacts): Check[] {
   const checks = [
     ...checkCluster(facts, kind),
     ...checkFailover(facts),
+    ...checkStorages(facts),
     ...checkGuests(facts),
     ...checkOwnServices(facts),
     ...checkPowerControl(facts),
@@ -212,8 +213,9 @@ function checkFailover(facts: NodeFaultFacts): Check[] {
     checks.push(cluster.policy === 'migrate' ? passed('policy') : failed('policy', cluster.policy))
   }
 
-  // Without quorum or with HA disarmed nothing can move, which other checks already report.
-  const canMoveGuests = impact.after.quorate && !cluster.disarmed
+  // Without quorum, with HA disarmed or with a storage lost nothing can move, which other checks already report.
+  const hasLostStorage = checkStorages(facts).length > 0
+  const canMoveGuests = impact.after.quorate && !cluster.disarmed && !hasLostStorage
   const isInDoubt = impact.predictions.some(({ code, reason }) => reason !== undefined || code === 'start-unknown')
   const shouldMoveGuests = canMoveGuests && !expectsNothing
   if (impact.predictions.some(isMoving)) checks.push(passed('moves-nothing'))
@@ -227,6 +229,21 @@ function failWithoutMoves({ kind, model, impact, hasServices }: NodeFaultFacts):
   const check = failed('moves-nothing')
   const wouldShutdownMove = kind === 'reboot' && model.policy === 'conditional' && hasServices
   return wouldShutdownMove ? { ...check, remedy: `drill plan ${impact.node} kind:shutdown` } : check
+}
+
+/** Names the lost storages that keep a guest from starting elsewhere, or on its own node when that is back. */
+function checkStorages({ model, impact }: NodeFaultFacts): Check[] {
+  const blockedSids = new Set(impact.predictions.filter(isBlockedByHardware).map(({ sid }) => sid))
+  const running = model.guests.filter((guest) => guest.node === impact.node && guest.running)
+
+  const lost = new Set<string>()
+  for (const { sid, node, lostDrives = [], startBlockers } of running) {
+    for (const { storage } of lostDrives) lost.add(`${storage} (${node})`)
+    for (const { isOutage, values } of startBlockers) {
+      if (isOutage && blockedSids.has(sid)) lost.add(`${values.storage} (${values.nodes})`)
+    }
+  }
+  return lost.size === 0 ? [] : [{ ...failIfAny('storages', [...lost]), remedy: 'storage list' }]
 }
 
 /** Looks for guests that would stay down, lose data, or be short of memory on their new node. */

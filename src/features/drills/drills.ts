@@ -64,6 +64,7 @@ export interface WatcherSnapshot {
 
 /** A Proxmox task. Times are seconds on the clock of its node. */
 export interface ClusterTask {
+  upid?: string
   type: string
   id: string
   node: string

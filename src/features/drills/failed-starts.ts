@@ -7,7 +7,7 @@
  */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
-import { redact } from '../../core/redact.ts'
+import { readListedError } from '../../proxmox/tasks/task-error.ts'
 import type { Snapshot } from './job/observe.ts'
 import type { Baseline, DrillContext } from './job/prepare.ts'
 
@@ -17,6 +17,8 @@ export interface FailedStart {
   /** Proxmox's own line. */
   reason: string
 }
+
+const toKey = (sid: string, node: string): string => `start.${vmidOfSid(sid)}.${node}`
 
 export class FailedStarts {
   readonly #context: DrillContext
@@ -36,7 +38,7 @@ export class FailedStarts {
 
   /** Shows the failure on the card and in its thread. After a crash the same message is edited. */
   async announce({ sid, node, reason }: FailedStart): Promise<void> {
-    const key = `start.${vmidOfSid(sid)}.${node}`
+    const key = toKey(sid, node)
     if (this.#lines.has(key)) return
 
     const { translate, postInThread, addCardFields, strings } = this.#context
@@ -52,12 +54,15 @@ export class FailedStarts {
   /** Announces the starts by HA that have failed. HA's own state shows neither them nor their reason; only their tasks do. */
   async announceTasks({ tasks }: Snapshot): Promise<void> {
     const { at, managed, impact } = this.#baseline
-    for (const { type, id, node, starttime, exit } of tasks) {
+    for (const { upid = '', type, id, node, starttime, exit } of tasks) {
       const isStart = (type === 'qmstart' || type === 'vzstart') && starttime >= Math.floor(at)
       if (!isStart || exit === undefined || hasSucceeded({ exit })) continue
 
       const guest = impact.predictions.find(({ sid }) => String(vmidOfSid(sid)) === id && managed.includes(sid))
-      if (guest) await this.announce({ sid: guest.sid, node, reason: redact(exit) })
+      if (!guest || this.#lines.has(toKey(guest.sid, node))) continue
+
+      const reason = await readListedError(this.#context.proxmox, { upid, exit })
+      await this.announce({ sid: guest.sid, node, reason })
     }
   }
 }

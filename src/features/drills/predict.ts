@@ -9,14 +9,15 @@
 
 import { type CephLoss, readCephLoss } from '../../cluster/ceph/loss.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
-import { type PlacementFacts, readPlacementFacts } from '../../cluster/guests/prediction.ts'
+import type { PlacementFacts } from '../../cluster/guests/prediction.ts'
 import { modelCluster } from '../../cluster/ha/cluster-model.ts'
+import { readLossFacts } from '../../cluster/ha/node-stop.ts'
 import { type Impact, predictNodeLoss } from '../../cluster/ha/prediction/impact.ts'
 import { locateQuorumIn, markOwnGuest } from '../../cluster/ha/prediction/own-loss.ts'
 import { storageImpact } from '../../cluster/ha/prediction/storage-cut.ts'
 import type { OwnPlaceSources } from '../../cluster/hosts/own-place.ts'
 import { type PowerControl, refuseAmbiguousDevice } from '../../cluster/nodes/power-device.ts'
-import { readStorageCut, type StorageCut } from '../../cluster/storage/storage-cut.ts'
+import { planStorageCut, type StorageCut } from '../../cluster/storage/storage-cut.ts'
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { judgeHa } from '../../core/evidence/ha-protection.ts'
 import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
@@ -101,7 +102,7 @@ const fragileTask = /^(?:vzdump|qmigrate|vzmigrate|qmclone|vzclone|qmrestore|vzr
 /** Reads from the cluster what a plan needs. */
 export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: FaultTarget, signal: AbortSignal) {
   const [look, tasks, isOnlyWay, hasWakeAddress, cephLoss] = await Promise.all([
-    readPlacementFacts(proxmox, (guest) => guest.node === node, signal),
+    readLossFacts(proxmox, { node, storage }, signal),
     proxmox.clusterTasks({ signal }),
     isOnlyWayIn(proxmox, node, signal),
     bestEffort(proxmox.wakeAddress(node, { signal }), 'the plan then warns that a person is needed').then(Boolean),
@@ -116,8 +117,7 @@ export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: 
     .map((task) => `${task.type} ${task.id} (${task.node})`)
 
   const facts: ClusterFacts = { look, isOnlyWay, hasWakeAddress, cephLoss, tasks: endangeredTasks }
-  if (storage !== undefined)
-    facts.cut = await readStorageCut(proxmox, storage, { sections: look.storages, nodes: look.ha.nodes })
+  if (storage !== undefined) facts.cut = planStorageCut(storage, look.storages, look.ha)
   return facts
 }
 

@@ -64,6 +64,7 @@ export const drillEn = {
       'Every running guest on {node} that HA does not manage is accepted by name. It goes down too, and the drill starts it again at the end.',
     onboot: 'The boot of {node} starts no guest that is off.',
     acpi: 'The guests on {node} respond to a shutdown request.',
+    storages: 'The storages of the guests are available.',
     drives: 'The other nodes can reach the disks and CD images of all guests that move.',
     memory: 'The other nodes have enough memory.',
     lives:
@@ -114,6 +115,7 @@ export const drillEn = {
     'not-ha': 'Not managed by HA, {about} would be down until the drill ends. To agree, add accept:{accept}',
     onboot: 'Off now, but with onboot the boot of {node} starts {about}. The drill then repeats the shutdown.',
     acpi: '{about} may ignore the shutdown, and would then be stopped hard after a minute.',
+    storages: 'Guests need a storage that is unavailable: {about}. Bring it back first.',
     drives:
       '{about} cannot start on the other nodes, which cannot reach a disk or CD image. First: vm cdrom GUEST eject, or use a shared storage or a replication that has run',
     memory: 'The other nodes may not have enough memory for {about}.',
@@ -364,6 +366,7 @@ export const drillEs = defineTranslation(drillEn, {
       'Aceptaste por nombre todos los guests en ejecución en {node} que no tienen HA. También se apagan, y el simulacro los inicia otra vez al final.',
     onboot: 'El arranque de {node} no inicia ningún guest detenido.',
     acpi: 'Los guests de {node} responden a una solicitud de apagado.',
+    storages: 'Los almacenamientos de los guests están disponibles.',
     drives: 'Los otros nodos llegan a los discos e imágenes de CD de todos los guests que se mueven.',
     memory: 'Los otros nodos tienen memoria suficiente.',
     lives:
@@ -418,6 +421,7 @@ export const drillEs = defineTranslation(drillEn, {
     onboot:
       'Por onboot, el arranque de {node} inicia {about}, ahora sin ejecutar. El simulacro repite entonces su apagado.',
     acpi: 'Si no hay respuesta de {about}, su apagado se fuerza después de un minuto.',
+    storages: 'Hay guests que necesitan un almacenamiento no disponible: {about}. Recupéralo primero.',
     drives:
       'No se puede iniciar {about} en los otros nodos, que no llegan a un disco o a una imagen de CD. Primero: vm cdrom GUEST eject, o usa un almacenamiento compartido o una replicación ya ejecutada',
     memory: 'Los otros nodos quizás no tengan memoria suficiente para {about}.',

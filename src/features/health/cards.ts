@@ -28,7 +28,7 @@ import { fileSystems } from './checks/file-systems.ts'
 import { findSilentGuests, silentGuests } from './checks/silent-guests.ts'
 import { toTokenFinding } from './checks/tokens.ts'
 import { checks } from './checks.ts'
-import { describeFileSystemCoverage, isUnread, listGaps } from './file-systems/coverage.ts'
+import { describeFileSystemCoverage, formatGuestName, isUnread, listGaps } from './file-systems/coverage.ts'
 import { describeFinding, showFindings } from './finding-lines.ts'
 import type { HealthStore } from './health-store.ts'
 import { withoutOutdatedFindings } from './outdated-findings.ts'
@@ -303,7 +303,7 @@ const isEveryGuestWatched = (signals: ClusterSignals | undefined): boolean =>
 function buildGapFields({ fileSystemReadings }: Summary, locale: Locale): Field[] {
   return listGaps(fileSystemReadings, locale).map(({ guests, explained }) => ({
     name: `❔ ${texts[locale.language].unknown}`,
-    value: `${listSubjects(guests)}: ${explained}`,
+    value: `${listSubjects(guests.map(formatGuestName))}: ${explained}`,
   }))
 }
 

@@ -62,10 +62,13 @@ export async function checkGuests(
 /** First the guests whose findings lead the card, so that a fix shows at once. Then those that have waited longest. */
 function sortByUrgency(guests: readonly Guest[], readingByVmid: ReadonlyMap<number, Reading>): Guest[] {
   const getReading = ({ vmid }: Guest): Reading => readingByVmid.get(vmid)!
+  const withFindings = guests.filter((guest) => getReading(guest).findings.length > 0)
   const onCard = guestChecks
     .flatMap(({ kinds }) => kinds)
     .flatMap(({ id }) =>
-      guests.filter((guest) => getReading(guest).findings.some(({ kind }) => kind === id)).slice(0, recheckedPerKind),
+      withFindings
+        .filter((guest) => getReading(guest).findings.some(({ kind }) => kind === id))
+        .slice(0, recheckedPerKind),
     )
   const oldestFirst = guests.toSorted((a, b) => getReading(a).triedAtMs - getReading(b).triedAtMs)
   return [...new Set([...onCard, ...oldestFirst])]

@@ -81,12 +81,15 @@ export interface CheckContext {
   signal: AbortSignal
   resources: Resources
   onlineNodes: string[]
+  guestsOn(node: string): readonly Guest[]
   /** The nodes that are off on purpose. Nobody misses their checks. */
   spares?: readonly string[]
   /** On the cluster's clock. */
   nowSeconds: number
   /** Asks each node once in a round, however many checks need its version. */
   readNodeVersion(node: string): Promise<string>
+  /** Asks once in a round too. */
+  readReplicationPlans: Proxmox['replicationPlans']
 }
 
 export interface InspectedGuest {

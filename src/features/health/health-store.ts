@@ -44,11 +44,15 @@ export interface TokenState {
 }
 
 const maxUnwatchedPeriods = 50
+/** A record begins with its signature. */
+const stampLength = 32
 
 export interface HealthStore {
   /** Milliseconds. In the lab it is the simulated time. */
   now(): number
   report(cluster: string): Promise<Report | undefined>
+  /** It changes with the stored report, which can have megabytes. */
+  reportStamp(cluster: string): Promise<string>
   saveReport(cluster: string, report: Report): Promise<void>
   announced(cluster: string): Promise<Announced>
   saveAnnounced(cluster: string, announced: Announced): Promise<void>
@@ -105,6 +109,11 @@ export class RedisHealthStore implements HealthStore {
 
   report(cluster: string): Promise<Report | undefined> {
     return this.#read('health-report', cluster)
+  }
+
+  reportStamp(cluster: string): Promise<string> {
+    const { redis, prefix } = this.#installation
+    return redis.getrange(`${prefix}:health-report:${cluster}`, 0, stampLength - 1)
   }
 
   saveReport(cluster: string, report: Report): Promise<void> {

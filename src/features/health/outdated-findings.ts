@@ -14,7 +14,15 @@ import type { ListedFinding, Report } from './report.ts'
 const maxIncidents = 200
 
 /** `status` has lines of its own for these. */
-const kindsReadByStatus = ['ha-no-manager', 'ha-dead-lrm', 'ha-disarmed', 'ha-error', 'ceph-warning', 'ceph-critical']
+const kindsReadByStatus = [
+  'ha-no-manager',
+  'ha-dead-lrm',
+  'ha-disarmed',
+  'ha-error',
+  'ceph-warning',
+  'ceph-critical',
+  'storage-unreadable',
+]
 
 /** For each kind of finding: whether a problem of an incident is the same fault. incidents/effects.ts has the keys. */
 const matchersByKind: Record<string, (problem: Problem, owner: string) => boolean> = {

@@ -7,17 +7,20 @@
  */
 import { isTestCopy } from '../../cluster/backups/test-copy.ts'
 import { readSpareNodes, withoutSpares } from '../../cluster/hosts/spare-nodes.ts'
+import { probeStorages, withLvmGuard } from '../../cluster/storage/storage-probes.ts'
+import { isArray } from '../../cluster/storage/storage-types.ts'
 import { hasLeftCluster, listRemainingNodes } from '../../core/evidence/node-liveness.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { mapParallel } from '../../core/parallel.ts'
 import type { Services } from '../../core/services.ts'
-import type { Proxmox } from '../../proxmox/port.ts'
+import type { CallOptions } from '../../proxmox/http/call-options.ts'
+import type { Guest, Proxmox } from '../../proxmox/port.ts'
 import type { Check, CheckContext, Result } from './check.ts'
 import { checkGuests } from './check-guests.ts'
 import { checks } from './checks.ts'
 import type { AgentBudget } from './file-systems/ask-agents.ts'
 import { checkFileSystems } from './file-systems/read-guests.ts'
-import { type Gate, gateCalls, untilAborted } from './gate.ts'
+import { type Gate, gateCalls, staggered } from './gate.ts'
 import { mergeReports, neverRead, type Reading, type Readings, type Report } from './report.ts'
 import { type Unknown, unknown, unknownAfter } from './unknown.ts'
 
@@ -34,34 +37,49 @@ interface Budget {
   /** Each guest costs two requests. */
   maxGuests: number
   agents: AgentBudget
+  /** For each iSCSI array. Without it, an array gets the limit of any slow read. */
+  arrayLimit?: Pick<CallOptions, 'wait'>
   gate: Gate
   signal: AbortSignal
 }
 
 const maxConcurrentChecks = 12
 
+/** Each request at once needs connections of its own, whose handshakes pay off only over many requests. */
+const requestsAtOnce = { min: 3, max: 8, growsEvery: 40 }
+
 /** Checks a cluster while somebody waits for the answer, and stores the report. */
 export async function checkNow(target: Target): Promise<Report> {
   // This is shorter than the limit of a command, so that a node that hangs costs only its own lines.
   const signal = target.proxmox.pace.signal('long')
   const agents = { maxCount: maxAgentsWhileWaiting, signal: target.proxmox.pace.signal('routine') }
-  return runChecks(target, { maxGuests: maxGuestsWhileWaiting, agents, gate: untilAborted(signal), signal })
+  return runChecks(target, {
+    maxGuests: maxGuestsWhileWaiting,
+    agents,
+    arrayLimit: { wait: 'routine' },
+    gate: staggered(requestsAtOnce, signal),
+    signal,
+  })
 }
 
 /** Runs every check and stores the report. What is not read this time keeps its earlier findings, with their date. */
 export async function runChecks({ proxmox, services, cluster }: Target, budget: Budget): Promise<Report> {
   const { health } = services
   const checkedAtMs = health.now()
-  const [previous, resources, spares] = await Promise.all([
+  const [stamp, previous, listed, spares] = await Promise.all([
+    health.reportStamp(cluster),
     health.report(cluster),
     readResources(proxmox),
     readSpareNodes({ proxmox, services, cluster }),
   ])
+  // The watcher needs up to a minute to confirm that an array is lost, and the checks of disks would hang on it.
+  const { storages } = await probeStorages(gateCalls(proxmox, budget.gate), listed, isArray, budget.arrayLimit)
+  const resources = { ...listed, storages }
   const subject = { proxmox, services, installation: services, cluster, resources, spares }
   let report = await readReport(subject, budget, checkedAtMs, previous)
 
   // Another run may have stored its report while this one was reading.
-  const stored = await health.report(cluster)
+  const stored = (await health.reportStamp(cluster)) === stamp ? previous : await health.report(cluster)
   if (stored && stored.checkedAtMs !== previous?.checkedAtMs) report = mergeReports(stored, report)
   await health.saveReport(cluster, report)
   return report
@@ -77,16 +95,26 @@ export async function readReport(
   const { proxmox, services, resources } = subject
   const nowSeconds = await proxmox.nodeTime('localhost').catch(() => Math.floor(checkedAtMs / 1000))
 
-  const gatedProxmox = gateCalls(proxmox, gate)
+  const gatedProxmox = gateCalls(
+    withLvmGuard(proxmox, () => resources.storages),
+    gate,
+  )
+  const guests = resources.guests.filter((guest) => !isTestCopy(guest))
+  const guestsByNode = new Map(resources.nodes.map(({ name }): [string, Guest[]] => [name, []]))
+  for (const guest of guests) guestsByNode.get(guest.node)?.push(guest)
+
+  let replicationPlans: ReturnType<Proxmox['replicationPlans']> | undefined
   const context: CheckContext = {
     ...subject,
     proxmox: gatedProxmox,
     services: { ...services, volumes: (name) => gateCalls(services.volumes(name), gate) },
     signal,
-    resources: { ...resources, guests: resources.guests.filter((guest) => !isTestCopy(guest)) },
+    resources: { ...resources, guests },
+    guestsOn: (node) => guestsByNode.get(node) ?? [],
     onlineNodes: listRemainingNodes(resources.nodes),
     nowSeconds,
     readNodeVersion: shareNodeVersions(gatedProxmox),
+    readReplicationPlans: () => (replicationPlans ??= gatedProxmox.replicationPlans()),
   }
   const [ofChecks, ofGuests, ofFileSystems] = await Promise.all([
     checkClusterAndNodes(context, previous?.ofChecks ?? {}, checkedAtMs),

@@ -14,6 +14,7 @@ import { listGuestsWithGap, listHaFaults } from '../../cluster/ha/describe-prote
 import { describeQuorum } from '../../cluster/ha/prediction/outlook.ts'
 import { describeQdevice } from '../../cluster/hosts/describe-qdevice.ts'
 import { computeQuorum, type Voters } from '../../cluster/hosts/quorum.ts'
+import { isUsable } from '../../cluster/storage/lost-storages.ts'
 import { nearlyFullPercent } from '../../core/cards/marks.ts'
 import { isSilence, isWorking, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { judgeHa } from '../../core/evidence/ha-protection.ts'
@@ -256,8 +257,9 @@ export function haLine(entries: Observed<HaEntry[]>, nodes: readonly Node[], quo
 
 export function storageLine(storages: StorageOnNode[], { translate }: Texts): Line {
   const name = translate('storage')
-  const problems = storages.flatMap(({ storage, node, shared, status, used = 0, total = 0 }) => {
-    if (status !== 'available') {
+  const problems = storages.flatMap((row) => {
+    const { storage, node, shared, used = 0, total = 0 } = row
+    if (!isUsable(row)) {
       const text = translate('unreadable', { storage: `${storage} (${node})` })
       return { text, inTitle: text }
     }

@@ -54,6 +54,7 @@ const en = {
     'out-of-reach':
       "a node shows the QDevice's vote only at its own address. Run `quorum check` with that one, or `pvecm status` there.",
     booting: '{detail} is not running yet, but the node has only just booted.',
+    'no-quorum': 'Proxmox does not show it while the cluster has no quorum.',
   },
 } as const
 
@@ -113,6 +114,7 @@ export const texts = defineTexts({
       'out-of-reach':
         'un nodo solo muestra el voto del QDevice en su propia dirección. Ejecuta `quorum check` con ella, o `pvecm status` ahí.',
       booting: '{detail} aún no está en ejecución, pero el nodo acaba de arrancar.',
+      'no-quorum': 'Proxmox no lo muestra mientras el clúster no tenga quórum.',
     },
   },
 })

@@ -14,6 +14,7 @@ export interface Unknown {
     | 'reused-vmid'
     | 'out-of-reach'
     | 'booting'
+    | 'no-quorum'
   subject: string
   detail: string
 }
@@ -24,7 +25,19 @@ export const unknown = (reason: Unknown['reason'], subject: string | number, det
   detail,
 })
 
+/** A check that throws it keeps its earlier findings, as after a failed read. */
+export class CannotJudge extends Error {
+  readonly result: Unknown
+
+  constructor(result: Unknown) {
+    super(result.reason)
+    this.result = result
+  }
+}
+
 export function unknownAfter(error: unknown, subject: string | number): Unknown {
+  if (error instanceof CannotJudge) return error.result
+
   const { kind, detail } = unobservedAfter(error).reason
   return unknown(kind, subject, detail)
 }

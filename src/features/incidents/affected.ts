@@ -7,6 +7,8 @@
  * its running VM 100 is added as `down`. It stays so when Proxmox's high availability (HA) assigns it to pve2, and
  * becomes `running`, with its downtime, when it has started there.
  */
+
+import { isManagedState } from '../../cluster/ha/prediction/forecast.ts'
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
 import type { GuestSignal, SignalledCondition } from '../../core/evidence/guest-condition.ts'
 import { quote } from '../../core/observed.ts'
@@ -37,6 +39,8 @@ export interface ObservedGuest {
   listedStatus?: string
   /** Its node is not among those that answer. */
   isUnreachable?: boolean
+  /** What its node says of it while that is cut off from the cluster. */
+  cutOff?: { state: 'running' | 'stopped'; uptime: number } | undefined
   /** HA cannot start it on another node. */
   isTied?: boolean | undefined
   /** The only nodes that could take it over are in maintenance mode. */
@@ -90,11 +94,24 @@ export function addGuests(
 /** The guest is no longer seen running. A downtime that has begun earlier goes on. */
 export function markDown(guest: AffectedGuest, since: string): AffectedGuest {
   const unconfirmed = { ...guest, signal: undefined, stopped: undefined, isSeenStopped: undefined, trouble: undefined }
-  return guest.state === 'down' ? unconfirmed : { ...unconfirmed, state: 'down', downSince: since }
+  if (guest.state !== 'down') return { ...unconfirmed, state: 'down', downSince: since, cutOff: undefined }
+  if (guest.cutOff !== 'runs') return unconfirmed
+
+  const resetAtMs = Date.parse(guest.cutOffSince ?? since) + resetWithinMs
+  const isNoticedLate = isManagedState(guest.haState) && resetAtMs < Date.parse(since)
+  return { ...unconfirmed, cutOff: 'ended', downSince: isNoticedLate ? new Date(resetAtMs).toISOString() : since }
 }
 
+/** A node that runs an HA guest resets itself within this time after it was cut off. */
+const resetWithinMs = 70_000
+
 /** A guest that was started before it went down was only unreachable, and has had no downtime. */
-export function markRunning(guest: AffectedGuest, startedAtMs: number, { openedAt }: Incident): AffectedGuest {
+export function markRunning(before: AffectedGuest, startedAtMs: number, { openedAt }: Incident): AffectedGuest {
+  // HA has recovered it from a node that was cut off, and no reading has seen the end of its old process.
+  const hasEndedUnseen = before.state === 'down' && before.cutOff === 'runs' && isManagedState(before.haState)
+  const isNewProcess = startedAtMs > Date.parse(before.downSince ?? openedAt)
+  const guest = hasEndedUnseen && isNewProcess ? markDown(before, new Date(startedAtMs).toISOString()) : before
+
   const running: AffectedGuest = {
     ...guest,
     state: 'running',
@@ -193,7 +210,10 @@ function applyState(
     case 'down': {
       // HA also freezes guests that keep running, while its service on their node restarts.
       const runsWhileFrozen = event.kind === 'guest.frozen' && observed?.running === true
-      return runsWhileFrozen ? guest : markDown(guest, event.at)
+      // After a worker's restart, a reading can show the guest on its new node before the event of its recovery arrives.
+      const hasRunOnTarget = guest.state === 'running' && guest.node === event.to
+      const isRecoveryOver = event.kind === 'guest.recovered' && hasRunOnTarget && observed?.running !== false
+      return runsWhileFrozen || isRecoveryOver ? guest : markDown(guest, event.at)
     }
     case 'running': {
       // HA also moves guests that are stopped, and a guest can fail again before its start is reported.

@@ -13,6 +13,7 @@ import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isWorse, type Severities, withSeverity } from '../watch/severity.ts'
 import { addGuests, guestsStillDown, markDown, type ObservedGuest, updateGuest } from './affected.ts'
 import { alertAgain, inheritAcknowledgement, mustAlert, reopen } from './alerts.ts'
+import { correctDowntime, markLost, updateCutOffNodes } from './cut-off.ts'
 import { getIncidentSubject, isHarmless, matchEndedProblems, toProblem } from './effects.ts'
 import { endsFault } from './faults/guest-fault.ts'
 import { findIncidentFor, isAlreadyOver, newestFirst } from './grouping.ts'
@@ -72,6 +73,13 @@ function applyEvent(
   const isApplied = all.some(({ timeline }) => timeline.some((entry) => entry.event?.key === event.key))
   if (isApplied) return
 
+  // A guest that does not start after the failure of its node needs no second incident.
+  const awaiting = event.cause === 'failed-start' && all.find((incident) => awaitsGuest(incident, event))
+  if (awaiting) {
+    incidents.set(awaiting.id, appendToTimeline(awaiting, { at: event.at, event }, appendOptions))
+    return
+  }
+
   const match = findIncidentFor(all, event)
   // Somebody has resolved the incident long ago, or there never was one.
   if (!match && endsFault(event)) return
@@ -79,7 +87,7 @@ function applyEvent(
   const before = match?.incident ?? inheritAcknowledgement(createIncident(event, all, context), event, all, now)
   let incident = appendToTimeline(
     { ...before, lastAt: later(before.lastAt, event.at) },
-    { at: event.at, event },
+    { at: event.at, event: correctDowntime(event, before) },
     appendOptions,
   )
   if (match?.rule.reopens) incident = reopen(incident, now)
@@ -99,12 +107,18 @@ function applyEvent(
     incident = { ...incident, manualPowerNodes: context.manualPowerNodes, ...obstacles }
   }
   if (followsGuests(incident) && context.hiddenGuests) incident = { ...incident, hiddenGuests: context.hiddenGuests }
-  incidents.set(incident.id, updateOutage(updateBoots(incident, context), context, event.at))
+  incidents.set(
+    incident.id,
+    updateOutage(updateCutOffNodes(updateBoots(incident, context), context), context, event.at),
+  )
 
   for (const id of [incident.id, ...endProblems(incidents, event)]) {
     incidents.set(id, resolveIfOver(incidents.get(id)!, context, event.at))
   }
 }
+
+const awaitsGuest = (incident: Incident, event: ClusterEvent): boolean =>
+  incident.state !== 'resolved' && guestsStillDown(incident).some(({ guest }) => guest === event.guest)
 
 /** The id of the incident that an event begins. */
 export const deriveIncidentId = (
@@ -160,7 +174,7 @@ function addProblem(
   const since = event.since ?? event.at
   if (problem.key === `node ${incident.node}`) {
     const guestsOnNode = guests.filter(({ node }) => node === incident.node)
-    return addGuests(incident, guestsOnNode, (guest) => markDown(guest, since))
+    return addGuests(incident, guestsOnNode, (guest, observed) => markLost(guest, observed, since))
   }
 
   if (!beginsOutage(event)) return incident

@@ -153,7 +153,15 @@ export function toProblem(event: ClusterEvent): Problem | undefined {
   if (begins === undefined) return undefined
   const byHand = kind === 'backup.failed' && guest === undefined ? true : undefined
   const key = interpolateUnchecked(begins, placeholderValues(event))
-  return { key, kind, at, node: event.node ?? event.from, byHand, fault: readFault(event) }
+  return {
+    key,
+    kind,
+    at,
+    node: event.node ?? event.from,
+    byHand,
+    fault: readFault(event),
+    dependents: event.dependents,
+  }
 }
 
 const nodeFailureKinds = ['guest.frozen', 'storage.lost', 'lrm.dead', 'node.boot-stalled']
@@ -168,3 +176,6 @@ export function matchEndedProblems(event: ClusterEvent): (problem: Pick<Problem,
 
 /** Problems of guests also end without an event, once the guest is seen running. */
 export const isGuestProblem = ({ key }: Pick<Problem, 'key'>): boolean => key.startsWith('guest ')
+
+/** The storage of a problem that `storage.lost` has begun. */
+export const getLostStorage = ({ key }: Pick<Problem, 'key'>): string | undefined => /^storage (\S+)/.exec(key)?.[1]

@@ -9,6 +9,7 @@
  * from its uptime and the predicted reset where these are known, instead of the time of the reading.
  */
 import { findTrouble, isSettled, isStoppedByHa, markDown, markRunning, type ObservedGuest } from './affected.ts'
+import { markLost } from './cut-off.ts'
 import type { AffectedGuest, Incident } from './incidents.ts'
 import { followsGuests, hasProblem, selfFencingTime } from './outage.ts'
 import type { ClusterReading } from './read-cluster.ts'
@@ -95,7 +96,7 @@ function followGuest(
   const isStoppedByPerson = observed.haState === undefined && (observed.stopRequestedAt ?? 0) > sinceMs
   if (guest.state === 'off' || isStoppedByHa(observed) || isStoppedByPerson) return markOff(guest)
 
-  const down = markDown(guest, estimateStopTime(guest, incident, at))
+  const down = markLost(guest, observed, estimateStopTime(guest, incident, at))
   // A node that has reset itself can vote again before any reading has missed it, and its API comes later.
   const wasThereAtBoot = reading.awaitedBoots?.includes(observed.node) && !hasMigratedIn(observed, incident)
   const mayHaveReset = reading.isQuorate === false || wasThereAtBoot

@@ -6,7 +6,14 @@
  * example that is run as a test, so a new rule needs one too.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
-import { getIncidentSubject, isGuestProblem, isHarmless, matchEndedProblems, toProblem } from './effects.ts'
+import {
+  getIncidentSubject,
+  getLostStorage,
+  isGuestProblem,
+  isHarmless,
+  matchEndedProblems,
+  toProblem,
+} from './effects.ts'
 import { beginsFault, endsFault, isAmongFaults, isFaultEvent } from './faults/guest-fault.ts'
 import { type Incident, isActive } from './incidents.ts'
 import { isOutage, isOutageEvent } from './outage.ts'
@@ -88,6 +95,22 @@ export const groupingRules: readonly GroupingRule[] = [
     ],
     among: 'open',
     matches: repeatsOrEndsProblem,
+  },
+  {
+    name: 'another storage of the same NAS or array',
+    example: [
+      { kind: 'storage.lost', storage: 'array', node: 'pve1' },
+      {
+        kind: 'storage.lost',
+        storage: 'vg',
+        node: 'pve2',
+        dependents: { neighbours: ['vg', 'array'], assumedGroups: [], guests: [], hasUnreadGuests: false },
+      },
+    ],
+    among: 'open',
+    matches: ({ kind, problems }, { dependents }) =>
+      kind === 'storage.lost' &&
+      problems.some((problem) => dependents?.neighbours.some((name) => name === getLostStorage(problem))),
   },
   {
     name: 'the same outage: nodes without quorum reset themselves, and then none answers',

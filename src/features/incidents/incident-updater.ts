@@ -56,6 +56,7 @@ interface Options {
   /** Ends the windows of guests in these events whose VMID now belongs to another guest. */
   endMutesOfReplacedGuests?(events: readonly ClusterEvent[]): Promise<void>
   readCluster: ReadCluster
+  addStorageDependents?(events: readonly ClusterEvent[]): Promise<readonly ClusterEvent[]>
   /** Looks for the cause of guests that died or froze. */
   diagnose?: Diagnose
   startBlockers?: StartBlockerCache
@@ -149,7 +150,8 @@ export class IncidentUpdater {
       const next = await this.#readNextEvents(position)
       if (!next) return
       const { unexpected, ...consumed } = next
-      const { before, after } = await this.#apply(unexpected)
+      const events = (await this.#options.addStorageDependents?.(unexpected)) ?? unexpected
+      const { before, after } = await this.#apply(events)
 
       const result = await this.#commit(before, after, consumed)
       if (result === 'other-worker-was-faster') await pause(retryAfterConflictMs, this.#stop.signal)

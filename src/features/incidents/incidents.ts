@@ -7,7 +7,7 @@
  * another one.
  */
 import type { Verdict } from '../../cluster/nodes/logs/verdict.ts'
-import type { ClusterEvent, Severity } from '../../core/cluster-events.ts'
+import type { ClusterEvent, Severity, StorageDependents } from '../../core/cluster-events.ts'
 import type { GuestSignal } from '../../core/evidence/guest-condition.ts'
 import type { Target } from '../../core/message.ts'
 import type { Reason } from '../../core/observed.ts'
@@ -96,6 +96,10 @@ export interface AffectedGuest {
   trouble?: Trouble | undefined
   /** What its guest agent or probe has shown since its process started. */
   signal?: GuestSignal | undefined
+  /** `runs`: its process is seen on a node that is cut off. `ended`: it was, until `downSince`. */
+  cutOff?: 'runs' | 'ended' | undefined
+  /** ISO 8601: when that node was lost. */
+  cutOffSince?: string | undefined
   /** Its node answers and shows it as stopped. */
   isSeenStopped?: true | undefined
   /** It has stayed stopped for so long that Proxmox will not start it at boot any more. */
@@ -133,6 +137,8 @@ export interface Problem {
   byHand?: true | undefined
   /** Set if a guest died or froze. */
   fault?: GuestFault | undefined
+  /** Of a lost storage. Incidents of earlier releases lack it. */
+  dependents?: StorageDependents | undefined
   /** ISO 8601: when it ended. The problem is active until this is set. */
   over?: string
 }
@@ -182,6 +188,8 @@ export interface Incident {
   deadLrmNodes?: string[] | undefined
   /** The nodes of this failure that are away or still booting. */
   awaitedBoots?: string[] | undefined
+  /** The nodes of this failure that are on, but have lost the cluster. */
+  cutOffNodes?: string[] | undefined
   outage?: Outage
   powerCut?: PowerCut
   /** The event that says that Ceph serves no data now. It may belong to another incident. */

@@ -20,7 +20,10 @@ import { isOutage } from './outage.ts'
 type Guest = HaSnapshot['guests'][number]
 
 /** What the cluster says of a node, for its outlook. */
-export function outlookNode({ nodes, entries, manager }: HaSnapshot, name: string): OutlookNode {
+export function outlookNode(
+  { nodes, entries, manager, cutOffNodes }: HaSnapshot & { cutOffNodes?: readonly string[] },
+  name: string,
+): OutlookNode {
   // In the first seconds after its start, the status of an online node is `unknown`.
   if (nodes.some((node) => node.name === name && !hasLeftCluster(node))) return { name, state: 'online' }
 
@@ -29,6 +32,8 @@ export function outlookNode({ nodes, entries, manager }: HaSnapshot, name: strin
     state: manager?.nodes[name] === 'fence' ? 'fencing' : 'offline',
     isOff: manager?.lrms[name]?.mode === 'shutdown',
   }
+
+  if (cutOffNodes?.includes(name)) outlook.isCutOff = true
 
   const offlineSeconds = secondsSinceSeen(entries, name)
   if (offlineSeconds !== undefined) outlook.offlineSeconds = offlineSeconds

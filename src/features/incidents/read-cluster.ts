@@ -7,6 +7,7 @@
  *
  * Without quorum (a majority of votes), the nodes may be split into partitions that do not see each other, such as pve1
  * and pve2 on one side and pve3 and pve4 on the other. Each partition is then found and asked separately.
+ * With quorum, the nodes that have left are asked too, since one that is only cut off goes on running its guests.
  */
 
 import { isTestCopy } from '../../cluster/backups/test-copy.ts'
@@ -21,11 +22,12 @@ import {
   markOpenStarts,
 } from '../../core/evidence/guest-condition.ts'
 import { withHiddenLists } from '../../core/evidence/hidden-lists.ts'
-import { hasQuorum, listUpNodes } from '../../core/evidence/node-liveness.ts'
+import { hasQuorum, listAbsentNodes, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { bestEffort, isTimeout, type Observed, observe, type Reason } from '../../core/observed.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
+import type { RequestOptions } from '../../proxmox/http/engine.ts'
 import type { Wait } from '../../proxmox/http/time-limits.ts'
 import type { ClusterStatus, Guest, Proxmox, Task } from '../../proxmox/port.ts'
 import { type ClusterSignals, findVerdict } from '../watch/signals/signals.ts'
@@ -44,6 +46,8 @@ export interface ClusterReading {
   deletedGuests?: readonly string[]
   /** Why `guests` may lack some, if that was checked. */
   hiddenGuests?: Reason | undefined
+  /** The nodes that are on, and have lost the others. Beside a cluster with quorum, they do not count as answering. */
+  cutOffNodes?: readonly string[]
   /** The members to whose API the other nodes cannot connect. */
   nodesWithoutApi?: readonly string[]
   /** The members whose list of guests did not arrive in time. */
@@ -90,8 +94,9 @@ export async function readCluster(
     ),
   )
   // The tasks are read no earlier than the processes, so that they include the start of each.
-  const [taskList, ...lists] = await Promise.all([
+  const [taskList, cutOffLists, ...lists] = await Promise.all([
     observe(proxmox.clusterTasks(routeToPartition(mainPartition, options))),
+    readCutOffNodes(proxmox, mainPartition, listed, options),
     ...nodeRequests,
   ])
   const rows = lists.flatMap((list) => list.rows)
@@ -103,6 +108,7 @@ export async function readCluster(
 
   const runningByVmid = new Map(rows.filter(({ status }) => status !== 'stopped').map((row) => [row.vmid, row]))
   const rowsByNodeAndVmid = new Map(rows.map((row) => [`${row.node} ${row.vmid}`, row]))
+  const cutOffRows = new Map(cutOffLists.flatMap((list) => list.rows).map((row) => [`${row.node} ${row.vmid}`, row]))
   const reachable = new Set(partitions.flatMap(listOnlineNodes))
   const stops = findRequestedStops(tasks)
   const replacements = findLastSuccesses(tasks.filter(({ type }) => /^(qm|vz)(destroy|create)$/.test(type)))
@@ -113,9 +119,10 @@ export async function readCluster(
     const ofProcess = (row && conditions.get(row)) ?? 'unknown'
     const signal = ofProcess === 'works' ? findVerdict(signals, sidOf(guest), row?.uptime)?.signal : undefined
     const condition = signal ?? ofProcess
+    const cutOffRow = cutOffRows.get(`${node} ${guest.vmid}`)
     return {
       guest: sidOf(guest),
-      name: row?.name || guest.name,
+      name: (row ?? cutOffRow)?.name || guest.name,
       node,
       haState: guest.haState,
       condition,
@@ -127,6 +134,7 @@ export async function readCluster(
       uptime: row?.uptime,
       listedStatus: guest.status,
       isUnreachable: !reachable.has(node),
+      cutOff: cutOffRow && { state: isWorking(cutOffRow) ? 'running' : 'stopped', uptime: cutOffRow.uptime },
       stopRequestedAt: stops.get(guest.vmid),
       replacedAt: replacements.get(guest.vmid),
     }
@@ -139,6 +147,7 @@ export async function readCluster(
     nodes: names.map((name) => ({ name, answers: reachable.has(name) })),
     guests: listed.map(toObservedGuest),
     nodesWithoutApi,
+    cutOffNodes: partitions.length > 1 ? [...reachable].sort() : cutOffLists.map(({ node }) => node),
     lateNodes: lists.filter(({ isLate }) => isLate).map(({ node }) => node),
     deletedGuests: findDeletedGuests(tasks),
     hiddenGuests: resources.hidden?.find(({ list }) => list === 'guests')?.reason,
@@ -199,6 +208,23 @@ async function findPartitions(proxmox: Proxmox, options: CallOptions): Promise<C
     partitions.push(next)
   }
   return partitions.filter(hasQuorum)
+}
+
+async function readCutOffNodes(
+  proxmox: Proxmox,
+  status: ClusterStatus,
+  guests: readonly Guest[],
+  options: CallOptions,
+): Promise<{ node: string; rows: NodeGuest[] }[]> {
+  const absentNodes = listAbsentNodes(status.members).sort()
+  if (!hasQuorum(status) || absentNodes.length === 0) return []
+
+  const lists = (await proxmox.cutOffNodes(absentNodes, options)).map((node) => {
+    const request: RequestOptions = { ...options, onlyNode: node }
+    const hosted = guests.filter((guest) => guest.node === node)
+    return readNodeGuests(proxmox, node, hosted, request)
+  })
+  return Promise.all(lists)
 }
 
 type NodeGuest = Pick<Guest, 'vmid' | 'node' | 'name' | 'status' | 'uptime'> & Pick<GuestFacts, 'lock'>

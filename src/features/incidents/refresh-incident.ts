@@ -9,6 +9,7 @@
 import { guestsStillDown, isSettled } from './affected.ts'
 import { expireAcknowledgement, redateFutureAlert } from './alerts.ts'
 import { resolveIfOver } from './apply-events.ts'
+import { updateCutOffNodes } from './cut-off.ts'
 import { isGuestProblem } from './effects.ts'
 import { followGuests, forgetGuestStates } from './follow-guests.ts'
 import { type AffectedGuest, type Incident, isActive, type Problem } from './incidents.ts'
@@ -51,6 +52,7 @@ export function refreshIncident(incident: Incident, observation: Observation): I
   if (seenAt !== undefined) {
     const at = later(seenAt, next.lastAt)
     next = isUnseen ? forgetGuestStates(next, at) : followGuests(next, observation, at)
+    next = updateCutOffNodes(next, isUnseen ? { cutOffNodes: [] } : observation)
     next = updateOutage(updateBoots(next, observation), observation, at)
 
     // Missing data never resolves an incident.

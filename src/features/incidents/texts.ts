@@ -296,6 +296,7 @@ export const incidentsEn = {
   resolvedTitle: 'Resolved: {line}',
   unreachable: ['{guests} is down or unreachable since {since}.', '{guests} are down or unreachable since {since}.'],
   affected: ['{guests} is affected.', '{guests} are affected.'],
+  stillRunning: ['{guests} is still running.', '{guests} are still running.'],
   notRunning: ['{guests} is not running.', '{guests} are not running.'],
   troubles: {
     silent: ['{guests} has started, but its probe fails.', '{guests} have started, but their probes fail.'],
@@ -672,6 +673,7 @@ export const incidentsEs = defineTranslation(incidentsEn, {
     '{guests} no funcionan o no responden desde {since}.',
   ],
   affected: ['Afecta a {guests}.', 'Afecta a {guests}.'],
+  stillRunning: ['{guests} sigue en ejecución.', '{guests} siguen en ejecución.'],
   notRunning: ['{guests} no funciona.', '{guests} no funcionan.'],
   troubles: {
     silent: ['{guests} se inició, pero su sonda falla.', '{guests} se iniciaron, pero sus sondas fallan.'],

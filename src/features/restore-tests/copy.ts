@@ -8,7 +8,8 @@
  * Each copy is noted in Redis until it is deleted. If its job cannot delete it, for example because the node is offline,
  * src/app/features/restore-tests/left-copies.ts orders another job later.
  */
-import { isCreatedBy, jobMarker } from '../../cluster/guests/create/create-guest.ts'
+import { isCreatedBy, isEmpty, jobMarker } from '../../cluster/guests/create/create-guest.ts'
+import { isLeftByTask } from '../../cluster/guests/create/left-guests.ts'
 import { runTask, taskType, type WithSteps } from '../../cluster/guests/guest-job.ts'
 import { UserError } from '../../core/errors.ts'
 import { type RunServices, wholeJobId } from '../../core/worker.ts'
@@ -93,10 +94,5 @@ async function isCopy(proxmox: Proxmox, guest: GuestRef, { job, upid }: TestCopy
   if (config.description?.includes(jobMarker(job))) return true
 
   // A restore that fails or is interrupted leaves a VM without any settings.
-  const isEmpty = Object.keys(config).every((key) => key === 'digest' || key === 'lock')
-  if (!isEmpty) return false
-
-  const filter = { source: 'all', vmid: guest.vmid, typefilter: taskType(guest, 'restore'), limit: 1 } as const
-  const [lastRestore] = await proxmox.tasks(guest.node, filter)
-  return lastRestore?.upid === upid
+  return isEmpty(config) && isLeftByTask(proxmox, guest, upid)
 }

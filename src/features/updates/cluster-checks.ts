@@ -11,6 +11,7 @@ import { findObjections, findQuorumObjections, isUnsettled } from '../../cluster
 import { predictQuorum } from '../../cluster/ha/prediction/quorum-outcome.ts'
 import { isQdeviceFaulty, listNodesWithView, type Voters } from '../../cluster/hosts/quorum.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
+import { findStorageFaults, getStorageKey } from '../../cluster/storage/lost-storages.ts'
 import { isFamiliarHaState, silentAfterSeconds } from '../../core/evidence/ha-protection.ts'
 import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import type { Language } from '../../core/language.ts'
@@ -98,7 +99,9 @@ export async function readActiveStorages(proxmox: Proxmox, node: string): Promis
 /** @throws UserError unless the node has the storages that it had before the update */
 export async function requireStorages(proxmox: Proxmox, node: string, storages: readonly string[]): Promise<void> {
   const active = await readActiveStorages(proxmox, node)
-  const storage = storages.find((name) => !active.includes(name))
+  // The return of the guests is planned from the list, which follows some seconds later.
+  const faults = findStorageFaults(await proxmox.resources())
+  const storage = storages.find((name) => !active.includes(name) || faults.has(getStorageKey({ node, storage: name })))
   if (storage) throw updateError('update-storage-missing', { node, storage })
 }
 

@@ -19,6 +19,7 @@ import { CephPoller, type CephRequests } from './ceph/poller.ts'
 import { isAnswerFromNonMember, needsSecondWitness } from './freshness.ts'
 import { orderQdeviceNodes } from './qdevice.ts'
 import { answeredBy, type ClusterSnapshot, isQuorate, type PollTime } from './snapshot.ts'
+import { readStartErrors, type StartErrors } from './start-errors.ts'
 import type { WatchState } from './state.ts'
 import { StoragePoller, type StorageRequests } from './storage-poller.ts'
 import { findReadUntil } from './tasks.ts'
@@ -62,6 +63,7 @@ export class ClusterPoller {
   /** Answers to slow requests since the last snapshot. */
   #slowAnswers: Partial<ClusterSnapshot> = {}
   #replicationTurn = 0
+  #startErrors: StartErrors = {}
   #lastQdeviceNode: string | undefined
 
   constructor(options: Options) {
@@ -256,7 +258,10 @@ export class ClusterPoller {
     for (const upid of Object.keys(backups)) {
       if (await wasStoppedOnRequest?.(upid)) stoppedBackups.push(upid)
     }
-    return { tasks, backups, stoppedBackups }
+
+    const watchedTasks = tasks.filter(({ endtime = 0 }) => endtime >= state.startedAt)
+    this.#startErrors = await readStartErrors(proxmox, watchedTasks, this.#startErrors, requestOptions)
+    return { tasks, backups, stoppedBackups, startErrors: this.#startErrors }
   }
 
   async #requestQdevice(

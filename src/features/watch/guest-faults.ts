@@ -9,7 +9,11 @@
  * So a stop is first stored as pending. For example, VM 100 is listed as stopped: if a `qmshutdown` task explains that,
  * the stop is dismissed. If no task does and the VM is still stopped 30 seconds and two rounds later, `guest.died` is
  * reported. Pending stops are part of the stored state, so they survive a change of the watching process.
+ *
+ * A start that fails takes the same way, and its `guest.died` has the cause `failed-start`.
  */
+
+import { findFailedStarts } from '../../core/evidence/failed-start.ts'
 import { isSwitchedOff, isWorking, judgeTraffic } from '../../core/evidence/guest-condition.ts'
 import { judgeLiveness } from '../../core/evidence/node-liveness.ts'
 import { quote } from '../../core/observed.ts'
@@ -19,8 +23,10 @@ import { Draft, emptyTable, TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import { judgeListedGuest } from './open-starts.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
+import { getTaskError, type StartErrors } from './start-errors.ts'
 import type { FaultsState, KnownGuest, PendingStop, ServiceState, WatchedGuest, WatchState } from './state.ts'
 import { findDeletedGuests, isSuccessfulStart, rememberLongTasks, StopReasons, staleListMs } from './stop-reasons.ts'
+import { findReadUntil } from './tasks.ts'
 import { awaitsFirstList } from './unwatched.ts'
 
 /** A container that reboots itself is listed as stopped for one round of pvestatd, or two. */
@@ -87,6 +93,7 @@ export function compareGuestFaults(
   let { longTasks } = faults
   if (tasks) {
     longTasks = rememberLongTasks(longTasks ?? {}, tasks, collector.now)
+    noteFailedStarts(findFailedStarts(tasks), snapshot.startErrors, context)
     expectStartedGuests(tasks, context)
     reportDeletedGuests(tasks, context)
     judgeStops(new StopReasons(tasks, longTasks), context)
@@ -247,7 +254,7 @@ function compareStopped(sid: string, row: ListedGuest, watched: WatchedGuest, co
   const isConfirmed = stop.isCovered && isNodeLossJudged && !isListStale && watchedMs - stop.since >= diedAfterMs
   if (!isConfirmed) return { reported: watched.reported, stop: { ...stop, nodeUptimes, nodeDownAtMs } }
 
-  const details = describeGuest(sid, row)
+  const details = { ...describeGuest(sid, row), ...stop.failedStart, cause: stop.failedStart && 'failed-start' }
   // The log counts only from the start of this process, so that an earlier crash is not taken for the cause.
   const notBeforeMs = Math.max(stop.notBeforeMs - staleListMs, stop.startedAtMs - uptimeLagMs)
   const values = { ...details.values, notBeforeMs }
@@ -297,6 +304,36 @@ function expectStartedGuests(tasks: readonly Task[], context: Context): void {
   }
 }
 
+/** A start shows that the guest is meant to run, so no earlier task explains that it is off. */
+function noteFailedStarts(starts: ReadonlyMap<number, Task>, errors: StartErrors | undefined, context: Context): void {
+  const { before, faults, watchedMs, guests, inventory, collector } = context
+  for (const task of starts.values()) {
+    const { type, id, node, upid, endtime = 0 } = task
+    const sid = `${type.startsWith('vz') ? 'ct' : 'vm'}:${id}`
+    const endMs = endtime * 1000
+    const isNew = endtime > findReadUntil(before, node)
+    // The list of guests may still show the process from before a reboot, which drops the pending stop.
+    const isRecent = endMs >= collector.now - listLagMs
+    const known = inventory.get(sid)
+    if (endMs < faults.beganAtMs || !(isNew || isRecent) || isManagedByHa(sid, known ?? {}, context)) continue
+
+    const failedStart = { upid, raw: getTaskError(task, errors) }
+    const { reported, stop } = guests.get(sid) ?? noFault
+    if (reported !== 'died') {
+      const times = { since: watchedMs, listedAtMs: endMs, notBeforeMs: endMs, startedAtMs: endMs }
+      const pending = stop?.failedStart ? stop : { ...times, node, nodeUptimes: [] }
+      guests.set(sid, { reported, stop: { ...pending, isCovered: true, failedStart } })
+    } else if (isNew && known?.node === node) {
+      collector.report(
+        'guest.died',
+        sid,
+        { ...describeGuest(sid, known), ...failedStart, cause: 'failed-start' },
+        endMs,
+      )
+    }
+  }
+}
+
 const isListedAsRunning = (inventoryEntry: KnownGuest | undefined): boolean =>
   inventoryEntry?.isRunning === true && inventoryEntry.stoppedSince === undefined
 
@@ -338,6 +375,11 @@ function judgeStops(reasons: StopReasons, context: Context): void {
   for (const [sid, watched] of watchedGuests) {
     const { stop } = watched
     if (!stop) continue
+
+    if (stop.failedStart) {
+      if (reasons.isSuperseded(sid)) storeGuest(sid, { reported: watched.reported }, context)
+      continue
+    }
 
     const verdict = reasons.judge(sid, stop)
     if (verdict === 'explained') {

@@ -18,6 +18,7 @@ import type {
 import type { BackupResult } from './backup-results.ts'
 import type { CephSnapshot } from './ceph/poller.ts'
 import type { SignalReport } from './signals/compare.ts'
+import type { StartErrors } from './start-errors.ts'
 
 /** What Proxmox answered in one poll. A part that was not requested, or not answered, is absent: it means "unknown". */
 export interface ClusterSnapshot {
@@ -54,6 +55,7 @@ export interface ClusterSnapshot {
   backups?: Readonly<Record<string, readonly BackupResult[]>>
   /** The UPIDs of those of `backups` that Quorum has stopped on request. */
   stoppedBackups?: readonly string[]
+  startErrors?: StartErrors
   votes?: readonly Votes[]
   qdevice?: QdeviceSample
   /** The replication jobs of one node. */

@@ -230,6 +230,8 @@ export interface PendingStop {
   nodeDownAtMs?: number | undefined
   /** A list of tasks that reaches back to `notBeforeMs` has been read. */
   isCovered?: true
+  /** The start that has left it off, and its error. */
+  failedStart?: { upid: string; raw: string }
 }
 
 export interface SilenceState {

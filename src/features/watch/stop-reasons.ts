@@ -8,6 +8,8 @@
  * stop, the explaining task may have dropped out. The stop then counts as explained, to avoid a false alarm. If the
  * node's history could not be read, the verdict waits for it.
  */
+
+import { findFailedStarts, isFailedStart } from '../../core/evidence/failed-start.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { listedTasksPerNode, type RecentTask } from '../../proxmox/calls/recent-tasks.ts'
 import type { Task } from '../../proxmox/port.ts'
@@ -109,6 +111,12 @@ export class StopReasons {
 
     // The tasks with which the node went down do not explain the end of this new process.
     return this.#judgeByTasks(sid, { ...stop, notBeforeMs: Math.max(stop.notBeforeMs, startedAtMs) })
+  }
+
+  /** Whether a later task has started or stopped a guest whose start had failed. */
+  isSuperseded(sid: string): boolean {
+    const tasks = this.#byVmid.get(sid.split(':')[1]!) ?? []
+    return tasks.some(isFailedStart) && findFailedStarts(tasks).size === 0
   }
 
   #judgeByTasks(sid: string, stop: PendingStop): StopVerdict {

@@ -6,17 +6,21 @@
  * row. An answer that is only slow is no such sign, and neither is the silence of a node that answers nothing else.
  *
  * A request without an answer may hold one of the node's three API workers for as long as the storage hangs. So it is not
- * repeated until the list shows that the node's status daemon, pvestatd, gets through again.
+ * repeated until the list shows that the node's status daemon, pvestatd, gets through again. Arrays are
+ * asked first, and no volume group while one of them is lost: see storage-probes.ts.
  */
-import { isCephType } from '../../cluster/ceph/read.ts'
-import { getStorageKey, staleStorageMs } from '../../cluster/storage/lost-storages.ts'
+
+import { getStorageKey, isUsable, staleStorageMs } from '../../cluster/storage/lost-storages.ts'
+import { listStoragesOfSameServer } from '../../cluster/storage/storage-cut.ts'
+import { probeArrays, type StorageProber } from '../../cluster/storage/storage-probes.ts'
+import { isArray, isCephType, isVolumeGroup } from '../../cluster/storage/storage-types.ts'
 import { PveError, Unreachable } from '../../proxmox/errors/errors.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import type { ClusterSnapshot, ListedStorage, StorageVerdict } from './snapshot.ts'
 import type { WatchState } from './state.ts'
 import { hasNodeSettled } from './storages.ts'
 
-export type StorageRequests = Pick<Proxmox, 'storageActivity' | 'tryStorage' | 'chronyState'>
+export type StorageRequests = StorageProber & Pick<Proxmox, 'chronyState'>
 
 /** From the end of a node's round to the start of its next. */
 const intervalMs = 25_000
@@ -63,7 +67,7 @@ export class StoragePoller {
     this.#rows = snapshot.resources?.storages ?? this.#rows
 
     const watchedRows = this.#rows.filter((row) => needsAsking(row, state) && hasNodeSettled(state, row.node, snapshot))
-    this.#updateSchedules(new Set(watchedRows.map(({ node }) => node)))
+    this.#updateSchedules(watchedRows)
 
     const due = [...this.#schedules]
       .filter(([node, schedule]) => !this.#busyNodes.has(node) && this.#isDue(schedule))
@@ -79,7 +83,8 @@ export class StoragePoller {
     }
   }
 
-  #updateSchedules(nodes: ReadonlySet<string>): void {
+  #updateSchedules(rows: readonly ListedStorage[]): void {
+    const nodes = new Set(rows.map(({ node }) => node))
     for (const node of this.#schedules.keys()) {
       if (!nodes.has(node)) this.#schedules.delete(node)
     }
@@ -98,14 +103,18 @@ export class StoragePoller {
   }
 
   async #runRound(node: string, schedule: NodeSchedule, rows: readonly ListedStorage[]): Promise<void> {
-    const isAnyUnknown = this.#rows.some((row) => row.node === node && row.status !== 'available')
+    // A dead storage slows the request for all, but only that request tells whether a volume group is there.
+    const avoidsDeadStorage = !rows.some(isVolumeGroup) && this.#rows.some((row) => row.node === node && !isUsable(row))
     this.#busyNodes.add(node)
+    if (schedule.hanging) schedule.singlyUntilMs = 0
     delete schedule.hanging
     schedule.suspects = new Set(rows.map(({ storage }) => storage).filter((storage) => schedule.suspects.has(storage)))
 
     try {
-      if (isAnyUnknown || this.#nowMs < schedule.singlyUntilMs) await this.#tryEach(schedule, rows)
-      else await this.#askForAll(node, schedule, rows)
+      const { others, areArraysActive } = await this.#tryArrays(schedule, rows)
+      const mayAskForAll = areArraysActive && !avoidsDeadStorage && this.#nowMs >= schedule.singlyUntilMs
+      if (mayAskForAll) await this.#askForAll(node, schedule, rows)
+      else await this.#tryEach(schedule, others)
     } catch (error) {
       schedule.suspects.clear()
       this.#onError(error)
@@ -119,28 +128,75 @@ export class StoragePoller {
     const states = await catchTimeout(this.#proxmox.storageActivity(node))
     if (states === 'timed-out') {
       schedule.singlyUntilMs = this.#nowMs + staleStorageMs
-      await this.#requireFreeWorker(node)
-      schedule.suspects = new Set(rows.map(({ storage }) => storage))
-      return this.#tryEach(schedule, rows)
+      await this.#suspectAll(node, schedule, rows)
+      const { others } = await this.#tryArrays(schedule, rows)
+      return this.#tryEach(schedule, others)
     }
 
-    for (const row of rows) {
+    for (const row of rows.filter((other) => !isArray(other))) {
       const state = states.find(({ storage }) => storage === row.storage)
       if (state) this.#noteSign(schedule, row, state)
     }
   }
 
+  /** Judges the arrays and what is on a lost one. Returns the other storages that can be asked without a risk. */
+  async #tryArrays(
+    schedule: NodeSchedule,
+    rows: readonly ListedStorage[],
+  ): Promise<{ others: ListedStorage[]; areArraysActive: boolean }> {
+    const lostNames: string[] = []
+    for (const array of rows.filter(isArray)) {
+      const names = await catchTimeout(probeArrays(this.#proxmox, [array]))
+      if (names !== 'timed-out') {
+        lostNames.push(...names)
+        continue
+      }
+
+      const isSecondSign = schedule.suspects.has(array.storage)
+      const lostRows = rows.filter(({ storage }) => lostNames.includes(storage))
+      for (const row of lostRows) this.#noteSign(schedule, row, { active: false })
+
+      if (isSecondSign) await this.#noteHang(schedule, array, rows)
+      else await this.#suspectAll(array.node, schedule, rows)
+      return { others: [], areArraysActive: false }
+    }
+
+    const judgedRows = rows.filter((row) => isArray(row) || lostNames.includes(row.storage))
+    for (const row of judgedRows) this.#noteSign(schedule, row, { active: !lostNames.includes(row.storage) })
+
+    const others = rows.filter((row) => !judgedRows.includes(row))
+    if (lostNames.length === 0) return { others, areArraysActive: true }
+
+    // The lost array explains an earlier silence, so all storages can be asked at once when it is back.
+    schedule.singlyUntilMs = 0
+    return { others: others.filter((row) => !isVolumeGroup(row)), areArraysActive: false }
+  }
+
   async #tryEach(schedule: NodeSchedule, rows: readonly ListedStorage[]): Promise<void> {
     for (const row of rows) {
       const state = await catchTimeout(this.#proxmox.tryStorage(row.node, row.storage))
-      if (state === 'timed-out') {
-        schedule.hanging = row
-        await this.#requireFreeWorker(row.node)
-        // A second sign, or the next storage, could cost another worker.
-        this.#verdicts.push({ node: row.node, storage: row.storage, isActive: false })
-        return
-      }
-      this.#noteSign(schedule, row, state)
+      if (state === 'timed-out') return this.#noteHang(schedule, row, rows)
+
+      if (isVolumeGroup(row) && state.active) schedule.suspects.delete(row.storage)
+      else this.#noteSign(schedule, row, state)
+    }
+  }
+
+  /** The first request without an answer is one bad sign for each storage that it may have waited for. */
+  async #suspectAll(node: string, schedule: NodeSchedule, rows: readonly ListedStorage[]): Promise<void> {
+    await this.#requireFreeWorker(node)
+    schedule.suspects = new Set(rows.map(({ storage }) => storage))
+  }
+
+  /** A second sign, or the next storage of the same server, could cost another worker. */
+  async #noteHang(schedule: NodeSchedule, hanging: ListedStorage, rows: readonly ListedStorage[]): Promise<void> {
+    schedule.hanging = hanging
+    await this.#requireFreeWorker(hanging.node)
+
+    const neighbours = listStoragesOfSameServer(await this.#proxmox.storageConfig(), hanging.storage)
+    for (const { node, storage } of rows) {
+      const hangsToo = neighbours.includes(storage) && schedule.suspects.has(storage)
+      if (storage === hanging.storage || hangsToo) this.#verdicts.push({ node, storage, isActive: false })
     }
   }
 
@@ -159,10 +215,10 @@ export class StoragePoller {
 
 /** What the list calls unknown needs no further proof, and the cluster's own Ceph has a poller of its own. */
 function needsAsking(row: ListedStorage, { ceph, storages }: WatchState): boolean {
-  if (row.status !== 'available') return false
+  if (!isUsable(row)) return false
   if (storages[getStorageKey(row)]?.isListStale) return true
 
-  const isOnOwnCeph = ceph !== undefined && isCephType({ type: row.type ?? '' })
+  const isOnOwnCeph = ceph !== undefined && isCephType(row)
   return row.shared === true && !isOnOwnCeph
 }
 

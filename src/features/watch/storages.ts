@@ -8,8 +8,9 @@
  * The list needs five minutes to show a loss, so the verdicts of storage-poller.ts usually come first. After such a verdict
  * the list counts again only once it has shown the loss too, or the node has the storage back.
  */
-import { isCephType } from '../../cluster/ceph/read.ts'
-import { getStorageKey } from '../../cluster/storage/lost-storages.ts'
+
+import { getStorageKey, judgeStorage } from '../../cluster/storage/lost-storages.ts'
+import { isCephType } from '../../cluster/storage/storage-types.ts'
 import { measureSinceBoot } from './boots.ts'
 import { isCephUnavailable } from './ceph/compare.ts'
 import { Draft } from './copy-on-write.ts'
@@ -44,12 +45,12 @@ export function compareStorages(
   const listedNames = new Set(rows.map(getStorageKey))
   storages.keepOnly((name) => listedNames.has(name) || storages.get(name)?.isLossReported === true)
 
-  const unreportedNodes = findUnreportedNodes(rows)
   for (const row of rows) {
-    if (unreportedNodes.has(row.node)) continue
+    const verdict = judgeStorage(row, rows)
+    if (verdict === 'unknown') continue
 
     const name = getStorageKey(row)
-    const isAvailable = row.status === 'available'
+    const isAvailable = verdict === 'usable'
     const old = storages.get(name)
     const isNodeReady = hasNodeSettled(before, row.node, snapshot)
     // Ceph's own event names the cause and the remedy.
@@ -86,15 +87,6 @@ function applyVerdict(old: StorageState, verdict: StorageVerdict, collector: Eve
 
 const trustList = (old: StorageState): StorageState =>
   old.isListStale ? { isAvailable: false, isLossReported: true } : old
-
-/** `local` is a folder on the node's own disk. If even that is unknown, pvestatd hangs, which says nothing about any storage. */
-function findUnreportedNodes(rows: readonly ListedStorage[]): Set<string> {
-  const nodes = new Set(rows.filter(({ storage }) => storage === 'local').map(({ node }) => node))
-  for (const { node, status } of rows) {
-    if (status === 'available') nodes.delete(node)
-  }
-  return nodes
-}
 
 function markAvailable(old: StorageState, row: ListedStorage, collector: EventCollector): StorageState {
   if (old.isLossReported) collector.report('storage.back', getStorageKey(row), { storage: row.storage, node: row.node })

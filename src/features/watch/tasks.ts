@@ -19,6 +19,7 @@ import { Draft, emptyTable, TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import { findLateBoots } from './open-starts.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
+import { getTaskError, type StartErrors } from './start-errors.ts'
 import type { KnownGuest, ReplicationState, ServiceState, TaskState, WatchState } from './state.ts'
 
 type ServiceLookup = Pick<TableDraft<ServiceState>, 'get'>
@@ -58,7 +59,7 @@ const findCause = (error = ''): string | undefined => causePatterns.find(([, pat
  */
 export function compareTasks(
   before: WatchState,
-  { tasks, backups = {}, stoppedBackups = [], resources }: ClusterSnapshot,
+  { tasks, backups = {}, stoppedBackups = [], startErrors, resources }: ClusterSnapshot,
   services: ServiceLookup,
   collector: EventCollector,
 ): TaskState {
@@ -66,7 +67,7 @@ export function compareTasks(
   const handled = new Draft(old.handled)
   const failing = new Draft(old.failing)
   const inventory = new TableDraft<KnownGuest>(before.inventory ?? emptyTable)
-  const context = { failing, inventory, services, collector, isCephUnavailable: isCephUnavailable(before) }
+  const context = { failing, inventory, services, collector, startErrors, isCephUnavailable: isCephUnavailable(before) }
 
   for (const start of findLateBoots(before, resources?.guests ?? [], collector.now)) {
     reportSuccess({ ...start, endtime: Math.floor(collector.now / 1000) }, `vm:${start.id}`, context)
@@ -124,6 +125,7 @@ function advanceReadUntil({ readUntil }: TaskState, tasks: readonly RecentTask[]
 
 interface Context {
   isCephUnavailable: boolean
+  startErrors: StartErrors | undefined
   failing: Draft<TaskState['failing'][string]>
   inventory: TableDraft<KnownGuest>
   services: ServiceLookup
@@ -141,9 +143,10 @@ function reportHaFailure(task: Task, guest: string, context: Context): void {
   failing.set(`${guest} ${type}`, { error, at: endtime })
   if (isRepeated) return
 
-  const mayWaitForCeph = context.isCephUnavailable && /timeout|timed out|rbd/i.test(error)
-  const cause = mayWaitForCeph ? 'ceph-unavailable' : findCause(error)
-  const details = { node, guest, raw: error, upid, cause, values: { type } }
+  const raw = getTaskError(task, context.startErrors)
+  const mayWaitForCeph = context.isCephUnavailable && /timeout|timed out|rbd/i.test(raw)
+  const cause = mayWaitForCeph ? 'ceph-unavailable' : findCause(raw)
+  const details = { node, guest, raw, upid, cause, values: { type } }
   collector.report('task.failed', guest, details, endtime * 1000)
 }
 

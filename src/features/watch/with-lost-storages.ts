@@ -5,8 +5,9 @@
  */
 
 import { markLostStorages, staleStorageMs } from '../../cluster/storage/lost-storages.ts'
+import { withLvmGuard } from '../../cluster/storage/storage-probes.ts'
 import { bestEffort } from '../../core/observed.ts'
-import type { Proxmox } from '../../proxmox/port.ts'
+import type { Proxmox, StorageOnNode } from '../../proxmox/port.ts'
 import type { Poll } from './event-log.ts'
 import { markTemplates } from './templates.ts'
 
@@ -16,8 +17,9 @@ export function withLostStorages(
   readPoll: () => Promise<Poll | undefined>,
   now: () => number,
 ): Proxmox {
+  let listedStorages: readonly StorageOnNode[] = []
   return {
-    ...proxmox,
+    ...withLvmGuard(proxmox, () => listedStorages),
     async resources(options) {
       const [resources, poll] = await Promise.all([
         proxmox.resources(options),
@@ -25,8 +27,11 @@ export function withLostStorages(
       ])
 
       const isNewerThanList = poll !== undefined && now() - poll.at < staleStorageMs
-      if (!isNewerThanList) return resources
-      return markTemplates(markLostStorages(resources, poll.lostStorages ?? []), poll.templateVmids)
+      const corrected = isNewerThanList
+        ? markTemplates(markLostStorages(resources, poll.lostStorages ?? []), poll.templateVmids)
+        : resources
+      listedStorages = corrected.storages
+      return corrected
     },
   }
 }

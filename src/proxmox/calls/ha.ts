@@ -15,7 +15,7 @@ export const haReads = ({ api, read }: Client) => ({
   managerStatus: (options?: CallOptions) =>
     read(ManagerStatusReply, api(options).cluster.ha.status.manager_status.$get()),
   haResources: (options?: CallOptions) => read(HaResourcesReply, api(options).cluster.ha.resources.$get()),
-  /** Since 9.0 (`capabilities().haRules`). */
+  /** Since 9.0. `haAffinities` knows whether rules or groups are in use. */
   haRules: (options?: CallOptions) => read(HaRulesReply, api(options).cluster.ha.rules.$get()),
   /** Before 9.0. Later versions refuse it after the migration of groups to rules. */
   haGroups: (options?: CallOptions) => read(HaGroupsReply, api(options).cluster.ha.groups.$get()),

@@ -24,7 +24,7 @@ import {
   TimeReply,
   UpdatesReply,
 } from '../replies/host.ts'
-import { AddressesReply, BridgesReply, NetworkReply } from '../replies/network.ts'
+import { AddressesReply, BridgesReply, GuestNetworksReply, NetworkReply } from '../replies/network.ts'
 import { InstalledPackagesReply } from '../replies/packages.ts'
 import { type Client, send, startTask } from './api.ts'
 
@@ -80,6 +80,9 @@ export const hostReads = ({ api, read }: Client) => ({
   /** The names of the bridges and SDN networks that guests on this node can use. */
   bridges: (node: string, options?: CallOptions) =>
     read(BridgesReply, api(options).nodes.$(node).network.$get({ type: 'any_bridge' })),
+  /** The same, with what each of them allows. */
+  guestNetworks: (node: string, options?: CallOptions) =>
+    read(GuestNetworksReply, api(options).nodes.$(node).network.$get({ type: 'any_bridge' })),
   addresses: (node: string, options?: CallOptions) => read(AddressesReply, api(options).nodes.$(node).network.$get()),
   hostCards: (node: string, options?: CallOptions) =>
     read(CardsReply, api(options).nodes.$(node).hardware.pci.$get({ 'pci-class-blacklist': '' })),

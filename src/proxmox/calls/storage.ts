@@ -44,10 +44,10 @@ export const storageReads = ({ api, read }: Client) => ({
       throw error
     }
   },
-  /** The node tries each of its storages now. */
-  storageActivity: (node: string, options?: CallOptions) =>
-    read(StorageActivityReply, api(options).nodes.$(node).storage.$get()),
-  /** Whether the node can list this storage. Unlike its status, that waits for no other storage. */
+  /** The node tries each of its storages now, or only those for one of the types in `content`. */
+  storageActivity: (node: string, options?: CallOptions, content?: string) =>
+    read(StorageActivityReply, api(options).nodes.$(node).storage.$get({ content })),
+  /** Whether the node can list this storage. Unlike its status, that waits for no other storage. LVM lists a missing group too. */
   async tryStorage(node: string, storage: string, options?: CallOptions): Promise<StorageState> {
     try {
       await storageAt(api(options), node, storage).content.$get({ vmid: highestVmid })

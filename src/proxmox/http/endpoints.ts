@@ -106,7 +106,8 @@ export class Endpoints {
     const { onlyNode } = preference
     const candidates = onlyNode === undefined ? this.origins : this.#listOriginsOf(onlyNode)
 
-    const ranked = candidates.map((origin) => ({ origin, drawbacks: this.#listDrawbacks(origin, preference) }))
+    const nowMs = this.#now()
+    const ranked = candidates.map((origin) => ({ origin, drawbacks: this.#listDrawbacks(origin, preference, nowMs) }))
     ranked.sort((a, b) => compareDrawbacks(a.drawbacks, b.drawbacks))
     return ranked.map(({ origin }) => origin)
   }
@@ -121,13 +122,20 @@ export class Endpoints {
   }
 
   /** Which reasons to ask another endpoint first apply to this one, the strongest reason first. */
-  #listDrawbacks(origin: string, { prefer = this.#preferredNode, avoid = [] }: Preference): boolean[] {
+  #listDrawbacks(origin: string, { prefer = this.#preferredNode, avoid = [] }: Preference, nowMs: number): boolean[] {
     const isAvoided = avoid.some((node) => this.#belongsTo(origin, node))
-    const hasFailedRecently = (this.#failedUntil.get(origin) ?? 0) > this.#now()
+    const hasFailedRecently = (this.#failedUntil.get(origin) ?? 0) > nowMs
     const isPreferred = prefer !== undefined && this.#belongsTo(origin, prefer)
     const isSilent = this.#nodes.silentOrigins.has(origin)
     const hasAnsweredLast = origin === this.#lastAnsweredOrigin
-    return [isAvoided, hasFailedRecently, !isPreferred, this.#isOutsideQuorum(origin), isSilent, !hasAnsweredLast]
+    return [
+      isAvoided,
+      hasFailedRecently,
+      !isPreferred,
+      this.#isOutsideQuorum(origin, nowMs),
+      isSilent,
+      !hasAnsweredLast,
+    ]
   }
 
   get qdeviceMemory(): QdeviceMemory {
@@ -145,6 +153,11 @@ export class Endpoints {
   /** Whether the last request to it has failed. */
   isSilent(origin: string): boolean {
     return this.#nodes.silentOrigins.has(origin)
+  }
+
+  /** Whether a slow read of this process holds one of the workers that serve its connections. */
+  hasBusyProxy(origin: string): boolean {
+    return this.heavyReads.hasBusyProxy(this.#nodeAt(origin))
   }
 
   /** The origins of all nodes but these. */
@@ -174,9 +187,9 @@ export class Endpoints {
     this.#nodes.outsideQuorum = { names, untilMs: this.#now() + this.#pauseMs }
   }
 
-  #isOutsideQuorum(origin: string): boolean {
+  #isOutsideQuorum(origin: string, nowMs: number): boolean {
     const { names, untilMs } = this.#nodes.outsideQuorum
-    return this.#now() < untilMs && names.some((node) => this.#belongsTo(origin, node))
+    return nowMs < untilMs && names.some((node) => this.#belongsTo(origin, node))
   }
 
   /** Remembers which node answered at an endpoint, and finds other configured endpoints by the addresses of the members. */
@@ -214,12 +227,17 @@ export class Endpoints {
 
   /** Nodes that the cluster has named and that have no configured endpoint. */
   #learnedNodes(): readonly KnownNode[] {
-    return this.#nodes.members.filter(({ name }) => !this.#configured.some((origin) => this.#belongsTo(origin, name)))
+    const configuredNames = this.#configured.map((origin) => this.#nodeAt(origin))
+    return this.#nodes.members.filter(({ name }) => !configuredNames.includes(name))
   }
 
   #belongsTo(origin: string, node: string): boolean {
-    const knownName = this.#nodes.nameAt(origin)
-    return knownName === undefined ? new URL(origin).hostname.split('.')[0] === node : knownName === node
+    return this.#nodeAt(origin) === node
+  }
+
+  /** Until the node has answered, its name is guessed from the address. */
+  #nodeAt(origin: string): string {
+    return this.#nodes.nameAt(origin) ?? new URL(origin).hostname.split('.')[0]!
   }
 }
 

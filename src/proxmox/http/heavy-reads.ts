@@ -28,9 +28,17 @@ export type Sharing = 'running' | 'next'
 
 const isSameRead = (a: HeavyRead, b: HeavyRead): boolean => a.client === b.client && a.url === b.url
 
+/** Unlike the other slow reads it runs in pveproxy itself, whose worker then serves none of its open connections. */
+const blocksProxy = ({ url, isSent }: QueuedRead): boolean => isSent && url.endsWith('/apt/versions?')
+
 /** All clients of a cluster in one process use the same instance. */
 export class HeavyReads {
   readonly #queues = new Map<string, Set<QueuedRead>>()
+
+  /** Whether a quick read on an open connection to this node could wait for a slow one. */
+  hasBusyProxy(node: string): boolean {
+    return [...(this.#queues.get(node) ?? [])].some(blocksProxy)
+  }
 
   /** `signal` ends only this caller's wait. A read that all callers have left before its turn is never sent. */
   async request(node: string, read: HeavyRead, sharing: Sharing, signal?: AbortSignal): Promise<Reply> {

@@ -113,7 +113,7 @@ export class Pace {
   /** A longer limit covers more reads in a row, so it allows for one more slow answer for each of its seconds. */
   startSeries(wait: SeriesWait, signal?: AbortSignal): Deadline {
     const limitMs = seriesLimitsMs[wait]
-    const listSubjects = (): string[] => [...this.#openRequests].map(({ subject }) => subject)
+    const listSubjects = (): string[] => [...new Set([...this.#openRequests].map(({ subject }) => subject))]
     return startDeadline(limitMs, signal, this.#stretchBy(answersPer.call + limitMs / 1000, listSubjects))
   }
 
@@ -157,6 +157,9 @@ export class Pace {
 
   /** One slow answer counts at once, whereas it takes a majority of quick ones to end a slow spell. */
   #lagOf(subject: string): number {
+    const hasSlowAnswer = this.#histories.get(subject)?.durationsMs.some((ms) => ms > quickAnswerMs)
+    if (!hasSlowAnswer) return 0
+
     const durationsMs = this.#recall(subject)?.durationsMs ?? []
     const medianMs = [...durationsMs].sort((a, b) => b - a)[Math.floor(durationsMs.length / 2)] ?? 0
     return Math.max(quickAnswerMs, medianMs, durationsMs.at(-1) ?? 0) - quickAnswerMs

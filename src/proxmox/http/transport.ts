@@ -57,6 +57,8 @@ export interface Transport {
 
 /** pveproxy closes idle connections after 5 s. Closing them earlier avoids requests on a connection that is just ending. */
 const keepAliveMs = 3_000
+/** On a reused connection a dead endpoint looks like a slow one, so a heavy read takes only one that has just answered. */
+const heavyKeepAliveMs = 1000
 const maxConnections = 24
 /** With these a reverse proxy has stopped waiting, and the node may still be at work. */
 const gatewayTimeoutStatuses = [504, 524]
@@ -90,13 +92,15 @@ export function createTransport(settings: TransportOptions): Transport {
     headersTimeout: 0,
     bodyTimeout: 0,
   }
-  const readAgent = new Agent({ ...agentOptions, keepAliveTimeout: keepAliveMs, keepAliveMaxTimeout: keepAliveMs })
+  const keepFor = (ms: number): Agent.Options => ({ keepAliveTimeout: ms, keepAliveMaxTimeout: ms })
+  const readAgent = new Agent({ ...agentOptions, ...keepFor(keepAliveMs) })
   // If the server closes a reused connection, nobody knows whether it received the write. So each write gets a new
   // connection (`pipelining: 0` switches keep-alive off).
   const writeAgent = new Agent({ ...agentOptions, pipelining: 0, webSocket })
-  // On a reused connection a dead endpoint looks like a slow one, whereas a new one fails within `connectTimeoutMs`.
   // Heavy reads are limited for each node, and take no connection from the quick ones.
-  const heavyAgent = new Agent({ ...agentOptions, pipelining: 0, connections: null })
+  const heavyAgent = new Agent({ ...agentOptions, ...keepFor(heavyKeepAliveMs), connections: null })
+  // Only a worker of pveproxy that is free accepts a new connection.
+  const freshAgent = new Agent({ ...agentOptions, pipelining: 0, connections: null })
 
   let openCalls = 0
 
@@ -113,8 +117,10 @@ export function createTransport(settings: TransportOptions): Transport {
       headers: outgoing.headers,
       body: outgoing.body ?? null,
     }
-    if (outgoing.repeatable) return exchange(outgoing.isHeavy ? heavyAgent : readAgent, options, signal, onSent)
-    return exchange(writeAgent, options, signal, currentSendCheck())
+    if (!outgoing.repeatable) return exchange(writeAgent, options, signal, currentSendCheck())
+
+    const usualAgent = outgoing.isHeavy ? heavyAgent : readAgent
+    return exchange(endpoints.hasBusyProxy(endpoint) ? freshAgent : usualAgent, options, signal, onSent)
   }
 
   /** Tells the pace of the cluster how long the answer takes. Refusals say nothing, since Proxmox delays some of them. */
@@ -274,7 +280,7 @@ export function createTransport(settings: TransportOptions): Transport {
     },
     async close() {
       closing.abort()
-      await Promise.all([readAgent.destroy(), writeAgent.destroy(), heavyAgent.destroy()])
+      await Promise.all([readAgent, writeAgent, heavyAgent, freshAgent].map((agent) => agent.destroy()))
     },
   }
 }

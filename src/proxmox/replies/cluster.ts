@@ -79,11 +79,15 @@ function parseLinks(row: Record<string, unknown>): Pick<CorosyncNode, 'links' | 
 export interface Qdevice {
   /** `Connected`, or what else corosync says. */
   state?: string
+  /** From its last poll call. The side that loses a split stays `Connected`, without the vote. */
+  hasVote?: boolean
 }
 
 export const QdeviceReply: z.ZodType<Qdevice> = z
-  .object({ State: Text.optional() })
-  .transform(({ State }) => omitUndefined({ state: State }))
+  .object({ State: Text.optional(), 'Last poll call': Text.optional() })
+  .transform((reply) =>
+    omitUndefined({ state: reply.State, hasVote: reply['Last poll call']?.includes('(cast vote)') }),
+  )
 
 /** A cluster node, as described to a host that joins. */
 export interface JoinMember extends CorosyncNode {

@@ -91,6 +91,14 @@ export const HaGroupsReply = z.array(
     .transform(omitUndefined),
 )
 
+/** It has exactly one of the two. */
+export interface HaAffinities {
+  /** Affinity rules, from Proxmox VE 9. */
+  rules?: HaRule[]
+  /** HA groups, until all nodes run Proxmox VE 9. */
+  groups?: HaGroup[]
+}
+
 export type ShutdownPolicy = z.output<typeof ShutdownPolicy>
 const ShutdownPolicy = z.enum(['conditional', 'freeze', 'failover', 'migrate'])
 

@@ -71,6 +71,31 @@ export const AddressesReply: z.ZodType<NetworkAddress[]> = z
     return addresses
   })
 
-export const BridgesReply: z.ZodType<string[]> = z
-  .array(z.object({ iface: z.string() }))
-  .transform((rows) => rows.map(({ iface }) => iface).sort())
+/** A bridge or an SDN vnet. */
+export interface GuestNetwork {
+  name: string
+  /** Whether a guest whose card has a VLAN tag can start on it. */
+  takesVlans: boolean
+}
+
+/** A Linux bridge that is not VLAN aware takes a tag too if it has a port, on which Proxmox then creates that VLAN. */
+export const GuestNetworksReply: z.ZodType<GuestNetwork[]> = z
+  .array(
+    z.object({
+      iface: z.string(),
+      type: z.string().optional(),
+      vlanaware: Flag,
+      bridge_vlan_aware: Flag,
+      bridge_ports: ListText,
+    }),
+  )
+  .transform((rows) =>
+    rows.map(({ iface: name, type, vlanaware, bridge_vlan_aware, bridge_ports }) => {
+      if (type === 'vnet') return { name, takesVlans: vlanaware }
+      return { name, takesVlans: type !== 'bridge' || bridge_vlan_aware || bridge_ports.length > 0 }
+    }),
+  )
+
+export const BridgesReply: z.ZodType<string[]> = GuestNetworksReply.transform((networks) =>
+  networks.map(({ name }) => name).sort(),
+)

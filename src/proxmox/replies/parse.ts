@@ -34,8 +34,9 @@ function removeNulls(value: unknown): unknown {
   }
   const fields = value as Record<string, unknown>
   for (const key in fields) {
-    if (fields[key] === null) delete fields[key]
-    else removeNulls(fields[key])
+    const field = fields[key]
+    if (field === null) delete fields[key]
+    else if (typeof field === 'object') removeNulls(field)
   }
   return value
 }

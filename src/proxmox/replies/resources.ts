@@ -88,6 +88,8 @@ export interface StorageOnNode {
   node: string
   type: string
   status: 'available' | 'unknown'
+  /** Not from the list: what came of asking the node, where that has corrected `status`. */
+  probe?: 'inactive' | 'unanswered'
   shared: boolean
   content: string[]
   /** Bytes; absent while the storage cannot be read. */

@@ -83,10 +83,12 @@ const sortsByPattern = Object.entries(sortsByPath).map(([path, sorts]) => ({
   sorts,
 }))
 
+/** They can have thousands of rows. Their schemas read fixed keys only, so sorting those would only cost time. */
+const longLists = /^\/cluster\/resources$|^\/nodes\/.+\/(?:rrddata|content)$/
+
 /** Sorts the lists of a reply in place, and returns `selected`, which is made of them, with sorted keys. */
 export function inStableOrder({ path, data }: { path: string; data: unknown }, selected: unknown): unknown {
-  // It can have 10,000 rows. Its schema reads fixed keys only, and sorts the rows itself.
-  if (path === '/cluster/resources') return selected
+  if (longLists.test(path)) return selected
 
   const sorts = sortsByPattern.find(({ pattern }) => pattern.test(path))?.sorts ?? []
   for (const sort of sorts) sort(data)

@@ -168,9 +168,17 @@ export interface StorageSample {
 
 /** `rrddata` of a storage, without the rows of times at which nothing was measured. */
 export const StorageHistoryReply: z.ZodType<StorageSample[]> = z
-  .array(z.object({ time: Num, used: Num.catch(0), total: Num.catch(0) }))
+  // A schema for each row would be slow: `health` reads 1,440 rows for each storage of each node.
+  .custom<Record<string, unknown>[]>(
+    (rows) => Array.isArray(rows) && rows.every((row) => Number.isFinite(Number(row?.time))),
+    'expected rows with a time',
+  )
   .transform((rows) =>
     rows
-      .filter(({ total }) => total > 0)
-      .map(({ time, used, total }) => ({ atSeconds: time, usedBytes: used, totalBytes: total })),
+      .map(({ time, used, total }) => ({
+        atSeconds: Number(time),
+        usedBytes: Number(used) || 0,
+        totalBytes: Number(total),
+      }))
+      .filter(({ totalBytes }) => totalBytes > 0),
   )

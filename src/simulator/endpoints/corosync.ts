@@ -7,8 +7,8 @@
  */
 import { fail, PveFault } from '../base/fault.ts'
 import { sha1Hex } from '../base/random.ts'
-import { type Corosync, type CorosyncNode, nodeByName } from '../model/model.ts'
-import { getConfigVersion, isConnectedToQdevice } from '../model/qdevice.ts'
+import { type Corosync, type CorosyncNode, clusterNodes, nodeByName, seesOnline } from '../model/model.ts'
+import { describeQdevice, getConfigVersion } from '../model/qdevice.ts'
 import type { Context, Routes } from '../requests/router.ts'
 import {
   addMember,
@@ -110,7 +110,9 @@ function joinInformation(ctx: Context) {
 }
 
 /** Proxmox asks the socket of the node's own service, and answers as without a QDevice if there is no socket. */
-function qdevice({ config: { corosync }, node }: Context): { State?: string } {
+function qdevice({ config: { corosync }, node, sim }: Context): Record<string, string> {
   if (!corosync?.qdevice || node.qdeviceFault === 'ended') return {}
-  return { State: isConnectedToQdevice(corosync, node) ? 'Connected' : 'Connect failed' }
+
+  const seenNodes = clusterNodes(sim, node).filter((other) => seesOnline(node, other))
+  return describeQdevice(corosync, node, seenNodes.length, sim.clock.now())
 }

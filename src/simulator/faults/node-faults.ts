@@ -5,7 +5,7 @@ import { cutPower, disconnect } from '../endpoints/nodes/node-power.ts'
 import { daemonPid, writeLog } from '../logs/journal.ts'
 import { CARD_HANG, oomKill } from '../logs/kernel-messages.ts'
 import { unitOutOfMemory } from '../logs/system-messages.ts'
-import { isRunning, type SimCluster, type SimNode } from '../model/model.ts'
+import { isRunning, nodeByName, type SimCluster, type SimNode } from '../model/model.ts'
 
 /** The card sends nothing until the node boots again or `healNetwork` is called. With active HA, the node fences itself. */
 export function hangNetworkCard(sim: SimCluster, node: SimNode): void {
@@ -31,4 +31,28 @@ export function exhaustMemory(sim: SimCluster, node: SimNode): void {
     writeLog({ sim, node }, [...oomKill(victim), ...unitOutOfMemory(sim, unit)])
   }
   cutPower(sim, node)
+}
+
+/** The node loses the others, and all still reach the QDevice. Of a pair, that votes for the lower node ID. */
+export function splitNetwork(sim: SimCluster, node: SimNode): void {
+  const { nodes = [], qdevice } = node.config.corosync ?? {}
+  const [highest] = nodes.toSorted((a, b) => b.nodeid - a.nodeid)
+  const loser = qdevice && nodes.length === 2 ? nodeByName(sim, highest!.name)! : node
+  if (loser.network === 'cut') return
+
+  loser.isSplit = true
+  disconnect(sim, loser)
+}
+
+const QNETD_HEARTBEAT_SECONDS = 13
+
+/** The QDevice's host loses its power. The nodes keep its vote until they miss its heartbeat. */
+export function cutQnetdHost({ clock }: SimCluster, node: SimNode): void {
+  const server = node.config.corosync?.qdevice
+  if (!server) throw new RangeError(`${node.name} is in no cluster with a QDevice.`)
+
+  server.hostCutAt = clock.now()
+  clock.after(QNETD_HEARTBEAT_SECONDS, () => {
+    if (server.hostCutAt !== undefined) server.isConnected = false
+  })
 }

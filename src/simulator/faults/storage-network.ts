@@ -7,7 +7,11 @@
  */
 import { measureSpace } from '../endpoints/storage/storage-status.ts'
 import type { SimCluster, SimNode } from '../model/model.ts'
-import type { Backing } from '../model/storages.ts'
+import { type Backing, findArrayBelow, runsLvm } from '../model/storages.ts'
+import { stallStatistics } from './stalled-statistics.ts'
+
+/** open-iscsi needs 10 s to notice the loss, and then holds all I/O for its `replacement_timeout` of 120 s. */
+const LVM_HANG_SECONDS = 130
 
 /** Changes the network between a storage and one node, or without `nodeName` all nodes. */
 export function setStorageNetwork(sim: SimCluster, backing: Backing, network: 'up' | 'cut', nodeName?: string): void {
@@ -23,6 +27,21 @@ export function setStorageNetwork(sim: SimCluster, backing: Backing, network: 'u
     const lastReport = { at: sim.clock.now(), used: before.used, total: before.total }
     if (measureSpace({ sim, node }, entry).active) node.cutStorages.delete(entry.storage)
     else if (before.active) node.cutStorages.set(entry.storage, lastReport)
+  }
+  for (const node of sim.nodes) updateLvmHang(sim, node)
+}
+
+function updateLvmHang(sim: SimCluster, node: SimNode): void {
+  const entries = [...node.config.storages.values()]
+  const arrays = entries.filter(({ type }) => type === 'lvm').flatMap((group) => findArrayBelow(sim, node, group) ?? [])
+  const hasLostLun = arrays.some(({ storage }) => node.cutStorages?.has(storage))
+
+  if (hasLostLun && !node.lvmHang) {
+    node.lvmHang = { until: sim.clock.now() + LVM_HANG_SECONDS, heldWorkerCount: 0 }
+    if (entries.some((entry) => runsLvm({ sim, node }, entry))) stallStatistics(sim, node, LVM_HANG_SECONDS)
+  } else if (!hasLostLun && node.lvmHang) {
+    delete node.lvmHang
+    delete node.stall
   }
 }
 

@@ -40,6 +40,8 @@ export interface HaEnvironment {
   quorate(): boolean
   /** The nodes of corosync.conf, and whether this node sees them online. */
   members(): Map<string, boolean>
+  /** Without it, groups never become rules. */
+  runsPve9?(node: string): boolean
 
   /** Takes or renews the lock of the master. That fails without quorum, and while another node has it. */
   takeManagerLock(): boolean

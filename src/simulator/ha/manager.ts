@@ -8,10 +8,12 @@
  * Several transitions can happen in one round, as in Proxmox. So a client that polls sees a guest go from `fence`
  * straight to `started` on another node, and sees `recovery` only while no node can take the guest.
  */
+
 import type { HaConfig } from '../model/ha.ts'
 import { readCommands } from './commands.ts'
 import { continueDisarming, isDisarmed, isManaged } from './disarm.ts'
 import type { HaEnvironment } from './environment.ts'
+import { createGroupMigration } from './group-migration.ts'
 import { createNodeStatus, type NodeStatus } from './node-status.ts'
 import { readRules } from './rules.ts'
 import { enterState, processService, type Round, requestedState } from './service-states.ts'
@@ -23,11 +25,13 @@ export interface Manager {
 /** Each new master creates one. */
 export function createManager(env: HaEnvironment): Manager {
   const nodes = createNodeStatus(env)
+  const tryGroupMigration = createGroupMigration(env)
   return {
     round() {
       const round = startRound(env, nodes)
       const { manager } = round.config
       manager.master_node = env.node
+      tryGroupMigration()
 
       if (!isDisarmed(manager)) updateServices(round)
       readCommands(round)

@@ -47,7 +47,7 @@ export interface Corosync {
   version: number
   nodes: CorosyncNode[]
   /** `isConnected`: its server answers. Each node's own service is in `SimNode.qdeviceFault`. */
-  qdevice?: { isConnected: boolean }
+  qdevice?: { isConnected: boolean; hostCutAt?: number }
 }
 
 interface ClusterLogEntry {
@@ -111,6 +111,8 @@ export interface SimNode {
   nodeid: number
   ip: string
   domain: string
+  /** The node has yet to be upgraded to the cluster's release. Its version, its API schema and its HA calls follow this one. */
+  olderRelease?: PveRelease
   power: Power
   /** Why it is off. After a shutdown the other nodes know that it has left; after a cut they wait for a timeout. */
   offBy?: 'shutdown' | 'cut'
@@ -148,6 +150,8 @@ export interface SimNode {
   storagesEnabledAt?: Map<string, number>
   /** The storages whose network is cut, by id, with what pvestatd last reported of them. */
   cutStorages?: Map<string, { at: number; used: number; total: number }>
+  /** LVM's tools wait for a lost array until this time, and so does each API worker that has started one. */
+  lvmHang?: { until: number; heldWorkerCount: number }
   /** How long it takes to try a storage that is slow or hangs, by id. */
   storageSeconds?: Record<string, number>
   /** How long it takes to list its services. */
@@ -162,6 +166,8 @@ export interface SimNode {
   member: boolean
   /** Corosync on the node itself has noticed that it lost the others. */
   isolated: boolean
+  /** Its network is cut only towards the other nodes, so it still reaches the QDevice. */
+  isSplit?: true
   /** Its service corosync-qdevice has ended, which a boot repairs, or runs and cannot reach the server. */
   qdeviceFault?: 'ended' | 'disconnected'
   /** Set by `pvecm expected`. Corosync never expects fewer votes than are present. */
@@ -179,6 +185,8 @@ export interface SimNode {
   pools?: DiskPool[]
   interfaces: NetworkInterface[]
   pendingInterfaces?: NetworkInterface[]
+  /** The SDN networks of the zones that include this node. */
+  vnets?: { name: string; zone: string; isVlanAware: boolean }[]
   dns: Record<string, string>
   /** MAC address for wake-on-LAN, from node.cfg. */
   wakeonlan?: string
@@ -273,6 +281,8 @@ export const RELEASES: Record<SchemaVersion, PveRelease> = {
 
 /** Proxmox VE 9 has HA rules instead of groups, and other keys in several answers. */
 export const isPve9 = ({ pve }: SimCluster) => pve.version === '9.2'
+
+export const runsPve9 = ({ sim, node }: { sim: SimCluster; node: SimNode }) => isPve9(sim) && !node.olderRelease
 
 /** The node that executes a call or a task. */
 export interface NodeContext {

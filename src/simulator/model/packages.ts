@@ -34,7 +34,7 @@ export function bootNewestKernel(node: SimNode): void {
 }
 
 export const managerVersion = (sim: SimCluster, node: SimNode): string =>
-  node.updatedPackages?.findLast(({ name }) => name === 'pve-manager')?.version ?? sim.pve.full
+  node.updatedPackages?.findLast(({ name }) => name === 'pve-manager')?.version ?? (node.olderRelease ?? sim.pve).full
 
 export const unconfiguredPackages = (node: SimNode): UpdatedPackage[] =>
   (node.updatedPackages ?? []).filter(({ state }) => state !== 'Installed')

@@ -15,13 +15,37 @@ export function countQdeviceVotes(corosync: Corosync): number {
   return usesFfsplit(corosync) ? 1 : corosync.nodes.length - 1
 }
 
-export const isConnectedToQdevice = ({ qdevice }: Corosync, node: SimNode): boolean =>
-  qdevice?.isConnected === true && !node.isolated && node.qdeviceFault === undefined
+const isConnectedToQdevice = ({ qdevice }: Corosync, node: SimNode): boolean =>
+  qdevice?.isConnected === true && (!node.isolated || node.isSplit === true) && node.qdeviceFault === undefined
 
-/** ffsplit votes for no side with less than half of the nodes. There are no ties, since a cut node loses the server too. */
+/** ffsplit votes for no side with less than half of the nodes. `splitNetwork` cuts the node that loses a tie. */
 export function hasQdeviceVote(corosync: Corosync, node: SimNode, seenNodeCount: number): boolean {
   const isSideTooSmall = usesFfsplit(corosync) && 2 * seenNodeCount < corosync.nodes.length
-  return isConnectedToQdevice(corosync, node) && !isSideTooSmall
+  return isConnectedToQdevice(corosync, node) && !node.isolated && !isSideTooSmall
+}
+
+/** After the server's host has lost its power, the first try to connect ends at this time. */
+const CONNECTING_SECONDS = 40
+
+/** The status of a node's service, as in test/recordings/qdevice/pair.jsonl.gz. */
+export function describeQdevice(
+  corosync: Corosync,
+  node: SimNode,
+  seenNodeCount: number,
+  now: number,
+): Record<string, string> {
+  const hostCutAt = corosync.qdevice?.hostCutAt
+  const isConnecting = hostCutAt !== undefined && now < hostCutAt + CONNECTING_SECONDS
+  const failure = isConnecting ? 'Connecting' : 'Connect failed'
+  const time = new Date(now * 1000).toISOString().replace(/\..*/, '')
+  return {
+    State: isConnectedToQdevice(corosync, node) ? 'Connected' : failure,
+    'Last poll call': hasQdeviceVote(corosync, node, seenNodeCount) ? `${time} (cast vote)` : time,
+    Model: 'Net',
+    Algorithm: usesFfsplit(corosync) ? 'Fifty-Fifty split' : 'LMS',
+    'Tie-breaker': 'Node with lowest node ID',
+    'QNetd host': `${node.ip.replace(/\d+$/, '250')}:5403`,
+  }
 }
 
 /** Setting up a QDevice is one more change of corosync.conf. */
@@ -39,6 +63,7 @@ export function changeQdevice(node: SimNode, fault: (typeof QDEVICE_FAULTS)[numb
   if (fault === 'qnetd-ended') server.isConnected = false
   if (fault === 'qdevice-repaired') {
     delete node.qdeviceFault
+    delete server.hostCutAt
     server.isConnected = true
   }
 }

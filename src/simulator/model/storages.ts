@@ -41,6 +41,8 @@ export interface Volume {
   verification?: 'ok' | 'failed'
   /** What is on a LUN that is not empty. */
   holds?: { vg?: string; filesystem?: string; partitionTable?: 'dos' }
+  /** Of a logical volume: every node activates it when it logs in to the array, as with those from before Proxmox VE 9. */
+  isAutoactivated?: boolean
   /** Of a LUN: Proxmox has overwritten its first sector. */
   isOverwritten?: boolean
   /** Of a backup: the guest's configuration as vzdump saved it. */
@@ -140,7 +142,7 @@ export function findBacking(sim: SimCluster, node: SimNode, entry: StorageEntry)
 }
 
 /** The iSCSI storage with the LUN of a volume group, whether or not the group's storage names it as its base. */
-function findArrayBelow(sim: SimCluster, node: SimNode, { options }: StorageEntry): StorageEntry | undefined {
+export function findArrayBelow(sim: SimCluster, node: SimNode, { options }: StorageEntry): StorageEntry | undefined {
   const arrays = [...getVisibleConfig(node).storages.values()].filter(({ type }) => type === 'iscsi')
   return arrays.find((array) => {
     const luns = sim.shared.get(backingKey(array) ?? '')?.volumes ?? []
@@ -149,6 +151,16 @@ function findArrayBelow(sim: SimCluster, node: SimNode, { options }: StorageEntr
     )
   })
 }
+
+/** Proxmox activates the storage in `base` first, and gives up if that fails. */
+export function findLostBase({ sim, node }: NodeContext, entry: StorageEntry): StorageEntry | undefined {
+  const base = entry.options.base === undefined ? undefined : findArrayBelow(sim, node, entry)
+  return base && !findBacking(sim, node, base) ? base : undefined
+}
+
+/** Whether trying this storage starts `vgs` or `lvs`, which read all disks of the node. */
+export const runsLvm = (place: NodeContext, entry: StorageEntry): boolean =>
+  entry.type.startsWith('lvm') && isStorageOnNode(entry, place.node.name) && !findLostBase(place, entry)
 
 /** Used bytes. */
 export const getUsedBytes = (backing: Backing) =>

@@ -8,18 +8,20 @@
  *
  * The order decides which error a client sees. For example, a forbidden call with a bad parameter gets 403, not 400.
  */
+
 import { badParams, forbidden, PveFault } from '../base/fault.ts'
 import type { Reply } from '../base/reply.ts'
 import type { Method } from '../model/intercept.ts'
 import type { SimCluster, SimNode } from '../model/model.ts'
 import { canReach, clusterNodes, getVisibleConfig, lacksProxy, nodeByName } from '../model/model.ts'
 import type { EndpointFacts, PveSchema } from '../schema/facts.ts'
+import { loadSchema } from '../schema/load.ts'
 import { findEndpoint, mergeParams, verifyParams } from '../schema/verify.ts'
 import { inHashOrder } from './hash-order.ts'
 import { authenticate, type Credentials, tokenFrom } from './login.ts'
 import { type Auth, authoriseEndpoint } from './permissions.ts'
 import { makeContext, type Routes } from './router.ts'
-import { delaySlowRead } from './slow-reads.ts'
+import { areWorkersHeld, delaySlowRead, waitForLvm } from './slow-reads.ts'
 import { type RequestParams, toReply } from './wire.ts'
 
 export interface Api {
@@ -68,7 +70,8 @@ export async function dispatch(
   sent: RequestParams,
 ): Promise<Reply> {
   const { sim } = api
-  const found = findEndpoint(api.schema, call.method, call.path)
+  const schema = entry.olderRelease ? loadSchema(entry.olderRelease.version) : api.schema
+  const found = findEndpoint(schema, call.method, call.path)
   const handler = found && api.routes[`${call.method} ${RENAMED_PATHS[found.template] ?? found.template}`]
   if (!found || !handler) {
     throw new PveFault(501, `Method '${call.method} ${call.path || '/'}' not implemented`)
@@ -87,6 +90,7 @@ export async function dispatch(
 
   const nobody = { userid: '' }
   const context = makeContext({ sim, node, entry, params: verified.params, auth: auth ?? nobody })
+  if (facts.protected && areWorkersHeld(context)) await waitForLvm(context)
   if (call.method === 'GET') await delaySlowRead(context, found.template)
 
   const reply = toReply(await handler(sent.upload ? { ...context, upload: sent.upload } : context))

@@ -156,7 +156,7 @@ test('what is broken now is a finding, although `health` leaves it to `status`',
 
   nasOf(sim.cluster).lostBy = new Set(['pve3'])
   freezeVm(sim.cluster, 101)
-  expect(await listOutages()).toEqual(['storage-unreadable NASAccess/pve3', 'guest-not-working 101'])
+  expect(await listOutages()).toEqual(['guest-not-working 101', 'storage-unreadable NASAccess/pve3'])
 
   await setPower(sim, 'pve3', 'off')
   expect(await listOutages()).toEqual(['node-offline pve3'])

@@ -28,6 +28,8 @@ let channels = 0
 /** A channel of the web chat of its own, in which one person orders and confirms, and another one approves. */
 export class Channel {
   readonly name = `daily-${++channels}`
+  /** What the cards have said while they were followed. */
+  readonly seenRevisions = new Set<Message>()
   readonly #chat: Chat
   readonly #user: string
   readonly #endTimeoutMs: number
@@ -66,6 +68,7 @@ export class Channel {
     const decisions = new Map<string, string>()
     const findEnd = async () => {
       const { message } = (await this.cards()).find((card) => card.id === id)!
+      this.seenRevisions.add(message)
       const asked = message.actions?.find((action) => action.id === 'confirm' || action.id === 'approve')
       if (asked && !decisions.has(`${asked.id} ${asked.plan}`)) {
         decisions.set(`${asked.id} ${asked.plan}`, asked.id)

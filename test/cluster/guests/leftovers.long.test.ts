@@ -85,10 +85,12 @@ test.each([
   [`vm clone source name:copy vmid:703 full:true storage:local-lvm`, /clone$/, 703],
   [`ct create box alpine vmid:704 ${onPve1} disk:1G`, /lxc$/, 704],
   ['vm disk move source scsi0 local-lvm', /move_disk$/, 700],
-])('the disk that is left by "%s" is named', async (line, path, vmid) => {
+])('the disk that is left by "%s" is named, but no log proves it to be ours', async (line, path, vmid) => {
   failLeavingDisk(path, vmid)
 
-  expect(await typeAndReadLeft(line)).toContain(`Disk local-lvm:vm-${vmid}-disk-7, which`)
+  const left = await typeAndReadLeft(line)
+  expect(left).toContain(`Disk local-lvm:vm-${vmid}-disk-7, which`)
+  expect(left).not.toContain('storage delete')
 })
 
 test('a deleted disk is reported as deleted although one read afterwards fails', async () => {

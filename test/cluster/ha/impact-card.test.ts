@@ -1,6 +1,7 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { forPeople } from '../../../src/core/message.ts'
 import { cutNetwork } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { addBareVm, linesOf } from '../../features/health/healthy-cluster.ts'
 import { open } from '../../features/health/open-health.ts'
 
@@ -42,4 +43,10 @@ test('a loss of quorum comes first, and offers no test', async () => {
   const card = await see('impact pve1')
   expect(card).toMatchObject({ title: 'If node pve1 loses power, the cluster would lose quorum', actions: [] })
   expect(linesOf(card)).toContain('No quorum: 1 of 3 votes, 2 needed')
+})
+
+test('a lone host is not said to lose quorum, not even to programs', async () => {
+  const single = await CommandHarness.open({ scenario: 'single', speed: 0 })
+  onTestFinished(() => single.close())
+  expect(JSON.stringify(await single.say('impact pve1'))).not.toMatch(/No quorum|vote/)
 })

@@ -4,6 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+import { readCluster } from '../../../src/app/check/read-cluster.ts'
+import { judgeCluster } from '../../../src/app/check/result.ts'
+import { computeQuorum } from '../../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../../src/cluster/hosts/voters.ts'
 import { forPeople } from '../../../src/core/message.ts'
 import { injectFault } from '../../../src/features/drills/job/inject-fault.ts'
@@ -13,6 +16,7 @@ import { KnownNodes, KnownNodesFile } from '../../../src/proxmox/http/known-node
 import { QdeviceMemory } from '../../../src/proxmox/http/qdevice-memory.ts'
 import type { Proxmox } from '../../../src/proxmox/port.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { splitNetwork } from '../../../src/simulator/faults/node-faults.ts'
 import { isQuorate, nodeByName, type SimNode } from '../../../src/simulator/model/model.ts'
 import { changeQdevice } from '../../../src/simulator/model/qdevice.ts'
 import { rewindCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
@@ -268,3 +272,27 @@ describe('the replica of a guest', () => {
     expect(await textOf('drill run pve1')).toContain('the previous replica: web (vm:100)')
   })
 })
+
+test('the node that loses a split has no vote, although it is connected', async () => {
+  splitNetwork(harness.sim.cluster, node('pve2'))
+  await harness.sim.cluster.clock.advance(10)
+
+  const voters = await readVoters(startProcess({ endpoints: [harness.sim.endpoints[1]!] }), {})
+
+  expect(computeQuorum(voters)).toMatchObject({ quorate: false, present: 1, expected: 3 })
+})
+
+test.each(['repaired', 'ended', 'disconnected'] as const)(
+  '`quorum check` on pve1, whose service is %s, claims nothing about the vote of pve2',
+  async (service) => {
+    changeQdevice(node('pve1'), `qdevice-${service}`)
+    const reading = await readCluster(startProcess({ endpoints: [harness.sim.endpoints[0]!] }), () => {})
+
+    const { findings, impact } = judgeCluster(reading, '9.2', { language: 'en', tz: 'UTC' }, 'program')
+
+    const text = expect.stringContaining('only with the vote of a QDevice on pve2')
+    expect(impact.find((loss) => loss.node === 'pve1')).toMatchObject({ state: 'warning', text })
+    const ofVotes = findings.filter(({ topic }) => topic === 'Votes').map((finding) => finding.text)
+    expect(ofVotes).toEqual(service === 'repaired' ? [] : [expect.stringMatching(/^pve1 has no vote of a QDevice/)])
+  },
+)

@@ -312,12 +312,14 @@ describe('a node cannot be removed', () => {
       [
         'leave-ha',
         {
-          haRules: async () => [
-            {
-              ...{ rule: 'grupoHA', type: 'node-affinity', resources: ['vm:100'], strict: false },
-              ...{ nodes: [{ node: 'pve3', priority: 1 }], disabled: false, errors: {} },
-            },
-          ],
+          haAffinities: async () => ({
+            rules: [
+              {
+                ...{ rule: 'grupoHA', type: 'node-affinity', resources: ['vm:100'], strict: false },
+                ...{ nodes: [{ node: 'pve3', priority: 1 }], disabled: false, errors: {} },
+              },
+            ],
+          }),
         },
         /pve3.*grupoHA|grupoHA.*pve3/,
         /ha (?:unrule|prefer)/,

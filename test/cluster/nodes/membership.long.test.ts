@@ -57,6 +57,33 @@ withAddresses('nodes that have just joined report the loss of the only configure
   await chat.card(({ event }) => event?.kind === 'node.lost' && event.node === 'pve1', 'the incident', 'ops')
 })
 
+withAddresses('a join names the storages that the node lacks, with commands that repair that', async () => {
+  const { cluster, succeed } = await openSite('empty')
+  const pve2 = cluster.nodes[1]!
+  pve2.config.storages.delete('local-lvm')
+  pve2.local.delete('local-lvm')
+  pve2.pools = [{ kind: 'zfspool', name: 'rpool', total: 2 ** 40, datasets: ['rpool/data'] }]
+  pve2.config.storages.set('local-zfs', {
+    storage: 'local-zfs',
+    type: 'zfspool',
+    content: ['images'],
+    shared: false,
+    disable: false,
+    options: { pool: 'rpool/data' },
+  })
+  await succeed('cluster create office')
+  await succeed('storage add nas type:nfs server:172.16.1.20 export:/volume1/NASAccess nodes:pve1')
+
+  const { fields } = await succeed('cluster join pve2 lose:yes')
+  const lines = JSON.stringify(fields).match(/(?<=`)storage [^`]+/g) ?? []
+  expect(lines).toEqual([
+    'storage add local-zfs type:zfspool pool:rpool/data content:images nodes:pve2',
+    'storage update local-lvm nodes:pve1',
+    'storage update nas nodes:pve1,pve2',
+  ])
+  for (const line of lines) await succeed(line)
+})
+
 withAddresses('a join that has yet to make its certificate is not said to have failed', async () => {
   const { cluster, chat, succeed } = await openSite('empty')
   await succeed('cluster create office')

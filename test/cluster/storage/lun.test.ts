@@ -41,6 +41,13 @@ function connectLun(holds: Volume['holds']): Volume {
   return connect('array', target, holds)
 }
 
+function connectLunInUse(vg: string): Volume {
+  const lun = connectLun({ vg })
+  const disk: Volume = { name: 'vm-700-disk-0', content: 'images', format: 'raw', size: 1024, ctime: 0 }
+  installation.sim.cluster.shared.get(`lvm:${vg}`)!.volumes.push({ ...disk, isAutoactivated: true })
+  return lun
+}
+
 const byCommand = (vg: string, wipe: boolean) =>
   channel.type(`storage add data type:lvm vg:${vg} base:${base} wipe:${wipe}`)
 
@@ -93,6 +100,13 @@ describe.each([
     expect(sections().get('data')).toMatchObject({ shared: true })
   })
 
+  test('a group in use is added, although Proxmox does not list its LUN', async () => {
+    const lun = connectLunInUse('vg_data')
+    expect(await add('vg_data', false)).toMatchObject({ state: 'ok' })
+    expect(lun.isOverwritten).toBeUndefined()
+    expect(sections().get('data')).toMatchObject({ shared: true })
+  })
+
   test('with wipe, an empty LUN gets the group although another group has its size', async () => {
     const lun = connectLun({})
     expect((await add('vg_data', true)).error).toBeUndefined()
@@ -111,9 +125,21 @@ describe.each([
     const lun = connectLun({ filesystem: 'ext4' })
     const card = await add('vg_data', true)
     expect(lun.isOverwritten).toBe(true)
+    expect(card.fields?.map(({ value }) => value)).not.toContain('running')
     expect(card.error?.hint).toContain('wipefs --all /dev/disk/by-id/scsi-36001')
     expect(fieldOf(card, 'Left on the cluster')).toContain(`The first sector of the LUN ${base} is overwritten`)
   })
+})
+
+test('a LUN in use is not called missing, nor its array empty', async () => {
+  connectLunInUse('vg_other')
+  expect((await byCommand('vg_data', true)).error?.says).toContain('another volume group uses it')
+
+  const { text, table } = await channel.type('storage contents array')
+  expect([text, table]).toEqual([
+    expect.stringMatching(/^Proxmox does not list the LUNs of array .* in use\.$/),
+    undefined,
+  ])
 })
 
 function attachToTemplate(volid: string): void {

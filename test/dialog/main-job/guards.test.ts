@@ -112,8 +112,8 @@ test('a name that a guest and a group share gets a question, unless only one of 
 })
 
 test.each([
-  ['haRules', 'take pve2 out of prod', 'The HA groups could not be read'],
-  ['haRules', 'add pve3 to prod', 'The HA groups could not be read'],
+  ['haAffinities', 'take pve2 out of prod', 'The HA groups could not be read'],
+  ['haAffinities', 'add pve3 to prod', 'The HA groups could not be read'],
   ['storageContents', 'create an ubuntu vm called lab1', 'The ISO images could not be read'],
 ])('without an answer to %s, "%s" gets a question', async (read, line, words) => {
   onTestFinished(

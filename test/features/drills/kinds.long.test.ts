@@ -2,6 +2,7 @@ import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
+import { RELEASES } from '../../../src/simulator/model/model.ts'
 import { until } from '../../fixtures/test-installation.ts'
 import type { Listed } from '../../fixtures/web-chat.ts'
 import { Caller } from '../../simulator/calls.ts'
@@ -317,6 +318,25 @@ test('when another node fails the drill stops and restores, and that node pages 
   expect(plan.error?.says).toContain('Sin pve1 el clúster no tiene quórum')
   await setPower('pve3', 'on')
   await until(() => pve3.power === 'on', 'pve3')
+})
+
+test('a drill follows the HA groups in the middle of the upgrade from 8 to 9', async () => {
+  const pve2 = world.node('pve2')
+  const { ha } = pve2.config
+  pve2.olderRelease = RELEASES['8.4']
+  ha.rules.clear()
+  ha.groups.set('prod', { nodes: 'pve1:3,pve3:2,pve2:1' })
+  ha.resources.get('vm:100')!.keys.group = 'prod'
+
+  const moments = world.trackGuest()
+  const { message } = await world.endOf(await world.orderDrill('drill run pve1 kind:shutdown'))
+  expect(message.title, JSON.stringify(message)).toMatch(/^Drill passed/)
+  expect(moments.map(({ node }) => node)).toEqual(['pve1', undefined, 'pve3', 'pve1'])
+  expect([...ha.groups.keys()]).toEqual(['prod'])
+
+  delete pve2.olderRelease
+  ha.groups.set('prod', { nodes: 'pve1:3,pve2:2,pve3:1' })
+  await world.advanceUntil(() => ha.groups.size === 0, 'the end of the upgrade')
 })
 
 test('a node that never comes back: a person is asked again and again, and the report says what to do', async () => {

@@ -201,6 +201,11 @@ export const faults: Fault[] = [
     plant: (sim) => Object.assign(nasOf(sim), { baseUsed: nasOf(sim).total * 0.9 }),
   },
   {
+    kind: 'storage-unreadable',
+    says: /Storage NASAccess is unavailable on pve3/,
+    plant: (sim) => Object.assign(nasOf(sim), { lostBy: new Set(['pve3']) }),
+  },
+  {
     kind: 'storage-full',
     says: /local \(pve2\) is 99 % full/,
     plant: (sim) => Object.assign(sim.nodes[1]!.local.get('local')!, { total: 1e12, baseUsed: 0.99e12 }),

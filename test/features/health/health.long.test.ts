@@ -11,6 +11,7 @@ import { kindsById } from '../../../src/features/health/checks.ts'
 import { untilAborted } from '../../../src/features/health/gate.ts'
 import { runChecks } from '../../../src/features/health/run-checks.ts'
 import { fillPool } from '../../../src/simulator/ceph/controls.ts'
+import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { done, fieldOf } from '../../commands/fixtures/ha-harness.ts'
 import { addOnlinePool, faults as clusterFaults, restoreTestFaults } from './faults.ts'
 import {
@@ -218,6 +219,23 @@ describe('findings', () => {
 })
 
 describe('what cannot be read', () => {
+  test('only a node with a replication job is asked for its runs, and none without quorum', async () => {
+    const { sim, health, kinds } = await open()
+    addSoundVm(sim, 100, { node: 'pve1' })
+    configOf(sim).replication = new Map([['100-0', { guest: 100, target: 'pve2', error: 'out of space' }]])
+    const paths: string[] = []
+    sim.intercept = ({ path }, carryOut) => {
+      if (/^\/nodes\/.*replication$/.test(path)) paths.push(path)
+      return carryOut()
+    }
+
+    await health()
+    for (const node of sim.nodes.slice(1)) cutPower(sim, node)
+    expect(JSON.stringify(await health('health replication'))).toContain('while the cluster has no quorum')
+    expect(paths).toEqual(['/nodes/pve1/replication'])
+    expect(await kinds()).toContain('replication-failed')
+  })
+
   test('nonsense SMART values are unknown and hide no failing disk', async () => {
     const { sim, health, kinds, report } = await open()
     const odd = [
@@ -264,7 +282,7 @@ describe('what cannot be read', () => {
     addSoundVm(sim, 100)
     nasOf(sim).unreachable = true
     expect(linesOf(await health())).toContain('Backups (100): the storage NASAccess cannot be read.')
-    expect(await kinds()).toEqual([])
+    expect(new Set(await kinds())).toEqual(new Set(['storage-unreadable']))
   })
 
   test('backups on a disabled storage are unknown to every command that reads them', async () => {

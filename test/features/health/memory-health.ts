@@ -15,6 +15,7 @@ export class MemoryHealth implements HealthStore {
   }
 
   report = async () => this.#report
+  reportStamp = async () => String(this.#report?.checkedAtMs)
   announced = async () => this.#announced
   tokens = async () => this.#tokens
   unwatched = async () => []

@@ -16,6 +16,7 @@ let killed: KilledInstallation
 
 /** A watcher corrects its idea of the cluster's clock when that is off by 5 s and one poll. */
 const clockToleranceSeconds = 6
+const shortlyBeforeResetSeconds = 48
 
 /**
  * Watchers date a loss by their own clock, so the cluster's runs in real time until they have seen it. After that it
@@ -45,13 +46,18 @@ beforeAll(async () => {
     async () => (await redis.exists('calm:watch:main:kept', 'killed:watch:main:kept')) === 2,
     'both watchers to see the healthy cluster',
   )
+  await untilClockIsKnown()
+})
+
+async function untilClockIsKnown(): Promise<void> {
+  const { clock } = installation.sim.cluster
   for (const prefix of ['calm', 'killed']) {
     await until(async () => {
       const poll = await readLastPoll({ redis, prefix, recordCrypto: installation.recordCrypto, cluster: 'main' })
       return Math.abs(Date.parse(poll?.view?.clock ?? '') / 1000 - clock.now()) <= clockToleranceSeconds
     }, "the watcher to learn the cluster's clock")
   }
-})
+}
 
 afterAll(async () => {
   redis.disconnect()
@@ -112,7 +118,7 @@ async function readIncident(chat: Chat, channel: string): Promise<string[]> {
     [
       thread === undefined ? 'card' : 'line',
       state,
-      title.replace(/\d+ min( \d+ s)?.*|\d\d:\d\d(:\d\d)?/, 'a while'),
+      title.replace(/\d+ (min|s)\b.*|\d\d:\d\d(:\d\d)?/, 'a while'),
       event?.kind,
       ...actions.map(({ id }) => id),
       ...fields.map(({ name }) => name),
@@ -153,6 +159,11 @@ test('a node loses its network: the cards are the same, whether or not bot and w
     )
   const lineAbout = (kind: string) => line(kind, ({ event }) => event?.kind === kind)
 
+  // The VM runs on until its node resets itself.
+  let stoppedAt = 0
+  cluster.listeners.add(({ kind }) => {
+    if (kind === 'watchdog-reset') stoppedAt ||= clock.now()
+  })
   const cutAt = clock.now()
   cutNetwork(cluster, pve1)
   await forBoth((chat) => chat.card(({ event }) => event?.kind === 'node.lost', 'the loss', 'ops'))
@@ -171,6 +182,13 @@ test('a node loses its network: the cards are the same, whether or not bot and w
     ),
   )
 
+  // The minute before the reset passes in an instant here, so the watchers get time for what they would have read in it.
+  await clock.advance(Math.max(0, cutAt + shortlyBeforeResetSeconds - clock.now()))
+  await untilClockIsKnown()
+  await forBoth((chat) =>
+    chat.card(({ text = '' }) => text.includes('Win11 is still running'), 'the running VM', 'ops'),
+  )
+
   await lineAbout('node.fencing')
   // The VM is recovered while the second installation does not run.
   await killed.kill()
@@ -183,7 +201,7 @@ test('a node loses its network: the cards are the same, whether or not bot and w
   expect(difference).toBeLessThanOrEqual(one!.uncertainty + other!.uncertainty)
   const start = cluster.nodes[1]!.tasks.find(({ type }) => type === 'qmstart')!
   for (const { seconds, uncertainty } of [one!, other!]) {
-    expect(Math.abs(start.endtime! - cutAt - seconds)).toBeLessThanOrEqual(uncertainty + clockToleranceSeconds)
+    expect(Math.abs(start.endtime! - stoppedAt - seconds)).toBeLessThanOrEqual(uncertainty + clockToleranceSeconds)
   }
 
   healNetwork(cluster, pve1)

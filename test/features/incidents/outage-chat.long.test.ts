@@ -78,7 +78,7 @@ test('the commands name a dead NAS that Proxmox still lists as available', async
     status: 'NASAccess (pve2)',
     down: 'NASAccess cannot be read on pve2',
     'why 100': 'cannot reach its disk',
-    health: 'NASAccess/pve2',
+    health: 'NASAccess is unavailable on pve2',
     'storage list': 'pve2 (unknown)',
     recap: 'NASAccess',
   }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { readBackupResults } from '../../../src/features/watch/backup-results.ts'
 import { hasFailedOnBusyGuest } from '../../../src/features/watch/busy-guests.ts'
@@ -103,7 +103,86 @@ describe('a loss of quorum', () => {
   })
 })
 
+describe('a start that fails', () => {
+  test.each([
+    ['reboot', 101],
+    ['start', 102],
+  ])("after another client's %s is one incident with the cause, until the VM runs", async (action, vmid) => {
+    const lab = await startLab()
+    lab.configOf(vmid).keys.memory = '4000000'
+    await lab.call('POST', `/nodes/pve1/qemu/${vmid}/status/${action}`)
+    await lab.pass(80)
+    expect(lab.card().title).toMatch(/^VM .* did not start$/)
+    expect(lab.card().text).toContain('Cannot allocate memory')
+
+    lab.restartWorker()
+    await lab.startGuest(vmid)
+    await lab.pass(80)
+    lab.configOf(vmid).keys.memory = '512'
+    await lab.startGuest(vmid)
+    await lab.pass(60)
+    expect(lab.incidents).toMatchObject([{ state: 'resolved', alerts: 1 }])
+  })
+
+  test('under HA has the cause on its card', async () => {
+    const lab = await startLab()
+    lab.configOf(100).keys.memory = '4000000'
+    await lab.call('POST', '/nodes/pve1/qemu/100/status/reboot')
+    await lab.pass(60)
+    expect(lab.card().log?.[0]).toContain('Cannot allocate memory')
+  })
+
+  test('at the boot of a failed node belongs to the incident of that node', async () => {
+    const lab = await startLab({ guests: [mail] })
+    Object.assign(lab.configOf(103).keys, { memory: '4000000', onboot: 1 })
+    lab.apply('cutPower', 'pve2')
+    await lab.pass(30)
+    lab.apply('powerOn', 'pve2')
+    await lab.pass(240)
+    expect(lab.incidents).toHaveLength(1)
+    expect(lab.card().log?.[0]).toContain('Cannot allocate memory')
+  })
+})
+
 describe('a lost node', () => {
+  test('that answers is said to be on, and its guests are down only from its reset', async () => {
+    const lab = await startLab({ reachesCutNodes: true })
+    let stoppedSeconds = 0
+    lab.afterPoll = () => {
+      if (!lab.runningOn(100)) stoppedSeconds += 2
+    }
+    lab.apply('cutNetwork', 'pve1')
+    await lab.pass(20)
+    expect(lab.card().text).toBe('pve1 is on, but cut off from the cluster. web and db are still running.')
+    expect(field(lab.card(), 'What happens next')).toMatch(/^pve1 resets itself/)
+    expect(JSON.stringify(lab.card())).not.toMatch(/power/i)
+
+    await lab.pass(280)
+    expect(lab.card().text).toContain('pve1 is on, but cut off from the cluster. db is not running.')
+    const { affected, timeline } = lab.incidents[0]!
+    const onCard = affected.find(({ name }) => name === 'web')!
+    const inThread = timeline.find(({ event }) => event?.kind === 'guest.running')!.event!
+    for (const { downSeconds } of [onCard, inThread]) expect(Math.abs(downSeconds! - stoppedSeconds)).toBeLessThan(10)
+  })
+
+  test('that has missed a reading keeps the time of its reset, which no worker sees', async () => {
+    const lab = await startLab({ reachesCutNodes: true })
+    lab.apply('cutNetwork', 'pve1')
+    const resetAtMs = lab.now() + 60_000
+    await lab.pass(30)
+    const asking = vi.spyOn(lab.proxmox, 'cutOffNodes').mockResolvedValue([])
+    await lab.pass(8)
+    expect(lab.card().text).not.toContain('still running')
+    asking.mockRestore()
+    await lab.pass(8)
+    expect(lab.card().text).toContain('still running')
+
+    await lab.sim.clock.advance(70)
+    await lab.pass(8)
+    const { downSince } = lab.incidents[0]!.affected.find(({ name }) => name === 'web')!
+    expect(Math.abs(Date.parse(downSince!) - resetAtMs)).toBeLessThan(20_000)
+  })
+
   test('may only be unreachable: its guest is not called stopped, and has had no downtime', async () => {
     const lab = await startLab({ guests: [mail] })
     lab.apply('cutNetwork', 'pve2')

@@ -109,6 +109,24 @@ describe('a guest without HA that stops', () => {
     expect(new Cluster().runningTask(type, '').list(stopped).pass(120)).toEqual([])
   })
 
+  test.each([
+    ['qmstart', 'start failed: QEMU exited with code 1', ['guest.died']],
+    ['qmrollback', 'start failed: QEMU exited with code 1', ['guest.died']],
+    ['vzreboot', "startup for container '100' failed", ['guest.died']],
+    ['vzreboot', 'container did not stop', []],
+    ['qmstart', 'VM is locked (backup)', []],
+    ['qmstart', 'received interrupt', []],
+  ])('after %s has ended with "%s" causes %j', (type, exit, events) => {
+    const cluster = new Cluster({ kind: type.startsWith('vz') ? 'lxc' : 'qemu' }).task('hastop')
+    cluster.pass(12)
+    expect(cluster.task(type, { exit }).list(stopped).pass(120)).toEqual(events)
+  })
+
+  test('is not reported if somebody stops it after its start has failed', () => {
+    const cluster = new Cluster(stopped).task('qmstart', { exit: 'no' })
+    expect([...cluster.pass(12), ...cluster.task('qmstop').pass(120)]).toEqual([])
+  })
+
   test('is not reported if its task is listed late', () => {
     const cluster = new Cluster().list(stopped)
     expect([...cluster.pass(18), ...cluster.task('qmstop').pass(120)]).toEqual([])
@@ -188,8 +206,8 @@ describe('a guest that a task has started and that no list shows as running', ()
     expect(new Cluster(stopped).task('qmstart').pass(600)).toEqual(['guest.died'])
   })
 
-  test('is not reported if the start failed, ran on another node, or was followed by a stop', () => {
-    expect(new Cluster(stopped).task('qmstart', { exit: 'start failed' }).pass(600)).toEqual([])
+  test('is not reported if the start ran on another node, or was followed by a stop', () => {
+    expect(new Cluster(stopped).task('qmstart', { exit: 'start failed', node: 'pve1' }).pass(600)).toEqual([])
     expect(new Cluster(stopped).task('qmstart', { node: 'pve1' }).pass(600)).toEqual([])
     expect(new Cluster(stopped).task('qmstart').task('qmstop').pass(600)).toEqual([])
   })
@@ -323,7 +341,7 @@ describe('a VM with a process', () => {
     const cluster = new Cluster().list(stopped)
     cluster.pass(60)
     expect(cluster.runningTask('qmstart', '100').list(running).pass(60)).toEqual([])
-    expect(cluster.task('qmstart', { exit: 'start failed: got timeout' }).pass(60)).toEqual([])
+    expect(cluster.task('qmstart', { exit: 'start failed: got timeout' }).pass(60)).toEqual(['guest.died'])
     expect(cluster.task('qmstart').pass(60)).toEqual(['guest.back'])
   })
 })

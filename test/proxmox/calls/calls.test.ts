@@ -354,15 +354,15 @@ describe('capabilities', () => {
   const release = (version: string) => answers({ version, release: version.slice(0, 3) })
 
   test.each([
-    ['7.2-3', { haGroups: true, haRules: false }],
-    ['8.4.1', { haGroups: true, haRules: false }],
-    ['9.0.3', { haGroups: false, haRules: true }],
-    ['9.2.11', { haGroups: false, haRules: true }],
-    ['10.0.1', { haGroups: false, haRules: true }],
-  ])('of %s', async (version, expected) => {
+    ['7.2-3', 7],
+    ['8.4.1', 8],
+    ['9.0.3', 9],
+    ['9.2.11', 9],
+    ['10.0.1', 10],
+  ])('of %s', async (version, major) => {
     nowMs += 3_600_000
     release(version)
-    await expect(writer.capabilities()).resolves.toMatchObject({ ...expected, version: { version } })
+    await expect(writer.capabilities()).resolves.toMatchObject({ version: { version, major } })
   })
 
   test('are asked for once, and again after silence, after a call that is not there, and in time', async () => {
@@ -374,16 +374,16 @@ describe('capabilities', () => {
     pve.answer((_, response) => json(response, 500, { data: null, message: 'VM is locked\n' }))
     await failureOf(writer.nodeTime('pve1'))
     release('9.2.11')
-    await expect(writer.capabilities()).resolves.toMatchObject({ haRules: false })
+    await expect(writer.capabilities()).resolves.toMatchObject({ version: { major: 8 } })
     pve.answer((_, response) => json(response, 501, { data: null, message: "Method 'GET /x' not implemented" }))
     await failureOf(writer.nodeTime('pve1'))
     release('9.2.11')
-    await expect(writer.capabilities()).resolves.toMatchObject({ haRules: true })
+    await expect(writer.capabilities()).resolves.toMatchObject({ version: { major: 9 } })
     pve.answer((hit) => void hit.socket.destroy())
     nowMs += 3_600_000
     await failureOf(writer.capabilities())
     release('9.2.11')
-    await expect(writer.capabilities()).resolves.toMatchObject({ haRules: true })
+    await expect(writer.capabilities()).resolves.toMatchObject({ version: { major: 9 } })
   })
 })
 

@@ -3,7 +3,7 @@ import { createProxmox } from '../../../src/proxmox/client.ts'
 import { PveFault } from '../../../src/simulator/base/fault.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { until } from '../../until.ts'
-import { createAuthority, deadAddress } from '../server.ts'
+import { createAuthority, deadAddress, json, startNode } from '../server.ts'
 
 /** Opens a cluster that notes the matching requests, and answers them only after `release`. */
 async function holdRequests(pattern: RegExp) {
@@ -82,4 +82,41 @@ test.each([504, 596])('a slow read is not repeated when a proxy stops waiting fo
 
   await expect(harness.reader.serviceStates('pve2')).rejects.toThrow(String(status))
   expect(paths).toHaveLength(1)
+})
+
+/** A client of a node that answers at once, except for its packages. */
+async function openNode() {
+  const authority = await createAuthority()
+  let releasePackages = (): void => {}
+  const node = await startNode(authority, {
+    handler({ url }, response) {
+      if (url.endsWith('/apt/versions')) releasePackages = () => json(response, 200, { data: [] })
+      else json(response, 200, { data: url.endsWith('/cluster/status') ? [ownEntry] : [] })
+    },
+  })
+  const token = { id: 'quorum@pve!read', secret: 'secret' }
+  const client = createProxmox({ cluster: 'main', endpoints: [node.url], auth: { token }, tls: { ca: authority.ca } })
+  onTestFinished(() => client.close().then(node.close))
+  return { node, client, releasePackages: () => releasePackages() }
+}
+
+const ownEntry = { type: 'node', id: 'node/pve1', name: 'pve1', nodeid: 0, online: 1, local: 1 }
+
+test('slow reads for many nodes pass their connections on', async () => {
+  const { node, client } = await openNode()
+  for (let i = 1; i <= 20; i++) await client.serviceStates(`pve${i}`)
+  expect(new Set(node.hits.map(({ socket }) => socket)).size).toBeLessThan(node.hits.length)
+})
+
+test('while a node lists its packages, no read uses a connection that was open to it', async () => {
+  const { node, client, releasePackages } = await openNode()
+  await client.clusterStatus()
+  const packages = client.installedPackages('pve1')
+  await node.reached(2)
+  await client.storageConfig()
+  releasePackages()
+  await packages
+  await client.storageConfig()
+
+  expect(node.hits.map(({ headers }) => headers.connection)).toEqual(['keep-alive', 'close', 'close', 'keep-alive'])
 })

@@ -178,7 +178,7 @@ describe('power', () => {
       pending: '2048',
     })
     expect(ended(await lab.run('POST', vm(100, '/status/reboot')))).toBe('OK')
-    await cluster().clock.sleep(3)
+    await cluster().clock.sleep(5)
     expect((await lab.call('GET', vm(100, '/status/current'))).data).toMatchObject({
       status: 'running',
       maxmem: 2 * GIB,
@@ -238,7 +238,7 @@ describe('clones', () => {
       description: 'copy',
     })
     await pass(10)
-    expect(guest(100)).toMatchObject({ lock: 'clone', keys: { description: 'copy', cores: 2 } })
+    expect(guest(100)).toMatchObject({ lock: 'clone', keys: { description: ' qmclone temporary file' } })
     expect(task.percent).toBeGreaterThan(20)
     const copied = task.lines.filter((line) => line.startsWith('transferred'))
     expect(copied[0]).toBe('transferred 0.0 B of 16.0 GiB (0.00%)')
@@ -246,7 +246,7 @@ describe('clones', () => {
     await pass(40)
     expect(ended(task)).toBe('OK')
     expect(task.endtime! - task.starttime).toBeGreaterThan(30)
-    expect(guest(100).keys.scsi0).toBe('Storage:vm-100-disk-0,size=16G')
+    expect(guest(100).keys).toMatchObject({ description: 'copy', cores: 2, scsi0: 'Storage:vm-100-disk-0,size=16G' })
   })
 
   test('that are stopped vanish again', async () => {

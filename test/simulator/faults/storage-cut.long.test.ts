@@ -92,7 +92,7 @@ test('cut: its node calls it inactive, the cluster unknown after five minutes, a
     'storage/pve3/Storage available',
   ])
   const contents = await lab.call('GET', '/nodes/pve1/storage/Storage/content')
-  expect(contents).toMatchObject({ status: 500, reason: "no such volume group 'vg_array'" })
+  expect(contents).toMatchObject({ status: 200, data: [] })
   expect((await lab.call('GET', '/nodes/pve2/storage/Storage/content')).status).toBe(200)
 })
 

@@ -1,5 +1,5 @@
 /**
- * Replays the recordings of `storage/` and `signals/`, which are single calls and no complete story.
+ * Replays the recordings of `storage/`, `signals/` and `qdevice/`, which are single calls and no complete story.
  *
  * The calls that led to them were not kept. So a scene brings a simulated cluster into the same situation, through its
  * API where it can, and then plays the recordings by name. The clock moves only while something waits.
@@ -13,7 +13,7 @@ import { applyTasks, recordedTasks, SECRET } from '../../cluster/ha/recorded-sit
 import { dataOf, Player, type Recording, type Rules, readRecordings } from '../replay.ts'
 import { compareRrdData, compareTask, isUpid, taskOf } from '../story.ts'
 
-export const singleCalls: Recording[] = ['storage', 'signals']
+export const singleCalls: Recording[] = ['storage', 'signals', 'qdevice']
   .flatMap((folder) =>
     readdirSync(new URL(`../../recordings/${folder}`, import.meta.url)).map((file) => `${folder}/${file}`),
   )
@@ -76,6 +76,13 @@ export class Scene {
         : await this.player.play(recording, { rules })
       this.differences.set(recording, differences)
     }
+  }
+
+  /** For a call that was repeated while its answer changed: plays the first that has not been played. */
+  async playNext(name: string): Promise<void> {
+    const recording = findRecordings(name).find((candidate) => !this.differences.has(candidate))!
+    const judgeSilence = (error: Error) => (recording.status ? [error.message] : [])
+    this.differences.set(recording, await this.player.play(recording).catch(judgeSilence))
   }
 
   /** Runs a task, and compares its log with the recorded one. */

@@ -2,6 +2,8 @@
 import { beforeAll, expect, test } from 'vitest'
 import { type Members, startRecordedSim } from '../../cluster/ha/recorded-site.ts'
 import type { Recording } from '../replay.ts'
+import { playLostArray } from './array-scene.ts'
+import { playPair } from './qdevice-scenes.ts'
 import { Scene, singleCalls } from './scene.ts'
 import { playBoots, playLinuxVm, playNodes } from './signal-scenes.ts'
 import { playArrayAndNas, playDirectory, playThinPool } from './storage-scenes.ts'
@@ -27,9 +29,11 @@ function playFirst(
 }
 
 playFirst(playArrayAndNas, 0)
+playFirst(playLostArray, 2)
 playFirst(playThinPool, 0)
 playFirst(playDirectory, 0)
 playFirst(playNodes, 3)
+playFirst(playPair, 3, 'running')
 playFirst(playLinuxVm, 3)
 playFirst(playBoots, 3, 'running')
 

@@ -27,7 +27,7 @@ const missingUnits = [
   'spiceproxy',
 ]
 
-function prepareOffice({ cluster, pve1, player }: Scene): void {
+export function prepareOffice({ cluster, pve1, player }: Scene): void {
   player.ourNames.set('10.77.0.', '10.99.0.')
   pve1.config.corosync!.name = 'office'
   for (const node of cluster.nodes) {
@@ -56,7 +56,7 @@ function prepareOffice({ cluster, pve1, player }: Scene): void {
   cluster.shared.set('dir:/mnt/nas', { total: 252 * GIB, baseUsed: 0, volumes: [snippet] })
 }
 
-function addSmallVm({ cluster }: Scene, vm: Omit<Parameters<typeof addGuest>[1], 'keys'>): void {
+export function addSmallVm({ cluster }: Scene, vm: Omit<Parameters<typeof addGuest>[1], 'keys'>): void {
   const scsi0 = `nas:${vm.vmid}/vm-${vm.vmid}-disk-0.qcow2,size=64M`
   addGuest(cluster, { ...vm, keys: { memory: '64', scsi0, net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr1' } })
 }

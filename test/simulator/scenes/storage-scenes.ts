@@ -12,9 +12,9 @@ const targetPrefix = 'iqn.2001-05.com.example:array'
 const template = 'vztmpl/alpine-3.22-default_20260101_amd64.tar.gz'
 const backupOptions = { compress: 'zstd', mode: 'snapshot', 'notes-template': '{{guestname}}', remove: 0 }
 
-const makeBacking = (total: number, volumes: Volume[] = []): Backing => ({ total, baseUsed: 0, volumes })
+export const makeBacking = (total: number, volumes: Volume[] = []): Backing => ({ total, baseUsed: 0, volumes })
 const makeTemplate = (): Volume => ({ name: template, content: 'vztmpl', format: 'tgz', size: 1_067_563, ctime: 1 })
-const lunName = (lun: number): string => `0.0.${lun}.scsi-360000000000000000e0000000001000${lun}`
+export const lunName = (lun: number): string => `0.0.${lun}.scsi-360000000000000000e0000000001000${lun}`
 
 /** Gives pve1 the hardware of the recordings, and the two storages of an installation. */
 function install({ pve1 }: Scene): void {

@@ -20,6 +20,7 @@ import { diagnoseFaults } from '../../../features/incidents/faults/diagnose.ts'
 import { IncidentUpdater } from '../../../features/incidents/incident-updater.ts'
 import { endMutesOfReplacedGuests } from '../../../features/incidents/mutes.ts'
 import { readCluster } from '../../../features/incidents/read-cluster.ts'
+import { addStorageDependents } from '../../../features/incidents/storage-dependents.ts'
 import { VerdictPoster } from '../../../features/incidents/verdicts/verdict-poster.ts'
 import { OutageFollower } from '../../../features/power/outage-follower.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
@@ -85,6 +86,7 @@ export function createIncidentUpdater(
     endMutesOfReplacedGuests: (applied) => endMutesOfReplacedGuests(applied, { oncall, proxmox, cluster }),
     audit: runtime.audit.log.append,
     readCluster: async (options) => read({ ...options, signals: await signals.read(cluster) }),
+    addStorageDependents: (applied) => addStorageDependents(proxmox, applied),
     diagnose: (faults, signal) => diagnoseFaults(proxmox, faults, signal),
     startBlockers: new StartBlockerCache(proxmox),
     power: {

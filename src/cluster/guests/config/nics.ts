@@ -41,3 +41,24 @@ function parseNic(key: string, value: string): Nic {
     options,
   }
 }
+
+/** An address that a guest does not get by DHCP, and where its card is plugged in. */
+export interface FixedAddress extends Pick<Nic, 'key' | 'bridge' | 'vlan'> {
+  /** `10.0.0.5/24`. */
+  cidr: string
+  gateway: string | undefined
+}
+
+/** A container has its addresses in the card, and a VM in the key of cloud-init with the same number. */
+export function parseFixedAddresses(config: GuestConfig): FixedAddress[] {
+  return entriesMatching(config, /^(?:net|ipconfig)\d+$/).flatMap(([addressKey, value]) => {
+    const key = addressKey.replace('ipconfig', 'net')
+    const { bridge, vlan } = parseNic(key, config[key] ?? '')
+    const { ip = '', gw, ip6 = '', gw6 } = parseOptions(value)
+    const addresses = [
+      { key, bridge, vlan, cidr: ip, gateway: gw },
+      { key, bridge, vlan, cidr: ip6, gateway: gw6 },
+    ]
+    return addresses.filter(({ cidr }) => cidr.includes('/'))
+  })
+}

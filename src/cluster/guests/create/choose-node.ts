@@ -2,13 +2,14 @@
  * Chooses the node for a new guest, or checks the one that a person has named.
  *
  * Proxmox does not place guests: the call that creates one names its node. A node is ruled out if it has fewer cores or
- * less memory in total than the guest, or lacks the wanted storage or ISO image. Free memory only sets the order, since
- * Proxmox allows overcommitting it. A "drained" node is one that `node drain` has emptied for maintenance.
+ * less memory in total than the guest, or lacks the wanted storage, ISO image or bridge. Free memory only sets the order,
+ * since Proxmox allows overcommitting it. A "drained" node is one that `node drain` has emptied for maintenance.
  */
 import { UserError } from '../../../core/errors.ts'
 import { isUp } from '../../../core/evidence/node-liveness.ts'
 import { findNode } from '../../../core/guests/find.ts'
 import type { GuestPlacement } from '../../../core/order.ts'
+import { requestEach } from '../../../core/parallel.ts'
 import type { Node, Proxmox, Resources, StorageOnNode } from '../../../proxmox/port.ts'
 import { findIso, type Iso, isIsoNamed, isosOn, nodesWithIso } from '../../storage/iso.ts'
 import { freeMemoryOf, readNodesWithoutCaches } from '../free-memory.ts'
@@ -23,6 +24,8 @@ interface Requirements {
   storage?: string | undefined
   /** File name or volume id. */
   iso?: string | undefined
+  /** It takes a request, so the other nodes are asked only if the best one fails. */
+  hasNetworks?: ((node: string) => Promise<boolean>) | undefined
 }
 
 interface Circumstances {
@@ -67,11 +70,20 @@ export async function chooseNode(
       { nodes, guests: resources.guests },
       work,
     )
-  const { placement, iso } =
+  const chooseAmong = async (among: readonly Node[]) =>
     required.iso === undefined
-      ? { placement: place(candidates), iso: undefined }
-      : await placeWithIso(proxmox, resources, { candidates, place }, required.iso)
+      ? { placement: place(among), iso: undefined }
+      : placeWithIso(proxmox, resources, { candidates: among, place }, required.iso)
 
+  let choice = await chooseAmong(candidates)
+  const { hasNetworks } = required
+  if (hasNetworks && candidates.length > 1 && !(await hasNetworks(choice.placement.nodes[0]!))) {
+    const answers = await requestEach(candidates, ({ name }) => hasNetworks(name))
+    // If no node has them, the later check of the bridge explains the reason.
+    if (answers.includes(true)) choice = await chooseAmong(candidates.filter((_, i) => answers[i]))
+  }
+
+  const { placement, iso } = choice
   const node = candidates.find(({ name }) => name === placement.nodes[0])!
   if (given === undefined) refuseClosedChoice(node.name, closed)
   return { node, iso, placement }

@@ -22,6 +22,7 @@ import {
   chooseGuest,
   chooseVmid,
   isCreatedBy,
+  isLostRace,
   jobMarker,
   listOwnTasks,
   retryTakenVmid,
@@ -115,7 +116,7 @@ export const cloneOptions = (order: CloneOrder, sourceNode: string): Params => (
 })
 
 /** The new VMID according to the log of a clone task: newer versions name it, in older ones only the new disks do. */
-async function readNewVmidFromLog(proxmox: Proxmox, upid: string, source: number): Promise<number | undefined> {
+export async function readNewVmidFromLog(proxmox: Proxmox, upid: string, source: number): Promise<number | undefined> {
   const { lines } = await proxmox.taskLog(upid, { start: 0, limit: searchedLogLineCount })
   for (const line of lines) {
     const loggedVmid = /\bwith ID (\d+)/.exec(line)?.[1]
@@ -172,6 +173,7 @@ async function createsChosenVmid(
   for (const task of await listCloneTasks(context, sourceNode)) {
     // Earlier attempts have failed before they could log a new disk.
     if (lockTimeout.test(task.exit ?? '')) continue
+    if (task.upid !== upid && isLostRace(task.exit ?? '', vmid)) continue
     if ((await readNewVmidFromLog(proxmox, task.upid, payload.source)) === undefined) upidsWithoutVmid.push(task.upid)
   }
   // If only this task has an unclear log, it must be ours. Following a wrong task is better than cloning twice.

@@ -10,14 +10,16 @@ import type { CommonPlanContext, RunPlan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { findNode } from '../../../core/guests/find.ts'
 import { interpolate } from '../../../core/language.ts'
-import { optionalField } from '../../../core/message.ts'
+import { type Field, optionalField } from '../../../core/message.ts'
 import type { GuestPlacement } from '../../../core/order.ts'
 import type { ValuesOf } from '../../../core/placeholders.ts'
+import type { Strings } from '../../../core/ports.ts'
 import { shellOptions } from '../../../core/shell.ts'
 import { formatSize } from '../../../core/values/args.ts'
 import type { StorageOnNode } from '../../../proxmox/port.ts'
 import { lacksLinkedClones, snapshotSupport } from '../../storage/storage-features.ts'
 import type { Disk } from '../config/drives.ts'
+import type { FixedAddress } from '../config/nics.ts'
 import { parseConfig } from '../config/parse.ts'
 import { type GuestFacts, refuseLocked } from '../guest.ts'
 import { warnOfLocalStorage } from '../site-advice.ts'
@@ -113,6 +115,12 @@ export async function planClone(
   }
 }
 
+/** Proxmox gives a clone new MAC addresses, but the IP addresses of its source. */
+export function warnOfInheritedAddresses(addresses: readonly FixedAddress[], { newGuest }: Strings): Field[] {
+  const value = addresses.map(({ key, cidr }) => `${key}: ${cidr}`).join(', ')
+  return value === '' ? [] : [{ name: newGuest.inherited, value, tone: 'warning' }]
+}
+
 /** The nodes on which Proxmox can create a clone: others than that of the source only if all storages are shared with them. */
 export function nodesForClone(source: GuestFacts, typedStorage: string | undefined): GuestFacts['nodes'] {
   const snippetStorages = parseConfig(source.config).snippets.map(({ storage }) => storage)
@@ -144,8 +152,11 @@ function isFullClone({ guest, called, config, storages }: GuestFacts, wanted: Wa
   const storageWithoutLinks = parseConfig(config)
     .disks.flatMap(({ storage }) => findStorage(storages, guest.node, storage) ?? [])
     .find(({ type }) => lacksLinkedClones(type, guest.kind))
-  if (wanted.full === undefined)
-    return !guest.template || storageWithoutLinks !== undefined || wanted.storage !== undefined
+  const plainDisk = parseConfig(config).disks.find((disk) =>
+    lacksBaseVolume(disk, findStorage(storages, guest.node, disk.storage)?.type),
+  )
+  const canLink = guest.template && !storageWithoutLinks && !plainDisk
+  if (wanted.full === undefined) return !canLink || wanted.storage !== undefined
 
   // A linked clone was asked for.
   const values = { source: called, new: wanted.name }
@@ -153,7 +164,17 @@ function isFullClone({ guest, called, config, storages }: GuestFacts, wanted: Wa
   if (wanted.storage !== undefined) throw new UserError('linked-stays', { ...values, storage: wanted.storage })
   if (storageWithoutLinks)
     throw new UserError('no-links', { ...values, storage: storageWithoutLinks.storage, type: storageWithoutLinks.type })
+  if (plainDisk) throw new UserError('no-base-volume', { ...values, volid: plainDisk.volid }).withCode('no-links')
   return false
+}
+
+/**
+ * Converting a guest to a template renames its disks to `base-…`, but setting `template: 1` does not. Btrfs links any volume,
+ * plugins of other vendors have their own names, and a TPM state is always copied.
+ */
+function lacksBaseVolume({ kind, volid }: Disk, storageType = ''): boolean {
+  const needsBase = kind !== 'tpm' && storageType !== 'btrfs' && snapshotSupport(storageType) !== 'never'
+  return needsBase && !/[:/]base(?:vol)?-[^/]+$/.test(volid)
 }
 
 function refuseOtherNode(

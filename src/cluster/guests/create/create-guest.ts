@@ -1,5 +1,5 @@
 /**
- * The job steps that create or restore a guest exactly once, and the report on what a failed attempt has left.
+ * The job steps that create or restore a guest exactly once.
  *
  * Proxmox only suggests a free VMID and cannot reserve it. Jobs avoid each other by claiming the VMID in Redis, and
  * choose again if another client takes it first. Each choice is a stored step: `choose`, then `choose#2`.
@@ -11,18 +11,17 @@
  */
 
 import { UserError } from '../../../core/errors.ts'
-import { interpolate } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import { defineStep, type StoredSteps } from '../../../core/steps.ts'
-import type { Leftover, RunContext } from '../../../core/worker.ts'
+import type { RunContext } from '../../../core/worker.ts'
 import { firstJobOf } from '../../../engine/jobs/runs.ts'
 import type { TaskFilter } from '../../../proxmox/calls/task.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
+import { explainLine } from '../../../proxmox/explain.ts'
 import type { Params } from '../../../proxmox/http/params.ts'
 import type { GuestConfig, GuestRef, Proxmox, Task } from '../../../proxmox/port.ts'
-import { describeLeftDisks } from '../disks/left-disks.ts'
 import { computeExpiry, withExpiry } from '../expiry/expiry.ts'
-import { guestTitle, isUnnamed, nameKey } from '../guest.ts'
+import { isUnnamed, nameKey } from '../guest.ts'
 import { taskType, type WithSteps } from '../guest-job.ts'
 
 /** It has one iteration for each VMID that the job tries. */
@@ -33,7 +32,7 @@ const findEarlierGuest = defineStep('choose', 0).returning<GuestRef | null>()
 /** The description that a job gives to the VM that it creates. After a crash it proves whose VM that is. */
 export const jobMarker = (job: string): string => `Quorum job ${job}`
 
-type Context = Pick<RunContext<unknown, never>, 'proxmox' | 'job' | 'claim' | 'addCardFields'>
+type Context = Pick<RunContext<unknown, never>, 'proxmox' | 'job' | 'claim'>
 
 /** In a shell command: the lowest free VMID. */
 export const nextVmid = '$(pvesh get /cluster/nextid)'
@@ -82,22 +81,40 @@ const computeVmidOffset = (job: string, iteration: number): number =>
 const maxAttempts = 20
 
 /**
+ * Whether this message of Proxmox says that another client has taken a new VMID, or is taking it. That client holds the VMID's
+ * lock while it works on the same node.
+ */
+export function isLostRace(message: string, vmid: number): boolean {
+  const { code, values } = explainLine(message) ?? {}
+  if (code === 'guest-busy') return Number(values?.vmid) === vmid
+  return code === 'vmid-taken' || /unable to (?:create|restore) \w+ \d+ - \w+ is locked/.test(message)
+}
+
+/**
  * Proxmox cannot reserve a VMID, so another client may take it after it was chosen: then both functions are
- * called again, unless a person gave the VMID.
+ * called again, unless a person gave the VMID. The card shows a chosen VMID only once it is the job's.
  */
 export async function retryTakenVmid<T>(
-  { payload, addCardFields }: { payload: { vmid?: number | undefined } } & Pick<Context, 'addCardFields'>,
+  { payload, proxmox, job, hasFinishedStep, addCardFields }: WithSteps<'choose', { vmid?: number | undefined }>,
   choose: (iteration: number) => Promise<NewGuest>,
   create: (vm: NewGuest, iteration: number) => Promise<T>,
 ): Promise<T> {
   for (let iteration = 1; ; iteration++) {
+    // A VMID that was given up before a crash may be free again, and would get a second guest.
+    if (job.mayHaveActed && hasFinishedStep('choose', iteration + 1)) continue
+
     const vm = await choose(iteration)
-    await addCardFields([{ name: 'VMID', value: String(vm.vmid) }])
     try {
-      return await create(vm, iteration)
+      const guest = await create(vm, iteration)
+      await addCardFields([{ name: 'VMID', value: String(vm.vmid) }])
+      return guest
     } catch (error) {
-      const isTaken = error instanceof UserError && error.code === 'vmid-taken' && payload.vmid === undefined
-      if (!isTaken || iteration >= maxAttempts) throw error
+      // The task of a restore begins only after Proxmox has given it the VMID.
+      if (!(error instanceof UserError) || String(error.values.type).endsWith('restore')) throw error
+      if (error.code !== 'vmid-taken' && !isLostRace(error.raw ?? '', vm.vmid)) throw error
+
+      if (error.code !== 'vmid-taken') await refuseTakenVmid(proxmox, payload.vmid)
+      if (payload.vmid !== undefined || iteration >= maxAttempts) throw error
     }
   }
 }
@@ -170,10 +187,12 @@ type SearchContext = Pick<WithSteps<never, NewGuestOrder>, 'payload' | 'proxmox'
 async function readCandidates({ payload, proxmox, job }: SearchContext) {
   if (!job.mayHaveActed) return []
   const guests = (await proxmox.resources()).guests.filter((guest) => guest.name === payload.name || isUnnamed(guest))
-  return requestEach(guests, async (guest) => {
+  const candidates = await requestEach(guests, async (guest) => {
     const config = await readConfig(proxmox, guest)
     return { ...guest, config, hasMark: config?.description?.includes(jobMarker(job.id)) === true }
   })
+  // Somebody else's clone of the job's guest inherits the description, and is listed without a name at first.
+  return candidates.filter(({ kind, config }) => (config?.[nameKey(kind)] ?? payload.name) === payload.name)
 }
 
 /** The `hasActed` of workers that create a guest: a new plan would take it for another guest of the same name. */
@@ -247,11 +266,11 @@ async function mayBeCreatedBy(
 }
 
 /** What a failed restore leaves of a new VM. */
-const isEmpty = (config: GuestConfig | undefined): boolean =>
+export const isEmpty = (config: GuestConfig | undefined): boolean =>
   config !== undefined && Object.keys(config).every((key) => key === 'digest' || key === 'lock')
 
 /** Undefined if there is no such VM on the node: lists may still have a VM that was deleted a second ago. */
-async function readConfig(proxmox: Proxmox, guest: GuestRef) {
+export async function readConfig(proxmox: Proxmox, guest: GuestRef): Promise<GuestConfig | undefined> {
   try {
     return await proxmox.guestConfig(guest)
   } catch (error) {
@@ -261,61 +280,8 @@ async function readConfig(proxmox: Proxmox, guest: GuestRef) {
 }
 
 /** The guests that a job has chosen, the newest last. */
-function listChosenGuests(results: StoredSteps): NewGuest[] {
+export function listChosenGuests(results: StoredSteps): NewGuest[] {
   return results.listIterations('choose').flatMap((iteration) => results.get(chooseGuest.forIteration(iteration)) ?? [])
 }
 
 export const chosenVmids = (results: StoredSteps): number[] => listChosenGuests(results).map(({ vmid }) => vmid)
-
-interface FailedOrder {
-  name: string
-  /** Default: qemu. */
-  kind?: GuestRef['kind'] | undefined
-  storage?: string | undefined
-  /** The volumes of a restored container that go to other storages. */
-  mounts?: object | undefined
-}
-
-type FailedJob = Pick<RunContext<FailedOrder, never>, 'payload' | 'proxmox' | 'job' | 'strings'> & {
-  results: StoredSteps
-}
-
-/** The steps that write only to the new guest, so that nothing but its disks can remain of them without it. */
-const newGuestSteps = ['create', 'clone', 'configure', 'resize', 'isolate', 'start', 'stop', 'delete']
-
-/** The `leftovers` of a job that creates a guest: the guest, or the disks that have remained without it. */
-export async function describeLeftGuests(context: FailedJob): Promise<Leftover[]> {
-  const { payload, proxmox, job, results, strings } = context
-  // Earlier VMIDs were given up because they belong to somebody else.
-  const chosen = listChosenGuests(results).at(-1)
-  if (!chosen) return []
-
-  // The list lags behind, so it only says where to look for a guest that is not on the chosen node.
-  const { vmid } = chosen
-  const listed = (await proxmox.resources()).guests.find((guest) => guest.vmid === vmid)
-  const { node, kind } = listed ?? { node: chosen.node, kind: payload.kind ?? 'qemu' }
-  const config = await readConfig(proxmox, { node, kind, vmid })
-  if (config && !isLeftByJob(config, job.id)) return []
-
-  const values = { guest: guestTitle({ kind, vmid, name: payload.name }), node, vmid }
-  const guestLines = config
-    ? [interpolate(strings.guests.leftGuest, values)]
-    : newGuestSteps.map((undone) => ({ undone }))
-  const isComplete = config !== undefined && config.lock === undefined && !isEmpty(config)
-  if (isComplete) return guestLines
-
-  const isTakenElsewhere = !config && !(await proxmox.nextId(vmid)).free
-  if (isTakenElsewhere)
-    return [interpolate(strings.common.leftUnknown, { reason: interpolate(strings.common.vmidInUse, { vmid }) })]
-
-  const storage = payload.mounts ? undefined : payload.storage
-  const search = { vmid, node, storage, configs: config ? [config] : [] }
-  return [...guestLines, ...(await describeLeftDisks(proxmox, search, job.language))]
-}
-
-/** An interrupted clone or restore has no description yet. */
-function isLeftByJob(config: GuestConfig, job: string): boolean {
-  if (config.description?.includes(jobMarker(firstJobOf(job)))) return true
-  const isUnfinished = config.lock === 'clone' || (config.lock === 'create' && config.description === undefined)
-  return isUnfinished || isEmpty(config)
-}

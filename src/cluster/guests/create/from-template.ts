@@ -17,20 +17,24 @@ import type { Strings } from '../../../core/ports.ts'
 import { shellOptions } from '../../../core/shell.ts'
 import { type Disk, formatSize, MiB } from '../../../core/values/args.ts'
 import type { JobRequest } from '../../../core/worker.ts'
+import type { GuestNetwork } from '../../../proxmox/port.ts'
+import { checkAddresses } from '../address-check.ts'
 import { parseOptions, printOptions } from '../config/grammar.ts'
+import { type Nic, parseFixedAddresses } from '../config/nics.ts'
 import { parseConfig } from '../config/parse.ts'
 import { lifetimeField } from '../expiry/expiry.ts'
 import { type GuestFacts, readGuest } from '../guest.ts'
 import type { WithStrings } from '../guest-command.ts'
-import { addressOptions, chooseBridge, describeNic, refuseUnknownBridge } from '../network.ts'
+import { addressOptions, chooseConnection, describeNic, refuseUnfitBridge } from '../network.ts'
 import { formatTags } from '../tags.ts'
 import { chooseNode } from './choose-node.ts'
 import { chooseStorage } from './choose-storage.ts'
 import { CloneOrder } from './clone-guest.ts'
-import { type CloneContext, nodesForClone, planClone } from './clone-plan.ts'
+import { type CloneContext, nodesForClone, planClone, warnOfInheritedAddresses } from './clone-plan.ts'
 import { readClosedNodes } from './closed-nodes.ts'
 import { describeSshKeys, parseSshKeys, requireCloudInit } from './cloud-init.ts'
 import type { NewGuestArgs } from './new-guest.ts'
+import { createNetworkTest, warnOfUnfitCards } from './node-networks.ts'
 import { readCurrentWork } from './placement.ts'
 
 /** The payload of the worker `vm-from-template`. What it does not name stays as in the template. */
@@ -115,7 +119,10 @@ export async function planFromTemplate(
   // For a node that a person has named, `planClone` says why it cannot take the clone.
   const eligible = args.node === undefined ? nodesForClone(template, storage) : template.nodes
   const limits = { given: args.node, eligible, cluster, closed, work }
-  const { placement } = await chooseNode(proxmox, template, calculateSizes(template, settings), limits)
+  const otherCards = listOtherCards(template)
+  const hasNetworks = createNetworkTest(context, (offered) => [chooseFirstCard(args, template, offered), ...otherCards])
+  const required = { ...calculateSizes(template, settings), hasNetworks }
+  const { placement } = await chooseNode(proxmox, template, required, limits)
   const node = placement.nodes[0]!
   const clone = await planClone(context, template, { ...args, node, storage }, { closed, placement })
 
@@ -133,12 +140,23 @@ export async function planFromTemplate(
     user: hasUserSnippet ? undefined : config.sshkeys && config.ciuser,
   }
 
+  if (order.nic) config[order.nic.key] = printOptions({ bridge: order.nic.bridge, tag: order.nic.vlan })
+  const addresses = parseFixedAddresses(config)
+  const inherited = addresses.filter(({ cidr }) => cidr !== args.ip)
+  const strings = services.strings[caller.language]
+  const fields = [
+    ...clone.plan.fields,
+    ...describeOrder(order, template, strings),
+    ...warnOfInheritedAddresses(inherited, strings),
+    ...(await warnOfUnfitCards(context, node, otherCards)),
+  ]
+  const change = { addresses, isRunningAfter: order.start, before: template.config }
+
   const values = { name: args.name, node, source: template.guest.name }
   return planJob(worker.job(order), {
-    ...clone.plan,
+    ...(await checkAddresses(context, { ...clone.plan, fields }, change)),
     title: translate('title', values),
     running: translate('running', values),
-    fields: [...clone.plan.fields, ...describeOrder(order, template, services.strings[caller.language])],
     explain: {
       shell: [clone.shellLine, ...listShellLinesAfterClone(order, template)],
       clicks: [translate('clickTemplate', values)],
@@ -166,6 +184,7 @@ function planSizeSettings({ cores, memory }: TemplateArgs, { config }: GuestFact
 }
 
 const findFirstNicKey = ({ config }: GuestFacts): string => parseConfig(config).nics[0]?.key ?? 'net0'
+const listOtherCards = ({ config }: GuestFacts): Nic[] => parseConfig(config).nics.slice(1)
 const findAddressKey = (template: GuestFacts): string => findFirstNicKey(template).replace('net', 'ipconfig')
 
 function planCloudInitSettings(args: TemplateArgs, template: GuestFacts): Settings {
@@ -191,23 +210,33 @@ function calculateSizes({ config }: GuestFacts, settings: Settings): { cores: nu
   return { cores: Number(cores) * sockets, memoryBytes: memoryMiB * MiB }
 }
 
-/** @throws UserError `unknown-bridge`, also if the node lacks the bridge of the template */
+type Card = NonNullable<TemplateOrder['nic']>
+
+/** The first card of the new VM on a node with these networks. */
+function chooseFirstCard({ bridge, vlan }: TemplateArgs, template: GuestFacts, networks: GuestNetwork[]): Card {
+  const key = findFirstNicKey(template)
+  const inherited = parseOptions(template.config[key])
+
+  // The template's tag does not follow the card to a network that takes none, such as a vnet that has its own VLAN.
+  const dropsTag = networks.some(({ name, takesVlans }) => name === bridge && !takesVlans)
+  const inheritedVlan = dropsTag ? undefined : Number(inherited.tag)
+  return { key, ...chooseConnection(networks, { bridge: bridge ?? inherited.bridge, vlan: vlan ?? inheritedVlan }) }
+}
+
+/** @throws UserError `unknown-bridge`, `vlan-not-allowed`, also for the cards of the template */
 async function planNic(
   { args, proxmox, signal }: Context,
   template: GuestFacts,
   node: string,
-): Promise<TemplateOrder['nic']> {
-  const key = findFirstNicKey(template)
-  const inherited = parseOptions(template.config[key])
-
-  const bridges = await proxmox.bridges(node, { signal })
-  const bridge = args.bridge ?? inherited.bridge ?? chooseBridge(bridges)
+): Promise<Card | undefined> {
+  const networks = await proxmox.guestNetworks(node, { signal })
+  const firstCard = chooseFirstCard(args, template, networks)
+  const neededCards = args.start === false ? [firstCard] : [firstCard, ...listOtherCards(template)]
   // Proxmox lists no bridge to a token without SDN.Audit.
-  if (bridges.length > 0) refuseUnknownBridge(bridges, node, bridge)
+  if (networks.length > 0) for (const card of neededCards) refuseUnfitBridge(networks, node, card)
 
   const keepsCardOfTemplate = [args.bridge, args.vlan, args.ip].every((value) => value === undefined)
-  if (keepsCardOfTemplate) return undefined
-  return { key, bridge, vlan: (args.vlan ?? Number(inherited.tag)) || undefined }
+  return keepsCardOfTemplate ? undefined : firstCard
 }
 
 function planResize(

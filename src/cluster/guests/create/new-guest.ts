@@ -16,11 +16,13 @@ import type { Strings } from '../../../core/ports.ts'
 import { arg, type Disk, formatSize, GiB, MiB } from '../../../core/values/args.ts'
 import type { GuestRef, Node, StorageOnNode } from '../../../proxmox/port.ts'
 import type { Iso } from '../../storage/iso.ts'
+import { checkAddresses } from '../address-check.ts'
 import { printOptions } from '../config/grammar.ts'
+import { parseFixedAddresses } from '../config/nics.ts'
 import { lifetimeField } from '../expiry/expiry.ts'
 import { freeMemoryOf } from '../free-memory.ts'
 import type { WithStrings } from '../guest-command.ts'
-import { chooseBridge, describeNic, nicArgs, refuseUnknownBridge } from '../network.ts'
+import { chooseConnection, describeNic, nicArgs, refuseUnfitBridge } from '../network.ts'
 import { warnOfLocalStorage } from '../site-advice.ts'
 import { formatTags } from '../tags.ts'
 import { chooseNode } from './choose-node.ts'
@@ -29,6 +31,7 @@ import { readClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
 import { parseSshKeys } from './cloud-init.ts'
 import { refuseTakenVmid } from './create-guest.ts'
 import { warnOfNamesakes } from './namesakes.ts'
+import { createNetworkTest } from './node-networks.ts'
 import { readCurrentWork, toStorageLock } from './placement.ts'
 
 /** The arguments that `vm create` and `ct create` have with the same meaning and default. */
@@ -102,15 +105,22 @@ export async function planNewGuest(
   proxmox.memo?.readAhead(proxmox.managerStatus({ signal }), proxmox.capabilities())
   const [resources, work] = await Promise.all([readResources(proxmox, signal), readCurrentWork(context)])
   const closed = await readClosedNodes(context, resources.nodes)
-  const required = { cores, memoryBytes: memoryMiB * MiB, storage: disk.storage ?? args.storage, iso }
+  const namesNetwork = args.bridge !== undefined || args.vlan !== undefined
+  const hasNetworks = namesNetwork
+    ? createNetworkTest(context, (offered) => [chooseConnection(offered, args)])
+    : undefined
+  const required = { cores, memoryBytes: memoryMiB * MiB, storage: disk.storage ?? args.storage, iso, hasNetworks }
   const chosen = await chooseNode(proxmox, resources, required, { given: args.node, cluster, closed, work })
   const node = chosen.node.name
   const chosenStorage = chooseStorage(resources.storages, node, { kind, storage: args.storage, disk })
   const { storage, type } = chosenStorage
 
-  const [bridges] = await Promise.all([proxmox.bridges(node, { signal }), refuseTakenVmid(proxmox, args.vmid, signal)])
-  if (args.bridge !== undefined) refuseUnknownBridge(bridges, node, args.bridge)
-  const bridge = args.bridge ?? chooseBridge(bridges)
+  const [networks] = await Promise.all([
+    proxmox.guestNetworks(node, { signal }),
+    refuseTakenVmid(proxmox, args.vmid, signal),
+  ])
+  const { bridge, vlan } = chooseConnection(networks, args)
+  if (args.bridge !== undefined || networks.length > 0) refuseUnfitBridge(networks, node, { bridge, vlan })
 
   const layout: GuestLayout = {
     kind,
@@ -123,14 +133,14 @@ export async function planNewGuest(
     diskGiB: Math.ceil(disk.bytes / GiB),
     tags: await formatTags(proxmox, args.tags, signal),
     bridge,
-    vlan: args.vlan || undefined,
+    vlan,
     sshKeys,
   }
 
   const warnings = warnOfClosedNode(node, closed, strings)
   warnings.push(...warnOfLocalStorage(chosenStorage, resources, strings))
   warnings.push(...warnOfLittleMemory(chosen.node, required.memoryBytes, strings))
-  if (bridges.length === 0) warnings.push(interpolate(strings.newGuest.bridgesUnknown, { node, bridge }))
+  if (networks.length === 0) warnings.push(interpolate(strings.newGuest.bridgesUnknown, { node, bridge }))
 
   const plan: PlannedGuest['plan'] = {
     title: translate('title', { name, node }),
@@ -142,10 +152,13 @@ export async function planNewGuest(
     warnings,
   }
 
+  const addresses = parseFixedAddresses({ net0: printNic(layout, args) })
+  const checkedPlan = await checkAddresses(context, plan, { addresses, isRunningAfter: args.start ?? true })
+
   return {
     ...layout,
     storages: resources.storages,
-    plan: warnOfNamesakes(plan, { name, guests: resources.guests }, strings),
+    plan: warnOfNamesakes(checkedPlan, { name, guests: resources.guests }, strings),
   }
 }
 
@@ -158,15 +171,17 @@ function warnOfLittleMemory(node: Node, needBytes: number, strings: Strings): st
   return [interpolate(strings.newGuest.lacksMemory, { node: node.name })]
 }
 
+const printNic = ({ bridge, vlan }: GuestLayout, { ip, gateway }: NewGuestArgs): string =>
+  printOptions({ bridge, tag: vlan, ip, gw: gateway })
+
 function describeLayout(layout: GuestLayout, args: NewGuestArgs, strings: Strings): Field[] {
-  const nic = printOptions({ bridge: layout.bridge, tag: layout.vlan, ip: args.ip, gw: args.gateway })
   return [
     ...optionalField('VMID', args.vmid?.toString()),
     { name: strings.labels.node, value: layout.node },
     { name: strings.guests.cores, value: String(layout.cores) },
     { name: strings.labels.memory, value: formatSize(layout.memoryMiB * MiB) },
     { name: strings.guests.disk, value: `${layout.storage}, ${formatSize(layout.diskGiB * GiB)}` },
-    { name: strings.guests.network, value: describeNic(nic, strings) },
+    { name: strings.guests.network, value: describeNic(printNic(layout, args), strings) },
     ...optionalField('Pool', args.pool),
     ...optionalField(strings.guests.tags, layout.tags?.replaceAll(';', ', ')),
     ...lifetimeField(args.for, strings),

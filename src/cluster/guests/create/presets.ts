@@ -7,8 +7,12 @@
  *
  * The presets named `thesis` reproduce the VMs of the thesis on Proxmox clusters on which this project is based.
  */
+
+import { interpolate } from '../../../core/language.ts'
+import type { Strings } from '../../../core/ports.ts'
 import { shellOptions } from '../../../core/shell.ts'
 import type { Version } from '../../../proxmox/port.ts'
+import { getFileName, suggestPreset } from '../../storage/iso.ts'
 import { prefersQcow2 } from '../../storage/storage-features.ts'
 import { printOptions } from '../config/grammar.ts'
 import { nextVmid } from './create-guest.ts'
@@ -53,6 +57,17 @@ export const isWindows11 = (preset: Preset | undefined): boolean => preset?.ends
 
 /** The Windows installer finds VirtIO disks and network cards only with extra drivers. */
 export const wantsDrivers = (preset: Preset | undefined): boolean => preset === 'windows-10' || isWindows11(preset)
+
+/** A file's name proves nothing, so the hardware stays as it was ordered. */
+export function warnOfWindowsImage(
+  { iso = '', preset = 'linux' }: Pick<VmSpec, 'iso' | 'preset'>,
+  { newGuest }: Strings,
+): string[] {
+  const fileName = getFileName({ volid: iso })
+  const suggested = suggestPreset(fileName)
+  const isUnfit = preset === 'linux' || (preset === 'windows-10' && suggested === 'windows-11')
+  return suggested && isUnfit ? [interpolate(newGuest.windowsHardware, { iso: fileName, preset: suggested })] : []
+}
 
 /** The latest stable drivers. */
 export const driversUrl =

@@ -16,6 +16,12 @@ export const newGuestEn = {
   noAddress:
     'Quorum could not read its IP address. Look for {name} in your DHCP server, or set one: `vm nic set {vmid} ip:ADDRESS gateway:ADDRESS`',
   onlyStartLeft: 'It is complete. If it is not running: `vm start {vmid}`',
+  unprovenGuest: 'VMID {vmid} has an unfinished guest, which may be that of another client.',
+  cannotStart: 'Before it can start',
+  unfitCard: '{key} needs {network}, which {node} does not offer.',
+  inherited: 'Fixed addresses from the source',
+  windowsHardware:
+    '{iso} looks like Windows, which cannot be installed on this hardware. For Windows, create the VM with preset:{preset}.',
 } as const
 
 export const newGuestEs = defineTranslation(newGuestEn, {
@@ -33,6 +39,12 @@ export const newGuestEs = defineTranslation(newGuestEn, {
   noAddress:
     'Quorum no pudo leer su dirección IP. Busca {name} en tu servidor DHCP, o asigna una: `vm nic set {vmid} ip:DIRECCIÓN gateway:DIRECCIÓN`',
   onlyStartLeft: 'La creación terminó. Si no está en ejecución: `vm start {vmid}`',
+  unprovenGuest: 'El VMID {vmid} tiene un guest sin terminar, que puede ser de otro cliente.',
+  cannotStart: 'Antes de poder iniciar',
+  unfitCard: '{key} necesita {network}, que {node} no ofrece.',
+  inherited: 'Direcciones fijas del origen',
+  windowsHardware:
+    '{iso} parece ser Windows, que no se puede instalar en este hardware. Para Windows, crea la VM con preset:{preset}.',
 })
 
 /** Refusals about finding, creating and cloning guests. */
@@ -74,6 +86,10 @@ export const newGuestErrorsEn = {
     says: 'Storage {storage} ({type}) does not support linked clones of {source}.',
     hint: 'vm clone {source} name:{new} full:true',
   },
+  'no-base-volume': {
+    says: 'The disk {volid} of {source} is not a base volume, which a linked clone needs.',
+    hint: 'vm clone {source} name:{new} full:true',
+  },
   'linked-stays': {
     says: 'A linked clone uses the storage of its template. Only full clones can use another one.',
     hint: 'vm clone {source} name:{new} storage:{storage} full:true',
@@ -106,6 +122,7 @@ export const newGuestErrorsEs = translateErrors(newGuestErrorsEn, {
     says: 'El almacenamiento {storage} ({type}) no admite clones enlazados de {source}.',
     hint: 'vm clone {source} name:{new} full:true',
   },
+  'no-base-volume': 'El disco {volid} de {source} no es un volumen base, que un clon enlazado necesita.',
   'linked-stays': {
     says: 'Un clon enlazado usa el almacenamiento de su plantilla. Solo un clon completo puede usar otro.',
     hint: 'vm clone {source} name:{new} storage:{storage} full:true',

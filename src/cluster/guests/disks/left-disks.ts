@@ -16,6 +16,7 @@ import { parseConfig } from '../config/parse.ts'
 const en = {
   detached: 'Disk {volid}, which is not in the configuration of its guest',
   orphaned: 'Disk {volid}, which belongs to no guest. To remove it: `storage delete {volid} node:{node}`',
+  unproven: 'Disk {volid}, which belongs to no guest of this cluster. Nothing proves that this job made it',
   unread: 'unknown whether a disk is left: {storages} could not be read',
 } as const
 
@@ -24,6 +25,7 @@ const texts = defineTexts({
   es: {
     detached: 'Disco {volid}, que no está en la configuración de su guest',
     orphaned: 'Disco {volid}, que no pertenece a ningún guest. Para eliminarlo: `storage delete {volid} node:{node}`',
+    unproven: 'Disco {volid}, que no pertenece a ningún guest de este clúster. Nada prueba que lo creó este trabajo',
     unread: 'se desconoce si quedó un disco: no se pudo leer {storages}',
   },
 })
@@ -35,14 +37,18 @@ interface DiskSearch {
   storage?: string | undefined
   /** The configurations of the guest with this VMID and of its snapshots; empty if there is no such guest. */
   configs: readonly GuestConfig[]
+  /** The tasks that may have made the disks. */
+  upids?: readonly string[]
 }
+
+const searchedLogLines = 2000
 
 /**
  * Names the disks that a failed task has left with this VMID, and the storages that cannot tell. Proxmox removes only the disks
  * that it had finished, and only logs it if that fails (`create_disks` in API2/Qemu.pm).
  */
 export async function describeLeftDisks(proxmox: Proxmox, search: DiskSearch, language: Language): Promise<string[]> {
-  const { vmid, node, configs } = search
+  const { vmid, node, configs, upids = [] } = search
   const storages = (await proxmox.resources()).storages.filter((entry) => {
     if (entry.node !== node) return false
     if (search.storage !== undefined) return entry.storage === search.storage
@@ -58,16 +64,31 @@ export async function describeLeftDisks(proxmox: Proxmox, search: DiskSearch, la
   }
 
   const usedVolids = configs.flatMap(listVolids)
-  const text = configs.length === 0 ? texts[language].orphaned : texts[language].detached
-  const lines = volumes
+  const leftVolids = volumes
     .filter(({ volume }) => volume.vmid === vmid && isDiskContent(volume.content) && !usedVolids.includes(volume.volid))
-    .map(({ volume }) => interpolate(text, { volid: volume.volid, node }))
+    .map(({ volume }) => volume.volid)
     .sort()
+
+  // A disk with this VMID may also be that of an earlier guest, or of another cluster on the same storage.
+  const loggedNames = leftVolids.length > 0 ? await readLoggedDiskNames(proxmox, upids) : []
+  const lines = leftVolids.map((volid) => {
+    if (configs.length > 0) return interpolate(texts[language].detached, { volid })
+
+    const isOwn = listDiskNames(volid).some((name) => loggedNames.includes(name))
+    return interpolate(texts[language][isOwn ? 'orphaned' : 'unproven'], { volid, node })
+  })
 
   const unreadNames = [...unread.keys()].sort()
   if (search.storage !== undefined && storages.length === 0) unreadNames.push(search.storage)
   if (unreadNames.length > 0) lines.push(interpolate(texts[language].unread, { storages: unreadNames.join(', ') }))
   return lines
+}
+
+const listDiskNames = (text: string): string[] => text.match(/\b(?:vm|subvol)-\d+-(?:disk-\d+|cloudinit)/g) ?? []
+
+async function readLoggedDiskNames(proxmox: Proxmox, upids: readonly string[]): Promise<string[]> {
+  const logs = await requestEach(upids, (upid) => proxmox.taskLog(upid, { start: 0, limit: searchedLogLines }))
+  return logs.flatMap(({ lines }) => lines.filter((line) => !line.includes('exists')).flatMap(listDiskNames))
 }
 
 /** The same for a guest that exists: the unfinished copies of its disks on the storage that they were to go to. */

@@ -10,11 +10,11 @@
  */
 import { hasStatistics } from '../../../core/evidence/node-liveness.ts'
 import type { Node, StorageOnNode } from '../../../proxmox/port.ts'
-import { isCephType } from '../../ceph/read.ts'
 import { byFreeMemory } from '../../guests/create/choose-node.ts'
 import { freeBytesOn, storagesFor, suggestStorage } from '../../guests/create/choose-storage.ts'
 import { openFirst } from '../../guests/create/closed-nodes.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
+import { isCephType } from '../../storage/storage-types.ts'
 import { storageLabel } from '../../storage/volumes.ts'
 import { type CapacityFacts, hasKnownSize, listUnmeasuredNodes } from './facts.ts'
 import { releaseZfsCaches } from './usage.ts'

@@ -24,6 +24,8 @@ export interface OutlookNode {
   isManager?: boolean
   /** It is known to be off. Otherwise an offline node may be running without a network, and so may its guests. */
   isOff?: boolean
+  /** It is not in the cluster, but answers Quorum, so it is on. */
+  isCutOff?: boolean | undefined
   /** It is online again after a failure, so HA may have to wait for its old locks to expire. */
   isBack?: boolean
   /** It is online, and its HA service or the start of its guests is still to come. */
@@ -41,10 +43,12 @@ export interface OutlookGuest {
   haState?: string | undefined
   /** Tells a guest that is stopped from one that has a process and does not work. */
   condition?: GuestCondition | undefined
+  /** Its node, although offline, has shown it as stopped. */
+  isSeenStopped?: true | undefined
   protection?: Protection | undefined
   /** The node on which HA is expected to restart it, where that is predicted. */
   target?: string
-  /** No other node can start it: a disk, a CD image or a device exists only on this node. */
+  /** No other node can start it: a disk, a CD image or a device is unavailable there. */
   isTied?: boolean | undefined
   /** The only nodes that could take it over are in maintenance mode. */
   waitsForMaintenance?: boolean | undefined

@@ -251,6 +251,7 @@ function listNodeFields(stop: NodeStop, { placement, own }: NodeFacts, { strings
 }
 
 function describeQuorumAfter({ impact: { before, after }, objections }: NodeStop, strings: Strings): string {
+  if (objections.includes('only-node')) return strings.ha.onlyNode
   if (before.unread) return `${strings.ha.impact.card.votesUnread} ${describeUnread(before.unread, strings)}`
   if (!hasLoweredVotes(before)) return describeQuorum(after, strings)
 

@@ -60,14 +60,17 @@ export function describeOutlook(facts: OutlookFacts, context: RenderContext): Ou
   const advice: Advice = { actions: [], commands: [] }
   if (!hasQuorum) {
     nextSentences.push(facts.isHypothetical ? texts.hypothetical.withoutQuorum : texts.withoutQuorum)
-    advice.actions.push(texts.restoreQuorum)
+    if (!node.isCutOff) advice.actions.push(texts.restoreQuorum)
     advice.commands.push('quorum')
+  } else if (isAboutToReset(facts)) {
+    nextSentences.push(interpolate(texts.resetsItself, { node: node.name }))
   }
 
   for (const group of groups) {
     const { sentence, action } = describeGroup(group, facts, context)
     nextSentences.push(sentence)
-    if (action !== undefined) advice.actions.push(action)
+    const asksForPower = group.forecast === 'frozen'
+    if (action !== undefined && !(asksForPower && node.isCutOff)) advice.actions.push(action)
     advice.commands.push(...listCommands(group, node))
   }
 
@@ -78,6 +81,12 @@ export function describeOutlook(facts: OutlookFacts, context: RenderContext): Ou
     action: concludeAction(actions, facts, context),
     commands: [...new Set(commands)],
   }
+}
+
+/** By the time that HA begins to fence a node, its watchdog has fired. */
+function isAboutToReset({ node, guests, isHaDisarmed }: OutlookFacts): boolean {
+  if (!node.isCutOff || node.state !== 'offline' || isHaDisarmed) return false
+  return guests.some(({ haState, isSeenStopped }) => haState === 'started' && !isSeenStopped)
 }
 
 function concludeAction(actions: readonly string[], { unread }: OutlookFacts, { strings }: RenderContext): string {
@@ -97,6 +106,7 @@ function describeDownGuests({ node, guests }: OutlookFacts, context: RenderConte
   const texts = context.strings.ha.outlook
   const values = { guests: listNames(downGuests, context) }
   const isSingle = downGuests.length === 1
+  if (node.isCutOff) return interpolate(texts.mayStillRun, values)
   if (mayStillRun(node)) return interpolate(isSingle ? texts.unknown : texts.unknownMany, values)
   return interpolate(isSingle ? texts.down : texts.downMany, values)
 }
@@ -167,6 +177,11 @@ function addNodeAdvice(
   const texts = strings.ha.outlook
   const values = { node: node.name }
   const wakeCommand = `node wake ${node.name}`
+
+  if (node.isCutOff) {
+    const commands = advice.commands.filter((command) => command !== wakeCommand)
+    return { actions: [interpolate(texts.reconnect, values), ...advice.actions], commands }
+  }
 
   const isRecovering = groups.some(({ forecast }) => forecast === 'restarts')
   const isRebooting = groups.some(({ forecast }) => forecast === 'frozen')

@@ -253,6 +253,16 @@ function predictMigration(guest: ModelGuest, targets: string[], destination: Par
   if (key !== undefined) return { outcome: 'down', code: 'mapped-live', values: { key }, ...toTargetFields(targets) }
 
   const outcome = guest.sid.startsWith('ct:') ? 'relocates' : 'migrates'
+  const lostDisk = guest.lostDrives?.find(({ cdrom }) => !cdrom)
+  if (lostDisk && outcome === 'migrates') {
+    return {
+      outcome: 'down',
+      code: 'disk-lost',
+      values: { key: lostDisk.key, storage: lostDisk.storage },
+      blocksShutdown: true,
+    }
+  }
+
   const [localDisk] = targets.flatMap((node) => findBlocker(guest.startBlockers, node) ?? [])
   if (localDisk) return { outcome, code: 'copies-disk', values: localDisk.values, ...destination }
   return { outcome, code: outcome, ...destination }

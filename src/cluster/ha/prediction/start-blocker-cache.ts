@@ -6,6 +6,7 @@
  * A "start blocker" is something that the guest needs and another node lacks, such as a local disk or a bridge. The
  * cache is in memory and is filled a few guests at a time, so a guest that has not been read yet counts as unverified.
  */
+import { isDeepStrictEqual } from 'node:util'
 import { listRemainingNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
@@ -14,6 +15,7 @@ import { sidOf } from '../../guests/ha-state.ts'
 import { type Intake, judgeIntake } from '../../guests/receiving-nodes.ts'
 import { findBlocker, findStartBlockers, type StartBlocker } from '../../guests/start-blockers.ts'
 import { readStartFacts } from '../../guests/start-facts.ts'
+import { findStorageFaults, type StorageFaults } from '../../storage/lost-storages.ts'
 
 /** The number of requests must not grow with the cluster, so a large one takes several refreshes. */
 const maxGuestsPerRefresh = 20
@@ -32,6 +34,7 @@ export class StartBlockerCache {
   readonly #proxmox: Proxmox
   readonly #entries = new Map<string, Entry>()
   #nodes: readonly Node[] = []
+  #storageFaults: StorageFaults = new Map()
 
   constructor(proxmox: Proxmox) {
     this.#proxmox = proxmox
@@ -62,8 +65,14 @@ export class StartBlockerCache {
 
   /** Reads the guests that are new or have moved, then those that were read longest ago. */
   async refresh(nowMs: number, signal: AbortSignal): Promise<void> {
-    const { guests, nodes } = await this.#proxmox.resources({ signal })
+    const { guests, nodes, storages } = await this.#proxmox.resources({ signal })
     this.#nodes = nodes
+
+    const storageFaults = findStorageFaults({ nodes, storages })
+    if (!isDeepStrictEqual(storageFaults, this.#storageFaults)) {
+      for (const entry of this.#entries.values()) entry.readAtMs = nowMs - freshForMs
+    }
+    this.#storageFaults = storageFaults
 
     const managed = guests.filter(({ haState }) => haState !== undefined)
     const sids = new Set(managed.map(sidOf))
@@ -89,7 +98,7 @@ export class StartBlockerCache {
     const facts = await readStartFacts(this.#proxmox, [...configs.values()], signal)
     for (const [guest, config] of configs) {
       const otherNodes = nodes.map(({ name }) => name).filter((name) => name !== guest.node)
-      const blockers = findStartBlockers(guest, config, facts, otherNodes)
+      const blockers = findStartBlockers(guest, config, { ...facts, storageFaults }, otherNodes)
       this.#entries.set(sidOf(guest), { node: guest.node, otherNodes, blockers, readAtMs: nowMs })
     }
   }

@@ -50,6 +50,7 @@ export const impactEn = {
     'only-node': 'HA would start it again when {node} is back.',
     'no-node': 'No other node is online and ready for HA.',
     'local-disk': 'Its {key} is on {storage}, which only {node} has. HA would try {to}, where it could not start.',
+    'disk-lost': 'Its {key} is on {storage}, which {node} has lost, so it could not migrate live.',
     storage: 'Its {key} is on {storage}, which {nodes} cannot reach. HA would try {to}, where it could not start.',
     cdrom:
       'The ISO image in {key} is on {storage}, which {nodes} cannot reach. HA would try {to}, where it could not start. To eject it: vm cdrom {guest} eject drive:{key}',
@@ -204,6 +205,7 @@ export const impactEs = defineTranslation(impactEn, {
     'only-node': 'HA haría el inicio cuando vuelva {node}.',
     'no-node': 'Ningún otro nodo está en línea y listo para HA.',
     'local-disk': 'Su {key} está en {storage}, que solo {node} tiene. HA probaría {to}, donde no se podría iniciar.',
+    'disk-lost': 'Su {key} está en {storage}, que {node} perdió, así que no podría migrar en caliente.',
     storage: 'Su {key} está en {storage}, al que {nodes} no llega. HA probaría {to}, donde no se podría iniciar.',
     cdrom:
       'La imagen ISO de {key} está en {storage}, al que {nodes} no llega. HA probaría {to}, donde no se podría iniciar. Para expulsarla: vm cdrom {guest} eject drive:{key}',

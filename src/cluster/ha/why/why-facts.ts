@@ -7,9 +7,10 @@
  * status has a hanging guest, and one that returns neither is not answering.
  */
 
+import { findFailedStarts } from '../../../core/evidence/failed-start.ts'
 import { isPauseTask, markBackups } from '../../../core/evidence/guest-condition.ts'
 import { hasLeftCluster, listUpNodes } from '../../../core/evidence/node-liveness.ts'
-import { hasSucceeded, withoutQemuArguments } from '../../../core/evidence/task-exit.ts'
+import { hasFailed } from '../../../core/evidence/task-exit.ts'
 import { findGuest, readResources } from '../../../core/guests/find.ts'
 import { observe, type Reason } from '../../../core/observed.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
@@ -22,9 +23,11 @@ import type {
   HaResource,
   ManagerStatus,
   StorageConfig,
+  StorageOnNode,
   Task,
 } from '../../../proxmox/port.ts'
-import { type CephReading, isCephType, isOnOwnCeph, readCeph } from '../../ceph/read.ts'
+import { readListedError } from '../../../proxmox/tasks/task-error.ts'
+import { type CephReading, isOnOwnCeph, readCeph } from '../../ceph/read.ts'
 import { parseNics } from '../../guests/config/nics.ts'
 import { parseConfig } from '../../guests/config/parse.ts'
 import type { HaSnapshot } from '../../guests/ha-state.ts'
@@ -32,6 +35,9 @@ import { type BackupProgress, findLockTask, readBackupProgress } from '../../gue
 import { readNicsWithoutBridge } from '../../guests/missing-bridges.ts'
 import { findStartBlockers, type StartBlocker } from '../../guests/start-blockers.ts'
 import { readStartFacts, readStartFactsAhead } from '../../guests/start-facts.ts'
+import { findStorageFaults, judgeStorage } from '../../storage/lost-storages.ts'
+import { probeStorages } from '../../storage/storage-probes.ts'
+import { isCephType } from '../../storage/storage-types.ts'
 import { type Affinities, toAffinities } from '../affinity.ts'
 
 /** What is known of a guest and of its cluster. Anything that could not be read is left out. */
@@ -66,6 +72,8 @@ export interface WhyFacts {
   ownAct?: string
   /** The same task, if it failed. */
   lastFailed?: FailedTask
+  /** It is off because its start has failed. That start then counts as its last task. */
+  hasFailedStart?: true
   /** The cluster's own Ceph, if the guest has a disk on it. */
   ceph?: CephReading
   /** Why something was left out. */
@@ -113,7 +121,7 @@ interface FailedTask {
   /** Proxmox's own message. */
   raw: string
   /** What that message means, if it is a known one. */
-  cause?: string
+  cause?: string | undefined
   /** The name of the person for whom Quorum has stopped it. */
   stoppedBy?: string
 }
@@ -160,11 +168,16 @@ export async function readWhyFacts(
   if (!tasks.isKnown) return { ...facts, unread: tasks.reason }
 
   facts.tasks = tasks.value
-  const lastTask = findLastTask(tasks.value, vmid, facts.guest?.status)
+  const failedStart = findFailedStarts(tasks.value).get(vmid)
+  if (facts.guest?.status === 'stopped' && failedStart?.node === facts.guest.node) facts.hasFailedStart = true
+
+  const lastTask = facts.hasFailedStart ? failedStart : findLastTask(tasks.value, vmid, facts.guest?.status)
   if (lastTask) {
     facts.lastTask = lastTask
-    const failure = findFailure(lastTask, explainError)
-    if (failure) facts.lastFailed = failure
+    if (hasFailed(lastTask)) {
+      const raw = await readListedError(proxmox, lastTask, { signal })
+      facts.lastFailed = { ...lastTask, raw, cause: explainError(raw) }
+    }
   }
 
   return facts
@@ -274,7 +287,12 @@ async function readDependencies(
   if (!startFacts.isKnown) return { ...diskFacts, unread: startFacts.reason }
 
   const nodeNames = snapshot.nodes.map(({ name }) => name)
-  const startBlockers = findStartBlockers(guest, config, startFacts.value, nodeNames)
+  const startBlockers = findStartBlockers(
+    guest,
+    config,
+    { ...startFacts.value, storageFaults: findStorageFaults(snapshot) },
+    nodeNames,
+  )
   return ceph ? { ...diskFacts, startBlockers, ceph } : { ...diskFacts, startBlockers }
 }
 
@@ -289,18 +307,14 @@ async function readLostDisks(
   const lost = findUnreachableDisks(snapshot, guest.node, disks)
   if (lost.length > 0 || guest.status === 'stopped') return { lost }
 
-  const facts: Pick<WhyFacts, 'lost' | 'unread'> = { lost }
-  const readings = snapshot.storages
-    .filter((row) => row.node === guest.node && row.shared && !isCephType(row))
-    .filter((row) => disks.some(({ storage }) => storage === row.storage))
-    .map(async ({ node, storage }) => ({
-      storage,
-      state: await observe(proxmox.tryStorage(node, storage, { signal, wait: 'long' })),
-    }))
+  const holdsDisk = (row: StorageOnNode): boolean =>
+    row.node === guest.node && disks.some(({ storage }) => storage === row.storage)
+  const isOnNetwork = (row: StorageOnNode): boolean => holdsDisk(row) && row.shared && !isCephType(row)
+  const probed = await probeStorages(proxmox, snapshot, isOnNetwork, { signal, wait: 'long' })
 
-  for (const { storage, state } of await Promise.all(readings)) {
-    if (!state.isKnown) facts.unread = state.reason
-    else if (!state.value.active) lost.push(...disks.filter((disk) => disk.storage === storage))
+  const facts: Pick<WhyFacts, 'lost' | 'unread'> = { lost: findUnreachableDisks(probed, guest.node, disks) }
+  if (probed.storages.some((row) => holdsDisk(row) && judgeStorage(row, probed.storages) === 'unknown')) {
+    facts.unread = probed.unreadByNode.get(guest.node) ?? { kind: 'no-answer', detail: '' }
   }
   return facts
 }
@@ -314,23 +328,12 @@ function findLastTask(tasks: readonly Task[], vmid: number, status: string | und
   return status === 'paused' ? newestFirst.find(isPauseTask) : newestFirst[0]
 }
 
-function findFailure(task: Task, explainError: ReadOptions['explainError']): FailedTask | undefined {
-  const exitStatus = task.exit ?? 'OK'
-  if (hasSucceeded({ exit: exitStatus })) return undefined
-
-  const failure: FailedTask = { ...task, raw: withoutQemuArguments(exitStatus) }
-  const cause = explainError(exitStatus)
-  if (cause !== undefined) failure.cause = cause
-  return failure
-}
-
 function listIgnoredRules({ rules = [] }: HaSnapshot): IgnoredRule[] {
   return rules
     .filter(({ errors }) => Object.keys(errors).length > 0)
     .map(({ rule, resources, errors }) => ({ rule, sids: resources, raw: Object.values(errors).flat().join('; ') }))
 }
 
-/** Proxmox lists a storage as `unknown` on a node that cannot reach it. */
 export function findUnreachableDisks(
   { storages }: Pick<HaSnapshot, 'storages'>,
   nodeName: string,
@@ -338,7 +341,7 @@ export function findUnreachableDisks(
 ): Disk[] {
   const nodeStorages = storages.filter(({ node }) => node === nodeName)
   const isUnreachable = (disk: Disk) =>
-    nodeStorages.find(({ storage }) => storage === disk.storage)?.status === 'unknown'
+    nodeStorages.some((row) => row.storage === disk.storage && judgeStorage(row, nodeStorages) === 'lost')
   return disks.filter(isUnreachable).map(({ key, storage }) => ({ key, storage }))
 }
 

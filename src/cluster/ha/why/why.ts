@@ -151,7 +151,8 @@ function explainRunning({ nodes, startBlockers = [] }: WhyFacts, node: string): 
 }
 
 /** The last task tells who stopped a guest that HA does not manage. */
-function explainStopped({ lastTask, lastFailed }: WhyFacts, node: string): Reason {
+function explainStopped({ lastTask, lastFailed, hasFailedStart }: WhyFacts, node: string): Reason {
+  if (hasFailedStart && lastFailed && lastFailed.stoppedBy === undefined) return explainFailure(lastFailed)
   if (!lastTask) return reason('off-unmanaged', { node })
 
   // The task types of VMs begin with "qm", and those of containers with "vz".
@@ -295,12 +296,15 @@ function listAdditionalReasons(facts: WhyFacts, mainReasons: readonly Reason[]):
 
   if (lastFailed?.stoppedBy !== undefined) {
     reasons.push(reason('last-cancelled', { user: lastFailed.stoppedBy, type: lastFailed.type, node: lastFailed.node }))
-  } else if (lastFailed) {
-    const { type, node, cause = '', raw } = lastFailed
-    reasons.push({ code: 'last-failure', values: { type, node, cause }, raw })
+  } else if (lastFailed && !mainReasons.some(({ code }) => code === 'last-failure')) {
+    reasons.push(explainFailure(lastFailed))
   }
 
   return reasons
+}
+
+function explainFailure({ type, node, cause = '', raw }: NonNullable<WhyFacts['lastFailed']>): Reason {
+  return { code: 'last-failure', values: { type, node, cause }, raw }
 }
 
 /** The start of a command about the guest: `vm:100` and `unlock` give `vm unlock 100`. */

@@ -5,14 +5,25 @@
  * the drain. So the drain disables it, and adds `[quorum: failback off while pve1 is drained]` to the HA comment in the
  * same request. That mark tells the drain's change from an admin's own setting, so `node undrain` enables only what was
  * disabled for it, and needs no record in Redis for that.
+ *
+ * A node is often drained for its upgrade to Proxmox VE 9, after which Proxmox turns the groups into rules. A group's
+ * mark is then in the comment of its rule, and failback is disabled on each of its guests.
  */
+
 import { z } from 'zod'
 import type { ProxmoxPort, ProxmoxWriterPort } from '../../../core/ports.ts'
+import { ruleOfGroup } from '../../../proxmox/ha-affinities.ts'
+import type { HaResource, HaRule } from '../../../proxmox/port.ts'
 import type { HaSnapshot } from '../../guests/ha-state.ts'
-import { type Move, removeDrainMark } from '../../ha/drain.ts'
+import { hasDrainMark, type Move, removeDrainMark } from '../../ha/drain.ts'
 
 /** Where HA stores whether a guest fails back: in its HA resource, before Proxmox VE 9 in its HA group. */
-export const failbackPlace = z.object({ what: z.enum(['resource', 'group']), id: z.string() })
+export const failbackPlace = z.object({
+  what: z.enum(['resource', 'group', 'rule']),
+  id: z.string(),
+  /** The guests of a rule, for the plan. */
+  sids: z.array(z.string()).optional(),
+})
 export type FailbackPlace = z.output<typeof failbackPlace>
 
 export async function readFailback(
@@ -24,8 +35,29 @@ export async function readFailback(
     return { comment: resource?.comment, isOn: resource?.failback ?? true }
   }
 
-  const group = (await proxmox.haGroups()).find((candidate) => candidate.group === id)
+  const { groups = [], rules } = await proxmox.haAffinities()
+  if (rules) {
+    const { rule, members } = await readFormerGroup(proxmox, rules, { what, id })
+    return { comment: rule?.comment, isOn: members.every(({ failback }) => failback) }
+  }
+
+  const group = groups.find((candidate) => candidate.group === id)
   return { comment: group?.comment, isOn: !group?.nofailback }
+}
+
+/** A guest with a mark of its own is left to that drain. */
+async function readFormerGroup(
+  proxmox: ProxmoxPort,
+  rules: readonly HaRule[],
+  { what, id }: FailbackPlace,
+): Promise<{ rule: HaRule | undefined; members: HaResource[] }> {
+  const name = what === 'group' ? ruleOfGroup(id) : id
+  const rule = rules.find((candidate) => candidate.rule === name)
+  const managed = await proxmox.haResources()
+  return {
+    rule,
+    members: managed.filter(({ sid, comment }) => rule?.resources.includes(sid) && !hasDrainMark(comment)),
+  }
 }
 
 export async function setFailback(
@@ -34,8 +66,17 @@ export async function setFailback(
   { isOn, comment }: { isOn: boolean; comment: string },
 ): Promise<void> {
   const params = comment === '' ? { delete: 'comment' } : { comment }
-  if (what === 'resource') await proxmox.updateHaResource(id, { failback: isOn, ...params })
-  else await proxmox.updateHaGroup(id, { nofailback: !isOn, ...params })
+  if (what === 'resource') return proxmox.updateHaResource(id, { failback: isOn, ...params })
+
+  const { rules } = await proxmox.haAffinities()
+  if (!rules) return proxmox.updateHaGroup(id, { nofailback: !isOn, ...params })
+
+  // The comment comes last, because it tells a resumed job that nothing is left to do.
+  const { rule, members } = await readFormerGroup(proxmox, rules, { what, id })
+  for (const { sid, failback } of members) {
+    if (failback !== isOn) await proxmox.updateHaResource(sid, { failback: isOn })
+  }
+  if (rule) await proxmox.updateHaRule(rule.rule, { type: rule.type, ...params })
 }
 
 /** Whether `node drain` has disabled it for this node, and nobody has enabled it since: a note in the comment says so. */
@@ -49,9 +90,9 @@ export async function isFailbackDisabledByDrain(
 }
 
 /** Writes the shell command that does the same as `setFailback`. */
-export function failbackLine({ what, id }: FailbackPlace, { isOn }: { isOn: boolean }): string {
+export function failbackLine({ what, id, sids = [id] }: FailbackPlace, { isOn }: { isOn: boolean }): string {
   if (what === 'group') return `ha-manager groupset ${id} --nofailback ${Number(!isOn)}`
-  return `ha-manager set ${id} --failback ${Number(isOn)}`
+  return sids.map((sid) => `ha-manager set ${sid} --failback ${Number(isOn)}`).join(' && ')
 }
 
 /** Finds where failback must be disabled so that HA does not reverse these migrations at once. */
@@ -66,15 +107,18 @@ export function findFailbacksToDisable({ managed, groups }: HaSnapshot, moves: r
 
 /** Where the drain of this node has disabled failback, and for which guests. */
 export function findDisabledFailbacks(
-  { managed, groups = [] }: Pick<HaSnapshot, 'managed' | 'groups'>,
+  { managed, groups = [], rules = [] }: Pick<HaSnapshot, 'managed' | 'groups' | 'rules'>,
   node: string,
 ): { failbacks: FailbackPlace[]; failbackSids: string[] } {
   const isMarked = ({ comment }: { comment?: string }): boolean => removeDrainMark(comment, node) !== undefined
-  const failbacks = [
+  const failbacks: FailbackPlace[] = [
     ...managed.filter(isMarked).map(({ sid }) => ({ what: 'resource' as const, id: sid })),
     ...groups.filter(isMarked).map(({ group }) => ({ what: 'group' as const, id: group })),
+    ...rules.filter(isMarked).map(({ rule, resources }) => ({ what: 'rule' as const, id: rule, sids: resources })),
   ]
 
-  const affected = managed.filter(({ sid, group }) => failbacks.some(({ id }) => id === sid || id === group))
+  const affected = managed.filter(({ sid, group }) =>
+    failbacks.some(({ id, sids = [id] }) => sids.includes(sid) || id === group),
+  )
   return { failbacks, failbackSids: affected.map(({ sid }) => sid) }
 }

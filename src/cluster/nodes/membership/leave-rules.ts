@@ -70,9 +70,8 @@ export async function checkRemoval(
     .filter(({ nodes }) => nodes?.length === 1 && nodes[0] === node)
     .map(({ storage }) => storage)
 
-  const { haGroups } = await proxmox.capabilities()
-  const [managed, groups] = await Promise.all([proxmox.haResources(options), haGroups ? proxmox.haGroups(options) : []])
-  const { failbacks } = findDisabledFailbacks({ managed, groups }, node)
+  const [managed, affinities] = await Promise.all([proxmox.haResources(options), proxmox.haAffinities(options)])
+  const { failbacks } = findDisabledFailbacks({ managed, ...affinities }, node)
 
   return { cluster, witnesses, votes: remainingVotes, storages, replicationJobs, failbacks }
 }
@@ -110,11 +109,9 @@ async function askMember(proxmox: ProxmoxPort, node: string, options: Options & 
 
 /** @throws UserError if the node still has guests, is named by an HA rule or group, or belongs to Ceph */
 async function refuseIfStillInUse(proxmox: ProxmoxPort, node: string, options: Options): Promise<void> {
-  const { haRules, haGroups } = await proxmox.capabilities()
-  const [{ guests }, rules, groups, cephNodes] = await Promise.all([
+  const [{ guests }, { rules = [], groups = [] }, cephNodes] = await Promise.all([
     proxmox.resources(options),
-    haRules ? proxmox.haRules(options) : [],
-    haGroups ? proxmox.haGroups(options) : [],
+    proxmox.haAffinities(options),
     proxmox.cephNodes(options),
   ])
 

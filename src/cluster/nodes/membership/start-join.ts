@@ -8,6 +8,7 @@
  * If corosync lists the host by then, nothing is sent. Otherwise the job looks for its task on the host before starting
  * one.
  */
+
 import { UserError } from '../../../core/errors.ts'
 import { membershipChanges, membershipTimeoutMs } from '../../../core/expected.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -16,6 +17,7 @@ import type { RunContext } from '../../../core/worker.ts'
 import { logInAsRoot, type RootClient, readRootPassword } from '../../hosts/root-login.ts'
 import { readJoiningHost, readMembership, refuseOtherClock } from './join-facts.ts'
 import { chooseLinks, nameLinks, refuseUnfitHost, type TargetCluster } from './join-rules.ts'
+import { describeLostStorage, type LostStorage } from './join-storages.ts'
 import { describeLinks, type Links, linkNames } from './links.ts'
 
 export type JoinContext = RunContext<
@@ -50,7 +52,7 @@ export async function startJoin(
   context: JoinContext,
   cluster: TargetCluster,
   names: JoinNames,
-): Promise<JoinTask | undefined> {
+): Promise<{ task?: JoinTask; lostStorages?: LostStorage[] }> {
   const { payload, proxmox, root, job, runStep, startTaskOnce, addCardFields, translate } = context
   const { host } = payload
   const isInCorosync = async () => (await readMembership(proxmox, host))?.listed === true
@@ -67,7 +69,8 @@ export async function startJoin(
     if (hasSecondFactor) throw new UserError('root-second-factor', { ...names, place: cluster.name })
 
     const hostCheck = await runStep('host', async () => checkHost(context, cluster, await logInToHost()))
-    if (hostCheck.links === null || (await isInCorosync())) return undefined
+    const { lostStorages = [] } = hostCheck
+    if (hostCheck.links === null || (await isInCorosync())) return { lostStorages }
     const links = nameLinks(cluster, hostCheck.links)
 
     const memberLogin = { host: cluster.member, cluster: job.cluster }
@@ -86,7 +89,7 @@ export async function startJoin(
       if (await isInCorosync()) return undefined
       throw error
     })
-    if (!client) return undefined
+    if (!client) return { lostStorages }
 
     await context.expectChanges(membershipChanges(host), { forMs: membershipTimeoutMs })
     const upid = await startTaskOnce('join', {
@@ -95,7 +98,7 @@ export async function startJoin(
       by: client,
       send: () => client.joinCluster({ hostname, fingerprint, password, links }),
     })
-    return { upid, client }
+    return { task: { upid, client }, lostStorages }
   } catch (error) {
     await hostClient?.close()
     throw error
@@ -110,7 +113,7 @@ async function checkHost(
   { payload, proxmox }: JoinContext,
   cluster: TargetCluster,
   client: RootClient,
-): Promise<{ links: string[] | null }> {
+): Promise<{ links: string[] | null; lostStorages?: LostStorage[] }> {
   const { host, lose } = payload
   const facts = await readJoiningHost(client)
 
@@ -121,7 +124,11 @@ async function checkHost(
   await refuseOtherClock({ name: host, proxmox: client }, { name: cluster.member, proxmox })
 
   const typedLinks = linkNames.map((name) => payload[name])
-  return { links: chooseLinks(facts, cluster, typedLinks) }
+  const links = chooseLinks(facts, cluster, typedLinks)
+  if (!lose) return { links }
+
+  const ownStorages = (await client.storageConfig()).filter(({ storage }) => !cluster.storages.includes(storage))
+  return { links, lostStorages: ownStorages.map((section) => describeLostStorage(host, section)) }
 }
 
 /** Reads the address and fingerprint of the member that the host will contact. */

@@ -12,6 +12,7 @@
 import { isSafeLoss, readCephLoss, requireSafeLoss } from '../../../cluster/ceph/loss.ts'
 import { readVoters } from '../../../cluster/hosts/voters.ts'
 import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
+import { isStorageActive } from '../../../cluster/storage/storage-probes.ts'
 import { UserError } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { checkQuorum } from '../check.ts'
@@ -192,7 +193,7 @@ export async function undoUnrecordedFault(context: DrillContext): Promise<void> 
 /** Whether the node is offline or on its way down, or has lost its storage. */
 async function isInEffect({ payload: { node, storage }, proxmox }: DrillContext): Promise<boolean> {
   if (storage !== undefined) {
-    const { active } = await proxmox.storageState(node, storage, { avoid: [node] })
+    const active = await isStorageActive(proxmox, node, storage)
     return !active
   }
 

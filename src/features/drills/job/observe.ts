@@ -8,6 +8,8 @@
  * Each guest is read from its own node, because Proxmox's list of all guests shows those of a dead node as running for
  * another minute. Nothing here is stored, so after a crash a new observer reads everything again.
  */
+
+import { isStorageActive } from '../../../cluster/storage/storage-probes.ts'
 import { type GuestCondition, isWorking, judgeGuest, markOpenStarts } from '../../../core/evidence/guest-condition.ts'
 import { hasQuorum, isUp, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort, type Observed, observe } from '../../../core/observed.ts'
@@ -233,7 +235,7 @@ export class ClusterObserver {
     const { payload, proxmox } = this.#context
     const { node, storage = '' } = payload
     const at = this.clock.now()
-    const { active } = await proxmox.storageState(node, storage, { avoid: [node] })
+    const active = await isStorageActive(proxmox, node, storage)
     this.#storage = { active, at }
   }
 

@@ -8,6 +8,7 @@
  */
 import { hasProcess, readGuests } from '../../../cluster/guests/guest-states.ts'
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
+import { isStorageActive } from '../../../cluster/storage/storage-probes.ts'
 import { isWorking } from '../../../core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { describeReason } from '../../../core/observed.ts'
@@ -112,7 +113,7 @@ export async function listLeftovers(
   prepared: Prepared | undefined,
 ): Promise<string[]> {
   if (storage !== undefined) {
-    const { active } = await proxmox.storageState(node, storage, { avoid: [node] })
+    const active = await isStorageActive(proxmox, node, storage)
     return [translate(active ? 'storageReached' : 'storageLost', { node, storage })]
   }
 

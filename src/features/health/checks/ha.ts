@@ -9,7 +9,7 @@
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { diskContent, storagesFor } from '../../../cluster/guests/create/choose-storage.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
-import { readAffinities, sidOf } from '../../../cluster/guests/ha-state.ts'
+import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { receivingNodes } from '../../../cluster/guests/receiving-nodes.ts'
 import { findStartBlockers, type StartBlocker } from '../../../cluster/guests/start-blockers.ts'
 import { readStartFacts } from '../../../cluster/guests/start-facts.ts'
@@ -187,7 +187,7 @@ async function checkMemory({ proxmox, cluster, resources, signal }: CheckContext
 
 /** Before Proxmox VE 9, each guest's resource names its group. */
 async function readGuestAffinities(proxmox: Proxmox, signal: AbortSignal): Promise<Affinities> {
-  const definitions = await readAffinities(proxmox, signal)
+  const definitions = await proxmox.haAffinities({ signal })
   return toAffinities({ ...definitions, managed: definitions.groups ? await proxmox.haResources({ signal }) : [] })
 }
 

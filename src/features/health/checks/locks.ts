@@ -31,9 +31,9 @@ export const locks: Check = {
   id: 'locks',
   title: { en: 'Locks', es: 'Bloqueos' },
   kinds: [stale],
-  async checkNode({ proxmox, resources }, node) {
+  async checkNode({ proxmox, guestsOn }, node) {
     // A hibernated VM has the lock `suspended` until it starts.
-    const locked = resources.guests.filter((guest) => guest.node === node && guest.lock && guest.lock !== 'suspended')
+    const locked = guestsOn(node).filter(({ lock }) => lock && lock !== 'suspended')
     if (locked.length === 0) return []
 
     const nodeTasks = await proxmox.tasks(node, { source: 'active', limit: 1000 })

@@ -3,11 +3,14 @@
  *
  * Proxmox replicates a guest's ZFS disks to another node on a schedule. After a node failure the guest starts from that
  * replica, so everything written since the last successful run is lost.
+ *
+ * A node takes a lock of the whole cluster to list its runs, even if it has none. Without quorum it waits 10 s for that.
  */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { isReplicationLate } from '../../../cluster/guests/start-facts.ts'
 import { quote } from '../../../core/observed.ts'
 import { type Check, defineFindingKind, findingWithFix } from '../check.ts'
+import { CannotJudge, unknown } from '../unknown.ts'
 
 const failed = defineFindingKind({
   id: 'replication-failed',
@@ -39,7 +42,11 @@ export const replication: Check = {
   id: 'replication',
   title: { en: 'Replication', es: 'Replicación' },
   kinds: [failed, late, disabled],
-  async checkNode({ proxmox, resources, nowSeconds }, node) {
+  async checkNode({ proxmox, resources, guestsOn, nowSeconds, readReplicationPlans }, node) {
+    const replicated = new Set((await readReplicationPlans()).map(({ guest }) => guest))
+    if (!guestsOn(node).some(({ vmid }) => replicated.has(vmid))) return []
+    if ((await proxmox.clusterStatus()).cluster?.quorate === false) throw new CannotJudge(unknown('no-quorum', node))
+
     const runs = await proxmox.replicationRuns(node)
     return runs.flatMap((run) => {
       const { vmid, target, error, lastSyncSeconds: atSeconds } = run

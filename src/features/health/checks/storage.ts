@@ -1,10 +1,11 @@
 /**
- * Health check: finds storages that are nearly full, or will be soon according to their usage history.
+ * Health check: finds storages that a node has lost, that are nearly full, or that will be soon by their usage history.
  *
  * It also checks LVM thin pools, which allocate space on demand and track it in a separate metadata area. That area can
  * fill up while the storage still shows free space.
  */
 import { readForecast } from '../../../cluster/storage/forecast.ts'
+import { getStorageKey, isUsable, judgeStorage } from '../../../cluster/storage/lost-storages.ts'
 import { storageLabel } from '../../../cluster/storage/volumes.ts'
 import type { StorageOnNode } from '../../../proxmox/port.ts'
 import { type Check, type CheckContext, defineFindingKind, finding, type Result } from '../check.ts'
@@ -15,6 +16,19 @@ const limits = { critical: { percent: 95, days: 3 }, warning: { percent: 85, day
 const adviceEn = { advice: 'Free some space: `/pve storage contents {storage} node:{node}`' } as const
 const adviceEs = { advice: 'Libera espacio: `/pve storage contents {storage} node:{node}`' } as const
 
+const unreadable = defineFindingKind({
+  id: 'storage-unreadable',
+  severity: 'critical',
+  isPostedElsewhere: true,
+  en: {
+    says: 'Storage {storage} is unavailable on {node}.',
+    advice: 'Guests with disks on it hang or cannot start there: `/pve storage show {storage}`',
+  },
+  es: {
+    says: 'El almacenamiento {storage} no está disponible en {node}.',
+    advice: 'Los guests con discos en él se cuelgan o no pueden iniciar ahí: `/pve storage show {storage}`',
+  },
+})
 const filling = defineFindingKind({
   id: 'storage-filling',
   severity: 'warning',
@@ -47,21 +61,18 @@ const metadataFull = defineFindingKind({ ...metadataNearlyFull, id: 'thin-metada
 export const storage: Check = {
   id: 'storage',
   title: { en: 'Storage', es: 'Almacenamiento' },
-  kinds: [full, metadataFull, fullSoon, filling, nearlyFull, metadataNearlyFull],
+  kinds: [unreadable, full, metadataFull, fullSoon, filling, nearlyFull, metadataNearlyFull],
   async checkCluster(context) {
-    // A shared storage is listed once per node. Check it once, if possible on a node where it is available.
-    const byName = new Map<string, StorageOnNode>()
     const entries = context.resources.storages.filter(
       ({ shared, node }) => shared && context.onlineNodes.includes(node),
     )
-    for (const entry of entries) {
-      if (byName.get(entry.storage)?.status !== 'available') byName.set(entry.storage, entry)
-    }
 
-    const lostOnSomeNodes = entries
-      .filter(({ storage, status }) => status !== 'available' && byName.get(storage)?.status === 'available')
-      .map(({ storage, node }) => unknown('no-answer', `${storage}/${node}`))
-    return [...(await checkStorages(context, [...byName.values()])), ...lostOnSomeNodes]
+    // A shared storage is listed once per node, with the same usage.
+    const usableByName = new Map<string, StorageOnNode>()
+    for (const entry of entries.filter(isUsable)) {
+      if (!usableByName.has(entry.storage)) usableByName.set(entry.storage, entry)
+    }
+    return checkStorages(context, [...usableByName.values(), ...entries.filter((entry) => !isUsable(entry))])
   },
   async checkNode(context, node) {
     const local = context.resources.storages.filter((entry) => !entry.shared && entry.node === node)
@@ -92,10 +103,12 @@ async function checkStorages(context: CheckContext, storages: readonly StorageOn
   return results
 }
 
-async function checkStorage({ proxmox }: CheckContext, entry: StorageOnNode): Promise<Result[]> {
+async function checkStorage({ proxmox, resources }: CheckContext, entry: StorageOnNode): Promise<Result[]> {
   const { storage, node, used = 0, total = 0 } = entry
   const subject = entry.shared ? storage : `${storage}/${node}`
-  if (entry.status !== 'available') return [unknown('no-answer', subject)]
+  const verdict = judgeStorage(entry, resources.storages)
+  if (verdict === 'lost') return [finding(unreadable, getStorageKey(entry), { storage, node })]
+  if (verdict === 'unknown') return [unknown('no-answer', getStorageKey(entry))]
   // A storage of LUNs has no size.
   if (total === 0 || used === 0) return []
 

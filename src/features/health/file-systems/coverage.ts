@@ -101,19 +101,21 @@ export function isUnread({ gap, hasNothingToRead }: FileSystemReading): boolean 
 }
 
 /** `web1 (100)` for the key of a reading. */
-function formatGuestName(key: string): string {
+export function formatGuestName(key: string): string {
   const [vmid, _kind, ...nameParts] = key.split(' ')
   return `${nameParts.join(' ')} (${vmid})`
 }
 
-/** The guests whose file systems are unknown, for each reason that has any. */
+/** The keys of the guests whose file systems are unknown, for each reason that has any. */
 export function listGaps(
   readings: FileSystemReadings,
   { language }: Locale,
 ): (GapStrings & { guests: readonly string[] })[] {
-  const entries = Object.entries(readings)
+  const keysByGap = new Map<Gap | undefined, string[]>(gaps.map((gap) => [gap, []]))
+  for (const key in readings) keysByGap.get(readings[key]!.gap)?.push(key)
+
   return gaps.flatMap((gap) => {
-    const guests = entries.filter(([, reading]) => reading.gap === gap).map(([key]) => formatGuestName(key))
+    const guests = keysByGap.get(gap)!
     return guests.length === 0 ? [] : { ...texts[language].gaps[gap], guests }
   })
 }

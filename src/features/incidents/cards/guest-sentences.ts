@@ -46,11 +46,13 @@ export const joinSentences = (sentences: readonly (string | false | undefined)[]
 
 /** Which guests of an incident are stopped, which cannot be reached, and which run. */
 export function describeGuests(incident: Incident, context: RenderContext): string {
-  const { notRunning } = context.strings.incidents
+  const { notRunning, stillRunning } = context.strings.incidents
   const down = guestsStillDown(incident)
   const stopped = down.filter(isKnownStopped)
-  const unknown = down.filter((guest) => !isKnownStopped(guest) && !guest.trouble)
+  const runningOn = down.filter(({ cutOff }) => cutOff === 'runs')
+  const unknown = down.filter((guest) => !isKnownStopped(guest) && !guest.trouble && guest.cutOff !== 'runs')
   return joinSentences([
+    formatGuestSentence(stillRunning, runningOn, context),
     formatGuestSentence(notRunning, stopped, context),
     ...describeTroubles(down, context),
     ...describeUnreachable(unknown, incident, context),

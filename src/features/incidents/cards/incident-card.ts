@@ -35,6 +35,7 @@ import {
   toMessageEvent,
 } from './incident-lines.ts'
 import { describeFailedNode, describeIncidentOutlook, type IncidentOutlook } from './incident-outlook.ts'
+import { describeStorageLoss } from './storage-loss.ts'
 
 /** A notice, which collects events that need no action, gets no text, fields or buttons. */
 export function incidentCard(incident: Incident, context: RenderContext): Message {
@@ -51,6 +52,7 @@ export function incidentCard(incident: Incident, context: RenderContext): Messag
   if (text !== '') card.text = text
 
   const evidence = listFaultEvidence(incident)
+  if (outlook) evidence.push(...listStartErrorLines(incident))
   if (evidence.length > 0) card.log = evidence
 
   card.fields = listFields(incident, outlook, context)
@@ -59,6 +61,14 @@ export function incidentCard(incident: Incident, context: RenderContext): Messag
   const failback = outlook ? undefined : offerFailback(incident, context.strings)
   if (failback) card.actions = [failback]
   return addPowerCut(card, incident, context)
+}
+
+/** Why the newest start of an affected guest has failed, while that guest does not run. */
+function listStartErrorLines({ timeline, affected }: Incident): string[] {
+  const waiting = new Set(affected.filter(({ state }) => state !== 'running').map(({ guest }) => guest))
+  const isOpenFailure = ({ kind, cause, values, guest = '' }: IncidentEvent): boolean =>
+    waiting.has(guest) && (cause === 'failed-start' || (kind === 'task.failed' && /start$/.test(String(values?.type))))
+  return timeline.findLast(({ event }) => event && isOpenFailure(event))?.event?.raw?.split('\n') ?? []
 }
 
 function describeHiddenGuests({ hiddenGuests }: Incident, { strings, language }: RenderContext): string {
@@ -86,7 +96,8 @@ export function expectedEventCard(event: IncidentEvent, context: RenderContext):
 export function incidentTitle(incident: Incident, context: RenderContext): string {
   const { more } = context.strings.incidents
   const event = mainEvent(incident)
-  const line = event ? eventText(event, incident, context) : incident.subject
+  const eventLine = event ? eventText(event, incident, context) : incident.subject
+  const line = describeStorageLoss(incident, context)?.title ?? eventLine
 
   if (incident.isNotice) {
     const { timeline, left: omittedEntries = 0 } = incident

@@ -107,7 +107,7 @@ function buildLineMessage(incident: Incident, entries: readonly TimelineEntry[],
   const unpredicted = event.beyond && interpolate(beyond[event.beyond.why], event.beyond)
   const text = [unpredicted, causeText(event, context)].filter(Boolean).join(' ')
   if (text !== '') message.text = text
-  if (event.raw !== undefined) message.log = [event.raw]
+  if (event.raw !== undefined) message.log = event.raw.split('\n')
   return message
 }
 
@@ -193,12 +193,12 @@ function chooseTemplate(event: IncidentEvent, { node }: Pick<Incident, 'node'>, 
   if (kind === 'cluster.unseen' && cause !== undefined) return more.unread
   if (kind === 'quorum.margin' && Number(values?.margin) > 0) return more.marginBack
   if (kind === 'guest.moved' && node !== undefined && to === node) return more.failedBack
-  return findTemplates(kind, incidents)[0]!
+  return findTemplates(event, incidents)[0]!
 }
 
 /** The text for one event of this kind, and the one for many if there is one. */
-const findTemplates = (kind: string, { lines }: Strings['incidents']): readonly string[] =>
-  [(lines as Record<string, string | readonly string[]>)[kind] ?? kind].flat()
+const findTemplates = ({ kind, cause }: IncidentEvent, { lines }: Strings['incidents']): readonly string[] =>
+  [(lines as Record<string, string | readonly string[]>)[cause === 'failed-start' ? cause : kind] ?? kind].flat()
 
 /** What the templates of lines and advice may name. */
 export function getEventTemplateValues(
@@ -223,7 +223,7 @@ export function getEventTemplateValues(
 }
 
 function describeSharedLine(event: IncidentEvent, count: number, incident: Incident, context: RenderContext): string {
-  const [, many] = findTemplates(event.kind, context.strings.incidents)
+  const [, many] = findTemplates(event, context.strings.incidents)
   const { times } = context.strings.incidents.more
   return many
     ? interpolateUnchecked(many, { count })

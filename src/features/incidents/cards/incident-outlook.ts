@@ -30,6 +30,7 @@ import {
 } from './guest-sentences.ts'
 import { getEventTemplateValues, plural, type RenderContext } from './incident-lines.ts'
 import { listScreenCommands } from './screen-buttons.ts'
+import { describeStorageLoss } from './storage-loss.ts'
 
 const fencingWaitSeconds = 60
 
@@ -95,7 +96,7 @@ export function describeFailedNode(incident: Incident): OutlookNode {
   const savedSeconds = wasShutDown ? fencingWaitSeconds : 0
   const offlineSeconds = overdue ? Number.POSITIVE_INFINITY : seconds + savedSeconds
 
-  return { name: node!, state, offlineSeconds, isOff: wasShutDown }
+  return { name: node!, state, offlineSeconds, isOff: wasShutDown, isCutOff: incident.cutOffNodes?.includes(node!) }
 }
 
 function describeNodeFailure(incident: Incident, context: RenderContext): IncidentOutlook {
@@ -144,7 +145,10 @@ function describeGuestsWithQuorum(
   let defaultAction = unexplained ? adviseOn(unexplained, context) : ha.outlook.nothingToDo
   if (starting.length > 0) defaultAction = incidents.waitForBoot
   return {
-    broken: describeGuests(incident, context),
+    broken: joinSentences([
+      ...offline.map(({ name, isCutOff }) => isCutOff && interpolate(ha.outlook.cutOff, { node: name })),
+      describeGuests(incident, context),
+    ]),
     next: joinSentences([
       ...booting.map((node) => interpolate(incidents.stillBooting, { node })),
       ...outlooks.map(({ next }) => next),
@@ -201,7 +205,9 @@ function describeOutage(incident: Incident, context: RenderContext): IncidentOut
   const missing = (incident.outage?.nodes ?? []).filter(({ answers }) => !answers).map(({ name }) => name)
   if (hasProblem(incident, 'quorum')) return describeLostQuorum(incident, missing, context)
 
-  const offline = missing.map((name): OutlookNode => ({ name, state: 'offline' }))
+  const offline = missing.map(
+    (name): OutlookNode => ({ name, state: 'offline', isCutOff: incident.cutOffNodes?.includes(name) }),
+  )
   return withCeph(describeGuestsWithQuorum(incident, offline, context), incident, context)
 }
 
@@ -296,7 +302,8 @@ function describeStandardAdvice(incident: Incident, context: RenderContext): Inc
 
   // The title names only the first of several guests.
   const isSeveral = incident.affected.length > 1 && commands.length === 0
-  const broken = isSeveral ? formatGuestSentence(context.strings.incidents.affected, incident.affected, context) : ''
+  const guests = isSeveral ? formatGuestSentence(context.strings.incidents.affected, incident.affected, context) : ''
+  const broken = describeStorageLoss(incident, context)?.text ?? guests
   const next = event.cause === 'unfamiliar' ? '' : interpolateUnchecked(advice.next, values)
   return { broken, next, action: interpolateUnchecked(advice.action, values), commands }
 }

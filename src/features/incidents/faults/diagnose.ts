@@ -13,7 +13,14 @@ import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { GuestConfig, Proxmox, StorageOnNode } from '../../../proxmox/port.ts'
 import { findDeathEvidence } from './death-evidence.ts'
 import { findFreezeCause } from './freeze-cause.ts'
-import { type DeathCause, type Diagnosis, type FaultProblem, isDeath, isFreeze } from './guest-fault.ts'
+import {
+  type DeathCause,
+  type Diagnosis,
+  type FaultProblem,
+  getReportedCause,
+  isDeath,
+  isFreeze,
+} from './guest-fault.ts'
 
 type Requests = LogSource & Pick<Proxmox, 'guestConfig' | 'resources' | 'pace'>
 
@@ -30,7 +37,7 @@ export async function diagnoseFaults(
   // A page for a guest that died waits for its diagnosis, so what has not answered by then stays unknown.
   const signal = AbortSignal.any([stopSignal, proxmox.pace.signal('usual')])
   const options = { signal, wait: 'usual' } as const
-  const deaths = problems.filter(isDeath)
+  const deaths = problems.filter((problem) => isDeath(problem) && !getReportedCause(problem.fault))
 
   const [configs, deathCauses, storages] = await Promise.all([
     requestEach(problems.slice(0, maxConfigs), (problem) => readConfig(proxmox, problem, options)),
@@ -42,8 +49,8 @@ export async function diagnoseFaults(
   stopSignal.throwIfAborted()
 
   const diagnose = (problem: FaultProblem, config: GuestConfig | undefined): Diagnosis => {
-    const { silence } = problem.fault
-    if (silence) return { cause: silence.cause, onboot: silence.isManagedByHa ? 'ha' : readOnboot(config) }
+    const cause = getReportedCause(problem.fault)
+    if (cause) return { cause, onboot: problem.fault.silence?.isManagedByHa ? 'ha' : readOnboot(config) }
     if (isDeath(problem)) return { cause: deathCauses.get(problem.key)!, onboot: readOnboot(config) }
     return { cause: config ? findFreezeCause(config, problem.node!, storages) : { code: 'storages-unread' } }
   }

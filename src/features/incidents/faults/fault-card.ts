@@ -23,6 +23,7 @@ import {
   type FaultCause,
   type FaultProblem,
   faultsOf,
+  getReportedCause,
   isAgentSilent,
   isDeath,
   isFreeze,
@@ -47,7 +48,9 @@ const keepNewestPerGuest = (faults: readonly FaultProblem[]): FaultProblem[] => 
 
 const listGuests = (faults: readonly FaultProblem[]) => faults.map(({ fault }) => fault)
 
-const getCause = ({ fault }: FaultProblem): FaultCause | undefined => fault.diagnosis?.cause ?? fault.silence?.cause
+const getCause = ({ fault }: FaultProblem): FaultCause | undefined => fault.diagnosis?.cause ?? getReportedCause(fault)
+
+const hasStartError = ({ fault }: FaultProblem): boolean => fault.startError !== undefined
 
 export function faultIncidentTitle(incident: Incident, context: RenderContext): string {
   if (incident.state !== 'resolved') return faultTitle(activeFaultsOf(incident), context)
@@ -74,6 +77,8 @@ export function faultTitle(faults: readonly FaultProblem[], { language }: Render
     return formatFaultTitle(faults.every(isAgentSilent) ? titles.agentSilent : titles.silent, faults)
   }
 
+  if (faults.length > 0 && faults.every(hasStartError)) return formatFaultTitle(titles.notStarted, faults)
+
   let title = formatFaultTitle(titles.halted, faults)
   if (faults.every(isDeath)) title = formatFaultTitle(titles.died, faults)
   if (faults.every(isFreeze)) title = formatFaultTitle(titles.frozen, faults)
@@ -96,6 +101,7 @@ export function faultTitle(faults: readonly FaultProblem[], { language }: Render
 function getTemplateValues(problem: FaultProblem): Values {
   const { node } = problem
   const cause = getCause(problem)
+  if (cause?.code === 'failed-start') return { node, error: cause.error }
   if (cause && 'status' in cause) return { node, status: cause.status }
   if (cause?.code === 'storage-unavailable') return { node, storage: cause.storage }
   if (cause?.code !== 'storage-full') return { node }
@@ -162,7 +168,13 @@ export function describeFaults(
   return joinSentences([
     describeSince(texts.frozenSince, faults.filter(isFreeze), incident, context),
     describeSince(texts.haltedSince, faults.filter(isHalt), incident, context),
-    describeSince(texts.stoppedSince, faults.filter(isDeath), incident, context),
+    describeSince(
+      texts.stoppedSince,
+      faults.filter((problem) => isDeath(problem) && !hasStartError(problem)),
+      incident,
+      context,
+    ),
+    describeSince(texts.notStartedSince, faults.filter(hasStartError), incident, context),
     describeSince(texts.silentSince, faults.filter(isSilent), incident, context),
     describeCauses(faults, context),
   ])
@@ -227,6 +239,7 @@ const actionsByCause: Partial<Record<FaultCause['code'], AdviceKey>> = {
   'probe-and-agent': 'lookAndReset',
   'only-probe': 'checkService',
   agent: 'checkAgent',
+  'failed-start': 'correctAndStart',
   segfault: 'start',
   abort: 'start',
   'init-crash': 'start',

@@ -4,6 +4,7 @@
  * VM's node.
  */
 import { storagesInUse } from '../../../cluster/guests/config/parse.ts'
+import { isUsable, judgeStorage } from '../../../cluster/storage/lost-storages.ts'
 import type { GuestConfig, StorageOnNode } from '../../../proxmox/port.ts'
 import type { FreezeCause } from './guest-fault.ts'
 
@@ -23,10 +24,9 @@ export function findFreezeCause(config: GuestConfig, node: string, storages: rea
     return { code: 'storage-full', storage: fullest.storage, usedBytes: fullest.used!, totalBytes: fullest.total! }
   }
 
-  // A node whose pvestatd hangs lists all of its storages as unknown.
-  const isNodeReporting = nodeStorages.some(({ status }) => status === 'available')
-  if (!isNodeReporting || diskStorages.length === 0) return { code: 'storages-unread' }
-
-  const unavailable = diskStorages.find(({ status }) => status !== 'available')
-  return unavailable ? { code: 'storage-unavailable', storage: unavailable.storage } : { code: 'storages-fine' }
+  const lost = diskStorages.find((row) => judgeStorage(row, nodeStorages) === 'lost')
+  if (lost) return { code: 'storage-unavailable', storage: lost.storage }
+  return diskStorages.length > 0 && diskStorages.every(isUsable)
+    ? { code: 'storages-fine' }
+    : { code: 'storages-unread' }
 }

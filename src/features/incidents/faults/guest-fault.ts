@@ -1,7 +1,8 @@
 /**
  * The model of a "fault": something that happens to one guest while its node works.
  *
- * A guest has died if it stopped although nobody asked for it. A VM is frozen if QEMU has paused it after an I/O error,
+ * A guest has died if it stopped although nobody asked for it, or if its start has failed.
+ * A VM is frozen if QEMU has paused it after an I/O error,
  * and halted if it stays in another state in which it does not run. A guest is silent if it runs and its probe, or only its
  * guest agent, no longer answers. A halt and a silent agent have their cause from the start; the others get a `diagnosis` later.
  */
@@ -15,6 +16,8 @@ export interface GuestFault {
   name?: string | undefined
   /** Milliseconds on Proxmox's clock: the earliest time at which a guest can have died. */
   notBeforeMs?: number | undefined
+  /** The error of the start that has left it off. */
+  startError?: string | undefined
   /** Of a guest whose probe fails: what else was known of it then. */
   silence?: { cause: SilenceCause; isManagedByHa: boolean } | undefined
   /** Milliseconds on the clock of incidents: when a worker began to look for the cause. */
@@ -41,6 +44,7 @@ export type DeathCause =
   /** `lines`: what the node's log says, redacted. */
   | { code: 'node-out-of-memory' | 'memory-limit' | 'segfault' | 'abort' | 'init-crash'; lines: string[] }
   | { code: 'no-evidence' | 'no-privilege' | 'log-unread' }
+  | { code: 'failed-start'; error: string }
 
 export type FreezeCause =
   | { code: 'storage-full'; storage: string; usedBytes: number; totalBytes: number }
@@ -75,13 +79,17 @@ export function toProbeCause(agent: unknown): SilenceCause {
   return { code: agent === 'silent' || agent === 'missing' ? 'probe-and-agent' : 'probe' }
 }
 
+/** The cause, if the event itself has named it. */
+export const getReportedCause = ({ startError, silence }: GuestFault): FaultCause | undefined =>
+  startError === undefined ? silence?.cause : { code: 'failed-start', error: startError }
+
 export const faultsOf = ({ problems }: Pick<Incident, 'problems'>): FaultProblem[] =>
   problems.filter((problem): problem is FaultProblem => problem.fault !== undefined)
 
 export const activeFaultsOf = (incident: Pick<Incident, 'problems'>): FaultProblem[] =>
   faultsOf(incident).filter(({ over }) => over === undefined)
 
-export function readFault({ kind, guest, values = {} }: ClusterEvent): GuestFault | undefined {
+export function readFault({ kind, guest, cause, raw, values = {} }: ClusterEvent): GuestFault | undefined {
   if (!beginsFault({ kind }) || guest === undefined) return undefined
 
   const name = values.name?.toString()
@@ -95,6 +103,8 @@ export function readFault({ kind, guest, values = {} }: ClusterEvent): GuestFaul
   if (isProbeSilent({ kind })) {
     return { guest, name, silence: { cause: toProbeCause(values.agent), isManagedByHa: values.isManagedByHa === 1 } }
   }
+
+  if (cause === 'failed-start') return { guest, name, startError: raw ?? '' }
 
   const notBeforeMs = typeof values.notBeforeMs === 'number' ? values.notBeforeMs : undefined
   return { guest, name, notBeforeMs }

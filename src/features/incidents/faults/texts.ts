@@ -3,6 +3,7 @@ import { defineTexts, defineTranslation } from '../../../core/language.ts'
 /** What cards say of guests that died, froze or do not answer. With two texts, the first is for one guest and the second for several. */
 const en = {
   lines: {
+    'failed-start': ['{guest} did not start on {node}', '{count} guests did not start'],
     'guest.died': ['{guest} stopped on {node}, and no task explains it', '{count} guests stopped without a task'],
     'guest.io-error': ['{guest} is frozen on {node} by an I/O error', '{count} VMs are frozen by I/O errors'],
     'guest.halted': ['{guest} on {node} is in the state "{status}"', '{count} guests are not running normally'],
@@ -16,6 +17,7 @@ const en = {
     'guest.deleted': ['{guest} was deleted', '{count} guests were deleted'],
   },
   titles: {
+    notStarted: ['{guest} did not start', '{count} guests did not start'],
     died: ['{guest} stopped', '{count} guests stopped'],
     frozen: ['{guest} is frozen by an I/O error', '{count} VMs are frozen by I/O errors'],
     halted: ['{guest} is not running normally', '{count} guests are not running normally'],
@@ -56,10 +58,15 @@ const en = {
     '{guests} on {nodes} has not answered at least since {since}, although Proxmox lists it as running.',
     '{guests} on {nodes} have not answered at least since {since}, although Proxmox lists them as running.',
   ],
+  notStartedSince: [
+    '{guests} on {nodes} has been stopped at least since {since}.',
+    '{guests} on {nodes} have been stopped at least since {since}.',
+  ],
   frozenNow: 'QEMU paused it because a disk failed to write or read.',
   causeOf: '{guests}: {cause}',
   causes: {
     checking: 'Looking for the cause.',
+    'failed-start': 'The start failed: {error}',
     'node-out-of-memory': '{node} ran out of memory, and its kernel killed the process.',
     'memory-limit': 'The memory limit was reached, and the kernel killed the main process.',
     segfault: 'The QEMU process crashed.',
@@ -99,6 +106,7 @@ const en = {
   },
   actions: {
     start: 'Start {guests}.',
+    correctAndStart: 'Correct the cause, then start {guests}. If no start is needed, resolve the incident.',
     lookAndReset: 'Look at the screen or console of {guests}. If the system hangs, reset it.',
     checkService: 'Check the service and the network of {guests}.',
     checkAgent: 'Look at the screen of {guests}. If the system works, start its guest agent; if it hangs, reset it.',
@@ -124,6 +132,7 @@ const en = {
 
 const es = defineTranslation(en, {
   lines: {
+    'failed-start': ['{guest} no inició en {node}', '{count} guests no iniciaron'],
     'guest.died': [
       '{guest} se detuvo en {node} y ninguna tarea lo explica',
       '{count} guests se detuvieron sin una tarea',
@@ -143,6 +152,7 @@ const es = defineTranslation(en, {
     'guest.deleted': ['Se eliminó {guest}', 'Se eliminaron {count} guests'],
   },
   titles: {
+    notStarted: ['{guest} no inició', '{count} guests no iniciaron'],
     died: ['{guest} se detuvo', '{count} guests se detuvieron'],
     frozen: ['{guest} está congelada por un error de E/S', '{count} VM están congeladas por errores de E/S'],
     halted: ['{guest} no funciona con normalidad', '{count} guests no funcionan con normalidad'],
@@ -182,10 +192,15 @@ const es = defineTranslation(en, {
     '{guests} no responde en {nodes} al menos desde {since}, aunque Proxmox indica que está en ejecución.',
     '{guests} no responden en {nodes} al menos desde {since}, aunque Proxmox indica que están en ejecución.',
   ],
+  notStartedSince: [
+    '{guests} no funciona en {nodes} al menos desde {since}.',
+    '{guests} no funcionan en {nodes} al menos desde {since}.',
+  ],
   frozenNow: 'QEMU la pausó porque un disco no pudo escribir o leer.',
   causeOf: '{guests}: {cause}',
   causes: {
     checking: 'Buscando la causa.',
+    'failed-start': 'El inicio falló: {error}',
     'node-out-of-memory': '{node} se quedó sin memoria y su kernel terminó el proceso.',
     'memory-limit': 'Se alcanzó el límite de memoria y el kernel terminó el proceso principal.',
     segfault: 'El proceso de QEMU falló.',
@@ -232,6 +247,7 @@ const es = defineTranslation(en, {
   },
   actions: {
     start: 'Inicia {guests}.',
+    correctAndStart: 'Corrige la causa y después inicia {guests}. Si no hace falta, resuelve el incidente.',
     lookAndReset: 'Mira la pantalla o la consola de {guests}. Si el sistema está colgado, resetéalo.',
     checkService: 'Revisa el servicio y la red de {guests}.',
     checkAgent:

@@ -1,130 +1,42 @@
 /**
  * The answer to the command `why GUEST`: what is the matter with the guest, what happens next, and what to do.
  *
- * Proxmox spreads that over its high-availability (HA) status, the guest's tasks, its node and its storages.
- * `findReasons` turns these facts into reasons, of which the first is the main text. Three cases take precedence: a
- * guest that has died, is frozen or is silent, a node that does not answer, and an outage of Ceph, the distributed storage.
+ * Proxmox spreads that over its high-availability (HA) status, the guest's tasks, its node and its storages. This
+ * file reads them all. A guest that has died, is frozen or is silent has a card of its own; guest-card.ts writes the others.
  */
 
-import { describeOutage, findCephOutage } from '../../../cluster/ceph/storage-outages.ts'
-import { describeCondition, describePower } from '../../../cluster/guests/describe-guest.ts'
+import { findCephOutage } from '../../../cluster/ceph/storage-outages.ts'
+import { describePower } from '../../../cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import type { WithStrings } from '../../../cluster/guests/guest-command.ts'
-import {
-  findManaged,
-  type HaSnapshot,
-  judgeHaSnapshot,
-  readHa,
-  sidOf,
-  vmidOfSid,
-} from '../../../cluster/guests/ha-state.ts'
+import { findManaged, type HaSnapshot, readHa, sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { withKnownNames } from '../../../cluster/guests/known-names.ts'
-import { describeUnread } from '../../../cluster/guests/prediction.ts'
-import type { OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
-import { describeOutlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
-import type { ReasonCode } from '../../../cluster/ha/why/reason.ts'
 import { findReasons } from '../../../cluster/ha/why/why.ts'
 import { readWhyFacts, type WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
 import { describeFormerState } from '../../../cluster/hosts/former-fields.ts'
 import { isOwnGuest } from '../../../cluster/hosts/own-place.ts'
-import { describeBoot } from '../../../cluster/nodes/boot.ts'
-import {
-  type BootingNodes,
-  listBootOutlook,
-  readBootingNodes,
-  withoutAwaitedLrms,
-} from '../../../cluster/nodes/booting-nodes.ts'
+import { readBootingNodes, withoutAwaitedLrms } from '../../../cluster/nodes/booting-nodes.ts'
 import type { Answer } from '../../../core/command.ts'
-import {
-  type GuestCondition,
-  isSilence,
-  isSwitchedOff,
-  isWorking,
-  judgeGuest,
-} from '../../../core/evidence/guest-condition.ts'
+import { isSilence, isSwitchedOff, judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import { findGuest } from '../../../core/guests/find.ts'
-import { defineTexts, interpolate, interpolateUnchecked } from '../../../core/language.ts'
-import { commandButton, type Field, type State } from '../../../core/message.ts'
-import { observe, type Reason } from '../../../core/observed.ts'
+import { commandButton } from '../../../core/message.ts'
+import { observe } from '../../../core/observed.ts'
 import { isRoleAtLeast } from '../../../core/roles.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import { describeAnswers } from '../../watch/signals/describe.ts'
 import { findVerdict } from '../../watch/signals/signals.ts'
-import { isLeftOffByDrill } from '../affected.ts'
-import { createRenderContext, type RenderContext } from '../cards/incident-lines.ts'
+import { createRenderContext } from '../cards/incident-lines.ts'
 import { listScreenCommands } from '../cards/screen-buttons.ts'
 import { explainFault, explainSilence } from '../faults/explain-fault.ts'
-import type { Incident } from '../incidents.ts'
 import { readMuteFields } from '../mutes.ts'
-import { findStartRestrictions, outlookCluster, outlookGuest, outlookNode } from '../outlook-facts.ts'
 import { describeAct, isUnderWay, readOwnActs } from '../own-acts.ts'
-import { leadWithFault, listAdviceFields, normalReasons, respectLock } from './guest-advice.ts'
+import { type ClusterFacts, describeGuest, type Subject, severeReasons } from './guest-card.ts'
 import { deferToJob, namePeople, readLastJobFields } from './guest-jobs.ts'
 
 const maxIncidents = 50
 
-/** These are a problem even if Proxmox lists the guest as running. */
-const severeReasons: readonly ReasonCode[] = ['disk-lost', 'no-quorum', 'error', 'gave-up', 'wrong-node']
-
-/** The text of these reasons names the next step itself. */
-const reasonsWithNextStep: readonly ReasonCode[] = ['disk-lost', 'disarmed', 'template', 'is-template', 'clearing']
-
-const en = {
-  running: '{guest} is running on {node}',
-  notRunning: '{guest} is not running',
-  notWorking: '{guest} does not work: {state}',
-  diskLost: '{guest} cannot reach its disk on {node}',
-  paused: '{guest} is paused on {node}',
-  busy: '{guest} on {node}: {state}',
-  inBackup: '{guest} is not running, and is being backed up',
-  unread: 'Some details could not be read.',
-  isTemplate: '{guest} is a template',
-  unclear: '{guest}: state unknown',
-  noAnswer: 'Its node {node} does not answer.',
-  late: 'Its node {node} did not answer in time. The cluster lists it as online.',
-  ifFailed: 'If {node} has failed: {next}',
-  askAgain: 'Ask again in 10 seconds.',
-  also: 'Also',
-  unknown: 'The reason is unknown: neither HA nor its last tasks say anything about it. See: vm show {vmid}',
-  leftOff: 'It ran before a drill, which did not start it again. See: drill report',
-  isSlow: 'Slow? Show its load',
-} as const
-
-const texts = defineTexts({
-  en,
-  es: {
-    running: '{guest} está en ejecución en {node}',
-    notRunning: '{guest} no está en ejecución',
-    notWorking: '{guest} no funciona: {state}',
-    diskLost: '{guest} no llega a su disco en {node}',
-    paused: '{guest} está en pausa en {node}',
-    busy: '{guest} en {node}: {state}',
-    inBackup: '{guest} no está en ejecución, y se está respaldando',
-    unread: 'No se pudieron leer algunos detalles.',
-    isTemplate: '{guest} es una plantilla',
-    unclear: '{guest}: estado desconocido',
-    noAnswer: 'Su nodo {node} no responde.',
-    late: 'Su nodo {node} no respondió a tiempo. El clúster lo muestra en línea.',
-    ifFailed: 'Si {node} falló: {next}',
-    askAgain: 'Pregunta otra vez en 10 segundos.',
-    also: 'Además',
-    unknown: 'El motivo es desconocido: ni HA ni sus últimas tareas dicen nada. Mira: vm show {vmid}',
-    leftOff: 'Estaba en ejecución antes de un simulacro, y no se inició otra vez. Mira: drill report',
-    isSlow: '¿Hay lentitud? Ver su carga',
-  },
-})
-
 type Context = Pick<WithStrings<never>, 'proxmox' | 'cluster' | 'services' | 'caller' | 'signal'>
-
-interface ClusterFacts extends HaSnapshot {
-  manualPowerNodes: readonly string[]
-  boots: BootingNodes
-  /** The unresolved ones. */
-  incidents: readonly Incident[]
-  /** Why the incidents could not be read. Only they know which stopped guests should be running. */
-  unread?: Reason
-}
 
 export async function readGuestContext({ proxmox, cluster, services, signal }: Context): Promise<ClusterFacts> {
   const [ha, incidents] = await Promise.all([
@@ -149,8 +61,10 @@ export async function readGuestContext({ proxmox, cluster, services, signal }: C
 /** @throws UserError as `findGuest` */
 export async function explainGuest(context: Context, clusterFacts: ClusterFacts, typedGuest: string): Promise<Answer> {
   const subject = findSubject(clusterFacts, typedGuest.trim().toLowerCase(), context.cluster)
+  const absentNodes = listAbsentNodes(clusterFacts.nodes).filter((node) => node === subject.guest?.node)
+  const cutOffNodes = await context.proxmox.cutOffNodes(absentNodes, { signal: context.signal })
   const [card, muteFields] = await Promise.all([
-    explainSubject(context, clusterFacts, subject),
+    explainSubject(context, { ...clusterFacts, cutOffNodes }, subject),
     readMuteFields(context, subject.sid),
   ])
   return muteFields.length === 0 ? card : { ...card, fields: [...(card.fields ?? []), ...muteFields] }
@@ -173,7 +87,8 @@ async function explainSubject(context: Context, clusterFacts: ClusterFacts, subj
     incidents: clusterFacts.incidents,
   }
   const fault = await explainFault(proxmox, guestFacts, renderContext, { signal })
-  if (fault) return fault
+  // A failed start may be newer than the incident, and its reasons name the repair.
+  if (fault && !facts.hasFailedStart) return fault
 
   await namePeople(facts, context)
   facts.isOwn = isOwnGuest(context.services.power.findOwnPlace(context.cluster), subject.vmid)
@@ -238,8 +153,6 @@ function findErrorText(errors: object, code = ''): string | undefined {
   return says === undefined || /\{\w+\}/.test(says) ? undefined : says
 }
 
-type Subject = Omit<ReturnType<typeof findManaged>, 'resource'>
-
 /** HA may still manage a guest that no longer exists; `guest` is then absent. */
 function findSubject(snapshot: HaSnapshot, typedGuest: string, cluster: string): Subject {
   const isManaged = snapshot.managed.some(({ sid }) => sid === typedGuest || String(vmidOfSid(sid)) === typedGuest)
@@ -247,168 +160,4 @@ function findSubject(snapshot: HaSnapshot, typedGuest: string, cluster: string):
 
   const guest = findGuest(snapshot.guests, typedGuest, cluster)
   return { sid: sidOf(guest), vmid: guest.vmid, name: guest.name, title: guestTitle(guest), guest }
-}
-
-function describeGuest(
-  clusterFacts: ClusterFacts,
-  { vmid, title, guest: listed }: Subject,
-  facts: WhyFacts,
-  context: RenderContext,
-): Answer {
-  const { strings, language } = context
-  const guestTexts = texts[language]
-  const reasons = leadWithFault(findReasons(facts), facts).map(({ code, values, raw, repair }) => {
-    const sentence = interpolateUnchecked(strings.ha.reasons[code], { ...values, vmid }).trim()
-    return { code, repair, text: raw ? `${sentence}\n${raw}` : sentence }
-  })
-  const [mainReason, ...otherReasons] = reasons
-  const text = mainReason?.text ?? interpolate(guestTexts.unknown, { vmid })
-  const toField = (reason: { text: string }): Field => ({ name: guestTexts.also, value: reason.text })
-  const otherFields = otherReasons.map(toField)
-  if (!listed || !facts.guest) return { title, state: 'failed', text, fields: otherFields }
-
-  const { status, isSilent, lock, backup } = facts.guest
-  const isUnclear = status === 'no-answer' || (isSilent && isWorking(listed))
-  const guest: Guest = { ...listed, backup, status: isUnclear ? 'unknown' : (status as Guest['status']) }
-  if (lock !== undefined) guest.lock = lock
-  const node = outlookNode(clusterFacts, guest.node)
-  const values = { guest: title, node: node.name, state: describeCondition(guest, strings) }
-  const unread = facts.unread ?? clusterFacts.unread
-  const predictOutlook = (assumedNode: OutlookNode) => {
-    const guests = [
-      {
-        ...outlookGuest(clusterFacts, guest, judgeHaSnapshot(clusterFacts)),
-        ...findStartRestrictions(clusterFacts.incidents, facts.sid),
-      },
-    ]
-    const { manualPowerNodes } = clusterFacts
-    return describeOutlook(
-      { node: assumedNode, guests, ...outlookCluster(clusterFacts), manualPowerNodes, unread },
-      context,
-    )
-  }
-
-  const actFields = reasons.filter(({ code }) => code === 'own-act').map(toField)
-  const boot = clusterFacts.boots.get(node.name)
-  const mayStartAtBoot =
-    status === 'stopped' && !guest.template && !reasons.some(({ code }) => severeReasons.includes(code))
-  if (boot && (mayStartAtBoot || status === 'no-answer')) {
-    return {
-      title: interpolate(mayStartAtBoot ? guestTexts.notRunning : guestTexts.unclear, values),
-      state: 'warning',
-      text: describeBoot(node.name, boot, language),
-      fields: [...listBootOutlook(node.name, context), ...actFields],
-    }
-  }
-
-  if (facts.guest.isLate) {
-    return {
-      title: interpolate(guestTexts.unclear, values),
-      state: 'warning',
-      text: interpolate(guestTexts.late, values),
-      fields: [
-        { name: strings.ha.outlook.labels.action, value: `${guestTexts.askAgain}\n\`/pve why ${vmid}\`` },
-        ...actFields,
-      ],
-    }
-  }
-
-  // The node is still listed as online, so it may have failed a moment ago.
-  if (status === 'no-answer') {
-    const next = interpolate(guestTexts.ifFailed, {
-      node: node.name,
-      next: predictOutlook({ ...node, state: 'offline' }).next,
-    })
-    const fields = outlookFields({ broken: '', next, action: guestTexts.askAgain, commands: [`why ${vmid}`] }, strings)
-    return {
-      title: interpolate(guestTexts.unclear, values),
-      state: 'warning',
-      text: interpolate(guestTexts.noAnswer, values),
-      fields: [...fields, ...actFields],
-    }
-  }
-
-  const outlook = respectLock(predictOutlook(node), facts, context)
-  const isDown = outlook.broken !== ''
-  const titleKey = chooseTitle(guest, node, { isDown, hasLostDisk: mainReason?.code === 'disk-lost' })
-
-  // Nothing else helps a guest before its Ceph is back.
-  const outage = facts.ceph && !guest.template ? findCephOutage(facts.ceph, language) : undefined
-  if (outage?.state === 'failed') {
-    const ownFields = reasons.filter(({ code }) => code !== 'disk-lost' && !normalReasons.includes(code)).map(toField)
-    return {
-      title: interpolate(guestTexts.notWorking, { ...values, state: outage.summary }),
-      state: 'failed',
-      text: outage.cause,
-      fields: [{ name: strings.ha.outlook.labels.action, value: outage.action }, ...ownFields],
-    }
-  }
-
-  const hasAdvice = outlook.action !== strings.ha.outlook.nothingToDo
-  if (outage) otherFields.push({ name: 'Ceph', value: describeOutage(outage), tone: 'unknown' })
-  if (unread && outlook.next !== '')
-    otherFields.push(toField({ text: `${guestTexts.unread} ${describeUnread(unread, strings)}` }))
-
-  const hasNextStep =
-    (mainReason !== undefined && reasonsWithNextStep.includes(mainReason.code)) || (outage && !hasAdvice)
-  const card: Answer = {
-    title: interpolate(guestTexts[titleKey], values),
-    state: rateReason(mainReason?.code, { isDown }),
-    text,
-    fields: hasNextStep ? otherFields : [...listAdviceFields(outlook, reasons, context), ...otherFields],
-  }
-  if (status === 'stopped' && clusterFacts.incidents.some((incident) => isLeftOffByDrill(incident, facts.sid))) {
-    // Proxmox shows the shutdown of its node as a stop that root has asked for.
-    const looksIntended = mainReason === undefined || normalReasons.includes(mainReason.code)
-    if (looksIntended) return { ...card, state: 'failed', text: guestTexts.leftOff }
-  }
-  if (card.state === 'info' && !isDown && (hasAdvice || outage)) card.state = 'warning'
-  if (card.state === 'info' && titleKey === 'running') card.actions = [commandButton(`top ${vmid}`, guestTexts.isSlow)]
-  return card
-}
-
-type TitleKey =
-  | 'running'
-  | 'notRunning'
-  | 'notWorking'
-  | 'diskLost'
-  | 'paused'
-  | 'busy'
-  | 'inBackup'
-  | 'isTemplate'
-  | 'unclear'
-
-function chooseTitle(
-  guest: Guest,
-  node: OutlookNode,
-  { isDown, hasLostDisk }: { isDown: boolean; hasLostDisk: boolean },
-): TitleKey {
-  if (guest.template) return 'isTemplate'
-  // A node without a network can go on running its guests.
-  if (node.state !== 'online') return isDown && !node.isOff ? 'unclear' : 'notRunning'
-
-  const condition = judgeGuest({ ...guest, isStorageUnavailable: hasLostDisk })
-  return titleByCondition[condition]
-}
-
-const titleByCondition: Record<GuestCondition, TitleKey> = {
-  works: 'running',
-  stopped: 'notRunning',
-  paused: 'paused',
-  frozen: 'notWorking',
-  halted: 'notWorking',
-  'start-failed': 'notWorking',
-  'storage-unavailable': 'diskLost',
-  starting: 'busy',
-  busy: 'busy',
-  'in-backup': 'inBackup',
-  unfamiliar: 'unclear',
-  unknown: 'unclear',
-}
-
-function rateReason(reason: ReasonCode | undefined, { isDown }: { isDown: boolean }): State {
-  if (reason === undefined) return isDown ? 'failed' : 'info'
-  if (normalReasons.includes(reason)) return 'info'
-  if (reason === 'paused' || reason === 'paused-by') return 'warning'
-  return isDown || severeReasons.includes(reason) ? 'failed' : 'warning'
 }

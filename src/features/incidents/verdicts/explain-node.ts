@@ -42,6 +42,8 @@ const en = {
   booting: 'Node {node} is booting',
   offline: 'Node {node} is offline',
   offlineFor: 'Node {node} has been offline for about {time}',
+  cutOff: 'Node {node} is on, but cut off from the cluster',
+  cutOffCause: 'It answers Quorum, and reports that it has no quorum.',
   silent: 'Node {node} does not answer',
   silentText: 'The cluster lists it as online. It may be busy, have failed a moment ago, or still be starting.',
   late: 'Node {node} did not answer in time',
@@ -71,6 +73,8 @@ const texts = defineTexts({
     booting: 'El nodo {node} está arrancando',
     offline: 'El nodo {node} está fuera de línea',
     offlineFor: 'El nodo {node} está fuera de línea desde hace unos {time}',
+    cutOff: 'El nodo {node} está encendido, pero desconectado del clúster',
+    cutOffCause: 'Le responde a Quorum e informa que no tiene quórum.',
     silent: 'El nodo {node} no responde',
     silentText:
       'El clúster lo muestra en línea. Puede estar ocupado, haber fallado hace un momento, o estar arrancando todavía.',
@@ -96,7 +100,12 @@ const texts = defineTexts({
 
 interface NodeFacts {
   name: string
-  snapshot: HaSnapshot & { manualPowerNodes: readonly string[]; boots: BootingNodes; unread?: Reason }
+  snapshot: HaSnapshot & {
+    manualPowerNodes: readonly string[]
+    boots: BootingNodes
+    cutOffNodes?: readonly string[]
+    unread?: Reason
+  }
   /** Of a storage that its guests may use. */
   outage?: StorageOutage | undefined
   qdevice?: Qdevice | undefined
@@ -167,6 +176,12 @@ function describeNode(
       value: `${describeUnseenBeginning(incident, context)} \`/pve incident show ${incident.id}\``.trim(),
     }))
   const current = { node: name, outlook, guestsText: sentences.join(' '), incidentFields }
+
+  if (node.isCutOff) {
+    const cause = { name: strings.cause, value: strings.cutOffCause }
+    const fields = [...outlookFields(outlook, context.strings), cause, ...incidentFields]
+    return { title: interpolate(strings.cutOff, { node: name }), state: 'failed', text: current.guestsText, fields }
+  }
 
   const boot = snapshot.boots.get(name)
   if (boot) {

@@ -66,11 +66,13 @@ const reasonsToAct: readonly ReasonCode[] = [
 const texts = defineTexts({
   en: {
     unlockFirst: 'Unlock it first, and then ask again.',
+    correctFirst: 'Correct the cause first.',
     repair: 'To repair it:',
     unlessMeant: 'Correct what this card names, unless it is meant to be so.',
   },
   es: {
     unlockFirst: 'Primero quita el bloqueo, y luego pregunta otra vez.',
+    correctFirst: 'Primero corrige la causa.',
     repair: 'Para repararlo:',
     unlessMeant: 'Corrige lo que señala esta tarjeta, salvo que sea intencional.',
   },
@@ -108,6 +110,10 @@ export function listAdviceFields(
   if (repairs.length > 0) {
     const action = hasAdvice ? outlook.action : texts[language].repair
     return outlookFields({ ...outlook, action, commands: [...repairs, ...outlook.commands] }, strings)
+  }
+
+  if (hasAdvice && reasons[0]?.code === 'last-failure') {
+    return outlookFields({ ...outlook, action: `${texts[language].correctFirst} ${outlook.action}` }, strings)
   }
 
   const isContradicted = !hasAdvice && reasons.some(({ code }) => reasonsToAct.includes(code))

@@ -4,9 +4,10 @@
  * The status is read every 10 seconds, the list of OSDs (disk daemons) only while one is down, and the usage history
  * for the forecast of free space every 30 minutes. A cluster without Ceph is asked again every 10 minutes.
  */
-import { type CephReader, type CephReading, chooseCephNode, isCephType, readCeph } from '../../../cluster/ceph/read.ts'
+import { type CephReader, type CephReading, chooseCephNode, readCeph } from '../../../cluster/ceph/read.ts'
 import { judgeRedundancy } from '../../../cluster/ceph/redundancy.ts'
 import { type CephStorageUsage, readStorageUsage } from '../../../cluster/ceph/status/status-details.ts'
+import { isCephType } from '../../../cluster/storage/storage-types.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'

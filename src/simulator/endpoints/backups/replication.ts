@@ -9,11 +9,11 @@ import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { isPve9 } from '../../model/model.ts'
 import type { ReplicationJob } from '../../model/replication.ts'
-import type { Context, Routes } from '../../requests/router.ts'
+import { type Context, type Routes, withCfsLock } from '../../requests/router.ts'
 
 export const routes: Routes = {
   'GET /cluster/replication': listJobs,
-  'GET /nodes/{node}/replication': listStates,
+  'GET /nodes/{node}/replication': (ctx) => withCfsLock(ctx, 'file-replication_cfg', '', () => listStates(ctx)),
   'PUT /cluster/replication/{id}': updateJob,
   'POST /nodes/{node}/replication/{id}/schedule_now': runNow,
   'DELETE /cluster/replication/{id}': deleteJob,

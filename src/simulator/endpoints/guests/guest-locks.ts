@@ -17,6 +17,7 @@ interface LockRequest {
   path: string
   /** Several tasks can hold a lock together if all of them ask for a shared one. */
   shared: boolean
+  waitSeconds?: number | undefined
 }
 
 type Release = () => void
@@ -27,9 +28,9 @@ export async function withGuestLock<T>(
   vmid: number,
   worker: Worker,
   run: () => Promise<T> | T,
-  { shared = false }: { shared?: boolean } = {},
+  { shared = false, waitSeconds }: { shared?: boolean; waitSeconds?: number } = {},
 ): Promise<T> {
-  return withLock(place.node, { path: `/var/lock/qemu-server/lock-${vmid}.conf`, shared }, worker, run)
+  return withLock(place.node, { path: `/var/lock/qemu-server/lock-${vmid}.conf`, shared, waitSeconds }, worker, run)
 }
 
 /** A second migration of the same guest waits for this lock. For other tasks the guest has the `lock` in its configuration. */
@@ -53,7 +54,7 @@ async function acquire(node: SimNode, request: LockRequest, worker: Worker): Pro
   if (isAvailable(node, request)) return takeLock(node, request)
 
   worker.log('trying to acquire lock...')
-  for (let waitedSeconds = 0; waitedSeconds < WAIT_SECONDS; waitedSeconds += POLL_SECONDS) {
+  for (let waitedSeconds = 0; waitedSeconds < (request.waitSeconds ?? WAIT_SECONDS); waitedSeconds += POLL_SECONDS) {
     await worker.sleep(POLL_SECONDS)
     if (!isAvailable(node, request)) continue
 

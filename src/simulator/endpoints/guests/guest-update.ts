@@ -16,6 +16,7 @@ import type { NodeContext } from '../../model/model.ts'
 import type { Worker } from '../../system/tasks.ts'
 import { findOwnedVolume } from '../qemu/qemu-volumes.ts'
 import { deleteVolume } from '../storage/storage-volumes.ts'
+import { findPlugError } from './guest-bridges.ts'
 import { checkProtection, editGuest, findGuestOnNode } from './guest-configs.ts'
 
 /** The pending value of a key. With `null` the key is to be removed. */
@@ -204,11 +205,10 @@ export function addUnused(guest: GuestConfig, volid: string): string {
   return `unused${n}`
 }
 
-/** Whether the node has the bridge that a network card names. Every other change passes. */
+/** Whether the node has a bridge that takes this network card. Every other change passes. */
 function hasBridge({ node }: NodeContext, key: string, value: Value): boolean {
   if (!isNetKey(key) || value === null) return true
-  const bridge = /\bbridge=([^,]+)/.exec(String(value))?.[1]
-  return node.interfaces.some(({ iface }) => bridge === undefined || iface === bridge)
+  return findPlugError(node, String(value)) === undefined
 }
 
 /** A running VM cannot get a network card on a bridge that does not exist. The change stays pending. */

@@ -13,18 +13,18 @@ import type { Json } from '../../base/reply.ts'
 import { needsAgent } from '../../ha/lrm.ts'
 import { requestedState } from '../../ha/service-states.ts'
 import type { HaLrmStatus, HaResource, HaService } from '../../model/ha.ts'
-import { isPve9, isQuorate } from '../../model/model.ts'
+import { isQuorate, runsPve9 } from '../../model/model.ts'
 import { bit, type Context, type Routes } from '../../requests/router.ts'
 
 export const routes: Routes = {
-  'GET /cluster/ha'({ sim }) {
+  'GET /cluster/ha'(ctx) {
     const ids = ['status', 'resources', 'groups']
-    if (isPve9(sim)) ids.push('rules')
+    if (runsPve9(ctx)) ids.push('rules')
     return ids.map((id) => ({ id }))
   },
-  'GET /cluster/ha/status'({ sim }) {
+  'GET /cluster/ha/status'(ctx) {
     const names = ['current', 'manager_status']
-    if (isPve9(sim)) names.push('disarm-ha', 'arm-ha')
+    if (runsPve9(ctx)) names.push('disarm-ha', 'arm-ha')
     return names.map((name) => ({ name }))
   },
   'GET /cluster/ha/status/current': currentStatus,
@@ -40,7 +40,7 @@ function currentStatus(ctx: Context) {
   const { manager } = ctx.config.ha
   const entries: Json[] = [quorumEntry(ctx)]
   if (manager.master_node !== undefined && manager.timestamp !== undefined) entries.push(masterEntry(ctx))
-  if (isPve9(ctx.sim)) entries.push(fencingEntry(ctx))
+  if (runsPve9(ctx)) entries.push(fencingEntry(ctx))
   for (const node of Object.keys(manager.node_status).sort()) entries.push(lrmEntry(ctx, node))
 
   const managedSids = Object.keys(manager.service_status ?? {}).sort()
@@ -59,7 +59,7 @@ const isFresh = (ctx: Context, timestamp: number | undefined) =>
   timestamp !== undefined && ctx.now - timestamp <= STALE_AFTER_SECONDS && timestamp - ctx.now <= MAX_DRIFT_SECONDS
 
 /** Older releases cannot disarm HA. */
-const findDisarmState = ({ sim, config }: Context) => (isPve9(sim) ? config.ha.manager.disarm : undefined)
+const findDisarmState = (ctx: Context) => (runsPve9(ctx) ? ctx.config.ha.manager.disarm : undefined)
 
 function masterEntry(ctx: Context) {
   const { manager, resources } = ctx.config.ha
@@ -109,13 +109,13 @@ function lrmEntry(ctx: Context, node: string) {
   const base = { id: `lrm:${node}`, type: 'lrm', node }
   if (!lrm?.timestamp) return { ...base, status: `${node} (unable to read lrm status)` }
 
-  const watchdog = isPve9(ctx.sim) ? `, watchdog ${lrmWatchdog(ctx, lrm)}` : ''
+  const watchdog = runsPve9(ctx) ? `, watchdog ${lrmWatchdog(ctx, lrm)}` : ''
   const status = `${node} (${lrmState(ctx, lrm, node)}${watchdog}, ${localtime(lrm.timestamp)})`
   return { ...base, status, timestamp: lrm.timestamp }
 }
 
 function lrmState(ctx: Context, lrm: HaLrmStatus, node: string) {
-  const hidesAge = lrm.mode === 'maintenance' || (lrm.mode === 'disarm' && isPve9(ctx.sim))
+  const hidesAge = lrm.mode === 'maintenance' || (lrm.mode === 'disarm' && runsPve9(ctx))
   if (hidesAge) return `${lrm.mode} mode`
   if (lrm.mode !== 'active') return describeAge(ctx, lrm.timestamp, { fresh: `${lrm.mode} mode`, stale: STALE_TEXT })
 
@@ -129,9 +129,9 @@ function lrmWatchdog(ctx: Context, lrm: HaLrmStatus) {
   return hasLock && isFresh(ctx, lrm.timestamp) ? 'active' : 'standby'
 }
 
-function hasServices({ sim, config }: Context, node: string) {
-  const services = Object.values(config.ha.manager.service_status ?? {})
-  if (isPve9(sim)) return services.some((service) => needsAgent(service, node))
+function hasServices(ctx: Context, node: string) {
+  const services = Object.values(ctx.config.ha.manager.service_status ?? {})
+  if (runsPve9(ctx)) return services.some((service) => needsAgent(service, node))
   return services.some((service) => service.node === node && service.state !== 'stopped' && service.state !== 'freeze')
 }
 
@@ -161,7 +161,7 @@ function resourceDefaults(ctx: Context, resource: HaResource) {
     request_state: requestedState(resource),
     max_restart: keys.max_restart ?? 1,
     max_relocate: keys.max_relocate ?? 1,
-    failback: isPve9(ctx.sim) ? (keys.failback ?? 1) : undefined,
+    failback: runsPve9(ctx) ? (keys.failback ?? 1) : undefined,
     group: keys.group,
     comment: keys.comment,
   }

@@ -11,7 +11,7 @@ import type { Json } from '../../base/reply.ts'
 import { dropFromRules, resourcesDigest } from '../../ha/config.ts'
 import { readRules } from '../../ha/rules.ts'
 import { type HaResource, isHaManaged } from '../../model/ha.ts'
-import { isPve9 } from '../../model/model.ts'
+import { runsPve9 } from '../../model/model.ts'
 import { type Context, checkDigest, checkQuorum, type Routes, requireEntry } from '../../requests/router.ts'
 import { type Options, readKeys, sidParam, updatedKeys, withHaLock } from './ha-sections.ts'
 
@@ -37,7 +37,7 @@ const OPTIONS: Options = {
 }
 
 /** Since 9.0 groups are rules, unless some have not been migrated yet. */
-export const hasOnlyRules = ({ sim, config }: Context) => isPve9(sim) && config.ha.groups.size === 0
+export const hasOnlyRules = (ctx: Context) => runsPve9(ctx) && ctx.config.ha.groups.size === 0
 
 function findResource(ctx: Context) {
   const { sid } = sidParam(ctx)
@@ -140,7 +140,7 @@ async function requestMove(ctx: Context, command: 'migrate' | 'relocate'): Promi
   checkNotInError(ctx, sid)
 
   const node = ctx.str('node')
-  const answer = isPve9(ctx.sim) ? { sid, 'requested-node': node, ...affectedResources(ctx, sid, node) } : null
+  const answer = runsPve9(ctx) ? { sid, 'requested-node': node, ...affectedResources(ctx, sid, node) } : null
   await sendCommand(ctx, `${command} ${sid} ${node}`)
   return answer
 }

@@ -12,6 +12,7 @@ import { splitList } from '../../base/properties.ts'
 import type { Json } from '../../base/reply.ts'
 import { parseNodes, rulesDigest } from '../../ha/config.ts'
 import { ruleFaults } from '../../ha/feasibility.ts'
+import { withGroupsAsRules } from '../../ha/group-migration.ts'
 import type { ConfigKeys } from '../../model/guests.ts'
 import type { HaRule } from '../../model/ha.ts'
 import { clusterNodes } from '../../model/model.ts'
@@ -51,7 +52,7 @@ function list(ctx: Context) {
 
 /** `errors` says why the manager ignores a rule. */
 function allRules(ctx: Context): Record<string, Json | undefined>[] {
-  const { rules } = ctx.config.ha
+  const rules = withGroupsAsRules(ctx.config.ha)
   const faultsByRule = findRuleFaults(ctx, rules.values())
   const digest = rulesDigest(ctx.config)
 

@@ -117,6 +117,6 @@ function reboot(ctx: Context) {
   return ctx.task('vzreboot', ctx.vmid, async (task) => {
     const shutDown = containerShutdown(ctx, ctx.vmid, { timeoutSeconds: ctx.optNum('timeout') })
     await shutDown(task)
-    launch(ctx, findGuest(ctx, ctx.vmid, 'lxc'))
+    await containerStart(ctx, ctx.vmid)(task)
   })
 }

@@ -33,8 +33,21 @@ function list(ctx: Context) {
     .filter((iface) => type === undefined || matches(iface, type))
     .filter((iface) => !isBridge(iface) || mayUse(ctx, iface.iface))
     .map((iface) => (iface.type === 'vlan' ? { exists: null, ...iface } : { ...iface }))
+  if (type === 'any_bridge' || type === 'include_sdn' || type === 'vnet') shown.push(...listVnets(ctx))
   return pending ? new Reply(shown, { changes: renderChanges(interfaces, pending) }) : shown
 }
+
+/** `get_local_vnets` in pve-network. */
+const listVnets = (ctx: Context): NetworkInterface[] =>
+  (ctx.node.vnets ?? [])
+    .filter(({ name, zone }) => mayUse(ctx, name, zone))
+    .map(({ name, isVlanAware }) => ({
+      iface: name,
+      type: 'vnet',
+      active: '1',
+      ipam: 0,
+      vlanaware: Number(isVlanAware),
+    }))
 
 const renderChanges = (current: NetworkInterface[], next: NetworkInterface[]) =>
   [
@@ -49,8 +62,8 @@ function matches(iface: NetworkInterface, type: string) {
 }
 
 /** Only users who may connect guests to a bridge, or to one of its VLANs, see it. */
-function mayUse(ctx: Context, bridge: string) {
-  const path = `/sdn/zones/localnetwork/${bridge}`
+function mayUse(ctx: Context, bridge: string, zone = 'localnetwork') {
+  const path = `/sdn/zones/${zone}/${bridge}`
   const vlanPaths = ctx.config.access.acl.map((entry) => entry.path).filter((other) => other.startsWith(`${path}/`))
   return [path, ...vlanPaths].some((candidate) => ctx.can(candidate, 'SDN.Audit') || ctx.can(candidate, 'SDN.Use'))
 }

@@ -63,6 +63,7 @@ function switchOff(sim: SimCluster, node: SimNode, cause: 'shutdown' | 'cut') {
   delete node.isProxyStopped
   for (const vmid of node.processes.keys()) emit(sim, { kind: 'guest', node, vmid, change: 'lost-with-node' })
   node.processes.clear()
+  if (node.lvmHang) node.lvmHang.until = 0
   endAbandonedDpkg(node)
   killTasks(sim, node)
   emit(sim, { kind: 'power', node })
@@ -218,6 +219,7 @@ export function healNetwork(sim: SimCluster, node: SimNode) {
 function reconnect(sim: SimCluster, node: SimNode) {
   node.network = 'up'
   delete node.cardHangsSince
+  delete node.isSplit
   emit(sim, { kind: 'network', node })
 }
 

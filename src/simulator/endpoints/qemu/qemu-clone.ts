@@ -1,7 +1,8 @@
 /**
  * Clones a VM. The new configuration appears soon after the call, with the lock `clone`, and gets its disks one by one.
  * Until it appears, a second call for the same new VMID gets a task too, which then fails.
- * test/recordings/race.jsonl.gz shows that.
+ * test/recordings/race.jsonl.gz shows that. It waits one second for the lock of the new VMID. A guest on another node,
+ * or a container, is noticed only when the configuration is written (`clone_vm` in API2/Qemu.pm).
  *
  * A full clone copies the disks. A linked clone shares those of a template, and is the default for one. The clone is
  * always built on the source's node, and only its configuration then moves to `target`, so another node needs shared
@@ -65,9 +66,11 @@ function clone(ctx: Context): Json {
   checkLock(guest)
   checkSource(ctx, guest, request)
 
-  return ctx.task('qmclone', ctx.vmid, (task) =>
-    withGuestLock(ctx, ctx.vmid, task, () => runClone(ctx, task, request, pool), { shared: true }),
-  )
+  return ctx.task('qmclone', ctx.vmid, (task) => {
+    const lockNewVmid = () =>
+      withGuestLock(ctx, request.newid, task, () => runClone(ctx, task, request, pool), { waitSeconds: 1 })
+    return withGuestLock(ctx, ctx.vmid, task, lockNewVmid, { shared: true })
+  })
 }
 
 function readRequest(ctx: Context): CloneRequest {
@@ -131,7 +134,9 @@ const isSharedWith = (ctx: Context, keys: ConfigKeys, target: string) =>
   })
 
 function checkVmidFree(ctx: Context, newid: number) {
-  if (ctx.config.guests.has(newid)) throw fail(`unable to create VM ${newid}: config file already exists`)
+  const existing = ctx.config.guests.get(newid)
+  if (existing?.node === ctx.node.name && existing.type === 'qemu')
+    throw fail(`unable to create VM ${newid}: config file already exists`)
 }
 
 async function runClone(ctx: Context, task: TaskHandle, request: CloneRequest, pool: string | undefined) {
@@ -142,8 +147,12 @@ async function runClone(ctx: Context, task: TaskHandle, request: CloneRequest, p
 
   const source = findGuest(ctx, ctx.vmid)
   const keys = sourceKeys(source, request.snapname)
-  addGuest(ctx, newid, buildCloneKeys(ctx, source, keys), 'clone')
   task.log(`creating a clone of VM ${ctx.vmid} with ID ${newid}`)
+  const file = `/etc/pve/nodes/${ctx.node.name}/qemu-server/${newid}.conf`
+  if (ctx.config.guests.has(newid)) throw fail(`close (rename) atomic file '${file}' failed: File exists`)
+
+  const cloneKeys = buildCloneKeys(ctx, source, keys)
+  addGuest(ctx, newid, { description: ' qmclone temporary file' }, 'clone')
 
   const createdVolids: string[] = []
   try {
@@ -152,11 +161,13 @@ async function runClone(ctx: Context, task: TaskHandle, request: CloneRequest, p
         ? await cloneDrive(ctx, task, request, disk, createdVolids)
         : printDrive(disk.drive)
       editGuest(ctx, newid, (guest) => {
-        guest.keys[disk.key] = value
+        cloneKeys[disk.key] = value
+        guest.keys = cloneKeys
       })
     }
     await task.sleep(0.2)
     editGuest(ctx, newid, (guest) => {
+      guest.keys = cloneKeys
       delete guest.lock
       guest.node = target ?? guest.node
     })

@@ -10,7 +10,7 @@
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { bootAgain } from '../../model/guest-system.ts'
-import { isRunning, type NodeContext } from '../../model/model.ts'
+import { isQuorate, isRunning, type NodeContext } from '../../model/model.ts'
 import { type Context, checkQuorum, type Routes } from '../../requests/router.ts'
 import { startTask, type TaskHandle, type TaskRun } from '../../system/tasks.ts'
 import { checkLock, findGuest, findGuestOnNode, requireGuest, requireRunning } from '../guests/guest-configs.ts'
@@ -172,12 +172,20 @@ function reboot(ctx: Context): Json {
     withGuestLock(ctx, vmid, task, async () => {
       checkLock(findGuest(ctx, vmid))
       await powerDown(ctx, vmid, task, ctx.optNum('timeout') ?? SHUTDOWN_TIMEOUT_SECONDS)
-      ctx.sim.clock.after(1.5, () => {
-        const guest = findGuestOnNode(ctx, vmid)
-        if (isRunning(ctx.node) && guest && !ctx.node.processes.has(vmid)) launch(ctx, guest)
-      })
+      ctx.sim.clock.after(1.5, () => startAfterReboot(ctx))
     }),
   )
+}
+
+/** `qm cleanup` calls the API's start as root (test/recordings/qdevice/other.jsonl.gz), which leaves an HA guest to HA. */
+function startAfterReboot(ctx: Context): void {
+  const { sim, node, vmid } = ctx
+  if (!isRunning(node) || !isQuorate(sim, node) || !findGuestOnNode(ctx, vmid)) return
+
+  const owner = { id: String(vmid), user: 'root@pam' }
+  if (haSid(ctx) === undefined) startTask(sim, node, { ...owner, type: 'qmstart' }, startWorker(ctx, vmid))
+  else
+    startTask(sim, node, { ...owner, type: 'hastart' }, async (task) => task.log(`Requesting HA start for VM ${vmid}`))
 }
 
 /** A task on a running VM that respects the lock. */

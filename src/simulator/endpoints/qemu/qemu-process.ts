@@ -21,6 +21,7 @@ import { emit, getVisibleConfig, isPve9, isQuorate, type NodeContext, takePid } 
 import { countCores, currentName, getMemoryBytes, saveReportedFigures } from '../../model/stats.ts'
 import { backingKey, hasDiskOnFullStorage, isBlockedByStorage, type PoolCondition } from '../../model/storages.ts'
 import { isTaskRunning, stopTask, type TaskHandle, type Worker } from '../../system/tasks.ts'
+import { findPlugError } from '../guests/guest-bridges.ts'
 import { findGuestOnNode, hasTag, requireRunning } from '../guests/guest-configs.ts'
 import { applyPending } from '../guests/guest-update.ts'
 import { activate, findVolume, requireEnabledStorage, requireVolume, splitVolid } from '../storage/storage-access.ts'
@@ -214,14 +215,13 @@ function provideCloudinit(place: NodeContext, vmid: number, volid: string): void
 }
 
 function checkNets(place: NodeContext, guest: GuestConfig, task: Pick<TaskHandle, 'log'>) {
-  const bridges = place.node.interfaces.map(({ iface }) => iface)
   for (const [key, value] of Object.entries(guest.keys)) {
-    const bridge = isNetKey(key) ? parseNet(String(value)).options.bridge : undefined
-    if (bridge === undefined || bridges.includes(bridge)) continue
+    const message = isNetKey(key) ? findPlugError(place.node, String(value)) : undefined
+    if (message === undefined) continue
 
     // Since version 9 Proxmox reads the bridge's MTU for a VirtIO card, before it starts QEMU.
-    const message = `bridge '${bridge}' does not exist`
-    if (isPve9(place.sim) && parseNet(String(value)).model === 'virtio') throw fail(message)
+    const isMissing = message.endsWith('does not exist')
+    if (isMissing && isPve9(place.sim) && parseNet(String(value)).model === 'virtio') throw fail(message)
 
     task.log(message)
     failInQemu(

@@ -140,7 +140,8 @@ export function checkBridges(ctx: Context, keys: ConfigKeys) {
   if (ctx.sim.pve.version === '7.2' || ctx.isRoot) return
   for (const [key, value] of Object.entries(keys)) {
     const bridge = isNetKey(key) ? parseNet(String(value)).options.bridge : undefined
-    if (bridge !== undefined) ctx.check(`/sdn/zones/localnetwork/${bridge}`, 'SDN.Use')
+    const zone = ctx.node.vnets?.find(({ name }) => name === bridge)?.zone ?? 'localnetwork'
+    if (bridge !== undefined) ctx.check(`/sdn/zones/${zone}/${bridge}`, 'SDN.Use')
   }
 }
 

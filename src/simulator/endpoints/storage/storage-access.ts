@@ -7,7 +7,14 @@
  */
 import { fail, PveFault } from '../../base/fault.ts'
 import { type ClusterConfig, getVisibleConfig, isQuorate, type NodeContext, type SimNode } from '../../model/model.ts'
-import { type Backing, findBacking, isStorageOnNode, type StorageEntry, type Volume } from '../../model/storages.ts'
+import {
+  type Backing,
+  findBacking,
+  findLostBase,
+  isStorageOnNode,
+  type StorageEntry,
+  type Volume,
+} from '../../model/storages.ts'
 import { requireEntry } from '../../requests/router.ts'
 import type { Worker } from '../../system/tasks.ts'
 import { getLayout, isShared, mountPoint } from './storage-types.ts'
@@ -30,7 +37,7 @@ export const requireEnabledStorage = ({ node }: Pick<NodeContext, 'node'>, stora
 /** The disk space behind a storage. Throws Proxmox's error if the storage cannot be activated. */
 export function activate({ sim, node }: NodeContext, entry: StorageEntry): Backing {
   const backing = findBacking(sim, node, entry) ?? newFolder(node, entry)
-  if (!backing) throw fail(activationError({ sim, node }, entry))
+  if (!backing) throw fail(activationError({ sim, node }, findLostBase({ sim, node }, entry) ?? entry))
   if (backing.condition === 'stalled') throw new PveFault(596, 'Connection timed out', { bare: true })
   return backing
 }

@@ -9,7 +9,7 @@
 import { badParams, fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { GIB, KIB, MIB } from '../../base/sizes.ts'
-import { findBacking, type StorageEntry, type Volume } from '../../model/storages.ts'
+import { findBacking, runsLvm, type StorageEntry, type Volume } from '../../model/storages.ts'
 import { bit, type Context, type Routes } from '../../requests/router.ts'
 import type { TaskHandle } from '../../system/tasks.ts'
 import { findTask } from '../../system/tasks.ts'
@@ -32,14 +32,27 @@ async function list(ctx: Context): Promise<Json> {
   const entry = requireEnabledStorage(ctx, ctx.str('storage'))
   const content = ctx.optStr('content')
   const vmid = ctx.optNum('vmid')
+  // LVMPlugin.pm takes a missing group for one without volumes.
+  if (entry.type === 'lvm' && runsLvm(ctx, entry) && !findBacking(ctx.sim, ctx.node, entry)) return []
   if (findBacking(ctx.sim, ctx.node, entry)?.condition === 'stalled') await ctx.worker.sleep(PROXY_TIMEOUT_SECONDS)
 
   const { volumes } = activate(ctx, entry)
   return filterVisibleVolumes(ctx, entry.storage, volumes)
     .filter((volume) => (content === undefined ? isListed(entry, volume) : volume.content === content))
     .filter((volume) => vmid === undefined || volume.vmid === vmid)
+    .filter((volume) => !hasActiveVolume(ctx, volume))
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
     .map((volume) => showVolume(entry, volume))
+}
+
+/** Proxmox takes an active logical volume for a multipath device, and leaves out the LUN below it. */
+function hasActiveVolume({ sim, node }: Context, { holds }: Volume): boolean {
+  if (holds?.vg === undefined) return false
+
+  const volumes = sim.shared.get(`lvm:${holds.vg}`)?.volumes ?? []
+  return volumes.some(
+    ({ vmid, isAutoactivated }) => isAutoactivated || (vmid !== undefined && node.processes.has(vmid)),
+  )
 }
 
 const isListed = (entry: StorageEntry, { content }: Volume) =>

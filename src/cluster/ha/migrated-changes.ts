@@ -1,0 +1,74 @@
+/**
+ * Translates a change that was planned with HA groups for a cluster that has rules by now.
+ *
+ * Proxmox migrates its groups by itself when the last node runs version 9, which can be in the middle of a job. For
+ * example, "add vm:100 with the group prod" then means "add vm:100, and list it in the rule ha-group-prod".
+ */
+import { UserError } from '../../core/errors.ts'
+import type { HaSnapshot } from '../guests/ha-state.ts'
+import {
+  areEqual,
+  type GroupChange,
+  type HaChange,
+  type ResourceChange,
+  toResourceSettings,
+  withoutUnchanged,
+} from './changes.ts'
+import type { Draft } from './drafts.ts'
+import { computeRuleChanges } from './group-plans.ts'
+import { failbackAfterJoining, findGroup, type Group, listGroups } from './groups.ts'
+import { joinNodeAffinity, leaveRules } from './rule-members.ts'
+
+export function involvesGroup(change: HaChange): change is GroupChange | ResourceChange {
+  if (change.what !== 'resource') return change.what === 'group'
+  return change.was?.group !== undefined || change.to?.group !== undefined
+}
+
+/** What is still to be written, or why it cannot be. A change of a group in the list is for its draft. */
+export function translateToRules(
+  snapshot: HaSnapshot,
+  drafts: readonly Draft[],
+  change: GroupChange | ResourceChange,
+): HaChange[] | UserError {
+  const groups = listGroups(snapshot, drafts)
+  if (change.what === 'group') return translateGroup(snapshot, groups, change)
+
+  const { id, was, to } = change
+  const group = to?.group === undefined ? undefined : findGroup(groups, to.group)
+  // The migration drops the groups that have no guests.
+  if (to?.group !== undefined && !group) return new UserError('ha-no-group', { group: to.group })
+
+  const resource = snapshot.managed.find(({ sid }) => sid === id)
+  const otherSettings = resource ? toResourceSettings(resource, false) : null
+  const isAsPlanned = [was, to].some((settings) =>
+    areEqual(otherSettings, settings && { ...settings, group: undefined }),
+  )
+  if (!isAsPlanned) return new UserError('ha-changed-meanwhile', { what: id })
+
+  const current = resource ? toResourceSettings(resource, true) : null
+  if (!to) return withoutUnchanged([...leaveRules(snapshot.rules ?? [], [id]), { ...change, was: current }])
+
+  const failback = resource ? failbackAfterJoining(resource, groups, group) : !group?.nofailback
+  return withoutUnchanged([
+    { ...change, was: current, to: { ...to, group: undefined, failback } },
+    ...joinNodeAffinity(snapshot, drafts, [id], group?.name),
+  ])
+}
+
+function translateGroup(snapshot: HaSnapshot, groups: Group[], change: GroupChange): HaChange[] | UserError {
+  const { id, was, to } = change
+  const group = findGroup(groups, id)
+  if (!group || group.sids.length === 0) {
+    const draft = group ? { nodes: group.nodes, strict: group.strict, nofailback: group.nofailback } : null
+    return to ? withoutUnchanged([{ ...change, was: draft }]) : []
+  }
+
+  // A group is deleted only after its guests have left it.
+  const isAsPlanned = [was, to].some(
+    (settings) => settings?.strict === group.strict && areEqual(settings.nodes, group.nodes),
+  )
+  if (!to || !isAsPlanned) return new UserError('ha-changed-meanwhile', { what: id })
+
+  const nofailback = to.nofailback === was?.nofailback ? undefined : to.nofailback
+  return withoutUnchanged(computeRuleChanges({ snapshot, groups }, { ...group, ...to }, { nofailback }))
+}

@@ -1,0 +1,151 @@
+/**
+ * Writes a planned change to the configuration of HA (high availability), and reads whether it is there.
+ *
+ * A change that involves a group is first tried as it was planned. If the cluster turns out to have rules by then, its
+ * translation counts instead. That may be several requests; after a crash only the missing ones are sent.
+ */
+
+import { UserError } from '../../core/errors.ts'
+import { requestEach } from '../../core/parallel.ts'
+import type { ProxmoxWriterPort } from '../../core/ports.ts'
+import { PveError } from '../../proxmox/errors/errors.ts'
+import { readHa } from '../guests/ha-state.ts'
+import { formatRankedNodes } from './affinity.ts'
+import {
+  areEqual,
+  type GroupChange,
+  groupSettings,
+  type HaChange,
+  type ResourceChange,
+  type RuleChange,
+  ruleSettings,
+  toResourceSettings,
+} from './changes.ts'
+import type { Drafts } from './drafts.ts'
+import { findStoredName } from './groups.ts'
+import { involvesGroup, translateToRules } from './migrated-changes.ts'
+
+interface Job {
+  payload: { changes: readonly HaChange[] }
+  proxmox: ProxmoxWriterPort
+  /** Without them, only what Proxmox has is compared. */
+  drafts?: Drafts
+}
+
+export async function isWritten(job: Job, change: HaChange): Promise<boolean> {
+  const { settings } = await readSection(job.proxmox, change)
+  const remaining = await readTranslation(job, change)
+  if (remaining === 'not-needed') return areEqual(settings, change.to)
+  return Array.isArray(remaining) && remaining.length === 0
+}
+
+/** Of several changes of one section, only the last still shows. */
+export async function areAllWritten(job: Job, changes: readonly HaChange[]): Promise<boolean> {
+  const lastChanges = new Map(changes.map((change) => [`${change.what}/${change.id}`, change]))
+  const areWritten = await requestEach([...lastChanges.values()], (change) => isWritten(job, change))
+  return areWritten.every(Boolean)
+}
+
+/** @throws UserError `ha-changed-meanwhile`, `ha-no-group` */
+export async function writeChange(job: Required<Job>, change: HaChange): Promise<void> {
+  const { proxmox, drafts } = job
+  try {
+    await writeSection(proxmox, change)
+  } catch (error) {
+    const isRefused = error instanceof UserError || (error instanceof PveError && !error.mayHaveTakenEffect)
+    const remaining = isRefused ? await readTranslation(job, change) : 'not-needed'
+    if (remaining === 'not-needed') throw error
+    if (remaining instanceof UserError) throw remaining
+
+    for (const part of remaining) {
+      if (part.what === 'group' && part.to) await drafts.keep(proxmox.cluster, { name: part.id, ...part.to })
+      else await writeSection(proxmox, part)
+    }
+  }
+}
+
+async function readTranslation(
+  { payload, proxmox, drafts }: Job,
+  change: HaChange,
+): Promise<HaChange[] | UserError | 'not-needed'> {
+  if (!involvesGroup(change) || (await proxmox.haAffinities()).groups) return 'not-needed'
+
+  const [snapshot, kept = []] = await Promise.all([
+    readHa(proxmox, proxmox.pace.signal('plan')),
+    drafts?.list(proxmox.cluster),
+  ])
+  if (change.what === 'group') return translateToRules(snapshot, kept, change)
+
+  // A group that this job has just saved is dropped by the migration if it has no guest yet.
+  const ownGroups = payload.changes.flatMap(({ what, id, to }) =>
+    what === 'group' && to ? { name: findStoredName(snapshot, id), ...to } : [],
+  )
+  return translateToRules(snapshot, [...ownGroups, ...kept], change)
+}
+
+/** Reads the current settings of a section, and the digest with which Proxmox detects concurrent changes. */
+async function readSection(
+  proxmox: ProxmoxWriterPort,
+  { what, id, was, to }: HaChange,
+): Promise<{ settings: HaChange['to']; digest?: string | undefined }> {
+  if (what === 'resource') {
+    const isPlannedWithRules = (to ?? was)?.failback !== undefined
+    const resource = (await proxmox.haResources()).find(({ sid }) => sid === id)
+    return { settings: resource ? toResourceSettings(resource, isPlannedWithRules) : null, digest: resource?.digest }
+  }
+
+  if (what === 'rule') {
+    const rule = (await proxmox.haRules()).find((candidate) => candidate.rule === id)
+    return { settings: rule ? ruleSettings(rule) : null, digest: rule?.digest }
+  }
+
+  const group = (await proxmox.haAffinities()).groups?.find((candidate) => candidate.group === id)
+  return { settings: group ? groupSettings(group) : null, digest: group?.digest }
+}
+
+/** @throws UserError `ha-changed-meanwhile` if the section has changed since the plan */
+async function writeSection(proxmox: ProxmoxWriterPort, change: HaChange): Promise<void> {
+  const { settings, digest } = await readSection(proxmox, change)
+  if (!areEqual(settings, change.was)) throw new UserError('ha-changed-meanwhile', { what: change.id })
+
+  if (change.what === 'resource') return writeResource(proxmox, change, digest)
+  if (change.what === 'rule') return writeRule(proxmox, change, digest)
+  return writeGroup(proxmox, change, digest)
+}
+
+function writeResource(proxmox: ProxmoxWriterPort, change: ResourceChange, digest: string | undefined): Promise<void> {
+  const { id, was: before, to: after } = change
+  if (!after) return proxmox.deleteHaResource(id)
+
+  const { state, maxRestart, maxRelocate, failback, group, comment } = after
+  const params = { state, max_restart: maxRestart, max_relocate: maxRelocate, failback, group, comment }
+  if (!before) return proxmox.createHaResource({ sid: id, ...params })
+
+  const optionalKeys = ['group', 'comment'] as const
+  const deletedKeys = optionalKeys.filter((key) => before[key] !== undefined && after[key] === undefined)
+  return proxmox.updateHaResource(id, { ...params, delete: deletedKeys.join(',') || undefined, digest })
+}
+
+function writeRule(proxmox: ProxmoxWriterPort, change: RuleChange, digest: string | undefined): Promise<void> {
+  const { id, was: before, to: after } = change
+  if (!after) return proxmox.deleteHaRule(id)
+
+  const resources = after.sids.join(',')
+  const affinity = after.kind === 'apart' ? 'negative' : 'positive'
+  const params =
+    after.kind === 'prefer'
+      ? { type: 'node-affinity', nodes: formatRankedNodes(after.nodes), strict: after.strict, resources }
+      : { type: 'resource-affinity', affinity, resources }
+
+  if (!before) return proxmox.createHaRule({ rule: id, ...params })
+  return proxmox.updateHaRule(id, { ...params, digest })
+}
+
+function writeGroup(proxmox: ProxmoxWriterPort, change: GroupChange, digest: string | undefined): Promise<void> {
+  const { id, was: before, to: after } = change
+  if (!after) return proxmox.deleteHaGroup(id)
+
+  const params = { nodes: formatRankedNodes(after.nodes), restricted: after.strict, nofailback: after.nofailback }
+  if (!before) return proxmox.createHaGroup({ group: id, ...params })
+  return proxmox.updateHaGroup(id, { ...params, digest })
+}

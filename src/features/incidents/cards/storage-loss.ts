@@ -1,0 +1,72 @@
+/**
+ * Words the incident of a lost NAS or array. It has a problem for each storage on each node, and the card names them all:
+ * those that are still lost, or once none is, all that were.
+ */
+import { defineTexts, interpolate } from '../../../core/language.ts'
+import { getLostStorage } from '../effects.ts'
+import { type Incident, isActive, type Problem } from '../incidents.ts'
+import { joinSentences, listNames } from './guest-sentences.ts'
+import type { RenderContext } from './incident-lines.ts'
+
+const texts = defineTexts({
+  en: {
+    oneStorage: 'Storage {storages} is unavailable on {nodes}',
+    manyStorages: 'Storages {storages} are unavailable on {nodes}',
+    counted: 'Unavailable: {storageCount} storages on {nodeCount} nodes',
+    oneGuest: '{guests} has a disk there and may hang.',
+    manyGuests: '{guests} have disks there and may hang.',
+    assumed: 'Assumed to be on the array: {storages}.',
+    unread: 'Not all guests were checked: `impact {storage}`',
+  },
+  es: {
+    oneStorage: 'El almacenamiento {storages} no está disponible en {nodes}',
+    manyStorages: 'Los almacenamientos {storages} no están disponibles en {nodes}',
+    counted: 'Sin acceso a {storageCount} almacenamientos en {nodeCount} nodos',
+    oneGuest: '{guests} tiene un disco ahí y puede colgarse.',
+    manyGuests: '{guests} tienen discos ahí y pueden colgarse.',
+    assumed: 'Se supone que el arreglo contiene: {storages}.',
+    unread: 'No se revisaron todos los guests: `impact {storage}`',
+  },
+})
+
+/** Slack allows 150 characters, and the title of a resolved incident has a prefix. */
+const maxTitleLength = 130
+
+function collect({ problems }: Incident, select: (loss: Problem) => string | readonly string[] | undefined): string[] {
+  const losses = problems.filter(({ kind }) => kind === 'storage.lost')
+  const shown = losses.some(isActive) ? losses.filter(isActive) : losses
+  return [...new Set(shown.flatMap((loss) => select(loss) ?? []))].sort((a, b) => a.localeCompare(b))
+}
+
+/** Names that are too long for the title begin the text instead. */
+export function describeStorageLoss(
+  incident: Incident,
+  context: RenderContext,
+): { title: string; text: string } | undefined {
+  const storages = collect(incident, getLostStorage)
+  if (incident.kind !== 'storage.lost' || storages.length === 0) return undefined
+
+  const nodes = collect(incident, ({ node }) => node)
+  const guests = collect(incident, ({ dependents }) => dependents?.guests)
+  const groups = collect(incident, ({ dependents }) => dependents?.assumedGroups).filter((name) =>
+    storages.includes(name),
+  )
+  const [unreadStorage] = collect(incident, (loss) =>
+    loss.dependents?.hasUnreadGuests ? getLostStorage(loss) : undefined,
+  )
+
+  const { oneStorage, manyStorages, counted, oneGuest, manyGuests, assumed, unread } = texts[context.language]
+  const names = { storages: listNames(storages, context), nodes: listNames(nodes, context) }
+  const headline = interpolate(storages.length === 1 ? oneStorage : manyStorages, names)
+  const isTooLong = headline.length > maxTitleLength
+  return {
+    title: isTooLong ? interpolate(counted, { storageCount: storages.length, nodeCount: nodes.length }) : headline,
+    text: joinSentences([
+      isTooLong && `${headline}.`,
+      guests.length > 0 &&
+        interpolate(guests.length === 1 ? oneGuest : manyGuests, { guests: listNames(guests, context) }),
+      groups.length > 0 && interpolate(assumed, { storages: listNames(groups, context) }),
+      unreadStorage && interpolate(unread, { storage: unreadStorage }),
+    ]),
+  }
+}

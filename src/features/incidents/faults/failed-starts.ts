@@ -1,0 +1,50 @@
+/**
+ * Finds the guests that are off because their start has failed, for `down`. The tasks show that before an incident opens,
+ * and also for a guest under HA. A task can stay listed for months, so resolving its incident dismisses it.
+ */
+import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
+import { findFailedStarts } from '../../../core/evidence/failed-start.ts'
+import type { Services } from '../../../core/services.ts'
+import type { Proxmox, Task } from '../../../proxmox/port.ts'
+import { getTaskError, readStartErrors } from '../../watch/start-errors.ts'
+import { isStoppedByHa, type ObservedGuest } from '../affected.ts'
+import type { FaultProblem } from './guest-fault.ts'
+
+interface Context {
+  proxmox: Proxmox
+  services: Pick<Services, 'incidents'>
+  cluster: string
+  signal: AbortSignal
+}
+
+const maxIncidents = 50
+
+export async function readFailedStarts(
+  { proxmox, services, cluster, signal }: Context,
+  guests: readonly ObservedGuest[],
+  tasks: readonly Task[],
+): Promise<FaultProblem[]> {
+  const starts = findFailedStarts(tasks)
+  const failures = guests
+    .filter((observed) => observed.condition === 'stopped' && !isStoppedByHa(observed) && !observed.isTestCopy)
+    .flatMap(({ guest, name, node }) => {
+      const task = starts.get(vmidOfSid(guest))
+      return task?.node === node ? [{ guest, name, task }] : []
+    })
+  if (failures.length === 0) return []
+
+  const incidents = await services.incidents.list({ cluster, limit: maxIncidents })
+  const resolvedEntries = incidents.filter(({ resolved }) => resolved?.by).flatMap(({ timeline }) => timeline)
+  const dismissedUpids = new Set(resolvedEntries.map(({ event }) => event?.upid))
+  const open = failures.filter(({ task }) => !dismissedUpids.has(task.upid))
+
+  const openTasks = open.map(({ task }) => task)
+  const errors = await readStartErrors(proxmox, openTasks, {}, { signal })
+  return open.map(({ guest, name, task }) => ({
+    key: guest,
+    kind: 'guest.died',
+    at: new Date(task.starttime * 1000).toISOString(),
+    node: task.node,
+    fault: { guest, name, startError: getTaskError(task, errors) },
+  }))
+}

@@ -1,0 +1,74 @@
+/**
+ * How HA groups become node affinity rules during the upgrade from Proxmox VE 8 to 9. It follows Groups.pm and
+ * Manager.pm of pve-ha-manager 5.2.0.
+ *
+ * While groups exist, version 9 lists each one that has guests as the rule `ha-group-NAME`. About once a minute the
+ * master checks whether all nodes are online and upgraded. It then stores those rules, moves `nofailback` to the
+ * guests, and deletes all groups, the empty ones too.
+ */
+import type { ConfigKeys } from '../model/guests.ts'
+import type { HaConfig, HaRule } from '../model/ha.ts'
+import { isOn } from './config.ts'
+import type { HaEnvironment } from './environment.ts'
+import { needsAgent } from './lrm.ts'
+
+const ROUNDS_BEFORE_FIRST_TRY = 3
+const ROUNDS_BETWEEN_TRIES = 6
+
+export function withGroupsAsRules({ rules, groups, resources }: HaConfig): Map<string, HaRule> {
+  const allRules = new Map(rules)
+  for (const [group, { nodes = '', restricted, comment }] of groups) {
+    const sids = [...resources.values()].filter(({ keys }) => keys.group === group).map(({ sid }) => sid)
+    if (sids.length === 0) continue
+
+    const rule = `ha-group-${group}`
+    const keys: ConfigKeys = {
+      resources: sids.sort().join(','),
+      nodes,
+      comment: comment || `Generated from HA group '${group}'.`,
+    }
+    if (restricted !== undefined) keys.strict = restricted
+    allRules.set(rule, { rule, type: 'node-affinity', order: allRules.size + 1, keys })
+  }
+  return allRules
+}
+
+export function migrateGroups(config: HaConfig): void {
+  config.rules = withGroupsAsRules(config)
+  for (const { keys } of config.resources.values()) {
+    if (keys.group === undefined) continue
+    if (isOn(config.groups.get(String(keys.group))?.nofailback)) keys.failback = 0
+    delete keys.group
+  }
+  config.groups.clear()
+}
+
+/** Returns what a master calls in each of its rounds. */
+export function createGroupMigration(env: HaEnvironment): () => void {
+  let roundsLeft = ROUNDS_BEFORE_FIRST_TRY
+
+  return () => {
+    const config = env.config()
+    if (config.groups.size === 0 || !env.runsPve9?.(env.node)) return
+
+    roundsLeft -= 1
+    if (roundsLeft > 0) return
+    roundsLeft = ROUNDS_BETWEEN_TRIES
+
+    const nodes = Object.keys(config.manager.node_status)
+    if (nodes.every((node) => env.runsPve9?.(node) && isInService(config, node))) {
+      migrateGroups(config)
+      env.log('notice', 'ha groups migration successful')
+    } else {
+      env.log('err', 'ha groups migration failed')
+    }
+  }
+}
+
+function isInService({ manager, lrm }: HaConfig, node: string): boolean {
+  const status = lrm.get(node)
+  if (manager.node_status[node] !== 'online' || status?.mode !== 'active') return false
+
+  const hasServices = Object.values(manager.service_status ?? {}).some((service) => needsAgent(service, node))
+  return status.state === 'active' || (status.state === 'wait_for_agent_lock' && !hasServices)
+}
