@@ -35,7 +35,10 @@ test('a restart with the clock set back holds up neither a retry nor the job of 
   await queue.add('interrupted', {}, { jobId: 'one' })
   await interrupted.arrived
   await dead.close(true)
-  await queue.upsertJobScheduler('brief', { pattern: '* * * * * *' })
+  // Without a start date, BullMQ queues the first run at once if a second ends during this call.
+  const brief = await queue.upsertJobScheduler('brief', { pattern: '* * * * * *', startDate: Date.now() + hourMs })
+  const readBriefTime = () => redis.zscore(`${prefix}:work:delayed`, brief.id!)
+  const briefTime = await readBriefTime()
   await queue.add('retry', {}, { delay: 1000 })
 
   setClock(-hourMs)
@@ -47,6 +50,7 @@ test('a restart with the clock set back holds up neither a retry nor the job of 
 
   await until(() => done.has('retry') && done.has('interrupted'), 'both jobs')
   expect([...done].sort()).toEqual(['interrupted', 'retry'])
+  expect(await readBriefTime()).toBe(briefTime)
 })
 
 test('a running job keeps renewing its lock after the clock was set back', async () => {
