@@ -152,6 +152,8 @@ export function updateGuest(incident: Incident, event: ClusterEvent, guests: rea
   if (before?.isDeleted) return incident
 
   const observed = guests.find(({ guest }) => guest === sid)
+  if (before && isFailureOver(before, event, observed)) return incident
+
   const recorded = before ?? {
     guest: sid,
     state: toState(observed),
@@ -173,6 +175,15 @@ function tellsWhetherGuestRuns({ kind, values }: ClusterEvent): boolean {
   const isBackupOrReplication = /^(backup|replication)\./.test(kind)
   const isAboutStopTask = /(shutdown|stop)$/.test(String(values?.type))
   return !isBackupOrReplication && !isAboutStopTask && !isFaultEvent({ kind })
+}
+
+/** After a worker's restart, a reading can show that a guest runs again before the events of its failure are applied. */
+function isFailureOver(recorded: AffectedGuest, event: ClusterEvent, observed: ObservedGuest | undefined): boolean {
+  const { state = 'running' } = stateAfterEvent[event.kind] ?? {}
+  if (state === 'running' || recorded.state !== 'running') return false
+
+  if (observed && isSettled(observed) && observed.node === recorded.node) return true
+  return event.kind === 'guest.recovered' && event.to === recorded.node && observed?.running !== false
 }
 
 function applyEvent(
@@ -210,10 +221,7 @@ function applyState(
     case 'down': {
       // HA also freezes guests that keep running, while its service on their node restarts.
       const runsWhileFrozen = event.kind === 'guest.frozen' && observed?.running === true
-      // After a worker's restart, a reading can show the guest on its new node before the event of its recovery arrives.
-      const hasRunOnTarget = guest.state === 'running' && guest.node === event.to
-      const isRecoveryOver = event.kind === 'guest.recovered' && hasRunOnTarget && observed?.running !== false
-      return runsWhileFrozen || isRecoveryOver ? guest : markDown(guest, event.at)
+      return runsWhileFrozen ? guest : markDown(guest, event.at)
     }
     case 'running': {
       // HA also moves guests that are stopped, and a guest can fail again before its start is reported.

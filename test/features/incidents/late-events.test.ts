@@ -62,3 +62,21 @@ test.each([
 
   expect(incident.affected).toMatchObject([{ state: 'down', node: to, downSince: time(400), downSeconds: 150 }])
 })
+
+describe.each(['guest.no-target', 'guest.error', 'guest.frozen'] as const)('%s', (kind) => {
+  const failure = { kind, guest: 'vm:100', node: 'pve1', at: time(100) }
+
+  test('that is applied after the VM was seen running adds no downtime', () => {
+    const events = [failure, { ...recovery, at: time(130) }, start]
+    const incident = events.reduce((current, event) => apply([current], event, running), read(open(lost)))
+
+    expect(incident.affected).toMatchObject([{ state: 'running', node: 'pve2', haState: 'started', downSeconds: 150 }])
+  })
+
+  test('of a VM that has stopped again begins a new downtime', () => {
+    const stopped = { ...running, running: false }
+    const incident = apply([read(open(lost))], { ...failure, node: 'pve2', at: time(400) }, stopped)
+
+    expect(incident.affected).toMatchObject([{ state: 'down', downSince: time(400), downSeconds: 150 }])
+  })
+})
