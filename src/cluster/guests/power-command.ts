@@ -240,7 +240,12 @@ function planForGuest(
     { name: labels.node, value: node },
     { name: labels.status, value: before === after ? before : `${before} → ${after}` },
   ]
-  if (state.uptime > 0) fields.push({ name: labels.uptime, value: formatDuration(state.uptime) })
+  if (state.uptime > 0) {
+    const uptime: Field = { name: labels.uptime, value: formatDuration(state.uptime) }
+    // The card of the result keeps this field, and the guest may have a new process by then.
+    if (action === 'reboot') uptime.short = translate('beforeReboot', { uptime: uptime.value })
+    fields.push(uptime)
+  }
   if (seconds !== undefined) {
     fields.push({ name: translate('timeout'), value: translate(force ? 'thenStopped' : 'thenRunning', { seconds }) })
   }
@@ -341,6 +346,7 @@ const en = {
   guest: 'Name or VMID',
   strings: {
     timeout: 'Timeout',
+    beforeReboot: '{uptime} before the reboot',
     runningNow: '{name} is running now. If it is still running at that time, nothing is done.',
     stoppedNow: '{name} is stopped now. If it is still stopped at that time, nothing is done.',
     thenRunning: '{seconds} s, then it keeps running',
@@ -377,6 +383,7 @@ const es = defineTranslation(en, {
   guest: 'Nombre o VMID',
   strings: {
     timeout: 'Tiempo de espera',
+    beforeReboot: '{uptime} antes del reinicio',
     runningNow: '{name} está en ejecución ahora. Si sigue así a esa hora, no se hace nada.',
     stoppedNow: '{name} no está en ejecución ahora. Si sigue así a esa hora, no se hace nada.',
     thenRunning: '{seconds} s; después sigue en ejecución',

@@ -18,7 +18,10 @@ const cause = expect.stringContaining('Cannot allocate memory')
 test('a reboot fails as soon as its start has, and `down` and `why` give the cause', async () => {
   const { clock } = harness.sim.cluster
   const beganAt = clock.now()
-  await expect(done(harness, 'vm reboot web')).rejects.toMatchObject({ code: 'not-back', raw: cause })
+  const addCardFields = vi.fn()
+  const reboot = done(harness, 'vm reboot web', 'operator', { addCardFields })
+  await expect(reboot).rejects.toMatchObject({ code: 'not-back', raw: cause })
+  expect(addCardFields).toHaveBeenCalledWith([{ name: 'State', value: 'stopped' }])
   expect(clock.now() - beganAt).toBeLessThan(60)
 
   const down = await harness.say('down', 'viewer')
