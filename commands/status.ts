@@ -48,6 +48,7 @@ import {
 } from '../src/features/health/status-lines.ts'
 import { statusTexts } from '../src/features/health/status-texts.ts'
 import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
+import { listCutOffNodes } from '../src/features/incidents/cut-off.ts'
 import { isOnlyAboutNodes } from '../src/features/incidents/maintenance.ts'
 import { isUnderWay, listNodeActFields, readOwnActs } from '../src/features/incidents/own-acts.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
@@ -181,8 +182,9 @@ export default defineCommand({
     const lines = [quorum, ...otherLines]
 
     const neededNodes = withoutSpares(nodes, spares)
+    const cutOffNodes = listCutOffNodes(incidents.isKnown ? incidents.value : [])
     const problems = listProblems(
-      { nodes: neededNodes, quorum, otherLines, unknownGuestCount: counts.unknownCount },
+      { nodes: neededNodes, cutOffNodes, quorum, otherLines, unknownGuestCount: counts.unknownCount },
       texts,
     )
     let state: State = lines.some((line) => line.state === 'failed') ? 'failed' : 'warning'
@@ -217,7 +219,7 @@ export default defineCommand({
       ],
       table: tableOf(
         [labels.node, labels.status, labels.cpu, labels.memory, labels.uptime],
-        nodes.map((node) => nodeRow(node, drains, spares, strings)),
+        nodes.map((node) => nodeRow(node, { drains, spares, cutOffNodes }, strings)),
       ),
     }
     if (quorum.state === 'info') card.isPartlyUnknown = true
@@ -227,6 +229,7 @@ export default defineCommand({
 
     const situation = {
       downNodes: neededNodes.filter((node) => !isUp(node) && !boots.has(node.name)),
+      cutOffNodes,
       guests,
       incidents: otherIncidents.isKnown ? otherIncidents.value : [],
       quorum,

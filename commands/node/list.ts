@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
+import { readSpareNodes, withoutSpares } from '../../src/cluster/hosts/spare-nodes.ts'
 import { nodeRow } from '../../src/cluster/nodes/describe-node.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
-import { hasStatistics, isUp } from '../../src/core/evidence/node-liveness.ts'
+import { hasStatistics, isUp, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { readResources } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { tableOf } from '../../src/core/table.ts'
@@ -48,12 +48,14 @@ export default defineCommand({
       readSpareNodes({ proxmox, services, cluster, signal }),
     ])
 
+    const cutOffNodes = await proxmox.cutOffNodes(listAbsentNodes(withoutSpares(nodes, spares)), { signal })
+
     const onlineCount = nodes.filter(isUp).length
     const rows = nodes.map((node) => {
       const nodeGuests = guests.filter((guest) => guest.node === node.name && !guest.template)
       const runningCount = nodeGuests.filter(isWorking).length
       const guestCount = hasStatistics(node) ? `${runningCount} / ${nodeGuests.length}` : String(nodeGuests.length)
-      return [...nodeRow(node, drains, spares, strings), guestCount]
+      return [...nodeRow(node, { drains, spares, cutOffNodes }, strings), guestCount]
     })
 
     return answer({

@@ -144,7 +144,9 @@ export default defineCommand({
       const { text, buttons } = adviseOnUnreachableNode({ node, needsPerson, isCutOff }, translate, strings)
 
       const card: Answer = {
-        title: writeTitle(isOffline ? 'offline' : 'unknown'),
+        title: isCutOff
+          ? translate('title', { node, state: strings.hosts.cutOffState })
+          : writeTitle(isOffline ? 'offline' : 'unknown'),
         state: 'warning',
         text: bootText ?? (mayBeUp ? describeUnread(reason, strings) : text),
         fields: quorumFields,

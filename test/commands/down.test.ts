@@ -24,12 +24,20 @@ test('"what is down" names the nodes and guests, and calls unknown what cannot b
       spare,
     ],
   })
-  for (const line of ['why pve2', 'why mail', 'node status pve2', 'node check', 'node wake pve2']) {
+  for (const line of ['why pve2', 'why mail', 'node status pve2', 'node list', 'node check', 'node wake pve2']) {
     const { title, text, fields, actions, table, error } = await harness.say(line, 'admin')
     const shown = JSON.stringify([title, text, fields, actions, table, error])
-    expect(shown, line).toContain('is on, but cut off')
+    expect(shown, line).toContain('on, but cut off')
     expect(shown, line).not.toMatch(/power (it )?on|power cut|power button/i)
   }
+  harness.incidents.begin('i-1', { kind: 'node.lost', node: 'pve2' })
+  const incident = (await harness.incidents.get('i-1'))!
+  incident.cutOffNodes = ['pve2']
+  const status = await harness.say('status', 'viewer')
+  expect(status.title).toMatch(/^Cluster main: pve2 cut off/)
+  expect(status.abridged?.text).toMatch(/^Node pve2 is on, but cut off/)
+  expect(status.table?.rows[1]?.[1]).toBe('offline')
+  incident.state = 'resolved'
 
   cutPower(cluster, cluster.nodes[1]!)
   expect(await harness.say('what is down?', 'viewer')).toMatchObject({

@@ -1,6 +1,6 @@
 import { percentOf, usageCell } from '../../core/cards/marks.ts'
 import type { Answer } from '../../core/command.ts'
-import { hasStatistics, isUp } from '../../core/evidence/node-liveness.ts'
+import { hasLeftCluster, hasStatistics, isUp } from '../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Tone } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -22,16 +22,19 @@ function nodeCpuCell({ cpu, cpus }: Node, { labels }: Strings): Cell {
   return { text: interpolate(labels.cpuShare, { percent, cores: cpus }), short: `${percent} %`, percent }
 }
 
+/** What Quorum knows of the nodes beyond Proxmox's list. */
+interface NodeNotes {
+  drains: readonly DrainedNode[]
+  spares: readonly string[]
+  cutOffNodes: readonly string[]
+}
+
 /** Name, state, CPU, memory and uptime. The last values of an offline node are outdated, so they are shown as unknown. */
-export function nodeRow(
-  node: Node,
-  drains: readonly DrainedNode[],
-  spares: readonly string[],
-  strings: Strings,
-): (string | Cell)[] {
+export function nodeRow(node: Node, { drains, spares, cutOffNodes }: NodeNotes, strings: Strings): (string | Cell)[] {
   const state: Cell = { text: describeNodeState(node, drains, strings), tone: nodeTones[node.status] }
   const isDrained = drains.some((drain) => drain.node === node.name)
   if (isDrained && isUp(node)) state.tone = 'warning'
+  if (hasLeftCluster(node) && cutOffNodes.includes(node.name)) state.short = strings.hosts.cutOffState
   if (spares.includes(node.name)) {
     state.short = strings.hosts.spare.state
     state.tone = 'off'

@@ -156,6 +156,7 @@ export const hostsEn = {
   ownUnknown:
     'Where Quorum itself runs is unknown: runsQuorumOn in quorum.yaml names {stated}, which is not seen running in this cluster.',
   drainedState: '{state}, drained',
+  cutOffState: 'on, but cut off',
   closed: {
     maintenance:
       'Node {node} is in maintenance mode. To end that, on any node: ha-manager crm-command node-maintenance disable {node}',
@@ -368,6 +369,7 @@ export const hostsEs = defineTranslation(hostsEn, {
   ownUnknown:
     'No se sabe dónde funciona el propio Quorum: runsQuorumOn en quorum.yaml indica {stated}, que no se ve en ejecución en este clúster.',
   drainedState: '{state}, vaciado',
+  cutOffState: 'encendido, pero desconectado',
   closed: {
     maintenance:
       'El nodo {node} está en modo de mantenimiento. Para terminarlo, en cualquier nodo: ha-manager crm-command node-maintenance disable {node}',

@@ -14,11 +14,12 @@ import { incidentCard } from '../incidents/cards/incident-card.ts'
 import type { RenderContext } from '../incidents/cards/incident-lines.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import { isPowerCut } from '../incidents/power-cut.ts'
-import type { Line, Texts } from './status-lines.ts'
+import { describeAbsences, type Line, type Texts } from './status-lines.ts'
 
 interface Situation {
   /** Without those that are off on purpose. */
   downNodes: readonly Node[]
+  cutOffNodes: readonly string[]
   guests: readonly Guest[]
   incidents: readonly Incident[]
   quorum: Line
@@ -57,8 +58,8 @@ export function abridgeFailure(card: Message, situation: Situation, texts: Texts
 /** A title for the failure of one node in a cluster that has quorum. Anything worse keeps the title that lists the problems. */
 function nameAffected(
   incident: Incident,
-  { downNodes, quorum }: Situation,
-  { translate }: Texts,
+  { downNodes, cutOffNodes, quorum }: Situation,
+  texts: Texts,
   context: RenderContext,
 ): string | undefined {
   const [node, ...others] = downNodes
@@ -67,18 +68,20 @@ function nameAffected(
   const names = guestsStillDown(incident).map(getGuestName)
   if (incident.kind !== 'node.lost' || incident.node !== node.name || names.length === 0) return undefined
 
-  const values = { cluster: incident.cluster, node: node.name, guests: listNames(names, context) }
-  return translate(names.length === 1 ? 'affectsOne' : 'affectsMany', values)
+  const state = describeAbsences([node], cutOffNodes, texts).join()
+  const values = { cluster: incident.cluster, state, guests: listNames(names, context) }
+  return texts.translate(names.length === 1 ? 'affectsOne' : 'affectsMany', values)
 }
 
 /** An incident takes some seconds to open, and a planned shutdown opens none, so these names come from Proxmox's list. */
 function describeDownNodes(
-  { downNodes, guests }: Situation,
-  { translate, strings }: Texts,
+  { downNodes, cutOffNodes, guests }: Situation,
+  texts: Texts,
   context: RenderContext,
 ): Field[] {
+  const { translate, strings } = texts
   const lines = downNodes.map((node) => {
-    const state = translate(hasLeftCluster(node) ? 'offline' : 'unknownNodes', { nodes: node.name })
+    const state = describeAbsences([node], cutOffNodes, texts).join()
     const hosted = guests.filter((guest) => guest.node === node.name && !guest.template && !isSwitchedOff(guest))
     const names = hosted.map(({ name, vmid }) => name || String(vmid))
     return names.length === 0 ? state : translate('withGuests', { state, guests: listNames(names, context) })

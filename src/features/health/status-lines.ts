@@ -153,15 +153,17 @@ const problemStates = ['failed', 'warning'] as const
 
 interface Findings {
   nodes: readonly Node[]
+  cutOffNodes: readonly string[]
   quorum: Line
   otherLines: readonly Line[]
   unknownGuestCount: number
 }
 
 /** Lists what the title may name, the most important first. */
-export function listProblems({ nodes, quorum, otherLines, unknownGuestCount }: Findings, texts: Texts): string[] {
+export function listProblems(findings: Findings, texts: Texts): string[] {
+  const { nodes, cutOffNodes, quorum, otherLines, unknownGuestCount } = findings
   const { translate } = texts
-  const nodeProblems = [...describeNodes(nodes, 'offline', texts), ...describeNodes(nodes, 'unknown', texts)]
+  const nodeProblems = describeAbsences(nodes, cutOffNodes, texts)
   const areAllOnline = nodeProblems.length === 0
   const hasQuorum = quorum.state !== 'failed'
 
@@ -179,12 +181,24 @@ export function listProblems({ nodes, quorum, otherLines, unknownGuestCount }: F
   return problems
 }
 
-function describeNodes(nodes: readonly Node[], status: 'offline' | 'unknown', { translate }: Texts): string[] {
-  const names = nodes.filter((node) => node.status === status).map(({ name }) => name)
-  if (names.length === 0) return []
+/** One phrase for each way in which some of the nodes are not online, such as `pve1, pve2 offline`. */
+export function describeAbsences(
+  nodes: readonly Node[],
+  cutOffNodes: readonly string[],
+  { translate }: Texts,
+): string[] {
+  const absent = nodes.filter(hasLeftCluster)
+  const groups = [
+    ['offline', absent.filter(({ name }) => !cutOffNodes.includes(name))],
+    ['cutOff', absent.filter(({ name }) => cutOffNodes.includes(name))],
+    ['unknownNodes', nodes.filter(({ status }) => status === 'unknown')],
+  ] as const
 
-  const listed = names.length > maxNodesInTitle ? translate('manyNodes', { count: names.length }) : names.join(', ')
-  return [translate(hasLeftCluster({ status }) ? 'offline' : 'unknownNodes', { nodes: listed })]
+  return groups.flatMap(([key, group]) => {
+    const names = group.map(({ name }) => name)
+    const listed = names.length > maxNodesInTitle ? translate('manyNodes', { count: names.length }) : names.join(', ')
+    return names.length === 0 ? [] : translate(key, { nodes: listed })
+  })
 }
 
 export function quorumLine(voters: Observed<Voters | 'lone'>, texts: Texts): Line {

@@ -11,6 +11,10 @@ import { followsGuests, isOutage } from './outage.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { msBetween } from './timeline.ts'
 
+/** For a command that must not wait for a node which may be off. */
+export const listCutOffNodes = (incidents: readonly Incident[]): string[] =>
+  incidents.flatMap(({ cutOffNodes = [] }) => cutOffNodes)
+
 /** Returns the same object if nothing changed. */
 export function updateCutOffNodes(incident: Incident, { cutOffNodes }: Partial<ClusterReading>): Incident {
   if (!cutOffNodes || !followsGuests(incident) || incident.state === 'resolved') return incident

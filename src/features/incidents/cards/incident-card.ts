@@ -167,7 +167,9 @@ function buildNodeTitle(incident: Incident, offlineTitle: string, context: Rende
   if (down.length > 0) counts.push(interpolate(titles.affected, { guests }))
   if (cephOutageOf(incident)) counts.unshift(titles.cephUnavailable)
   else if (recoveredCount > 0) counts.push(interpolate(titles.recovered, { count: recoveredCount }))
-  return counts.length === 0 ? offlineTitle : `${offlineTitle}: ${counts.join(', ')}`
+
+  const title = node.isCutOff ? interpolate(titles.cutOff, { node: node.name }) : offlineTitle
+  return counts.length === 0 ? title : `${title}: ${counts.join(', ')}`
 }
 
 /** How long a problem lasted, over all the times that it returned. Only a problem that has ended has a duration. */
