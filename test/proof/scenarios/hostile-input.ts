@@ -21,6 +21,7 @@ const roles: Record<string, Role> = { 'web:admin': 'admin', 'web:operator': 'ope
 const identities = [...Object.keys(roles), 'web:stranger']
 /** Processor time, which grows less on a busy machine than the time does. It includes that of the simulator and the garbage collector. */
 const maxCpuMs = 1000
+const redrawAfterMs = 30_000
 
 /**
  * Jobs are queued but not run, and cards are rendered for Slack and Discord but not sent. A case is `COUNT with seed
@@ -86,8 +87,16 @@ export const hostileInput: Scenario = {
       await send({ ...from, identity: 'web:admin', text: pick(random, entry.command.examples).input })
     }
 
-    // Starting the thread for charts takes processor time, but does not block the process.
-    await draw({ kind: 'usage', period: 'day', samples: [], labels: services.strings.en.guests.chart })
+    // Starting the thread for charts takes processor time, but does not block the process. It ends after an idle minute.
+    let drawnAtMs = Number.NEGATIVE_INFINITY
+    async function keepChartThread(): Promise<void> {
+      if (performance.now() - drawnAtMs < redrawAfterMs) return
+      drawnAtMs = performance.now()
+      // The time makes it a new chart, which the cache cannot answer.
+      const labels = services.strings.en.guests.chart
+      await draw({ kind: 'usage', period: 'day', samples: [{ time: drawnAtMs }], labels })
+    }
+
     // The first sentence builds the resolver's index, which costs the same whatever the sentence is.
     interpret('hello', catalogue)
     // The first lines open connections and compile the code on their way, in the bot and in the simulator.
@@ -103,6 +112,7 @@ export const hostileInput: Scenario = {
     }
     const withForm = catalogue.entries.filter(({ command }) => !command.args.safeParse({}).success)
     for (let i = 0; i < points; i++) {
+      await keepChartThread()
       const start = process.cpuUsage()
       await sendOne(i).catch((error) => faults.push(`not answered: ${error.stack}`))
       if (process.cpuUsage(start).user > maxCpuMs * 1000) faults.push('it blocked the process')
