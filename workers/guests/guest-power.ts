@@ -232,7 +232,7 @@ export default defineWorker({
         intervalMs: 2000,
         timeoutMs: haTimeoutMs + (timeoutSeconds ?? 0) * 1000,
       })
-      if (result === 'given-up') return failStart('ha-start-failed', startError)
+      if (result === 'given-up') return failStart(userError('ha-start-failed', { name, vmid }, { raw: startError }))
       if (result) return result
 
       const warnings = [translate('late', { vmid })]
@@ -257,13 +257,14 @@ export default defineWorker({
       const end = await pollUntil(findRestart, { intervalMs: 1000, timeoutMs: rebootTimeoutMs })
       if (end === 'left-to-ha') return waitForHa()
       if (!end) throw userError('not-back', { name, vmid })
-      return 'error' in end ? failStart('not-back', end.error) : describeResult(end, node)
+      if ('error' in end) return failStart(userError('not-back', { name, vmid }, { raw: end.error }))
+      return describeResult(end, node)
     }
 
     /** The guest was read as stopped, and the card would keep the state from the plan. */
-    async function failStart(code: 'not-back' | 'ha-start-failed', raw: string | undefined): Promise<never> {
+    async function failStart(error: UserError): Promise<never> {
       await addCardFields([{ name: strings.labels.status, value: strings.guestStates.stopped }])
-      throw userError(code, { name, vmid }, { raw })
+      throw error
     }
 
     async function checkNotFrozenAgain(): Promise<void> {
