@@ -280,7 +280,6 @@ export const incidentsEn = {
   /** Titles about a node; `{node}` is its line, `Node pve1 offline`. */
   node: {
     online: 'Node {node} is online again',
-    cutOff: 'Node {node} is on, but cut off',
     resolved: 'Resolved: node {node} was offline for {time}',
     affected: '{guests} affected',
     notRunning: '{guests} not seen running yet',
@@ -656,7 +655,6 @@ export const incidentsEs = defineTranslation(incidentsEn, {
   },
   node: {
     online: 'El nodo {node} está en línea otra vez',
-    cutOff: 'El nodo {node} está encendido, pero desconectado',
     resolved: 'Resuelto: el nodo {node} estuvo fuera de línea {time}',
     affected: 'afecta a {guests}',
     notRunning: '{guests} sin verse en ejecución todavía',

@@ -153,7 +153,6 @@ describe('a lost node', () => {
     }
     lab.apply('cutNetwork', 'pve1')
     await lab.pass(20)
-    expect(lab.card().title).toBe('Node pve1 is on, but cut off: 2 VMs affected')
     expect(lab.card().text).toBe('pve1 is on, but cut off from the cluster. web and db are still running.')
     expect(field(lab.card(), 'What happens next')).toMatch(/^pve1 resets itself/)
     expect(JSON.stringify(lab.card())).not.toMatch(/power/i)

@@ -148,6 +148,7 @@ function buildOutageTitle(incident: Incident, context: RenderContext): string {
   return `${line}; ${interpolate(context.strings.incidents.node.affected, { guests: countGuests(down, context) })}`
 }
 
+/** A node that is only cut off is "offline" here too, because the rules of a pager may match this title. */
 function buildNodeTitle(incident: Incident, offlineTitle: string, context: RenderContext): string {
   const { node: titles } = context.strings.incidents
   const down = guestsStillDown(incident)
@@ -167,9 +168,7 @@ function buildNodeTitle(incident: Incident, offlineTitle: string, context: Rende
   if (down.length > 0) counts.push(interpolate(titles.affected, { guests }))
   if (cephOutageOf(incident)) counts.unshift(titles.cephUnavailable)
   else if (recoveredCount > 0) counts.push(interpolate(titles.recovered, { count: recoveredCount }))
-
-  const title = node.isCutOff ? interpolate(titles.cutOff, { node: node.name }) : offlineTitle
-  return counts.length === 0 ? title : `${title}: ${counts.join(', ')}`
+  return counts.length === 0 ? offlineTitle : `${offlineTitle}: ${counts.join(', ')}`
 }
 
 /** How long a problem lasted, over all the times that it returned. Only a problem that has ended has a duration. */
