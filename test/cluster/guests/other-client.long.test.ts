@@ -181,9 +181,8 @@ test('twenty VMs exist once and run, although VMIDs and locks are taken at rando
   await Promise.all(channels.map((_, n) => create(n)))
 
   expect(theirs.size).toBeGreaterThan(takenBefore)
-  // A bare number counts only as a whole value, because an address such as 172.16.1.5 begins like a VMID.
-  const anyOfTheirs = `(?:${[...theirs.keys()].join('|')})`
-  const theirVmid = new RegExp(`(?:VM |VMID |vm \\w+ )${anyOfTheirs}\\b|"${anyOfTheirs}"`)
+  // An address such as 172.16.1.5 begins like a VMID, but is none.
+  const theirVmid = new RegExp(`(?:VM |VMID |vm \\w+ |")(?:${[...theirs.keys()].join('|')})\\b(?!(?:\\.\\d+){3})`)
   for (const [n, { seenRevisions }] of channels.entries()) {
     expect(named(`many${n}`).map(({ process }) => process !== undefined)).toEqual([true])
     expect(seenRevisions.size).toBeGreaterThan(0)
