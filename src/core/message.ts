@@ -279,6 +279,8 @@ export interface Form {
 export interface FormField {
   name: string
   label: string
+  /** The rule or the default of the value, as plain text below the label. */
+  hint?: string
   type: 'text' | 'secret' | 'number' | 'boolean' | 'select'
   required: boolean
   options?: { value: string; label: string }[]
