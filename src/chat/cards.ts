@@ -8,7 +8,7 @@
  */
 import type { Card } from '../core/cards/outbox.ts'
 import { defineTexts, type Language } from '../core/language.ts'
-import type { AttachedFile, Field, Message, Progress, State } from '../core/message.ts'
+import type { AttachedFile, Field, FormField, Message, Progress, State } from '../core/message.ts'
 import { isShellLine } from '../core/shell.ts'
 import { en } from '../text/en.ts'
 import { es } from '../text/es.ts'
@@ -153,6 +153,12 @@ export const withNote = (message: Message, note: string): Message => ({
   ...message,
   text: [note, message.text].filter(Boolean).join('\n'),
 })
+
+/** A dialog can mark only a field that was just sent. In one that is drawn anew, the fault takes the place of the hint. */
+export function withFaultAsHint(field: FormField, faults: Readonly<Record<string, string>>): FormField {
+  const fault = faults[field.name]
+  return fault === undefined ? field : { ...field, hint: `⚠️ ${fault}` }
+}
 
 /** `████░░░░ 42 % · 3/6`, its bar as code so that all characters are equally wide. */
 export function progressText({ percent = 0, stepPercent = percent, step, of }: Progress): string {

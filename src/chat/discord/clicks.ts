@@ -5,20 +5,30 @@
  * only stored in the inbox, from which the bot handles them later. A button that opens a form is the exception: Discord
  * shows a form only as the first response, within 3 s, so the form is looked up here under a time limit.
  */
-import { type ButtonInteraction, MessageFlags, type ModalSubmitInteraction } from 'discord.js'
+import {
+  type ButtonInteraction,
+  MessageFlags,
+  type ModalSubmitInteraction,
+  type StringSelectMenuInteraction,
+} from 'discord.js'
 import { pickLanguage } from '../../core/language.ts'
 import { buttonId, type FormField, opensForm, readButtonId } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Click } from '../../orders/events.ts'
-import { clickOn } from '../cards.ts'
+import { clickOn, withFaultAsHint } from '../cards.ts'
 import { translate } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
-import { lineForm } from './commands.ts'
 import { acknowledgeAndStore, callerOf, eventOf, localesOf, lookupTimeoutMs, typedLineOf } from './interaction.ts'
-import { completedLine } from './line.ts'
+import { completedLine, lineForm } from './line.ts'
 import type { ListenPorts } from './listen.ts'
-import { modal, submittedValues } from './modal.ts'
-import { render, revealButton } from './render.ts'
+import { modal, submittedValues, withOpeningId, withoutOpeningId } from './modal.ts'
+import { moreMenu, render, revealButton } from './render.ts'
+
+interface FoundForm {
+  title: string
+  fields: readonly FormField[]
+  faultyNames?: string[]
+}
 
 /** Takes the click on a button of a card. Its `custom_id` is written by `buttonId`, and so is that of the form that it opens. */
 export async function handleButton(interaction: ButtonInteraction, ports: ListenPorts): Promise<void> {
@@ -36,8 +46,24 @@ export async function handleButton(interaction: ButtonInteraction, ports: Listen
     withTimeLimit(lookupTimeoutMs, findForm(interaction, ports, button)),
     'the click is then answered by a card',
   )
-  if (form) await interaction.showModal(modal(form.title, interaction.customId, form.fields))
-  else await storeClick(interaction, ports, button)
+  if (!form) return storeClick(interaction, ports, button)
+
+  const customId = withOpeningId(interaction.customId, interaction)
+  await interaction.showModal(modal(form.title, customId, form.fields, form.faultyNames))
+}
+
+/** Opens the form of a card with the fields that were picked in its menu "More options". */
+export async function handleMoreMenu(interaction: StringSelectMenuInteraction, ports: ListenPorts): Promise<void> {
+  const submitId = interaction.customId.slice(moreMenu.length)
+  const card = readButtonId(submitId)?.card ?? ''
+  const form = await bestEffort(withTimeLimit(lookupTimeoutMs, findCardForm(card, ports)), 'the person is told')
+  if (!form) {
+    const content = `⛔ ${translate('noMoreOptions', localesOf(interaction))}`
+    await interaction.reply({ content, flags: MessageFlags.Ephemeral })
+    return
+  }
+
+  await interaction.showModal(modal(form.title, withOpeningId(submitId, interaction), form.fields, interaction.values))
 }
 
 /** The click is stored in any case: its card takes the values, and can open the form if it was closed or came too late. */
@@ -53,10 +79,8 @@ async function openCommandForm(
   )
   if (!form) return storeClick(interaction, ports, button)
 
-  await Promise.all([
-    interaction.showModal(modal(form.title, buttonId({ id: 'form.submit' }, form.card), form.fields)),
-    ports.inbox.clicked(click),
-  ])
+  const customId = withOpeningId(buttonId({ id: 'form.submit' }, form.card), interaction)
+  await Promise.all([interaction.showModal(modal(form.title, customId, form.fields)), ports.inbox.clicked(click)])
 }
 
 /** Shows a direct message that Discord has refused, to its recipient and nobody else. */
@@ -78,16 +102,22 @@ async function findForm(
   interaction: ButtonInteraction,
   ports: ListenPorts,
   { action, card }: Pick<Click, 'action' | 'card'>,
-): Promise<{ title: string; fields: readonly FormField[] } | undefined> {
+): Promise<FoundForm | undefined> {
   if (action === 'note') return ports.note({ ...callerOf(interaction), card })
-  if (action !== 'form.submit') return undefined
+  return action === 'form.submit' ? findCardForm(card, ports) : undefined
+}
 
+async function findCardForm(card: string, ports: ListenPorts): Promise<FoundForm | undefined> {
   const message = (await ports.card(card))?.message
-  return message?.form && { title: message.title, fields: message.form.fields }
+  if (!message?.form) return undefined
+
+  const faults = message.error?.fields ?? {}
+  const fields = message.form.fields.map((field) => withFaultAsHint(field, faults))
+  return { title: message.title, fields, faultyNames: Object.keys(faults) }
 }
 
 export async function handleModalSubmit(interaction: ModalSubmitInteraction, ports: ListenPorts): Promise<void> {
-  const { customId } = interaction
+  const customId = withoutOpeningId(interaction.customId)
   const values = submittedValues(interaction)
 
   // A form belongs either to the button of a card, or to a slash command that lacked arguments.

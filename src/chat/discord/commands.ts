@@ -10,18 +10,15 @@ import { bestEffort } from '../../core/observed.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { acknowledgeAndStore, callerOf, eventOf, isAnswered, lookupTimeoutMs, typedLineOf } from './interaction.ts'
-import { formatLine, freeText, pathOf } from './line.ts'
+import { formatLine, freeText, lineForm, pathOf } from './line.ts'
 import type { ListenPorts } from './listen.ts'
-import { modal } from './modal.ts'
+import { modal, withOpeningId } from './modal.ts'
 import { cut, plain } from './texts.ts'
 
 const completionTimeoutMs = 2000
 const maxChoices = 25
 const maxChoiceLength = 100
 const maxCustomIdLength = 100
-
-/** Begins the `custom_id` of a form for the missing arguments of a command; the line so far follows. */
-export const lineForm = 'say:'
 
 const readCommandPath = ({ commandName, options }: AutocompleteInteraction | ChatInputCommandInteraction): string =>
   pathOf(commandName, options.getSubcommandGroup(false), options.getSubcommand(false))
@@ -75,15 +72,17 @@ async function openForm(
   path: string,
   values: Record<string, string>,
 ): Promise<'answered' | 'no-form'> {
-  const customId = lineForm + formatLine(path, values)
+  const customId = withOpeningId(lineForm + formatLine(path, values), interaction)
   if (customId.length > maxCustomIdLength) return 'no-form'
 
   const lookup = argumentHelp.missingFields({ ...callerOf(interaction), path, values })
   const fields = await bestEffort(withTimeLimit(lookupTimeoutMs, lookup), 'the card then asks for what is missing')
   if (!fields?.some(({ required, type }) => required && type !== 'secret')) return 'no-form'
 
+  // This form has no card with "More options", so advanced fields take the room that is left.
+  const allNames = fields.map(({ name }) => name)
   try {
-    await interaction.showModal(modal(`/${path}`, customId, fields))
+    await interaction.showModal(modal(`/${path}`, customId, fields, allNames))
     return 'answered'
   } catch (error) {
     if (isAnswered(error)) return 'answered'

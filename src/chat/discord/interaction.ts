@@ -17,6 +17,7 @@ import type { TypedLine } from '../../orders/events.ts'
 import { translate } from '../texts.ts'
 import { Code, isCode } from './errors.ts'
 import type { OpenInteraction } from './interaction-tokens.ts'
+import { lineForm } from './line.ts'
 import type { ListenPorts } from './listen.ts'
 import { threadKey } from './place.ts'
 
@@ -60,7 +61,8 @@ export async function acknowledgeAndStore(
   { tokens, log }: ListenPorts,
   store: () => Promise<void>,
 ): Promise<void> {
-  const isOnCard = interaction.isButton() || (interaction.isModalSubmit() && interaction.isFromMessage())
+  // The message from which a card's form came may be gone, so only the id tells what the form belongs to.
+  const isOnCard = interaction.isButton() || (interaction.isModalSubmit() && !interaction.customId.startsWith(lineForm))
   const acknowledgement = isOnCard
     ? interaction.deferUpdate()
     : interaction.deferReply({ flags: MessageFlags.Ephemeral })

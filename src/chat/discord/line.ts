@@ -27,6 +27,9 @@ export function formatLine(path: string, values: Readonly<Record<string, string>
 /** `/pve line:…` takes a line as the other chats do: in one's own words, in Spanish, or without the names of options. */
 export const freeText = { command: 'pve', option: 'line' }
 
+/** Begins the `custom_id` of a form for the missing arguments of a command; the line so far follows. */
+export const lineForm = 'say:'
+
 /** Adds the values of a form to a line. */
 export const completedLine = (line: string, values: Readonly<Record<string, string>>): string =>
   line + formatLine('', values).slice(1)

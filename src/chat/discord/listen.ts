@@ -12,7 +12,7 @@ import type { Log } from '../cards.ts'
 import { translate } from '../texts.ts'
 import type { ArgumentHelp } from './argument-help.ts'
 import { findObstacle } from './channel-access.ts'
-import { handleButton, handleModalSubmit } from './clicks.ts'
+import { handleButton, handleModalSubmit, handleMoreMenu } from './clicks.ts'
 import { completeOption, handleSlashCommand } from './commands.ts'
 import { isAnswered, localesOf } from './interaction.ts'
 import type { InteractionTokens } from './interaction-tokens.ts'
@@ -49,6 +49,7 @@ export async function handleInteraction(interaction: Interaction, ports: ListenP
     else if (interaction.isAutocomplete()) await completeOption(interaction, ports)
     else if (interaction.isChatInputCommand()) await handleSlashCommand(interaction, ports)
     else if (interaction.isButton()) await handleButton(interaction, ports)
+    else if (interaction.isStringSelectMenu()) await handleMoreMenu(interaction, ports)
     else if (interaction.isModalSubmit()) await handleModalSubmit(interaction, ports)
   } catch (error) {
     if (!isAnswered(error)) ports.log.error({ error: (error as Error).message }, 'an interaction from Discord failed')

@@ -43,6 +43,7 @@ import {
 } from '../cards.ts'
 import { fieldText, forInlineCode, isDetail, markPrefix, plainValues } from '../marks.ts'
 import { translate } from '../texts.ts'
+import { buildMoreMenu } from './modal.ts'
 import { alignedLines, tableText } from './table.ts'
 import { code, codeOverhead, cut, escaped, plain } from './texts.ts'
 
@@ -105,6 +106,7 @@ export function render(message: Message, card: string, { language, simulated }: 
     ...layOutTexts(message, language).parts.map(textDisplay),
     ...buildImageGallery(message),
     ...attachedFiles(message),
+    ...buildMoreRow(message, card, language),
     ...buildButtonRows(message.actions ?? [], card),
   ]
   if (simulated !== undefined) components.push(textDisplay(footer(simulated)))
@@ -376,6 +378,15 @@ function buildImageGallery(message: Message): APIComponentInContainer[] {
   const description = cut(plain(image.alt), maxAltLength)
   const item = description ? { media: { url }, description } : { media: { url } }
   return [{ type: ComponentType.MediaGallery, items: [item] }]
+}
+
+/** Begins the `custom_id` of the menu "More options"; that of the button which opens the same form follows. */
+export const moreMenu = 'more:'
+
+function buildMoreRow({ form, actions }: Message, card: string, language: Language): APIComponentInContainer[] {
+  const submit = actions?.find(({ id }) => id === 'form.submit')
+  const menu = form && submit && buildMoreMenu(moreMenu + buttonId(submit, card), form.fields, language)
+  return menu ? [{ type: ComponentType.ActionRow, components: [menu] }] : []
 }
 
 const buttonStyles = { primary: ButtonStyle.Primary, danger: ButtonStyle.Danger, plain: ButtonStyle.Secondary } as const

@@ -11,6 +11,7 @@ import type { App, BlockAction } from '@slack/bolt'
 import type { ModalView } from '@slack/types'
 import { bestEffort } from '../../core/observed.ts'
 import type { OpenForm } from '../../dialog/forms.ts'
+import { withFaultAsHint } from '../cards.ts'
 import { translate } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { classifyFailure } from './failure.ts'
@@ -18,15 +19,16 @@ import type { ListenPorts } from './listen.ts'
 import {
   fieldAction,
   formCallback,
-  hasMoreOptions,
+  listHiddenFields,
   modal,
   moreOptions,
   noteCallback,
+  notSetChoice,
   type OpenView,
   readMetadata,
   selectOptions,
   submittedValues,
-  withAllFields,
+  withFields,
   withNote,
 } from './modal.ts'
 import { identityOf } from './place.ts'
@@ -69,7 +71,7 @@ async function expandDialog(view: OpenView, user: string, ports: ListenPorts): P
   const metadata = readMetadata(view.private_metadata)
   try {
     const form = metadata && (await ports.forms.reopen({ ...metadata, identity: identityOf(user) }))
-    if (form) return withAllFields(view, form)
+    if (form) return withFields(view, form, listHiddenFields(view, form))
     return withNote(view, translate('formClosed', await ports.membership.localesOf(user)))
   } catch (error) {
     ports.log.warn({ error: (error as Error).message }, 'the advanced fields of a form could not be read')
@@ -113,12 +115,15 @@ function listenToSubmissions(app: App, { inbox, forms, membership, log }: Listen
 
     const identity = identityOf(body.user.id)
     // One value can make an advanced field necessary, such as the server for the type of a storage.
-    if (Object.keys(faults).length > 0 && hasMoreOptions(view)) {
+    if (Object.keys(faults).length > 0) {
       const form = await bestEffort(
         withTimeLimit(reopenTimeoutMs, forms.reopen({ ...metadata, identity })),
         'the faults are then shown in the form as it is',
       )
-      if (form) return ack({ response_action: 'update', view: withAllFields(view, form, faults) })
+      const needed = (form ? listHiddenFields(view, form) : [])
+        .filter(({ name }) => name in faults)
+        .map((field) => withFaultAsHint(field, faults))
+      if (form && needed.length > 0) return ack({ response_action: 'update', view: withFields(view, form, needed) })
     }
 
     const locales = await membership.localesOf(body.user.id)
@@ -127,8 +132,10 @@ function listenToSubmissions(app: App, { inbox, forms, membership, log }: Listen
       await inbox.clicked({ event: `slack:${view.id}`, identity, ...metadata, action, values, locales })
     } catch (error) {
       log.error({ error: (error as Error).message }, 'a form from Slack could not be stored')
-      const [firstField = ''] = Object.keys(values)
-      return ack({ response_action: 'errors', errors: { [firstField]: translate('notStored', locales) } })
+      const reason = translate('notStored', locales)
+      const [firstField] = Object.keys(values)
+      if (firstField === undefined) return ack({ response_action: 'update', view: withNote(view, reason) })
+      return ack({ response_action: 'errors', errors: { [firstField]: reason } })
     }
     await ack()
   })
@@ -146,7 +153,7 @@ function listenToClosing(app: App, { inbox, forms, membership }: ListenPorts): v
   })
 }
 
-function listenToSuggestions(app: App, { forms }: ListenPorts): void {
+function listenToSuggestions(app: App, { forms, membership }: ListenPorts): void {
   app.options<'block_suggestion'>({ type: 'block_suggestion', action_id: /.*/ }, async ({ ack, options, body }) => {
     const metadata = readMetadata(options.view?.private_metadata ?? '')
     if (!metadata || !options.action_id.startsWith(fieldAction)) return ack({ options: [] })
@@ -155,6 +162,11 @@ function listenToSuggestions(app: App, { forms }: ListenPorts): void {
     const field = options.action_id.slice(fieldAction.length)
     const completion = withTimeLimit(completeTimeoutMs, forms.choices(caller, field, options.value))
     const choices = (await bestEffort(completion, 'these are only suggestions')) ?? []
+
+    const isOptional = options.view?.blocks.some(
+      (block) => block.block_id === field && 'optional' in block && block.optional,
+    )
+    if (isOptional && options.value === '') choices.unshift(notSetChoice(await membership.localesOf(body.user.id)))
     await ack({ options: selectOptions(choices, options.value) })
   })
 }

@@ -47,6 +47,15 @@ export const fieldAction = 'field.'
 export const moreOptions = 'more-options'
 const noteBlock = 'more-options-note'
 
+/** Slack takes no option with an empty value, so this stands for it. */
+const notSetValue = '(not set)'
+
+/** Slack on iOS cannot clear a single choice, so an optional one has an entry for that. */
+export const notSetChoice = (locales: readonly string[]): { value: string; label: string } => ({
+  value: notSetValue,
+  label: translate('notSet', locales),
+})
+
 // Secrets are entered elsewhere, because Slack could read them here.
 const listAskedFields = ({ fields }: OpenForm): FormField[] =>
   fields.filter(({ type }) => type !== 'secret').slice(0, limits.fields)
@@ -81,24 +90,17 @@ function moreButton(count: number, { language = 'en' }: OpenForm): KnownBlock {
 /** A dialog as Slack hands it back with a click. */
 export type OpenView = Pick<ViewOutput, 'callback_id' | 'private_metadata' | 'title' | 'submit' | 'close' | 'blocks'>
 
-export const hasMoreOptions = ({ blocks }: OpenView): boolean => blocks.some(({ block_id }) => block_id === moreOptions)
+/** The fields of a form that its dialog does not show yet. */
+export const listHiddenFields = ({ blocks }: OpenView, form: OpenForm): FormField[] =>
+  listAskedFields(form).filter(({ name }) => !blocks.some(({ block_id }) => block_id === name))
 
-/**
- * The dialog with every field of its form. Slack keeps what was typed into inputs whose ids stay, so those are left as they are.
- * @param faults what is wrong with new fields, by name
- */
-export function withAllFields(view: OpenView, form: OpenForm, faults: Record<string, string> = {}): ModalView {
+/** The dialog with these hidden fields too. Slack keeps what was typed into inputs whose ids stay, so those are left as they are. */
+export function withFields(view: OpenView, form: OpenForm, fields: readonly FormField[]): ModalView {
   const blocks = view.blocks.filter(({ block_id }) => block_id !== moreOptions && block_id !== noteBlock)
-  const newFields = listAskedFields(form).filter(({ name }) => !blocks.some(({ block_id }) => block_id === name))
+  blocks.push(...fields.map((field) => inputBlock(field, form)))
 
-  // A field with a fault comes first, so that nobody has to scroll to it.
-  const rankFault = ({ name }: FormField): number => Number(name in faults)
-  for (const field of newFields.toSorted((a, b) => rankFault(b) - rankFault(a))) {
-    const block = inputBlock(field, form)
-    const fault = faults[field.name]
-    if (fault !== undefined) block.hint = plainText(`⚠️ ${fault}`, limits.hint)
-    blocks.push(block)
-  }
+  const hiddenCount = listHiddenFields(view, form).length - fields.length
+  if (hiddenCount > 0) blocks.push(moreButton(hiddenCount, form))
   return withBlocks(view, blocks)
 }
 
@@ -120,13 +122,15 @@ const withBlocks = (view: OpenView, blocks: ModalView['blocks']): ModalView => (
 })
 
 function inputBlock(field: FormField, form: OpenForm): InputBlock {
-  return {
+  const block: InputBlock = {
     type: 'input',
     block_id: field.name,
     label: plainText(field.label, limits.label),
     optional: !field.required,
     element: inputElement(field, form),
   }
+  if (field.hint) block.hint = plainText(field.hint, limits.hint)
+  return block
 }
 
 /** The kind of input that suits a field. */
@@ -141,6 +145,8 @@ function inputElement(field: FormField, form: OpenForm): InputBlock['element'] {
     if (chosen.length > 0) select.initial_options = chosen
     return select
   }
+
+  if (!field.required && options.length > 0) options.unshift(toOption(notSetChoice([form.language ?? 'en'])))
 
   if (field.type === 'boolean') {
     const buttons: RadioButtons = { type: 'radio_buttons', action_id, options }
@@ -213,6 +219,7 @@ export function submittedValues(values: ViewStateValues): Record<string, string>
     Object.entries(values).map(([name, block]) => {
       const [inputState] = Object.values(block)
       if (inputState?.selected_options) return [name, joinChosen(inputState.selected_options.map(({ value }) => value))]
+      if (inputState?.selected_option?.value === notSetValue) return [name, '']
       return [name, inputState?.selected_option?.value ?? inputState?.value ?? '']
     }),
   )

@@ -2,7 +2,7 @@ import { REST } from 'discord.js'
 import { afterEach, describe, expect, test } from 'vitest'
 import { buildSlashDefinitions } from '../../../src/chat/discord/definitions.ts'
 import { register } from '../../../src/chat/discord/register.ts'
-import type { Message } from '../../../src/core/message.ts'
+import type { FormField, Message } from '../../../src/core/message.ts'
 import { Catalogue } from '../../../src/syntax/catalogue.ts'
 import { buttonsIn, type DiscordStandIn, textOf } from '../../stand-ins/discord/index.ts'
 import { adapter, cardOf, catalogue, isClean } from './fixture.ts'
@@ -83,7 +83,7 @@ describe('what people do', () => {
   test('a form for what other options make necessary, in the language of the person', async () => {
     const { discord, said } = await adapter()
     const { response } = await discord.slash('drill plan', ofStorage, inGeneral)
-    const customId = 'say:/drill plan node:pve1 kind:storage'
+    const customId = expect.stringMatching(/^say:\/drill plan node:pve1 kind:storage#\w+$/)
     expect(response).toMatchObject({ type: 9, data: { title: '/drill plan', custom_id: customId } })
     const label = catalogue.get('drill plan')!.command.text.es.args.storage
     expect(discord.modal('ana')!.components[0]).toMatchObject({ type: 18, label })
@@ -142,6 +142,58 @@ describe('what people do', () => {
     await discord.until(() => clicked.length === 2)
     expect(clicked[1]).toMatchObject({ card: 'c-1', action: 'form.cancel', identity: `discord:${discord.users.eva}` })
     isClean(discord)
+  })
+
+  describe('a form with advanced fields', () => {
+    const optional = (name: string): FormField => ({ name, label: name, type: 'text', required: false })
+    const fields: FormField[] = [
+      { ...optional('name'), hint: 'Letters and digits', required: true },
+      { ...optional('iso'), type: 'select', value: 'debian', options: [{ value: 'debian', label: 'Debian' }] },
+      ...[...'abcdef'].map((name) => ({ ...optional(name), isAdvanced: true })),
+    ]
+    const asks: Message = {
+      title: 'New VM',
+      state: 'waiting',
+      form: { id: 'c-1', fields },
+      actions: [{ id: 'form.submit', label: 'Go on' }],
+    }
+
+    async function openForm() {
+      const parts = await adapter()
+      parts.cards.set('c-1', { message: asks })
+      await parts.sender.post(parts.card(asks), false, undefined)
+      const onCard = { user: 'ana', message: parts.discord.messages('general')[0]!, button: 'Go on' }
+      await parts.discord.click(onCard)
+      return { ...parts, onCard, shownFields: () => parts.discord.modal('ana')!.components }
+    }
+
+    test('shows those that are picked under More options, and lets a choice be cleared', async () => {
+      const { discord, clicked, onCard, shownFields } = await openForm()
+      expect(shownFields()).toMatchObject([{ label: 'name', description: 'Letters and digits' }, { label: 'iso' }])
+
+      await discord.pick({ ...onCard, values: ['b', 'f'] })
+      await discord.submitModal({ user: 'ana', values: { name: 'web1', iso: '', f: '2' } })
+      await discord.until(() => clicked.length === 1)
+      expect(clicked[0]).toMatchObject({ card: 'c-1', action: 'form.submit' })
+      expect(clicked[0]!.values).toEqual({ name: 'web1', iso: '', b: '', f: '2' })
+      isClean(discord)
+    })
+
+    test('has a fault at its field when it is opened again', async () => {
+      const { discord, cards, onCard, shownFields } = await openForm()
+      const error = { code: 'bad-argument', says: 'Too big.', hint: '', fields: { e: 'Too big.' } }
+      cards.set('c-1', { message: { ...asks, error } })
+      await discord.click(onCard)
+      expect(shownFields().at(-1)).toMatchObject({ label: 'e', description: '⚠️ Too big.' })
+    })
+
+    test('leaves no "is thinking…" if its message was deleted meanwhile', async () => {
+      const { discord, onCard } = await openForm()
+      onCard.message.deleted = true
+      await discord.submitModal({ user: 'ana', values: { name: 'web1' } })
+      expect(discord.ephemerals('ana')).toEqual([])
+      isClean(discord)
+    })
   })
 
   test('an interaction that a resumed session repeats is one event', async () => {

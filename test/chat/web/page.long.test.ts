@@ -489,10 +489,14 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await page.locator('.rule.new + .thread', { hasText: 'web1 (100) runs on pve1' }).waitFor()
   })
 
-  test('a fault stands at its field, which is in view and has the focus', async () => {
+  test('a fault stands once, at its field, which is in view and has the focus', async () => {
     const page = await open()
     const optional = ['node', 'memory', 'disk', 'iso', 'pool'].map((name) => ({
-      ...{ name, label: name, type: 'text' as const, required: false },
+      name,
+      label: name,
+      type: 'text' as const,
+      required: false,
+      isAdvanced: true,
     }))
     const form = { id: 'f', fields: [...samples.form.form.fields.slice(0, 1), ...optional] }
     const id = fixture.say({ ...samples.form, form })
@@ -500,8 +504,8 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await field('Name').waitFor()
     expect(await field('memory').isVisible()).toBe(false)
     const fields = { memory: 'No node has 900 GB of memory.' }
-    fixture.edit(id, { ...samples.form, form, error: { code: 'bad-form', says: 'Check 1 field.', hint: '', fields } })
-    await card(page, id).getByText(fields.memory).waitFor()
+    fixture.edit(id, { ...samples.form, form, error: { code: 'bad-form', says: fields.memory, hint: '', fields } })
+    await expect.poll(() => card(page, id).getByText(fields.memory).count()).toBe(1)
     await expect.poll(() => field('memory').evaluate((it) => it === document.activeElement)).toBe(true)
     expect(await field('memory').getAttribute('aria-invalid')).toBe('true')
   })
@@ -514,6 +518,20 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     const form = card(page, fixture.say({ ...samples.form, form: { id: 'f', fields } }))
     await form.getByText('1 more option').waitFor()
     expect(await form.locator('label:visible').allInnerTexts()).toEqual(['iso', 'cores', 'memory', 'disk', 'node'])
+  })
+
+  test('a form that changes shows its new hints and defaults, and a cleared choice stays cleared', async () => {
+    const page = await open()
+    const options = [{ value: 'debian', label: 'Debian' }]
+    const iso = { name: 'iso', label: 'ISO', type: 'select' as const, required: false, options }
+    const id = fixture.say({ ...samples.form, form: { id: 'f', fields: [{ ...iso, value: 'debian' }] } })
+    await card(page, id).getByLabel('ISO').selectOption('Not set')
+
+    const disk = { name: 'disk', label: 'Disk', hint: 'In GiB', type: 'text' as const, required: false, value: '8' }
+    fixture.edit(id, { ...samples.form, form: { id: 'f', fields: [iso, disk] } })
+    await card(page, id).getByText(disk.hint).waitFor()
+    await card(page, id).getByRole('button', { name: 'Send' }).click()
+    await posted('/api/actions').toEqual([expect.objectContaining({ values: { iso: '', disk: '8' } })])
   })
 
   test('a yes-or-no option that nobody touched is not sent as no', async () => {

@@ -21,8 +21,8 @@ const FITS: Record<number, readonly number[]> = {
 /** Whether this type of response may answer this interaction at all. */
 export function fitProblems(interactionType: number, responseType: number, hasMessage: boolean): string[] {
   const fits = FITS[interactionType]?.includes(responseType) === true
-  const updates = responseType === Response.deferredUpdate || responseType === Response.update
-  if (fits && !(updates && !hasMessage)) return []
+  // Any form may be answered with a deferred update (discord.js, pull request 8455).
+  if (fits && (hasMessage || responseType !== Response.update)) return []
   return [`a response of type ${responseType} does not fit an interaction of type ${interactionType}`]
 }
 

@@ -70,6 +70,8 @@ export function createInteractions(parts: InteractionParts): Interactions {
   const entries = new Map<string, Entry>()
   const timers = new Set<NodeJS.Timeout>()
   const modals = new Map<string, Modal>()
+  /** A phone shows what it first got under an id (discord-api-docs, issue 7554). */
+  const firstComponents = new Map<string, Fields[]>()
 
   function show(entry: Entry, body: Fields, files: string[]): DiscordMessage {
     const flags = Number(body.flags ?? 0)
@@ -102,7 +104,9 @@ export function createInteractions(parts: InteractionParts): Interactions {
     [Response.modal](entry, data) {
       check(modalProblems(data))
       const { title, custom_id, components } = data
-      const opened = { title: string(title), customId: string(custom_id), components: components as Fields[] }
+      const key = `${entry.user} ${custom_id}`
+      if (!firstComponents.has(key)) firstComponents.set(key, components as Fields[])
+      const opened = { title: string(title), customId: string(custom_id), components: firstComponents.get(key)! }
       modals.set(entry.user, { ...opened, from: entry.message, channel: entry.channel })
     },
   }

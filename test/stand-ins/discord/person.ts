@@ -25,6 +25,8 @@ export interface Person {
   ): Promise<Delivery & { choices: { name: string; value: string | number }[] }>
   /** Presses a button: `button` is its custom_id, the beginning of it, or its label. */
   click(at: { user: string; message: DiscordMessage; button: string }): Promise<Delivery>
+  /** Picks options, by their values, in the menu of a message. */
+  pick(at: { user: string; message: DiscordMessage; values: string[] }): Promise<Delivery>
   /** The modal this person has in front. */
   modal(user: string): Modal | undefined
   /** Fills in the modal in front and submits it; throws where Discord's client would not let it be sent. */
@@ -57,6 +59,9 @@ function submitted(field: Fields, typed: string | undefined): Fields {
     if (chosen.length > Number(field.max_values ?? 1)) throw new Error(`field ${name} takes fewer options`)
     if (typed && chosen.length === 0) throw new Error(`field ${name} does not offer ${typed}`)
     if (chosen.length === 0 && field.required !== false) throw new Error(`field ${name} must be filled in`)
+    // The phone apps keep one option chosen (discord-api-docs, issue 8272).
+    const isCleared = chosen.length === 0 && options.some((option) => option.default === true)
+    if (isCleared && field.min_values !== 0) throw new Error(`field ${name} cannot be cleared`)
     return { type, id, custom_id, values: chosen.map(({ value }) => value) }
   }
   const value = typed ?? string(field.value)
@@ -114,13 +119,25 @@ export function createPerson({ guild, interactions, newId, registered, dispatch 
       const data = { custom_id: found.customId, component_type: Component.button, id: 1 }
       return send(Interaction.component, { user, channel: message.channel }, data, message)
     },
+    async pick({ user, message, values }) {
+      const menu = flat(message.components).find(({ type }) => type === Component.stringSelect)
+      if (message.deleted || !menu) throw new Error('there is no menu')
+      const { type: component_type, ...picked } = submitted(menu, values.join())
+      return send(Interaction.component, { user, channel: message.channel }, { ...picked, component_type }, message)
+    },
     async submitModal({ user, values = {} }) {
       const { id } = guild.user(user)
       const modal = interactions.modals.get(id)
       if (!modal) throw new Error(`${user} has no modal open`)
       const data = { custom_id: modal.customId, components: submittedParts(modal, values) }
       interactions.modals.delete(id)
-      return send(Interaction.modal, { user, channel: modal.channel }, data, modal.from)
+      // Discord does not document that a deleted message is still sent along.
+      return send(
+        Interaction.modal,
+        { user, channel: modal.channel },
+        data,
+        modal.from?.deleted ? undefined : modal.from,
+      )
     },
   }
 }

@@ -77,7 +77,8 @@ const labelledStates: ReadonlySet<State> = new Set(['queued', 'running', 'waitin
 function Card({ listed, replies, isEcho }: EntryProps): VNode {
   const { strings } = usePage()
   const clicks = useClicks(listed, replies)
-  const message = forPeople(isEcho ? withFaultAsTitle(listed.message) : listed.message)
+  const shown = withoutFieldFaults(listed.message)
+  const message = forPeople(isEcho ? withFaultAsTitle(shown) : shown)
   const isOffer = asksBack(message)
   const state = strings.states[isOffer ? 'info' : message.state]
   return html`<article class="card state-${isOffer ? 'offer' : message.state}" data-id=${listed.id} data-revision=${listed.revision} data-lesson=${message.lesson}>
@@ -91,6 +92,14 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
     <${CardActions} listed=${listed} clicks=${clicks} />
     <${Footer} message=${message} />
   </article>`
+}
+
+/** An error that the form shows at its fields is not repeated above it. */
+function withoutFieldFaults(message: Message): Message {
+  const { error, ...rest } = message
+  const names = Object.keys(error?.fields ?? {})
+  const isInForm = (name: string) => message.form?.fields.some((field) => field.name === name)
+  return names.length > 0 && names.every(isInForm) ? rest : message
 }
 
 /** A title shows neither line breaks nor commands, so further lines stay below it. */

@@ -14,9 +14,6 @@ type Values = Record<string, string>
 /** What is wrong with each field, by its name. */
 type Faults = Readonly<Record<string, string>>
 
-/** In a form without advanced fields, more optional fields are folded, so that the required ones and the button are visible together. */
-const maxUnfoldedOptionalFields = 4
-
 interface FormPartProps {
   form: Form
   actions: readonly Action[]
@@ -26,28 +23,29 @@ interface FormPartProps {
 
 /**
  * A form of a message. What was typed stays through revisions of the message. Values go out as strings (`true` and
- * `false` for a box), an optional field left empty does not go out, and a secret is forgotten once sent.
+ * `false` for a box), an empty field that nobody touched does not go out, and a secret is forgotten once sent.
  */
 export function FormPart({ form, actions, faults = {}, clicks }: FormPartProps): VNode {
   const { strings } = usePage()
   const element = useRef<HTMLFormElement>(null)
   const findAction = (id: string) => actions.find((action) => action.id === id)
   const label = (id: string, fallback: string) => findAction(id)?.label ?? fallback
-  const [values, setValues] = useState(() => getInitialValues(form))
+  const [edits, setEdits] = useState<Values>({})
   const isSent = clicks.isSent('form.submit') || clicks.isSent('form.cancel')
   const faultyFieldNames = Object.keys(faults).join()
   useEffect(() => element.current?.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(), [faultyFieldNames])
 
   function submit(event: Event): void {
     event.preventDefault()
-    clicks.click('form.submit', getFilledValues(form, values))
-    setValues(withoutSecrets(form, values))
+    clicks.click('form.submit', getFilledValues(form, edits))
+    setEdits(withoutSecrets(form, edits))
   }
 
   const renderField = (field: FormField) =>
-    html`<${Field} key=${field.name} field=${field} value=${values[field.name] ?? ''} fault=${faults[field.name]}
-      onChange=${(value: string) => setValues((before) => ({ ...before, [field.name]: value }))} />`
-  const folded = selectFoldedFields(form)
+    html`<${Field} key=${field.name} field=${field} value=${getValue(field, edits) ?? ''} fault=${faults[field.name]}
+      onChange=${(value: string) => setEdits((before) => ({ ...before, [field.name]: value }))} />`
+  // A required field is never folded: a browser cannot point at a hidden field that is empty.
+  const folded = form.fields.filter(({ isAdvanced, required }) => isAdvanced && !required)
   return html`<form class="form" ref=${element} onSubmit=${submit} autocomplete="off">
     <fieldset disabled=${isSent}>
       ${form.fields.filter((field) => !folded.includes(field)).map(renderField)}
@@ -65,13 +63,6 @@ export function FormPart({ form, actions, faults = {}, clicks }: FormPartProps):
   </form>`
 }
 
-/** A required field is never folded: a browser cannot point at a hidden field that is empty. */
-function selectFoldedFields({ fields }: Form): FormField[] {
-  const optional = fields.filter(({ required }) => !required)
-  if (fields.some(({ isAdvanced }) => isAdvanced)) return optional.filter(({ isAdvanced }) => isAdvanced)
-  return optional.length > maxUnfoldedOptionalFields && optional.length < fields.length ? optional : []
-}
-
 interface FieldProps {
   field: FormField
   value: string
@@ -82,19 +73,19 @@ interface FieldProps {
 function Field({ field, value, fault, onChange }: FieldProps): VNode {
   const { strings } = usePage()
   const id = useId()
-  // `Memory. Default: 2G` is a name and an explanation.
-  const [name, help] = field.label.split(/[;.] (.*)/s)
-  const label = html`<label for=${id}><span>${name}${help && html` <span class="help">${help}</span>`}</span>${field.required && field.type !== 'boolean' && html`<span class="required">${strings.required}</span>`}</label>`
-  const faultMessage = fault && html`<p class="fault" id=${`${id}-fault`}>${fault}</p>`
-  const aria = fault ? { 'aria-invalid': 'true', 'aria-describedby': `${id}-fault` } : {}
+  const label = html`<label for=${id}>${field.label}${field.required && field.type !== 'boolean' && html`<span class="required">${strings.required}</span>`}</label>`
+  // A fault states the rule itself, so it takes the place of the hint.
+  const noteText = fault ?? field.hint
+  const note = noteText && html`<p class=${fault ? 'fault' : 'help'} id="${id}-note">${noteText}</p>`
+  const aria = { 'aria-invalid': fault && 'true', 'aria-describedby': noteText && `${id}-note` }
   if (field.isMultiple) {
-    return html`<div class="field" role="group" aria-label=${name} ...${aria}>${label}<${Boxes} field=${field} value=${value} onChange=${onChange} />${faultMessage}</div>`
+    return html`<div class="field" role="group" aria-label=${field.label} ...${aria}>${label}<${Boxes} field=${field} value=${value} onChange=${onChange} />${note}</div>`
   }
   if (isCheckbox(field)) {
     const toggle = (event: Event) => onChange(String((event.currentTarget as HTMLInputElement).checked))
-    return html`<div class="field box"><input id=${id} name=${field.name} type="checkbox" checked=${value === 'true'} onChange=${toggle} ...${aria} />${label}${faultMessage}</div>`
+    return html`<div class="field box"><input id=${id} name=${field.name} type="checkbox" checked=${value === 'true'} onChange=${toggle} ...${aria} />${label}${note}</div>`
   }
-  return html`<div class="field">${label}<${Control} field=${field} value=${value} onChange=${onChange} aria=${{ id, ...aria }} />${faultMessage}</div>`
+  return html`<div class="field">${label}<${Control} field=${field} value=${value} onChange=${onChange} aria=${{ id, ...aria }} />${note}</div>`
 }
 
 function Boxes({ field, value, onChange }: Omit<FieldProps, 'fault'>): VNode {
@@ -109,7 +100,7 @@ function Boxes({ field, value, onChange }: Omit<FieldProps, 'fault'>): VNode {
 }
 
 interface ControlProps extends Omit<FieldProps, 'fault'> {
-  aria: Record<string, string>
+  aria: Record<string, string | undefined>
 }
 
 function Control({ field, value, onChange, aria }: ControlProps): VNode {
@@ -136,18 +127,21 @@ function Control({ field, value, onChange, aria }: ControlProps): VNode {
 const isCheckbox = ({ type, required, value }: FormField): boolean =>
   type === 'boolean' && (required || value !== undefined)
 
-function getInitialValues(form: Form): Values {
-  return Object.fromEntries(form.fields.map((field) => [field.name, field.value ?? (isCheckbox(field) ? 'false' : '')]))
+const getValue = (field: FormField, edits: Values): string | undefined =>
+  edits[field.name] ?? field.value ?? (isCheckbox(field) ? 'false' : undefined)
+
+/** A field that was emptied goes out, or the server would keep its value. */
+function getFilledValues(form: Form, edits: Values): Values {
+  const values: Values = {}
+  for (const field of form.fields) {
+    const value = getValue(field, edits)
+    if (value !== undefined) values[field.name] = joinChosen(listChosen({ ...field, value }))
+  }
+  return values
 }
 
-function getFilledValues(form: Form, values: Values): Values {
-  // A field that was emptied goes out, or the server would keep its value.
-  const sent = form.fields.filter(({ name, value }) => values[name] !== '' || value)
-  const read = (field: FormField) => joinChosen(listChosen({ ...field, value: values[field.name] ?? '' }))
-  return Object.fromEntries(sent.map((field) => [field.name, read(field)]))
-}
-
-function withoutSecrets(form: Form, values: Values): Values {
-  const secrets = form.fields.filter(({ type }) => type === 'secret')
-  return { ...values, ...Object.fromEntries(secrets.map(({ name }) => [name, ''])) }
+function withoutSecrets(form: Form, edits: Values): Values {
+  const kept = { ...edits }
+  for (const { name, type } of form.fields) if (type === 'secret') delete kept[name]
+  return kept
 }
