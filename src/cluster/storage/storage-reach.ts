@@ -9,6 +9,7 @@ import { percentOf } from '../../core/cards/marks.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
+import { bestEffort } from '../../core/observed.ts'
 import type { Strings } from '../../core/ports.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { RunContext, WorkerStrings } from '../../core/worker.ts'
@@ -22,6 +23,8 @@ type PollUntil = RunContext<never, WorkerStrings>['pollUntil']
 
 /** A node mounts a new storage when it is asked for it, which can take some seconds. */
 const mountTimeoutMs = 30_000
+/** Each node reports its storages to the cluster's list every 10 s. */
+const listingTimeoutMs = 15_000
 /** With less free space a storage counts as full. */
 const minFreeRatio = 0.01
 
@@ -40,7 +43,19 @@ export async function checkEveryNode(
   { proxmox, strings, pollUntil }: { proxmox: Proxmox; strings: Strings; pollUntil: PollUntil },
 ): Promise<StorageAvailability> {
   const [{ nodes }, section] = await Promise.all([proxmox.resources(), readStorage(proxmox, storage)])
-  return readStorageAvailability(proxmox, section, { nodes, strings, pollUntil })
+  const availability = await readStorageAvailability(proxmox, section, { nodes, strings, pollUntil })
+  if (section.disabled || availability.warnings.length > 0) return availability
+
+  // Plans choose from the cluster's list, so until that has caught up, the next VM would get a local disk.
+  const checkList = async (): Promise<'listed' | undefined> => {
+    const { storages } = await proxmox.resources()
+    return storages.filter((entry) => entry.storage === storage).every(isUsable) ? 'listed' : undefined
+  }
+  await pollUntil(() => bestEffort(checkList(), 'the nodes have answered'), {
+    intervalMs: 1000,
+    timeoutMs: listingTimeoutMs,
+  })
+  return availability
 }
 
 /** Asks every node that may use a storage whether it can: once, or with `pollUntil` again until it can. */
