@@ -1,7 +1,8 @@
 import { z } from 'zod'
-import { findLoneHost } from '../src/cluster/guests/site-advice.ts'
+import { glanceAtSite } from '../src/cluster/guests/site-advice.ts'
 import { type Answer, answer, defineCommand, type Plan } from '../src/core/command.ts'
 import { UserError } from '../src/core/errors.ts'
+import { hasSecondNode } from '../src/core/evidence/second-node.ts'
 import { roles } from '../src/core/roles.ts'
 import { arg } from '../src/core/values/args.ts'
 import { parseChoice } from '../src/core/values/choice.ts'
@@ -9,6 +10,7 @@ import { aboutAt, aboutCommand } from '../src/dialog/help/about-command.ts'
 import type { HelpContext, HelpLength } from '../src/dialog/help/context.ts'
 import { aboutGroup, allCommands, type FirstStep, firstPage } from '../src/dialog/help/lists.ts'
 import { withInvitation } from '../src/features/course/invitation.ts'
+import { withNextStep } from '../src/features/drills/next-step/offer-step.ts'
 import { tokenize } from '../src/syntax/parse.ts'
 
 const atTopicPattern = /^(?:at|later|hora|a-las|m[aá]s tarde):?$/
@@ -216,13 +218,13 @@ export default defineCommand({
     if (args.command === undefined) {
       const invite = (card: Answer): Answer => withInvitation({ text: '', ...card }, services, language)
       const maySeeCluster = cluster !== '' && role !== undefined
-      const host = maySeeCluster ? await findLoneHost(proxmox, signal) : undefined
+      const site = maySeeCluster ? await glanceAtSite(proxmox, signal) : undefined
       // A host without guests is probably the first of a cluster.
-      const isLoneHost = host !== undefined && host.guests.length > 0
-      return abridge(
-        invite(allCommands(context)),
-        invite(firstPage(context, isLoneHost ? loneHostSteps : clusterSteps)),
-      )
+      const isLoneHost = site !== undefined && !hasSecondNode(site.nodes) && site.guests.length > 0
+
+      const page = invite(firstPage(context, isLoneHost ? loneHostSteps : clusterSteps))
+      const offered = site ? await withNextStep(page, { proxmox, cluster, services, caller }) : page
+      return abridge(invite(allCommands(context)), offered)
     }
 
     const tokens = tokenize(args.command.replace(/^\/?(?:pve\s+)?/i, ''))

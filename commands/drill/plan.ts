@@ -31,6 +31,7 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object(drillArguments),
   positionals: ['node'],
+  mainArguments: ['kind', 'accept'],
   dependentArguments: requiredArguments,
   text: {
     en: {

@@ -15,6 +15,7 @@ import { everything, wholeNode } from '../../src/core/work/subjects.ts'
 import {
   drillArguments,
   drillArgumentTexts,
+  maxGuestsToAccept,
   planTypedDrill,
   requiredArguments,
 } from '../../src/features/drills/arguments.ts'
@@ -23,9 +24,6 @@ import { describeChecks, describeFailure, planFields, summarizePlan } from '../.
 import { selectApprovedPart } from '../../src/features/drills/predict.ts'
 import { listRiskierStates } from '../../src/features/drills/riskier-plans.ts'
 import drillWorker from '../../workers/drills/drill.ts'
-
-/** A question with more guests that stay down would not be read. */
-const maxGuestsInOffer = 5
 
 export default defineCommand({
   aliases: { es: ['ejecutar'] },
@@ -36,6 +34,7 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object(drillArguments),
   positionals: ['node'],
+  mainArguments: ['kind', 'accept'],
   dependentArguments: requiredArguments,
   text: {
     en: {
@@ -47,6 +46,7 @@ export default defineCommand({
         'title-power': 'Cut the power of {node} as a drill?',
         'title-network': 'Cut the network of {node} as a drill?',
         'title-storage': 'Cut {node} off from {storage} as a drill?',
+        running: 'Drill on {node}',
         within: 'Guests must recover within',
         'click-shutdown': 'Select node {node}, then Shutdown. Watch Datacenter → HA. Power the node on again by hand.',
         'click-reboot': 'Select node {node}, then Reboot. Watch Datacenter → HA.',
@@ -73,6 +73,7 @@ export default defineCommand({
         'title-power': '¿Cortar la energía de {node} como simulacro?',
         'title-network': '¿Cortar la red de {node} como simulacro?',
         'title-storage': '¿Desconectar {node} de {storage} como simulacro?',
+        running: 'Simulacro en {node}',
         within: 'Los guests deben recuperarse en',
         'click-shutdown':
           'Selecciona el nodo {node}, luego Shutdown. Mira Datacenter → HA. Enciende el nodo otra vez a mano.',
@@ -124,7 +125,7 @@ export default defineCommand({
       const values = host === undefined ? said : { node: host, ...said }
       const running = inventory.guests.filter(({ node, status }) => node === values.node && status === 'running')
       const withoutHa = running.filter(({ haState }) => haState === undefined)
-      if (withoutHa.length === 0 || withoutHa.length > maxGuestsInOffer || (values.kind ?? 'shutdown') !== 'shutdown')
+      if (withoutHa.length === 0 || withoutHa.length > maxGuestsToAccept || (values.kind ?? 'shutdown') !== 'shutdown')
         return { values }
 
       const accept = withoutHa.map(({ name }) => name).join()
@@ -153,6 +154,7 @@ export default defineCommand({
     const fault = kind === 'migrate' ? 'shutdown' : kind
     const job = planJob(drillWorker.job(order), {
       title: translate(`title-${fault}`, { node, storage: order.storage ?? '' }),
+      running: translate('running', { node }),
       node: otherNode,
       fields,
       warnings: describeChecks(plan.checks, 'warn', order, strings),

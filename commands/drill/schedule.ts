@@ -132,6 +132,7 @@ export default defineCommand({
     tz: arg.text().optional(),
   }),
   positionals: ['node', 'when'],
+  mainArguments: ['node', 'when', 'kind', 'accept'],
   dependentArguments(values) {
     if (values.node === undefined) return { required: [], hidden: [] }
     const { required, hidden } = requiredArguments(values)

@@ -35,7 +35,7 @@ import { isOwnGuest } from '../../src/cluster/hosts/own-place.ts'
 import { survivesOneFailure } from '../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { defineCommand, type PlanContext, planJob } from '../../src/core/command.ts'
-import { UserError, type UserErrorFactory } from '../../src/core/errors.ts'
+import { refuseAll, UserError, type UserErrorFactory } from '../../src/core/errors.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -128,7 +128,7 @@ export default defineCommand({
     guests: arg.text().optional(),
   }),
   positionals: ['guest'],
-  mainArguments: ['group', 'failback', 'state', 'comment'],
+  mainArguments: ['group'],
   text,
   phrases: {
     en: [
@@ -286,7 +286,9 @@ async function checkNewGuest(
     },
   }))
   // A template can start nowhere, so `anyway` does not apply to it.
-  refuseFirst(blockers.filter(({ code }) => code === 'ha-template' || !args.anyway))
+  refuseFirst(blockers.filter(({ code }) => code === 'ha-template'))
+  // All obstacles are named at once, so that nobody removes one only to be refused for the next.
+  if (!args.anyway) refuseAll(blockers.map(({ code, values }) => UserError.unchecked(code, values)))
 
   const replicaNodes = replicasOf(vmid, config, startFacts).map((replica) => replica.node)
   const risks = await readGuestStorageRisks(proxmox, { facts, storages: startFacts.storages, targets }, signal)

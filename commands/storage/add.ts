@@ -226,7 +226,7 @@ export default defineCommand({
     wipe: arg.boolean().optional(),
   }),
   positionals: ['id'],
-  mainArguments: ['server', 'export', 'path', 'content', 'nodes'],
+  mainArguments: ['server', 'export'],
   dependentArguments: ({ type }) => dependentStorageArgs(type),
   text,
   phrases: {

@@ -41,6 +41,7 @@ export default defineCommand({
     disabled: arg.boolean().optional(),
   }),
   positionals: ['storage'],
+  mainArguments: ['content', 'nodes', 'disabled'],
   text: {
     en: {
       summary: 'Change the content types, nodes or state of a storage',

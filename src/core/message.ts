@@ -258,6 +258,14 @@ export const formButton = (line: string, label: string): Action => ({ ...command
 /** The id tells it, because Slack and Discord leave no time to look up the card of every click. */
 export const opensForm = (action: ActionId): boolean => action.startsWith('run.form.')
 
+/** A button for a change that Quorum proposes. It shows the plan and asks, even if the typed command would run at once. */
+export const proposalButton = (line: string, label: string): Action => ({
+  ...commandButton(`plan ${line}`, label),
+  line,
+})
+
+export const isProposal = (action: ActionId): boolean => action.startsWith('run.plan.')
+
 /** Leaves room for the key of the card in `buttonId`. */
 const maxActionIdLength = 60
 

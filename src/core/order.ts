@@ -34,6 +34,8 @@ export interface Order {
   follows?: readonly string[]
   /** The person wants to see the plan only. */
   explain?: boolean
+  /** Quorum has chosen its values, so the person confirms it whatever its risk. */
+  isProposed?: true
 
   /** It is empty for commands that concern no cluster. */
   cluster: string

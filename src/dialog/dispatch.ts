@@ -338,9 +338,10 @@ export class Dispatch {
       )
     if (error instanceof UserError && error.code !== 'internal' && !attempt.isPublic) answer.onlyTo = identity
 
+    const typed: TypedLine = { event: attempt.card, identity, target, text: line, locales: [] }
+    if (thread !== undefined) typed.thread = thread
+    Object.assign(answer, await this.#services.nextSteps.addToRefusal(answer, { typed, locale, error }, this.#services))
     if (read?.entry.command.lead) {
-      const typed: TypedLine = { event: attempt.card, identity, target, text: line, locales: [] }
-      if (thread !== undefined) typed.thread = thread
       const leading = withLeadsOnError(answer, { typed, locale, error }, this.#services)
       Object.assign(answer, await bestEffort(leading, 'the error must be answered, and is not green'))
     }

@@ -6,7 +6,7 @@ import type { ApprovalClass, ChangePlan, Command } from '../core/command.ts'
 import type { Conversations } from '../core/conversation.ts'
 import type { Unavailable, UserError } from '../core/errors.ts'
 import type { Language, Locale } from '../core/language.ts'
-import type { ActionId, Target } from '../core/message.ts'
+import type { ActionId, Message, Target } from '../core/message.ts'
 import type { Enqueue, Order, PendingOrders } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
 import type { Identity } from '../core/roles.ts'
@@ -68,6 +68,18 @@ export interface CardClick {
 /** Finds what a click does, if the card belongs to the feature that provides this function. */
 export type CardClicks = (clicked: Click, caller: Locale, services: DispatchServices) => Promise<CardClick | undefined>
 
+type Refusal = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds'>
+
+/** Gives a card the button for what its site still lacks, where that fits. Neither function fails. */
+export interface NextSteps {
+  addToResult(card: Message, order: Order, services: DispatchServices): Promise<Message>
+  addToRefusal(
+    answer: Refusal,
+    refused: { typed: TypedLine; locale: Locale; error: Error },
+    services: DispatchServices,
+  ): Promise<Refusal>
+}
+
 /** What `Dispatch` needs: the services of commands, and the stores for cards, jobs and decisions. */
 export interface DispatchServices extends Services {
   clusters: { names: readonly string[]; get(name: string): ProxmoxPort }
@@ -85,6 +97,7 @@ export interface DispatchServices extends Services {
   alerts?: Alerts
   /** Asked in this order; the first that knows the card takes the click. */
   cardClicks: readonly CardClicks[]
+  nextSteps: NextSteps
   enqueue: Enqueue
   audit: WriteAudit
   outbox: Outbox & { find(key: string): Promise<Card | undefined> }

@@ -134,7 +134,8 @@ export async function followPlan(
   if (plan.kind === 'answer') {
     const { isPrivate, ...message } = plan.answer
     const addressed = isPrivate ? toRequesterOnly(order) : order
-    return showAnswer(addressed, await withLead({ state: 'info', ...message }, order, services), services, before)
+    const card = await services.nextSteps.addToResult({ state: 'info', ...message }, order, services)
+    return showAnswer(addressed, await withLead(card, order, services), services, before)
   }
   if (order.explain)
     return showAnswer(order, explainedCard(order, plan, services.strings[order.language]), services, before)
@@ -146,7 +147,7 @@ export async function followPlan(
   const command = services.catalogue.commandAt(order.path)
   if (command.risk !== 'reads') await services.alerts?.traceChange(order)
 
-  const needsConfirmation = approvalClasses(command, plan).length > 0
+  const needsConfirmation = approvalClasses(command, plan).length > 0 || order.isProposed === true
   const isAgreed = agreedPlan !== undefined && isAgreedPlan(plan, agreedPlan, order, services)
   const isChanged = agreedPlan !== undefined && !isAgreed && (needsConfirmation || plan.kind === 'run')
 
@@ -225,7 +226,7 @@ export async function actNow(
 
   await services.once({ card, who, target, cluster: cluster || undefined, path, line }, async () => {
     await services.observeChange?.(order, plan)
-    const message = { ...(await plan.act(order.card)) }
+    const message = { ...(await services.nextSteps.addToResult(await plan.act(order.card), order, services)) }
     if (agreement) message.fields = [...(message.fields ?? []), agreementField(agreement, order, services)]
 
     const addressed = plan.isPrivate ? toRequesterOnly(order) : order

@@ -9,8 +9,10 @@
  * This can run again after a crash, as long as the job has stored no step. The id of a replacing job follows from the
  * order, so there is still only one.
  */
+
 import { type Answer, approvalClasses, type ChangePlan, type RunPlan } from '../core/command.ts'
 import { requireSameGuests } from '../core/guests/guest-identity.ts'
+import { type Field, forPrograms } from '../core/message.ts'
 import { type Order, type OrderedJob, settlePlacement } from '../core/order.ts'
 import type { OwnWork } from '../core/work/own-work.ts'
 import { isAgreedPlan } from './agreed-plan.ts'
@@ -95,7 +97,7 @@ export async function replan(
   }
 
   const hasChanged = !isAgreedPlan(plan, job.plan, job, services)
-  const needsConfirmation = approvalClasses(entry.command, plan).length > 0
+  const needsConfirmation = approvalClasses(entry.command, plan).length > 0 || job.isProposed === true
   if (hasChanged && needsConfirmation) return replaceByQuestion()
 
   if (!hasSameLocks(job, plan, services)) {
@@ -111,10 +113,14 @@ function applyPlan(job: OrderedJob, plan: RunPlan, services: DispatchServices): 
   const strings = services.strings[job.language]
   const decisions = job.shows.filter(({ name }) => name === strings.common.decision)
   const fields = [...dueFields(job), ...planFields(plan, strings), ...decisions]
+
+  // A plan with a summary is long, and its warnings were read with the question. They would push the progress off a phone.
+  const isRead = ({ name }: Field): boolean =>
+    job.isConfirmed === true && 'summary' in plan && name === strings.common.warning
   return {
     payload: plan.job.payload,
     title: plan.running ?? plan.title,
-    shows: fields,
+    shows: fields.map((field) => (isRead(field) ? forPrograms(field) : field)),
     shellLines: listRootShellLines(plan),
     placement: settlePlacement(plan.placement),
   }

@@ -77,7 +77,9 @@ export function toMessageError(
   }
 
   const hasSeveralFaults = faults.length > 1
-  const nextStep = hasSeveralFaults && button === undefined ? strings.errors['bad-argument'].hint : hint
+  // The help explains several wrong arguments at once, but no fault of a guest.
+  const hasSeveralBadArguments = hasSeveralFaults && faults.some((fault) => fault.values.guest === undefined)
+  const nextStep = hasSeveralBadArguments && button === undefined ? strings.errors['bad-argument'].hint : hint
   const described: MessageError = {
     code: error.code,
     says: hasSeveralFaults ? faults.map(describeFault).join('\n') : interpolateUnchecked(says, values),

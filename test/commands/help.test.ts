@@ -20,6 +20,7 @@ describe('help', () => {
 
     expect(help.text).toContain('plain words')
     expect(linesOf(help)).toEqual([
+      'vm disk move 100 scsi0 Storage',
       'cluster info',
       'storage contents content:iso',
       'vm list template:true',
@@ -112,6 +113,7 @@ describe('help', () => {
     const help = await sayInSpanish('ayuda')
 
     expect(linesOf(help)).toEqual([
+      'vm disco mover 100 scsi0 Storage',
       'almacenamiento contenido contenido:iso',
       'vm listar plantilla:sí',
       'ha grupos',

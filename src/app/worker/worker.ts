@@ -177,6 +177,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
       access,
       services: jobServices,
       forCluster: (cluster) => ({ root: rootAccessTo?.(cluster), services: jobServicesIn(cluster) }),
+      offerNextStep: (card, record) => services.nextSteps.addToResult(card, record, services),
       strings,
       nameOf: (identity) => runtime.access.nameOf(identity),
       isOutcomeUnknown: (error) =>

@@ -39,7 +39,7 @@ export const hasSharedDisks = ({ storages }: Site): boolean =>
   storages.some((storage) => storage.shared && holdsDisks(storage))
 
 /** The ZFS storage that several nodes have, if replication is this site's way to HA. */
-function findReplicationPool(site: Site): string | undefined {
+export function findReplicationPool(site: Site): string | undefined {
   if (hasSharedDisks(site)) return undefined
 
   const pools = site.storages.filter((storage) => supportsReplication(storage) && holdsDisks(storage))
@@ -57,8 +57,10 @@ export const wordUnmanaged = (site: Site): Values =>
 
 /** The values for a refusal by `ha add`, whose usual next step for a local disk is a shared storage. */
 export function wordBlocker({ code, isReplicable, values }: StartBlocker, site: Site): Values {
+  if (code !== 'ha-local-disk') return {}
+
   const pool = findReplicationPool(site)
-  if (code !== 'ha-local-disk' || pool === undefined) return {}
+  if (pool === undefined) return hasSharedDisks(site) ? {} : { textCode: 'ha-nothing-shared' }
 
   if (isReplicable) return { textCode: 'ha-unreplicated' }
   return { textCode: values.storage === pool ? 'ha-disk-skipped' : 'ha-disk-outside-pool', pool }
@@ -75,7 +77,10 @@ export function warnOfLocalStorage(chosen: StorageOnNode, site: Site, { guests }
 }
 
 /** For a card that reads nothing else from Proxmox, and so must come at once also while that does not answer. */
+export const glanceAtSite = (proxmox: ProxmoxPort, signal: AbortSignal): Promise<Resources | undefined> =>
+  bestEffort(proxmox.resources({ signal, wait: 'glance' }), 'the card gives its usual advice')
+
 export async function findLoneHost(proxmox: ProxmoxPort, signal: AbortSignal): Promise<Resources | undefined> {
-  const resources = await bestEffort(proxmox.resources({ signal, wait: 'glance' }), 'the card gives its usual advice')
+  const resources = await glanceAtSite(proxmox, signal)
   return resources && !hasSecondNode(resources.nodes) ? resources : undefined
 }

@@ -347,6 +347,10 @@ export const haErrorsEn = {
     says: '{key} of {name} is on {storage}, which only its node has: without replication HA cannot start it on another node.',
     hint: 'vm disk move {guest} disk:{key} storage:STORAGE   # to a shared storage; or add it anyway: ha add {guest} anyway:true',
   },
+  'ha-nothing-shared': {
+    says: '{key} of {name} is on {storage}, which only its node has, and no shared storage takes disks: HA cannot start it on another node.',
+    hint: 'Add shared storage first. Or add it to HA now: `ha add {guest} anyway:true`',
+  },
   'ha-unreplicated': {
     says: '{key} of {name} on {storage} has no replica, so HA cannot start it on another node.',
     hint: 'In Proxmox, add a job to {nodes} under "Replication" of the guest, then try again. Or add it now: `ha add {guest} anyway:true`',
@@ -470,6 +474,10 @@ export const haErrorsEs = translateErrors(haErrorsEn, {
   'ha-local-disk': {
     says: '{key} de {name} está en {storage}, que solo tiene su nodo: sin replicación, HA no puede hacer el inicio en otro nodo.',
     hint: 'vm disk move {guest} disk:{key} storage:STORAGE   # a un almacenamiento compartido; o agregar igual: ha add {guest} anyway:true',
+  },
+  'ha-nothing-shared': {
+    says: '{key} de {name} está en {storage}, que solo tiene su nodo, y ningún almacenamiento compartido admite discos: HA no puede hacer el inicio en otro nodo.',
+    hint: 'Agrega primero un almacenamiento compartido. O agregar a HA ahora: `ha add {guest} anyway:true`',
   },
   'ha-unreplicated': {
     says: '{key} de {name} en {storage} no tiene réplica, así que HA no puede hacer el inicio en otro nodo.',

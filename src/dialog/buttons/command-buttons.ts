@@ -11,7 +11,7 @@
 import type { Card } from '../../core/cards/outbox.ts'
 import { readVmidEvents } from '../../core/guests/guest-history.ts'
 import type { Locale } from '../../core/language.ts'
-import { opensForm } from '../../core/message.ts'
+import { isProposal, opensForm } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
@@ -47,7 +47,7 @@ export const threadOfAnswer = ({ key, thread, onlyTo }: Card): string | undefine
 export async function readButtonOrder(
   card: Card,
   buttonLine: string,
-  { event, at, identity, target: clickTarget, locales }: Click,
+  { event, at, action, identity, target: clickTarget, locales }: Click,
   locale: Locale,
   services: DispatchServices,
 ): Promise<Order> {
@@ -61,6 +61,7 @@ export async function readButtonOrder(
   if (thread) typed.thread = thread
 
   const order = await readOrder(typed, locale, services)
+  if (isProposal(action)) order.isProposed = true
   return bindToSeenGuests(order, card.seenAtSeconds ?? (await estimateSeenAt(card.key, order, services)), services)
 }
 

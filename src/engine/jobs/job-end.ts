@@ -120,6 +120,8 @@ export async function showState(
     hasStoppedNothing: run.hasStoppedNothing,
     taskWarnings: run.takeUnreportedWarnings(),
   })
+  if (hasSucceeded(state) && ports.offerNextStep)
+    builtCard.message = await ports.offerNextStep(builtCard.message, record)
   builtCard.seenAtSeconds = await run.dateButtons(builtCard.message)
 
   const publishCard = async (): Promise<void> => {
@@ -141,15 +143,17 @@ export async function showState(
   if (hasReconnected()) await publishCard()
 }
 
+const hasSucceeded = ({ name }: Pick<JobState, 'name'>): boolean => name === 'ok' || name === 'warning'
+
 /** Whether the requester must be told of this state, which the card alone shows only to somebody who is watching. */
 function isWorthNotifying({ name }: JobState, record: JobRecord, nowMs: number, cancelledBy?: Identity): boolean {
   if (name === 'failed') return true
   if (name === 'cancelled') return cancelledBy !== record.requester || record.dueAtMs !== undefined
 
-  const hasSucceeded = name === 'ok' || name === 'warning'
-  if (record.dueAtMs !== undefined) return hasSucceeded
+  if (!hasSucceeded({ name })) return false
+  if (record.dueAtMs !== undefined) return true
 
   // Nobody waits for a job that a drill schedule has started.
   const isOrderedByPerson = record.plan !== undefined
-  return hasSucceeded && isOrderedByPerson && nowMs - record.createdAt >= unwatchedAfterMs
+  return isOrderedByPerson && nowMs - record.createdAt >= unwatchedAfterMs
 }

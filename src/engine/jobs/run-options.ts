@@ -2,6 +2,7 @@
 import type { WriteAudit } from '../../core/audit.ts'
 import type { Outbox } from '../../core/cards/outbox.ts'
 import type { Unavailable, UserError } from '../../core/errors.ts'
+import type { Message } from '../../core/message.ts'
 import type { Values } from '../../core/placeholders.ts'
 import type { ProxmoxAccessPort, ProxmoxRootPort, ProxmoxWriterPort, Strings } from '../../core/ports.ts'
 import type { Identity } from '../../core/roles.ts'
@@ -34,6 +35,8 @@ export interface RunPorts {
   services: RunServices
   /** Replaces `root` and `services` by those with the hosts, power devices and probes of a job's cluster. */
   forCluster?(cluster: string): Pick<RunPorts, 'root' | 'services'>
+  /** Gives the card of a job that has succeeded the button for what its site still lacks. */
+  offerNextStep?(card: Message, record: JobRecord): Promise<Message>
   strings: { en: Strings; es: Strings }
   nameOf(identity: Identity): string
   /** True for the error of a call that was sent and whose answer was lost. */

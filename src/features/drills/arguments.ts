@@ -17,6 +17,9 @@ import { arg } from '../../core/values/args.ts'
 import type { DrillOrder } from './order.ts'
 import { findOtherNode, planDrill, readDrillFacts } from './predict.ts'
 
+/** A question with more guests that stay down would not be read, so Quorum proposes no longer `accept:`. */
+export const maxGuestsToAccept = 5
+
 /** The arguments of every command that plans a drill. */
 export const drillArguments = {
   node: arg.node(),

@@ -3,6 +3,7 @@
  * the guests are away. It runs as a job, which a person orders or a schedule starts.
  */
 import type { DrillServices, Drills } from '../../../features/drills/drills.ts'
+import { nextSteps } from '../../../features/drills/next-step/offer-step.ts'
 import { drillClicks } from '../../../features/drills/schedules/schedule-cards.ts'
 import type { Feature } from '../types.ts'
 import { openDrillSchedules, openDrills } from './drills.ts'
@@ -22,7 +23,10 @@ declare module '../../../core/worker.ts' {
 }
 
 export const drillsFeature = {
-  services: ({ runtime, environment }) => ({ drills: openDrills(runtime, openDrillSchedules(runtime), environment) }),
+  services: ({ runtime, environment }) => ({
+    drills: openDrills(runtime, openDrillSchedules(runtime), environment),
+    nextSteps,
+  }),
 
   jobServices: ({ runtime, environment, lab }) => ({
     drills: openDrills(runtime, openDrillSchedules(runtime), { ...environment, lab }),

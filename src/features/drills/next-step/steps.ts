@@ -1,0 +1,92 @@
+/** The steps from bare hosts to a passed drill: what each supplies, its command, and the label of its button. */
+import type { Language } from '../../../core/language.ts'
+import type { Guest, StorageConfig } from '../../../proxmox/port.ts'
+
+/** What a guest needs to survive the loss of its node. Each builds on those before it. */
+export const requirements = ['cluster', 'votes', 'storage', 'image', 'vm', 'ha', 'drill'] as const
+export type Requirement = (typeof requirements)[number]
+
+export interface Step {
+  supplies: Requirement
+  path: string
+  /** The command's form asks for any required value that is not among these. */
+  values?: Record<string, string>
+  label: Record<Language, string>
+}
+
+const diskContents = ['images', 'rootdir']
+
+export const steps = {
+  createCluster: (): Step => ({
+    supplies: 'cluster',
+    path: 'cluster create',
+    label: { en: 'Create a cluster', es: 'Crear un clúster' },
+  }),
+  joinHost: (): Step => ({
+    supplies: 'votes',
+    path: 'cluster join',
+    label: { en: 'Join another host', es: 'Unir otro equipo' },
+  }),
+  joinListedHost: (host: string): Step => ({
+    supplies: 'votes',
+    path: 'cluster join',
+    values: { host },
+    label: { en: `Join ${host}`, es: `Unir ${host}` },
+  }),
+  addStorage: (): Step => ({
+    supplies: 'storage',
+    path: 'storage add',
+    values: { type: 'nfs', content: [...diskContents, 'iso'].join() },
+    label: { en: 'Add shared storage', es: 'Agregar almacenamiento compartido' },
+  }),
+  allowDisks: ({ storage, content }: StorageConfig): Step => ({
+    supplies: 'storage',
+    path: 'storage update',
+    values: { storage, content: [...new Set([...content, ...diskContents])].filter((type) => type !== 'none').join() },
+    label: { en: `Allow disks on ${storage}`, es: `Permitir discos en ${storage}` },
+  }),
+  chooseLun: (storage: string): Step => ({
+    supplies: 'storage',
+    path: 'storage contents',
+    values: { storage },
+    label: { en: `Show the LUNs of ${storage}`, es: `Ver las LUN de ${storage}` },
+  }),
+  downloadImage: (): Step => ({
+    supplies: 'image',
+    path: 'storage download',
+    label: { en: 'Download an ISO image', es: 'Descargar una imagen ISO' },
+  }),
+  createVm: (values: Record<string, string>): Step => ({
+    supplies: 'vm',
+    path: 'vm create',
+    values,
+    label: { en: 'Create a VM', es: 'Crear una VM' },
+  }),
+  moveDisk: ({ vmid, name }: Guest, disk: string, storage: string): Step => ({
+    supplies: 'ha',
+    path: 'vm disk move',
+    values: { guest: String(vmid), disk, storage },
+    label: { en: `Move the disk of ${name} to ${storage}`, es: `Mover el disco de ${name} a ${storage}` },
+  }),
+  ejectDisc: ({ vmid, name }: Guest, drive: string): Step => ({
+    supplies: 'ha',
+    path: 'vm cdrom',
+    values: { guest: String(vmid), disc: 'eject', drive },
+    label: { en: `Once installed, eject the ISO of ${name}`, es: `Tras instalar, expulsar la ISO de ${name}` },
+  }),
+  addToHa: ({ vmid, name, status }: Guest): Step => ({
+    supplies: 'ha',
+    path: 'ha add',
+    values: { guest: String(vmid) },
+    label:
+      status === 'running'
+        ? { en: `Add ${name} to HA`, es: `Agregar ${name} a HA` }
+        : { en: `Start ${name} with HA`, es: `Iniciar ${name} con HA` },
+  }),
+  runDrill: (node: string, stayingDown: readonly Guest[]): Step => ({
+    supplies: 'drill',
+    path: 'drill run',
+    values: stayingDown.length === 0 ? { node } : { node, accept: stayingDown.map(({ name }) => name).join() },
+    label: { en: `Run a drill on ${node}`, es: `Hacer un simulacro en ${node}` },
+  }),
+}
