@@ -123,6 +123,7 @@ export default defineCommand({
     ours: arg.boolean().default(false),
   }),
   positionals: ['who'],
+  mainArguments: ['role', 'may'],
   dependentArguments({ may, role }) {
     if (may === undefined) return { required: ['role'], hidden: [] }
     return { required: [], hidden: role === undefined ? ['role'] : [] }

@@ -50,6 +50,7 @@ export default defineCommand({
     failback: arg.boolean().optional(),
   }),
   positionals: ['name', 'order'],
+  mainArguments: ['guests'],
   text: {
     en: {
       summary: 'Create or change a node affinity rule: the nodes that guests prefer, by priority',

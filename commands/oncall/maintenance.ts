@@ -166,6 +166,7 @@ export default defineCommand({
   permissions: [readPermissions.nodes, readPermissions.guests],
   args,
   positionals: ['node'],
+  mainArguments: ['node', 'for', 'why'],
   text,
   phrases: {
     en: [

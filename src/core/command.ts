@@ -270,7 +270,7 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
   args: S
   /** Arguments that may be given without their name, in order; at most three. */
   positionals?: readonly (keyof z.output<S> & string)[]
-  /** The optional arguments that its form begins with. Absent: the positionals, then the others in their order. */
+  /** The optional arguments that its form shows before "More". Absent: the positionals, or without any its first arguments. */
   mainArguments?: readonly (keyof z.output<S> & string)[]
   /**
    * Arguments that others make necessary: an NFS storage wants a server. `values` is what was typed. The form asks for them

@@ -252,7 +252,7 @@ export function commandButton(line: string, label: string): Action {
   return { id: runAction([...words, checksum.toString(36)].join(' ')), label, line }
 }
 
-/** A button that opens the form of a command with the values of `line`, also if none is missing. It changes nothing by itself. */
+/** A button that opens the form of a command with the values of `line`, or its confirmation (`needsForm`). It changes nothing by itself. */
 export const formButton = (line: string, label: string): Action => ({ ...commandButton(`form ${line}`, label), line })
 
 /** The id tells it, because Slack and Discord leave no time to look up the card of every click. */

@@ -9,7 +9,6 @@
  */
 
 import type { z } from 'zod'
-import type { Command } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
 import { interpolate, type Language } from '../core/language.ts'
 import { asksBack, type FormField, type Target } from '../core/message.ts'
@@ -18,13 +17,13 @@ import type { ProxmoxPort } from '../core/ports.ts'
 import { type Identity, isRoleAtLeast, roleToRequest } from '../core/roles.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
 import type { Click, DispatchServices, TypedLine } from '../orders/events.ts'
-import { buildFormFields, describeMissing, formTitle } from '../orders/form.ts'
+import { buildFormFields, describeFaults, fillForm, formTitle, introduceForm, needsForm } from '../orders/form.ts'
 import { createPendingOrder, savePending } from '../orders/order-card.ts'
 import { readLocale, readOrder } from '../orders/read-order.ts'
 import { limitToPools, requesterRights, rightsFor } from '../orders/rights.ts'
 import { findNameFault, nameField } from '../orders/typed-name.ts'
+import type { Entry } from '../syntax/catalogue.ts'
 import { type Choice, choices } from '../syntax/complete.ts'
-import { toMessageError } from '../syntax/error-message.ts'
 import { argumentFaults, listMissingArguments } from '../syntax/parse.ts'
 import { splitBlock } from '../syntax/pasted-block.ts'
 import { readButtonOrder } from './buttons/command-buttons.ts'
@@ -85,14 +84,16 @@ export class Forms {
     }
   }
 
-  /** The form that waits on this card, for its requester. */
+  /** The form that waits on this card, for its requester. After a wrong value it has what they had sent. */
   async reopen({ card, identity, plan }: Caller): Promise<OpenForm | undefined> {
     const pending = await this.#findPending(card)
     if (!pending || !this.#services.access.samePerson(identity, pending.order.requester)) return undefined
 
     const { kind, order, nameToType } = pending
     if (nameToType !== undefined) return { ...(await this.#openForName(order, nameToType)), plan }
-    return kind === 'form' ? this.#open(order) : undefined
+    const { error, form } = (await this.#services.outbox.find(card))?.message ?? {}
+    const refusedFields = error?.fields && form?.fields
+    return kind === 'form' ? this.#open(order, refusedFields) : undefined
   }
 
   /** What is wrong with these values, by field; empty if nothing is, or if the form no longer waits. */
@@ -102,17 +103,11 @@ export class Forms {
 
     const { kind, order, nameToType } = pending
     const nameFault = nameToType === undefined ? undefined : findNameFault(nameToType, submitted)
-    if (nameFault) return toMessageError(this.#services.strings[order.language], undefined, nameFault).fields ?? {}
+    if (nameFault) return describeFaults([nameFault], order, this.#services)?.fields ?? {}
     if (kind !== 'form') return {}
 
-    const command = this.#services.catalogue.commandAt(order.path)
-    const filled = Object.entries({ ...order.values, ...submitted }).filter(([, value]) => value.trim() !== '')
-    const [first, ...others] = argumentFaults({ values: Object.fromEntries(filled) }, command)
-    if (!first) return {}
-
-    const refused = UserError.unchecked(first.code, first.values, { others })
-    const refusalTexts = command.text[order.language].errors
-    return toMessageError(this.#services.strings[order.language], refusalTexts, refused).fields ?? {}
+    const faults = argumentFaults(fillForm(order, submitted), this.#services.catalogue.commandAt(order.path))
+    return describeFaults(faults, order, this.#services)?.fields ?? {}
   }
 
   /** Values for a field from the live cluster; none for people who may not run the command. */
@@ -165,22 +160,22 @@ export class Forms {
     }
   }
 
-  async #open(order: Order): Promise<OpenForm> {
+  async #open(order: Order, sent?: FormField[]): Promise<OpenForm> {
     const { card, path, cluster, language, values } = order
     const { actions } = this.#services.strings[language]
-    const command = this.#services.catalogue.commandAt(path)
+    const entry = this.#services.catalogue.get(path)!
 
     const { pools } = await requesterRights(order, this.#services)
-    const live = command.cluster === false ? undefined : limitToPools(this.#live(cluster), pools)
-    const fields = await buildFormFields(command, values, language, live, pools ? undefined : this.#services)
+    const live = entry.command.cluster === false ? undefined : limitToPools(this.#live(cluster), pools)
+    const fields = sent ?? (await buildFormFields(entry, values, language, live, pools ? undefined : this.#services))
 
     return {
       card,
       title: formTitle(order, this.#services),
-      text: describeMissing(order, listMissingArguments(order, command), this.#services),
+      text: introduceForm(order, this.#services),
       fields,
       language,
-      completes: fields.filter((field) => field.type === 'text' && isCompleted(command, field)).map(({ name }) => name),
+      completes: fields.filter((field) => field.type === 'text' && isCompleted(entry, field)).map(({ name }) => name),
       labels: { submit: actions['form.submit'], cancel: actions['form.cancel'] },
     }
   }
@@ -200,8 +195,9 @@ async function readClicked(click: Click, services: DispatchServices): Promise<Or
   const line = card?.message.actions?.find(({ id }) => id === click.action)?.line
   const locale = await readLocale(click, services)
   if (card?.language && asksBack(card.message)) locale.language = card.language
-  return card && line ? readButtonOrder(card, line, click, locale, services) : undefined
+  const order = card && line ? await readButtonOrder(card, line, click, locale, services) : undefined
+  return card && order && needsForm(order, card.message, services) ? order : undefined
 }
 
-const isCompleted = ({ args }: Command, { name }: FormField): boolean =>
+const isCompleted = ({ command: { args } }: Entry, { name }: FormField): boolean =>
   completedKinds.includes(describeArg(args.shape[name] as z.ZodType).kind)

@@ -35,8 +35,9 @@ import { checkDecider, validApprovals } from './deciders.ts'
 import { findDependencies } from './dependencies.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { actNow, followPlan, planOrWait, startJob } from './execute.ts'
-import { formCard } from './form.ts'
-import { type Agreement, shortTitle, showChange, showOnCard } from './order-card.ts'
+import { fillForm } from './form.ts'
+import { showFormRefusal, showNameFault } from './form-refusals.ts'
+import { type Agreement, shortTitle, showChange } from './order-card.ts'
 import { checkWaitingOrder } from './order-guests.ts'
 import type { OrderOutcome } from './order-outcome.ts'
 import { auditOrder, planOrder } from './planning.ts'
@@ -106,18 +107,10 @@ export async function dropOrder(click: Decider, pending: PendingOrder, services:
 
 /** Goes on with the values of a form. Wrong ones are shown at their fields, and the form can be sent again. */
 async function submitForm(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
-  const submitted = Object.entries({ ...pending.order.values, ...click.values }).filter(
-    ([, value]) => value.trim() !== '',
-  )
-  const filled = { ...pending.order, values: Object.fromEntries(submitted) }
-
-  const faults = argumentFaults(filled, services.catalogue.commandAt(filled.path))
-  if (faults.length > 0) {
-    await showOnCard(filled, await formCard(filled, services, { faults }), CardStage.waiting, services)
-    refuseAll(faults)
-  }
-
-  const planned = await planOrWait({ ...filled, formLine: formatFormLine(filled) }, services, pending)
+  const planned = await planForm(fillForm(pending.order, click.values), pending, services).catch(async (error) => {
+    if (error instanceof UserError) await showFormRefusal(error, click, pending, services)
+    throw error
+  })
   if (planned !== 'waits') await followPlan(planned, services, pending)
 
   // The form is removed last, so that a click that is delivered again after a crash finds it. If a confirmation
@@ -125,11 +118,23 @@ async function submitForm(click: Click, pending: PendingOrder, services: Dispatc
   await services.pendingOrders.remove(pending, toDecision(click, services))
 }
 
+async function planForm(
+  filled: Order,
+  pending: PendingOrder,
+  services: DispatchServices,
+): ReturnType<typeof planOrWait> {
+  refuseAll(argumentFaults(filled, services.catalogue.commandAt(filled.path)))
+  return planOrWait({ ...filled, formLine: formatFormLine(filled) }, services, pending)
+}
+
 async function confirmOrApprove(click: Click, asked: PendingOrder, services: DispatchServices): Promise<void> {
   if (click.plan !== undefined && click.plan !== asked.plan) throw new UserError('old-plan')
 
   const nameFault = asked.nameToType === undefined ? undefined : findNameFault(asked.nameToType, click.values)
-  if (nameFault) throw nameFault
+  if (nameFault) {
+    await showNameFault(nameFault, click, asked.order, services)
+    throw nameFault
+  }
 
   // An approval does not replace the requester's own role.
   await requireRequesterRole(asked.order, services)

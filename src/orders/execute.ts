@@ -26,7 +26,7 @@ import { hashEssentials, isAgreedPlan } from './agreed-plan.ts'
 import { approvalsNeeded, askToApproveOffer, askToConfirm, needsTypedName } from './approvals.ts'
 import { findDependencies } from './dependencies.ts'
 import type { Click, DispatchServices } from './events.ts'
-import { askForArguments } from './form.ts'
+import { showForm } from './form.ts'
 import { withLead } from './lead.ts'
 import { type Agreement, agreementField, explainedCard, planFields, showChange, showOnCard } from './order-card.ts'
 import { bindToSeenGuests, readPlannedGuests } from './order-guests.ts'
@@ -71,7 +71,7 @@ export function planOrWait(
       return 'waits'
     }
     if (missingNames.length > 0) {
-      await askForArguments(order, missingNames, services, before)
+      await showForm(order, services, before)
       return 'waits'
     }
 

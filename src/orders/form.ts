@@ -8,41 +8,53 @@
 
 import type { z } from 'zod'
 import type { OwnNames } from '../core/cards/choices.ts'
-import type { Command } from '../core/command.ts'
+import { approvalClasses, type Command } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
 import { findGuest } from '../core/guests/find.ts'
-import { interpolate, type Language } from '../core/language.ts'
-import type { FormField, Message } from '../core/message.ts'
+import { defineTexts, interpolate, type Language } from '../core/language.ts'
+import { type FormField, type Message, type MessageError, offerCode } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
-import { type ArgFacts, describeArg } from '../core/values/args.ts'
+import { type ArgFacts, describeArg, findArg } from '../core/values/args.ts'
+import type { Entry } from '../syntax/catalogue.ts'
 import { type Choice, choices } from '../syntax/complete.ts'
 import { toMessageError } from '../syntax/error-message.ts'
-import { argumentFaults } from '../syntax/parse.ts'
-import { spellKey, spellOption } from '../syntax/spanish-arguments.ts'
+import { titleAct } from '../syntax/labels/act-titles.ts'
+import { hintField, maxHintLength } from '../syntax/labels/field-hints.ts'
+import { labelField } from '../syntax/labels/field-labels.ts'
+import { labelOption } from '../syntax/labels/option-labels.ts'
+import { argumentFaults, listMissingArguments } from '../syntax/parse.ts'
+import { spellKey } from '../syntax/spanish-arguments.ts'
 import { spellLine } from '../syntax/spell-line.ts'
 import type { DispatchServices } from './events.ts'
 import { withListOptions } from './list-fields.ts'
 import { askOnCard, createPendingOrder, savePending } from './order-card.ts'
 import { limitToPools, requesterRights } from './rights.ts'
-import { withYesAndNo } from './yes-no-fields.ts'
 
-/** Asks for the missing arguments with a form on the card, filled with what was typed and the defaults. */
-export const askForArguments = (
-  order: Order,
-  missing: string[],
-  services: DispatchServices,
-  before?: PendingOrder,
-): Promise<void> => showForm(order, services, describeMissing(order, missing, services), before)
+const texts = defineTexts({
+  en: { orHost: '{rule}, or a name: {hosts}', fillIn: 'Nothing changes until you send this form.' },
+  es: { orHost: '{rule}, o un nombre: {hosts}', fillIn: 'Nada cambia hasta que envíes este formulario.' },
+})
 
-/** Shows the form of an order on its card, also if no argument is missing. `text` is the sentence above it. */
-export async function showForm(
-  order: Order,
-  services: DispatchServices,
-  text: string = describeMissing(order, [], services),
-  before?: PendingOrder,
-): Promise<void> {
+/**
+ * Whether a `formButton` on this card has anything to ask. With all its values it leads to the confirmation, if the command always
+ * has one. On an offer or a refusal it is there to edit those values.
+ */
+export function needsForm(order: Order, { state }: Message, { catalogue }: DispatchServices): boolean {
+  const command = catalogue.commandAt(order.path)
+  const isComplete = Object.keys(order.values).length > 0 && listMissingArguments(order, command).length === 0
+  return state === 'refused' || !isComplete || approvalClasses(command).length === 0
+}
+
+/** The order with the values of its form. An empty value clears what was typed. */
+export function fillForm(order: Order, submitted: Readonly<Record<string, string>> = {}): Order {
+  const filled = Object.entries({ ...order.values, ...submitted }).filter(([, value]) => value.trim() !== '')
+  return { ...order, values: Object.fromEntries(filled) }
+}
+
+/** Shows the form of an order on its card, filled with what was typed and the defaults. */
+export async function showForm(order: Order, services: DispatchServices, before?: PendingOrder): Promise<void> {
   const command = services.catalogue.commandAt(order.path)
 
   // What is missing was not asked for yet, so it is no fault.
@@ -50,25 +62,39 @@ export async function showForm(
 
   await askOnCard(
     createPendingOrder('form', order, services, before),
-    await formCard(order, services, { text, faults }),
+    await formCard(order, services, { faults }),
     services,
   )
 }
 
 /** Puts an order's form on a question, whose card must have the order's key. Programs still find the question's own buttons. */
 export async function withForm(question: Message, order: Order, services: DispatchServices): Promise<Message> {
-  const { form, actions = [] } = await formCard(order, services, { faults: [] })
+  const { title, form, actions = [] } = await formCard(order, services, { faults: [] })
   await savePending(createPendingOrder('form', order, services), services)
 
-  const abridged = question.text === undefined ? { actions } : { text: question.text, actions }
-  return { ...question, form: form!, actions: [...(question.actions ?? []), ...actions], abridged }
+  // The title of an offer only names the act. That of any other question says what is unclear.
+  const lines = question.error?.code === offerCode ? [question.text] : [question.title, question.text]
+  const text = lines.filter(Boolean).join('\n')
+  return {
+    ...question,
+    title,
+    text,
+    form: form!,
+    actions: [...(question.actions ?? []), ...actions],
+    abridged: { text, actions },
+  }
 }
 
-/** The title of a form, with the command in the reader's language. */
 export const formTitle = ({ path, language }: Order, { catalogue }: DispatchServices): string =>
-  spellLine(`/pve ${path}`, language, catalogue)
+  titleAct(catalogue.get(path)!, language)
 
-/** The sentence above a form. If nothing is missing, it says what the command does. */
+/** The sentence above a form. It says what the command does, unless the title says just that. */
+export function introduceForm(order: Order, services: DispatchServices): string {
+  const { summary } = services.catalogue.commandAt(order.path).text[order.language]
+  return summary === formTitle(order, services) ? texts[order.language].fillIn : summary
+}
+
+/** Names the missing arguments. If there are none, it says what the command does. */
 export function describeMissing(
   { path, language }: Order,
   names: readonly string[],
@@ -85,34 +111,49 @@ export function describeMissing(
 export async function formCard(
   order: Order,
   services: DispatchServices,
-  { text, faults }: { text?: string; faults: readonly UserError[] },
+  { faults }: { faults: readonly UserError[] },
 ): Promise<Message> {
   const { path, cluster, language, values } = order
-  const command = services.catalogue.commandAt(path)
+  const entry = services.catalogue.get(path)!
   const strings = services.strings[language]
   const { pools } = await requesterRights(order, services)
-  const proxmox = command.cluster === false ? undefined : limitToPools(services.clusters.get(cluster), pools)
+  const proxmox = entry.command.cluster === false ? undefined : limitToPools(services.clusters.get(cluster), pools)
 
   const card: Message = {
     title: formTitle(order, services),
     state: 'waiting',
+    text: introduceForm(order, services),
     form: {
       id: order.card,
-      fields: await buildFormFields(command, values, language, proxmox, pools ? undefined : services),
+      fields: await buildFormFields(entry, values, language, proxmox, pools ? undefined : services),
     },
     actions: [
       { id: 'form.submit', label: strings.actions['form.submit'], style: 'primary' },
       { id: 'form.cancel', label: strings.actions['form.cancel'] },
     ],
   }
-  if (text !== undefined) card.text = text
 
-  const [first, ...others] = faults
-  if (first) {
-    const refusal = UserError.unchecked(first.code, first.values, { others })
-    card.error = toMessageError(strings, command.text[language].errors, refusal, { command: path })
-  }
+  const error = describeFaults(faults, order, services)
+  if (error) card.error = error
   return card
+}
+
+/** Words the faults of a form. They name a field by its label, since a form does not show the names of arguments. */
+export function describeFaults(
+  faults: readonly UserError[],
+  { path, language, line }: Order,
+  { catalogue, strings }: DispatchServices,
+): MessageError | undefined {
+  const entry = catalogue.get(path)!
+  const [first, ...others] = faults.map(({ code, values }) => {
+    const name = String(values.arg)
+    const isField = findArg(entry.command.args, name) !== undefined
+    return UserError.unchecked(code, isField ? { ...values, argLabel: labelField(entry, name, language) } : values)
+  })
+  if (!first) return undefined
+
+  const refusal = UserError.unchecked(first.code, first.values, { others })
+  return toMessageError(strings[language], entry.command.text[language].errors, refusal, { command: path, line })
 }
 
 /** Slack refuses a longer option in a selection list. */
@@ -121,7 +162,7 @@ const maxOptionLength = 75
 /** A list of this length is typed with completion, not scrolled through. */
 const longListLength = 100
 
-/** A form begins with this many fields, unless more are required or were typed. */
+/** A dialog of Discord holds this many fields. A form begins with more only if they are required or were typed. */
 const mainFieldCount = 5
 
 /**
@@ -129,13 +170,14 @@ const mainFieldCount = 5
  * first, advanced ones last.
  */
 export async function buildFormFields(
-  command: Command,
+  source: Entry | Command,
   typedValues: Record<string, string>,
   language: Language,
   proxmox: ProxmoxPort | undefined,
   own?: OwnNames,
 ): Promise<FormField[]> {
-  const labels = command.text[language].args as Record<string, string>
+  const entry = 'file' in source ? source : { path: '', file: '', command: source }
+  const { command } = entry
   // A name completes the line of a new VM, but its form must still offer a template.
   const { name: _name, ...deciding } = typedValues
   const dependent = command.dependentArguments?.(deciding)
@@ -148,25 +190,35 @@ export async function buildFormFields(
         typedValues.guest ?? typedValues.source,
         proxmox,
       )
-      const offered = await listOptions(facts, language, proxmox, own)
-      if (name === 'group' && offered.length > 0) offered.push({ value: 'none', label: spellOption('none', language) })
+      const listed = await listOptions(entry, facts, language, proxmox, own)
+      // A selection would take no address, so the known hosts are only named in the hint.
+      const offered = facts.names === 'host' ? [] : listed
+      if (name === 'group' && offered.length > 0)
+        offered.push({ value: 'none', label: labelOption(entry, 'none', language) })
+
+      const hint = hintField(entry, name, language)
       const field: FormField = {
         name,
-        label: labels[name] ?? name,
+        label: labelField(entry, name, language),
+        hint: facts.names === 'host' ? withHostNames(hint, listed, language) : hint,
         type: chooseFieldType(facts, offered),
         required: facts.required || dependent?.required.includes(name) === true,
       }
       if (offered.length > 0) field.options = offered.map(({ value, label }) => ({ value, label }))
 
-      const initialValue = spellAsOption(typedValues[name], schema as z.ZodType) ?? facts.default
+      const initialValue = spellAsOption(typedValues[name] ?? facts.default, schema as z.ZodType)
       const filled = initialValue === undefined ? field : withValue(field, initialValue, offered, facts)
-      if (facts.kind === 'boolean') return withYesAndNo(filled, language)
       if (!facts.lists || !proxmox) return filled
       return withListOptions(filled, facts.lists, language, { proxmox, own, groupName: typedValues.name })
     }),
   )
 
   return arrangeFields(fields, command, typedValues)
+}
+
+function withHostNames(rule: string, hosts: readonly Choice[], language: Language): string {
+  const hint = interpolate(texts[language].orHost, { rule, hosts: hosts.map(({ value }) => value).join(', ') })
+  return hosts.length > 0 && hint.length <= maxHintLength ? hint : rule
 }
 
 /** A chat selects only an option's own spelling. With `lose:yes` its box would look empty, and still send the yes. */
@@ -195,17 +247,26 @@ function arrangeFields(
   command: Command,
   typedValues: Record<string, string>,
 ): FormField[] {
-  const preferred = command.mainArguments ?? command.positionals ?? []
+  const preferred = command.mainArguments ?? command.positionals ?? fields.map(({ name }) => name)
   const rankField = ({ name, required }: FormField): number => {
     if (required) return -1
     return preferred.includes(name) ? preferred.indexOf(name) : preferred.length
   }
   const ordered = fields.toSorted((a, b) => rankField(a) - rankField(b))
 
-  const isMain = ({ name, required }: FormField, index: number): boolean =>
-    index < mainFieldCount || required || Object.hasOwn(typedValues, name)
-  const advanced = ordered.filter((field, index) => !isMain(field, index))
+  const needed = ordered.filter((field) => field.required || isChosen(field, command, typedValues))
+  const named = ordered.filter((field) => preferred.includes(field.name) && !needed.includes(field))
+  const main = [...needed, ...named].slice(0, Math.max(needed.length, mainFieldCount))
+
+  const isMain = (field: FormField): boolean => main.includes(field)
+  const advanced = ordered.filter((field) => !isMain(field))
   return [...ordered.filter(isMain), ...advanced.map((field) => ({ ...field, isAdvanced: true }))]
+}
+
+/** A chat also sends the defaults back, which nobody has chosen. */
+function isChosen({ name, value }: FormField, { args }: Command, typedValues: Record<string, string>): boolean {
+  const schema = findArg(args, name)!
+  return Object.hasOwn(typedValues, name) && value !== spellAsOption(describeArg(schema).default, schema)
 }
 
 /** Once the guest is known, a storage for its disks must take those of a VM, or those of a container. */
@@ -234,12 +295,13 @@ function chooseFieldType({ kind }: ArgFacts, offered: readonly Choice[]): FormFi
 
 /** Lists the options of a selection field. A field without any is typed. */
 async function listOptions(
+  entry: Entry,
   facts: ArgFacts,
   language: Language,
   proxmox: ProxmoxPort | undefined,
   own: OwnNames | undefined,
 ): Promise<Choice[]> {
-  if (facts.kind === 'choice') return facts.options!.map((value) => ({ value, label: spellOption(value, language) }))
+  if (facts.options) return facts.options.map((value) => ({ value, label: labelOption(entry, value, language) }))
 
   const offered = await bestEffort(choices(facts, proxmox, own), 'the value can still be typed', [])
   return offered.length < longListLength ? offered : []

@@ -16,19 +16,19 @@ import type { Choice } from '../syntax/complete.ts'
 type Guest = Awaited<ReturnType<ProxmoxPort['resources']>>['guests'][number]
 type List = NonNullable<ArgFacts['lists']>
 
-/** The descriptions of the arguments explain a syntax that these fields do not need. */
+/** The descriptions of the arguments explain a syntax that these fields do not need, so they have their own hints. */
 const texts = defineTexts({
   en: {
-    rankedNodes: 'Nodes',
-    guestsWithHa: 'Guests with HA to add',
-    guestsWithoutHa: 'Guests without HA that may go down',
+    rankedNodes: 'Guests run on the node with the highest priority',
+    guestsWithHa: 'Those that you choose are added',
+    guestsWithoutHa: 'They have no HA, so nothing restarts them on another node',
     priority: '{node}, priority {priority}',
     prefer: 'Prefer {node}',
   },
   es: {
-    rankedNodes: 'Nodos',
-    guestsWithHa: 'Guests con HA que se agregan',
-    guestsWithoutHa: 'Guests sin HA que pueden apagarse',
+    rankedNodes: 'Los guests se ejecutan en el nodo con mayor prioridad',
+    guestsWithHa: 'Se agregan los que elijas',
+    guestsWithoutHa: 'No tienen HA, así que nada los reinicia en otro nodo',
     priority: '{node}, prioridad {priority}',
     prefer: 'Preferir {node}',
   },
@@ -81,7 +81,7 @@ export async function withListOptions(
   const isTooLong = options.length > maxOptions || options.some(({ value }) => value.length > maxOptionLength)
   if (options.length === 0 || isTooLong) return field
 
-  const listed: FormField = { ...field, label: texts[language][list], type: 'select', isMultiple: true, options }
+  const listed: FormField = { ...field, hint: texts[language][list], type: 'select', isMultiple: true, options }
   if (chosen.length > 0) listed.value = chosen.join(',')
   return listed
 }

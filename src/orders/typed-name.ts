@@ -48,7 +48,8 @@ async function readFirstArgument(
 
 export const nameField = (name: string, { common }: Strings): FormField => ({
   name: fieldName,
-  label: interpolate(common.soloNameLabel, { name }),
+  label: common.soloNameLabel,
+  hint: interpolate(common.soloNameHint, { name }),
   type: 'text',
   required: true,
 })

@@ -7,7 +7,7 @@ import { type Action, commandButton, type Message, type MessageError } from '../
 import type { Values } from '../core/placeholders.ts'
 import type { Strings } from '../core/ports.ts'
 import { interpolateHint } from '../core/shell.ts'
-import { formatSize } from '../core/values/args.ts'
+import { formatSize, maxNameLength } from '../core/values/args.ts'
 import type { Catalogue } from './catalogue.ts'
 import { findLinesInProse } from './lines-in-prose.ts'
 import { assignArguments, convertArguments, listMissingArguments, tokenize } from './parse.ts'
@@ -23,7 +23,8 @@ const findErrorText = (strings: Strings, ownErrors: OwnErrors, code: string): Er
 export function describeExpectedValue(strings: Strings, values: Values): string {
   const kind = (strings.kinds as Record<string, string>)[String(values.kind)] ?? strings.kinds.text
   const options = spellList(values.options, (option) => spellOption(option, readLanguage(strings)))
-  return interpolateUnchecked(kind, { ...values, options })
+  const max = values.kind === 'name' ? (values.max ?? maxNameLength) : values.max
+  return interpolateUnchecked(kind, { ...values, max, options })
 }
 
 const readLanguage = (strings: Strings): Language => pickLanguage(strings.language) ?? 'en'
@@ -39,6 +40,7 @@ function spellKeys(strings: Strings, { code, values }: UserError): Values {
   for (const name of ['arg', keyValues[code] ?? 'arg']) {
     if (name in values) spelled[name] = spellList(values[name], (key) => spellKey(key, readLanguage(strings)))
   }
+  if (values.argLabel !== undefined) spelled.arg = values.argLabel
   return spelled
 }
 
@@ -130,7 +132,8 @@ export function withCommands(error: MessageError, catalogue: Catalogue): Message
 const maxButtons = 3
 
 /**
- * A button for each command of the next step. The first has the label of the error's text if there is one, the others their line.
+ * A button for each command of the next step. The first has the label of the error's text if there is one, the others their line,
+ * which labels/buttons.ts puts into words.
  * @param error with its `commands`
  */
 export function fixButtons(

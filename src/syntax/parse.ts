@@ -65,7 +65,8 @@ function listValueFaults({ values }: WithValues, command: Command): UserError[] 
 
 function explainBadValue(arg: string, typed: string, schema: z.ZodType): UserError {
   const { kind, longest, min, max, options } = describeArg(schema)
-  if (typed.length > longest) return new UserError('long-argument', { arg, length: typed.length, most: longest })
+  const most = kind === 'name' ? (max ?? longest) : longest
+  if (typed.length > longest) return new UserError('long-argument', { arg, length: typed.length, most })
 
   const number = findAmbiguousNumber(typed)
   const isOnlyTheNumberWrong = number && schema.safeParse(typed.replace(number, '1')).success

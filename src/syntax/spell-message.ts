@@ -45,7 +45,7 @@ class Speller {
   }
 
   spellMessage(message: Message): Message {
-    const { text, fields, table, error, actions, form } = message
+    const { text, fields, table, error, actions } = message
     const spelled = { ...message }
 
     if (text) spelled.text = this.#spellText(text)
@@ -54,12 +54,6 @@ class Speller {
     if (message.abridged) spelled.abridged = this.#spellAbridged(message)
     if (error) spelled.error = this.#spellError(error)
     if (actions) spelled.actions = actions.map((action) => this.#spellAction(action))
-    if (form) {
-      spelled.form = {
-        ...form,
-        fields: form.fields.map((field) => ({ ...field, label: this.#spellText(field.label) })),
-      }
-    }
     return spelled
   }
 
@@ -110,10 +104,7 @@ class Speller {
   }
 
   #spellAction(action: Action): Action {
-    if (action.line === undefined) return action
-
-    const line = this.#spellLine(action.line)
-    return { ...action, line, label: action.label === action.line ? line : action.label }
+    return action.line === undefined ? action : { ...action, line: this.#spellLine(action.line) }
   }
 
   #spellText(text: string, kind: ProseKind = 'text'): string {

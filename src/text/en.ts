@@ -123,7 +123,7 @@ export const en = {
   /** What an argument of each kind takes. */
   kinds: {
     text: 'some text',
-    name: 'a name of letters, digits and hyphens (a DNS name, at most 63 characters)',
+    name: 'a name of letters, digits and hyphens (a DNS name, at most {max} characters)',
     guest: 'the name or VMID of a VM or container',
     node: 'the name of a node',
     storage: 'the name of a storage',
@@ -179,7 +179,8 @@ export const en = {
     soloReadyTitle: 'The wait is over: {title}',
     soloReadyText: 'Nothing has been done yet. To go ahead, confirm by {time}.',
     soloNameText: 'Nobody else has the role to approve this, so confirm it by typing the name "{name}".',
-    soloNameLabel: 'Type {name} to confirm',
+    soloNameLabel: 'Name',
+    soloNameHint: 'Type {name} to confirm',
     soloNameConfirmed: 'Confirmed by {who} by typing the name; nobody else could approve',
     rejectedTitle: 'Rejected: {title}',
     rejectedText: 'Rejected by {who}. Nothing was done.',

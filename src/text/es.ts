@@ -120,7 +120,7 @@ export const es = defineTranslation(en, {
   },
   kinds: {
     text: 'un texto',
-    name: 'un nombre con letras, dígitos y guiones (un nombre DNS, de 63 caracteres como máximo)',
+    name: 'un nombre con letras, dígitos y guiones (un nombre DNS, de {max} caracteres como máximo)',
     guest: 'el nombre o el VMID de una VM o un contenedor',
     node: 'el nombre de un nodo',
     storage: 'el nombre de un almacenamiento',
@@ -176,7 +176,8 @@ export const es = defineTranslation(en, {
     soloReadyTitle: 'Terminó la espera: {title}',
     soloReadyText: 'Todavía no se hizo nada. Para continuar, confirma antes de {time}.',
     soloNameText: 'Nadie más tiene el rol para aprobarlo, así que confírmalo escribiendo el nombre "{name}".',
-    soloNameLabel: 'Escribe {name} para confirmar',
+    soloNameLabel: 'Nombre',
+    soloNameHint: 'Escribe {name} para confirmar',
     soloNameConfirmed: 'Confirmado por {who} escribiendo el nombre; nadie más podía aprobarlo',
     rejectedTitle: 'Rechazado: {title}',
     rejectedText: 'Lo rechazó {who}. No se hizo nada.',

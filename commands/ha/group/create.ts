@@ -30,6 +30,7 @@ export default defineCommand({
     nofailback: arg.boolean().optional(),
   }),
   positionals: ['name', 'nodes'],
+  mainArguments: ['guests'],
   text: {
     en: {
       summary: 'Create an HA group: the nodes that its guests prefer',

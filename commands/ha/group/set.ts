@@ -29,6 +29,7 @@ export default defineCommand({
     nofailback: arg.boolean().optional(),
   }),
   positionals: ['name', 'nodes'],
+  mainArguments: ['nodes', 'guests'],
   text: {
     en: {
       summary: 'Change an HA group, or add guests to it',

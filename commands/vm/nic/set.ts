@@ -17,6 +17,7 @@ export default defineCommand({
   workers: [limitToKeys(guestConfig, ['net', 'ipconfig'])],
   args: z.object({ guest: arg.guest(), nic: arg.device().optional(), ...nicArgs, connected: arg.boolean().optional() }),
   positionals: ['guest', 'nic'],
+  mainArguments: ['nic', 'bridge', 'vlan', 'connected'],
   text: {
     en: {
       summary: 'Change a network card',

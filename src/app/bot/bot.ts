@@ -29,6 +29,7 @@ import { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { notifyOfWaitEnd } from '../../orders/solo-wait.ts'
 import { sendWaitEnds, waitLoop } from '../../orders/wait.ts'
+import { withWordedButtons } from '../../syntax/labels/buttons.ts'
 import { spellMessage } from '../../syntax/spell-message.ts'
 import { openAuditedJobEnds, startAuditUpkeep } from '../audit.ts'
 import { withCompletionCache } from '../channels.ts'
@@ -254,11 +255,14 @@ export async function startBot(options: BotOptions): Promise<Running> {
 
 /** Adapts the message of a card to a chat, and to the language of its readers. */
 function presentCard({ message, language, target }: StoredCard, platform: string, services: DispatchServices): Message {
+  const readersLanguage = language ?? services.channels.languageOf(target) ?? 'en'
+  const worded = withWordedButtons(message, readersLanguage, services.catalogue)
+
   // Programs read the web chat's API, so there the page does the abridging.
-  const shown = platform === 'web' ? withFormerLabels(message) : forPeople(message)
+  const shown = platform === 'web' ? withFormerLabels(worded) : forPeople(worded)
 
   // Discord writes commands in its own syntax, which is English.
   if (platform === 'discord') return shown
 
-  return spellMessage(shown, language ?? services.channels.languageOf(target) ?? 'en', services.catalogue)
+  return spellMessage(shown, readersLanguage, services.catalogue)
 }

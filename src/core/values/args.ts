@@ -68,7 +68,7 @@ interface ArgMeta {
 const maxTextLength = 2000
 const maxWordLength = 255
 /** DNS allows no longer label. */
-const maxNameLength = 63
+export const maxNameLength = 63
 
 const registry = z.registry<ArgMeta>()
 
@@ -162,11 +162,14 @@ const vmid = () => {
 const dnsNamePattern = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/i
 const isDnsName = (value: string): boolean => value.length <= maxNameLength && dnsNamePattern.test(value)
 
-/** Proxmox wants the name of a guest to be a DNS name. */
-const name = () =>
+/**
+ * Proxmox wants the name of a guest to be a DNS name. `max` is a lower limit of its length, which help and errors then state. The
+ * command's plan checks it, so that it can offer a shorter name.
+ */
+const name = (limit: Pick<ArgMeta, 'max'> = {}) =>
   withMeta(
     token().transform((value, context) => (isDnsName(value) ? value : refuse(context))),
-    { kind: 'name', longest: maxNameLength },
+    { kind: 'name', longest: maxNameLength, ...limit },
   )
 
 const anyToken = (kind: ArgKind) => () =>

@@ -17,7 +17,7 @@ import type { Order } from '../../core/order.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { CardClicks, Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { executeOrder } from '../../orders/execute.ts'
-import { showForm } from '../../orders/form.ts'
+import { needsForm, showForm } from '../../orders/form.ts'
 import { bindToSeenGuests, readNamedVmids } from '../../orders/order-guests.ts'
 import { readOrder } from '../../orders/read-order.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
@@ -27,11 +27,14 @@ export const commandClicks: CardClicks = async (clicked, locale, services) => {
   const buttonLine = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
   if (!card || buttonLine === undefined) return undefined
 
-  const follow = opensForm(clicked.action) ? showForm : executeOrder
   return {
     line: withClusterOf(card, buttonLine, services),
     isRepeatable: true,
-    take: async () => follow(await readButtonOrder(card, buttonLine, clicked, locale, services), services),
+    async take() {
+      const order = await readButtonOrder(card, buttonLine, clicked, locale, services)
+      const follow = opensForm(clicked.action) && needsForm(order, card.message, services) ? showForm : executeOrder
+      await follow(order, services)
+    },
   }
 }
 

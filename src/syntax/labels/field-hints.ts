@@ -1,0 +1,125 @@
+/**
+ * Writes the hint of a form's field: the rule of its value, and its default.
+ *
+ * The rule is the argument's description from the help, without what the label says already. Where that description explains how
+ * to type a line, which a form does not need, the table has another. wording.ts explains its keys.
+ */
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
+import { type ArgFacts, describeArg, findArg } from '../../core/values/args.ts'
+import type { Entry } from '../catalogue.ts'
+import { spellDescription } from '../spanish-arguments.ts'
+import { labelField } from './field-labels.ts'
+import { labelOption } from './option-labels.ts'
+import { capitalize, findWording, readWording, type Wordings } from './wording.ts'
+
+/** Discord shows no longer hint. */
+export const maxHintLength = 100
+
+const texts = defineTexts({
+  en: { default: 'Default: {value}', range: 'From {min} to {max}', length: 'Up to {longest} characters' },
+  es: { default: 'Por defecto: {value}', range: 'De {min} a {max}', length: 'Hasta {longest} caracteres' },
+})
+
+export function hintField(entry: Entry, name: string, language: Language): string {
+  const schema = findArg(entry.command.args, name)!
+  const facts = describeArg(schema)
+  const description = findWording(hints, entry.file, name, language) ?? rewordDescription(entry, name, language)
+  const rule = description || describeKind(facts, language)
+  if (facts.default === undefined) return rule
+
+  const value = facts.options ? labelOption(entry, String(schema.parse(undefined)), language) : facts.default
+  const withDefault = [rule, interpolate(texts[language].default, { value })].filter(Boolean).join('. ')
+  // The field is filled with its default, so a long rule can do without it.
+  return withDefault.length <= maxHintLength ? withDefault : rule
+}
+
+/** "Bridge, such as vmbr0" becomes "Such as vmbr0", and "The node" becomes empty. */
+function rewordDescription(entry: Entry, name: string, language: Language): string {
+  const { args, text } = entry.command
+  const worded = (text[language].args[name] ?? '')
+    .replaceAll('`', '')
+    .replace(/\b(true|yes|false): /g, (_, word) => `${labelOption(entry, String(word !== 'false'), language)}: `)
+  const description = spellDescription({ name, schema: findArg(args, name)! }, worded, language)
+
+  const [, opening = '', rest = ''] = /^(?:(?:The|El|La) )?(.*?)(?:[.,:;] (.*))?$/.exec(description) ?? []
+  const repeatsLabel = opening.toLowerCase() === labelField(entry, name, language).toLowerCase()
+  return repeatsLabel ? capitalize(rest) : description
+}
+
+function describeKind({ kind, min, max, longest }: ArgFacts, language: Language): string {
+  if (min !== undefined && max !== undefined) return interpolate(texts[language].range, { min, max })
+  if (kind === 'text') return interpolate(texts[language].length, { longest })
+  return readWording(rulesByKind, kind, language) ?? ''
+}
+
+const rulesByKind: Wordings = {
+  name: ['Letters, digits and hyphens', 'Letras, cifras y guiones'],
+  node: ["One of the cluster's nodes", 'Uno de los nodos del clúster'],
+  pool: ['A resource pool of Proxmox', 'Un pool de recursos de Proxmox'],
+  size: ['Such as 512M or 4G', 'Como 512M o 4G'],
+}
+
+const hints: Wordings = {
+  balloon: ['Such as 1G, or off', 'Como 1G, o desactivado'],
+  agent: ['Whether the QEMU guest agent is installed in the VM', 'Si la VM tiene instalado el agente de QEMU'],
+  gateway: ['An address such as 10.0.0.1', 'Una dirección como 10.0.0.1'],
+  group: ['Decides which nodes the guest prefers', 'Decide qué nodos prefiere el guest'],
+  onboot: ['Whether it starts with its node', 'Si se inicia junto con su nodo'],
+  prefer: ['Another way to name the HA group', 'Otra forma de indicar el grupo de HA'],
+  seen: ['The id that the test of the realm has shown', 'El id que mostró la prueba del dominio'],
+  state: ['A stopped guest is recovered, but not started', 'Un guest detenido se recupera, pero no se inicia'],
+
+  'access realm add:mode': ['Plain LDAP is not encrypted', 'LDAP simple no va cifrado'],
+  'access realm add:type': ['The kind of directory server', 'La clase de servidor de directorio'],
+  'audit export:format': [
+    'Markdown is a table; JSON has the signatures',
+    'Markdown es una tabla; JSON incluye las firmas',
+  ],
+  'backup run:mode': ['Only a snapshot does not interrupt the guest', 'Solo la instantánea no interrumpe al guest'],
+  'class:what': ['It applies to every practice cluster', 'Vale para todos los clústeres de práctica'],
+  'class exam:action': ['Default: show the state', 'Por defecto: mostrar el estado'],
+  'class export:what': [
+    'Results are CSV; grades are a workbook',
+    'Los resultados son un CSV; las notas, un libro de Excel',
+  ],
+  'cluster join:host': ['Its address, such as 10.0.0.4', 'Su dirección, como 10.0.0.4'],
+  'cluster remove:replication': ['Those that replicate to this node', 'Los que replican hacia este nodo'],
+  'ct create:key': ['The public key, on one line', 'La clave pública, en una línea'],
+  'ct create:start': ['Default: Yes', 'Por defecto: Sí'],
+  'doctor:show': ['A summary has one line for all that works', 'El resumen junta en una línea lo que funciona'],
+  'drill:storage': ['Only for a storage loss', 'Solo para una pérdida de almacenamiento'],
+  'ha disarm:mode': [
+    'Freeze: HA guests cannot start or stop. Ignore: you manage them by hand',
+    'Congelar: los guests con HA no se inician ni se detienen. Ignorar: los manejas tú',
+  ],
+  'ha policy:to': ['Default: show the present policy', 'Por defecto: mostrar la política actual'],
+  'ha unrule:rule': ['Its name in the list of HA rules', 'Su nombre en la lista de reglas de HA'],
+  'impact:storage': ['Only for a storage loss', 'Solo para una pérdida de almacenamiento'],
+  'incident export:format': ['Markdown is a table', 'Markdown es una tabla'],
+  'language:language': ['Default: show the current language', 'Por defecto: mostrar el idioma actual'],
+  'learn exam:what': ['Default: start the exam, or show it', 'Por defecto: empezar el examen o mostrarlo'],
+  'node log:boot': [
+    'The previous one has the log before the last restart',
+    'El anterior tiene el registro previo al último reinicio',
+  ],
+  'oncall maintenance:for': ['No alerts are sent for this long', 'Durante este tiempo no se envían alertas'],
+  'storage add:type': [
+    'NFS is the simplest that all nodes can share',
+    'NFS es el más simple que todos los nodos pueden compartir',
+  ],
+  'storage delete:volume': ['Such as NASAccess:iso/old.iso', 'Como NASAccess:iso/old.iso'],
+  'storage download:url': [
+    'A link to the file, or the name of a container template',
+    'Un enlace al archivo, o el nombre de una plantilla de contenedor',
+  ],
+  'vm create:key': ['The public key, on one line', 'La clave pública, en una línea'],
+  'vm create:preset': [
+    'Windows gets drivers, Windows 11 also UEFI and a TPM',
+    'Windows recibe controladores; Windows 11, también UEFI y TPM',
+  ],
+  'vm set:tags': ['All its tags, with commas, or none', 'Todas sus etiquetas, con comas, o ninguna'],
+  'vm snapshot:name': [
+    '2 to 40 letters, digits and hyphens, a letter first',
+    'De 2 a 40 letras, cifras y guiones; empieza con una letra',
+  ],
+}
