@@ -106,7 +106,8 @@ export class Forms {
     if (nameFault) return describeFaults([nameFault], order, this.#services)?.fields ?? {}
     if (kind !== 'form') return {}
 
-    const faults = argumentFaults(fillForm(order, submitted), this.#services.catalogue.commandAt(order.path))
+    const filled = fillForm(order, submitted, this.#services)
+    const faults = argumentFaults(filled, this.#services.catalogue.commandAt(order.path))
     return describeFaults(faults, order, this.#services)?.fields ?? {}
   }
 

@@ -107,7 +107,8 @@ export async function dropOrder(click: Decider, pending: PendingOrder, services:
 
 /** Goes on with the values of a form. Wrong ones are shown at their fields, and the form can be sent again. */
 async function submitForm(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
-  const planned = await planForm(fillForm(pending.order, click.values), pending, services).catch(async (error) => {
+  const filled = fillForm(pending.order, click.values, services)
+  const planned = await planForm(filled, pending, services).catch(async (error) => {
     if (error instanceof UserError) await showFormRefusal(error, click, pending, services)
     throw error
   })

@@ -32,12 +32,15 @@ export async function showFormRefusal(
   const stored = await services.pendingOrders.find(pending.order.card)
   if (stored?.kind !== 'form' || (card && card.order >= CardStage.decided)) return
 
-  const filled = fillForm(pending.order, click.values)
+  const filled = fillForm(pending.order, click.values, services)
   const faults = [refusal, ...refusal.others].map((fault) => withField(fault, filled))
+  // Only a program can send a field that the form lacks, and it may try again.
+  if (faults.some(({ code }) => code.startsWith('unknown-argument'))) return
+
   const isAboutFields = faults.every(({ values }) => values.arg !== undefined)
   if (!isAboutFields) return closeForm(filled, stored, services)
 
-  await forgetClearedValues(filled, stored, services)
+  await keepValidValues(filled, faults, stored, services)
   const form = await formCard(filled, services, { faults })
   await showOnCard(filled, form, CardStage.waiting, services)
   await answerProgramsOnly(form.error!, click, filled, services)
@@ -66,11 +69,18 @@ function withField(fault: UserError, { values }: Order): UserError {
   return UserError.unchecked(fault.code, { arg, ...fault.values })
 }
 
-/** A cleared field moves behind "More", so a chat may not send it again, and its typed value would come back. */
-async function forgetClearedValues(filled: Order, pending: PendingOrder, services: DispatchServices): Promise<void> {
-  const typed = Object.entries(pending.order.values)
-  const kept = typed.filter(([name]) => name in filled.values)
-  if (kept.length === typed.length) return
+/** A dialog of Discord holds five fields, so the next submission may lack some values. A cleared one must stay cleared too. */
+async function keepValidValues(
+  filled: Order,
+  faults: readonly UserError[],
+  pending: PendingOrder,
+  services: DispatchServices,
+): Promise<void> {
+  const isFaulty = (name: string): boolean => faults.some(({ values }) => values.arg === name)
+  const kept = [
+    ...Object.entries(filled.values).filter(([name]) => !isFaulty(name)),
+    ...Object.entries(pending.order.values).filter(([name]) => isFaulty(name) && name in filled.values),
+  ]
 
   const order = { ...pending.order, values: Object.fromEntries(kept) }
   await services.pendingOrders.save({ ...pending, order, version: pending.version + 1 })

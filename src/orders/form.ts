@@ -25,9 +25,9 @@ import { hintField, maxHintLength } from '../syntax/labels/field-hints.ts'
 import { labelField } from '../syntax/labels/field-labels.ts'
 import { labelOption } from '../syntax/labels/option-labels.ts'
 import { argumentFaults, listMissingArguments } from '../syntax/parse.ts'
-import { spellKey } from '../syntax/spanish-arguments.ts'
+import { readSpanishValue, spellKey } from '../syntax/spanish-arguments.ts'
 import { spellLine } from '../syntax/spell-line.ts'
-import type { DispatchServices } from './events.ts'
+import type { Click, DispatchServices } from './events.ts'
 import { withListOptions } from './list-fields.ts'
 import { askOnCard, createPendingOrder, savePending } from './order-card.ts'
 import { limitToPools, requesterRights } from './rights.ts'
@@ -48,8 +48,14 @@ export function needsForm(order: Order, { state }: Message, { catalogue }: Dispa
 }
 
 /** The order with the values of its form. An empty value clears what was typed. */
-export function fillForm(order: Order, submitted: Readonly<Record<string, string>> = {}): Order {
-  const filled = Object.entries({ ...order.values, ...submitted }).filter(([, value]) => value.trim() !== '')
+export function fillForm(order: Order, submitted: Click['values'], { catalogue }: DispatchServices): Order {
+  const { args } = catalogue.commandAt(order.path)
+  const filled = Object.entries({ ...order.values, ...submitted })
+    .filter(([, value]) => value.trim() !== '')
+    .map(([name, value]) => {
+      const schema = findArg(args, name)
+      return [name, schema ? readSpanishValue({ name, schema }, value) : value]
+    })
   return { ...order, values: Object.fromEntries(filled) }
 }
 
@@ -181,7 +187,10 @@ export async function buildFormFields(
   // A name completes the line of a new VM, but its form must still offer a template.
   const { name: _name, ...deciding } = typedValues
   const dependent = command.dependentArguments?.(deciding)
-  const visibleArguments = Object.entries(command.args.shape).filter(([name]) => !dependent?.hidden.includes(name))
+  // A value that is in the way must have a field, or nobody could clear it.
+  const visibleArguments = Object.entries(command.args.shape).filter(
+    ([name]) => name in typedValues || !dependent?.hidden.includes(name),
+  )
 
   const fields = await Promise.all(
     visibleArguments.map(async ([name, schema]): Promise<FormField> => {

@@ -20,14 +20,14 @@ type List = NonNullable<ArgFacts['lists']>
 const texts = defineTexts({
   en: {
     rankedNodes: 'Guests run on the node with the highest priority',
-    guestsWithHa: 'Those that you choose are added',
+    guests: 'Those that you choose are added, also to HA',
     guestsWithoutHa: 'They have no HA, so nothing restarts them on another node',
     priority: '{node}, priority {priority}',
     prefer: 'Prefer {node}',
   },
   es: {
     rankedNodes: 'Los guests se ejecutan en el nodo con mayor prioridad',
-    guestsWithHa: 'Se agregan los que elijas',
+    guests: 'Se agregan los que elijas, también a HA',
     guestsWithoutHa: 'No tienen HA, así que nada los reinicia en otro nodo',
     priority: '{node}, prioridad {priority}',
     prefer: 'Preferir {node}',
@@ -115,7 +115,5 @@ function offerNodes(nodes: readonly string[], typed: readonly string[], language
 const offerGuests = (guests: readonly Guest[], list: List): Choice[] =>
   guests
     .filter(({ template }) => !template)
-    .filter(({ haState }) =>
-      list === 'guestsWithHa' ? haState !== undefined : haState === undefined || haState === 'ignored',
-    )
+    .filter(({ haState }) => list === 'guests' || haState === undefined || haState === 'ignored')
     .map(({ vmid, name, node }) => ({ value: String(vmid), label: `${name} (${vmid}, ${node})`, typed: name }))

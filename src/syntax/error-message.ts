@@ -40,7 +40,6 @@ function spellKeys(strings: Strings, { code, values }: UserError): Values {
   for (const name of ['arg', keyValues[code] ?? 'arg']) {
     if (name in values) spelled[name] = spellList(values[name], (key) => spellKey(key, readLanguage(strings)))
   }
-  if (values.argLabel !== undefined) spelled.arg = values.argLabel
   return spelled
 }
 
@@ -61,6 +60,10 @@ function chooseTextCode(error: UserError | Unavailable): string {
   return textCode?.toString() ?? error.code
 }
 
+/** In a form an argument is named by its label. The next step keeps its key, which is what people type. */
+const interpolateSays = (says: string, values: Values): string =>
+  interpolateUnchecked(says, { ...values, arg: values.argLabel ?? values.arg })
+
 /** The `error` of a message, in the reader's language, with Proxmox's own message. */
 export function toMessageError(
   strings: Strings,
@@ -75,7 +78,7 @@ export function toMessageError(
   const faults = error instanceof UserError ? [error, ...error.others] : []
   const describeFault = (fault: UserError) => {
     const faultValues = addReadableValues(strings, { ...context, ...spellKeys(strings, fault) })
-    return interpolateUnchecked(findErrorText(strings, ownErrors, chooseTextCode(fault)).says, faultValues)
+    return interpolateSays(findErrorText(strings, ownErrors, chooseTextCode(fault)).says, faultValues)
   }
 
   const hasSeveralFaults = faults.length > 1
@@ -84,7 +87,7 @@ export function toMessageError(
   const nextStep = hasSeveralBadArguments && button === undefined ? strings.errors['bad-argument'].hint : hint
   const described: MessageError = {
     code: error.code,
-    says: hasSeveralFaults ? faults.map(describeFault).join('\n') : interpolateUnchecked(says, values),
+    says: hasSeveralFaults ? faults.map(describeFault).join('\n') : interpolateSays(says, values),
     hint: readHint(interpolateHint(nextStep, values)),
   }
   if (values.hiddenWithout !== undefined) {

@@ -2,6 +2,7 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { stringsByLanguage } from '../../src/chat/web/page/texts.ts'
 import { forPeople, type Message } from '../../src/core/message.ts'
 import { withHintButtons } from '../../src/dialog/buttons/hint-buttons.ts'
+import { withWordedButtons } from '../../src/syntax/labels/buttons.ts'
 import { spellMessage } from '../../src/syntax/spell-message.ts'
 import { CommandHarness, catalogue, strings } from './fixtures/harness.ts'
 
@@ -12,7 +13,7 @@ afterAll(() => harness.close())
 const firstColumn = ({ table }: Message): string[] => table?.rows.map(([first]) => first!) ?? []
 const linesOf = ({ actions = [] }: Message): (string | undefined)[] => actions.map(({ line }) => line)
 const sayInSpanish = async (line: string): Promise<Message> =>
-  forPeople(spellMessage(await harness.say(line), 'es', catalogue))
+  forPeople(spellMessage(withWordedButtons(await harness.say(line), 'es', catalogue), 'es', catalogue))
 
 describe('help', () => {
   test('begins with plain words and the main job', async () => {
@@ -153,7 +154,9 @@ describe('the hint of a refusal', () => {
 
     expect(card.error).toMatchObject({ code: 'bad-argument', hint: 'ayuda vm cambiar', commands: ['ayuda vm cambiar'] })
     expect(card.error?.fields?.memory).toMatch(/^memoria: «mucha»/)
-    expect(card.actions).toEqual([{ id: 'run.help.vm.set', label: 'ayuda vm cambiar', line: 'ayuda vm cambiar' }])
+    expect(card.actions).toEqual([
+      { id: 'run.help.vm.set', label: 'Ayuda: Cambiar un guest', line: 'ayuda vm cambiar' },
+    ])
   })
 
   test('offers no command that needs a role which its reader lacks', async () => {

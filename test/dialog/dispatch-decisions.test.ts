@@ -385,7 +385,7 @@ describe.concurrent('a requester whom nobody else can approve', () => {
     test('types the name, and nothing else carries it out', async () => {
       const { toy, card, type } = await askForName()
       expect(await toy.message(card)).toMatchObject({
-        form: { fields: [{ type: 'text', required: true, label: 'Type 100 to confirm' }] },
+        form: { fields: [{ type: 'text', required: true, label: 'Name', hint: 'Type 100 to confirm' }] },
         actions: [{ id: 'form.submit', plan: expect.any(String) }, { id: 'cancel' }],
       })
       await toy.say('web:ana', 'yes')

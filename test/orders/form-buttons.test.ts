@@ -37,6 +37,27 @@ test.each([
   expect(harness.enqueued).toEqual([])
 })
 
+test('a listed host is joined without a form, and the form of a join still takes an address', async () => {
+  harness.hosts.push({ name: 'pve4', endpoint: harness.sim.endpoints[0]! })
+  const question = await press('cluster info', 'Join pve4')
+  const host = findField(await harness.say('cluster join', 'admin'), 'host')
+  harness.hosts.pop()
+
+  expect(question.actions?.map(({ id }) => id)).toEqual(['confirm', 'cancel'])
+  expect(harness.enqueued).toEqual([])
+  expect(host).toEqual({
+    name: 'host',
+    label: 'Host',
+    hint: 'Its address, such as 10.0.0.4, or a name: pve4',
+    type: 'text',
+    required: true,
+  })
+})
+
+test('a form that a sentence opens has the title of its act', async () => {
+  expect(await harness.say('I need a new vm')).toMatchObject({ title: 'Create a VM', form: {} })
+})
+
 test('a viewer is offered no change, and gets no form from the button of a colleague', async () => {
   for (const line of ['ha groups', 'cluster info', 'vm list template:yes', 'storage contents content:iso']) {
     expect((await harness.say(line, 'viewer')).actions, line).toBeUndefined()
@@ -85,16 +106,18 @@ test.each([
 
 test('a form asks yes or no in the words of its reader', async () => {
   const findLabels = async (path: string, wanted: string, language: 'en' | 'es') => {
-    const fields = await buildFormFields(harness.services.catalogue.commandAt(path), {}, language, undefined)
-    const { label, options } = fields.find(({ name }) => name === wanted)!
-    return [label, ...options!.map((option) => `${option.value}=${option.label}`)]
+    const fields = await buildFormFields(harness.services.catalogue.get(path)!, {}, language, undefined)
+    const { label, hint, options } = fields.find(({ name }) => name === wanted)!
+    return [label, hint, ...options!.map((option) => `${option.value}=${option.label}`)]
   }
   expect(await findLabels('ha group set', 'restricted', 'en')).toEqual([
-    'Its guests never run on other nodes',
+    'Restricted',
+    'Yes: its guests never run on other nodes',
     'true=Yes',
     'false=No',
   ])
   expect(await findLabels('vm list', 'template', 'es')).toEqual([
+    'Plantilla',
     'Sí: solo plantillas; No: sin plantillas',
     'true=Sí',
     'false=No',

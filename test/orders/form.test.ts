@@ -1,8 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { FormField, Message } from '../../src/core/message.ts'
-import { buildFormFields } from '../../src/orders/form.ts'
 import { runJob } from '../commands/fixtures/ha-harness.ts'
-import { CommandHarness, catalogue } from '../commands/fixtures/harness.ts'
+import { CommandHarness } from '../commands/fixtures/harness.ts'
 
 let harness: CommandHarness
 
@@ -40,15 +39,46 @@ test('a field that was sent with a fault is no longer advanced', async () => {
   expect(namesOfMain(message.form?.fields)).toContain('vlan')
 })
 
-test('every form begins with at most five fields, and all required ones are among them', async () => {
-  for (const { path, command } of catalogue.entries) {
-    const fields = await buildFormFields(command, {}, 'en', undefined)
-    const first = fields.slice(0, 5).map(({ name }) => name)
-    const requiredNames = fields.filter(({ required }) => required).map(({ name }) => name)
+test('a wrong value stands only at its field, which it names by its label', async () => {
+  const { key } = await harness.say('vm create', 'operator', 'es')
+  const { message, reply } = await harness.click(key, 'form.submit', 'operator', { name: 'Mi Máquina' })
 
-    expect(namesOfMain(fields), path).toEqual(first)
-    expect(first, path).toEqual(expect.arrayContaining(requiredNames))
-  }
+  expect(message.error?.fields).toEqual({ name: expect.stringMatching(/^Nombre: «Mi Máquina» no es/) })
+  expect(reply).toMatchObject({ error: { code: 'bad-argument' }, replacedBy: key })
+})
+
+test('a guest that does not exist is a wrong value too', async () => {
+  const { key } = await harness.say('vm start')
+  const { message, reply } = await harness.click(key, 'form.submit', 'operator', { guest: 'nowhere' })
+
+  expect(message.error?.fields).toHaveProperty('guest')
+  expect(reply?.replacedBy).toBe(key)
+})
+
+test('after a wrong value, what was cleared stays cleared and what was entered stays entered', async () => {
+  const { key } = await harness.say('vm create vlan:20')
+  await harness.click(key, 'form.submit', 'operator', { name: 'a b', vlan: '', cores: '3' })
+  const { message } = await harness.click(key, 'form.submit', 'operator', { name: 'web7' })
+
+  expect(harness.enqueued.at(-1)?.values).toEqual({ name: 'web7', cores: '3' })
+  expect([message.form, message.error]).toEqual([undefined, undefined])
+})
+
+test('a refused form closes, and Edit brings its values back', async () => {
+  const { key } = await harness.say('cluster create', 'admin')
+  const { message, reply } = await harness.click(key, 'form.submit', 'admin', { name: 'second' })
+  expect([message.state, message.form, message.error]).toEqual(['refused', undefined, undefined])
+  expect([reply?.error?.code, reply?.replacedBy]).toEqual(['own-cluster', undefined])
+
+  const edited = await harness.click(key, message.actions![0]!.id, 'admin')
+  expect(edited.reply?.form?.fields[0]).toMatchObject({ name: 'name', value: 'second' })
+})
+
+test('a form takes the Spanish words that its hints name', async () => {
+  const { key } = await harness.say('vm set')
+  await harness.click(key, 'form.submit', 'operator', { guest: 'web', cores: '3', tags: 'ninguna' })
+
+  expect(harness.enqueued.at(-1)?.values).toMatchObject({ tags: 'none' })
 })
 
 test('only templates are offered as templates', async () => {

@@ -25,7 +25,7 @@ export default defineCommand({
   args: z.object({
     name: arg.text(),
     nodes: arg.text({ lists: 'rankedNodes' }),
-    guests: arg.text({ lists: 'guestsWithHa' }).optional(),
+    guests: arg.text({ lists: 'guests' }).optional(),
     restricted: arg.boolean().optional(),
     nofailback: arg.boolean().optional(),
   }),

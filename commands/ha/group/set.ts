@@ -24,7 +24,7 @@ export default defineCommand({
   args: z.object({
     name: arg.text({ names: 'group' }),
     nodes: arg.text({ lists: 'rankedNodes' }).optional(),
-    guests: arg.text({ lists: 'guestsWithHa' }).optional(),
+    guests: arg.text({ lists: 'guests' }).optional(),
     restricted: arg.boolean().optional(),
     nofailback: arg.boolean().optional(),
   }),

@@ -62,7 +62,7 @@ interface ArgMeta {
   /** What a text names: an HA group, or a host that has yet to join. */
   names?: 'group' | 'host'
   /** What a text lists. A form offers the items to be ticked. */
-  lists?: 'rankedNodes' | 'guestsWithHa' | 'guestsWithoutHa'
+  lists?: 'rankedNodes' | 'guests' | 'guestsWithoutHa'
 }
 
 const maxTextLength = 2000

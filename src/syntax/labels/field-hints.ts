@@ -60,15 +60,19 @@ const rulesByKind: Wordings = {
 }
 
 const hints: Wordings = {
-  balloon: ['Such as 1G, or off', 'Como 1G, o desactivado'],
   agent: ['Whether the QEMU guest agent is installed in the VM', 'Si la VM tiene instalado el agente de QEMU'],
+  balloon: ['Such as 1G, or off', 'Como 1G, o desactivado'],
+  boot: ['Such as scsi0,ide2', 'Como scsi0,ide2'],
   gateway: ['An address such as 10.0.0.1', 'Una dirección como 10.0.0.1'],
   group: ['Decides which nodes the guest prefers', 'Decide qué nodos prefiere el guest'],
+  image: ['Ready without an installation', 'Lista sin instalación'],
   onboot: ['Whether it starts with its node', 'Si se inicia junto con su nodo'],
   prefer: ['Another way to name the HA group', 'Otra forma de indicar el grupo de HA'],
   seen: ['The id that the test of the realm has shown', 'El id que mostró la prueba del dominio'],
+  startup: ['Such as 2, or order=2,up=30,down=60, or none', 'Como 2, u order=2,up=30,down=60, o none'],
   state: ['A stopped guest is recovered, but not started', 'Un guest detenido se recupera, pero no se inicia'],
 
+  'access realm add:base': ['Such as dc=school,dc=example', 'Como dc=colegio,dc=example'],
   'access realm add:mode': ['Plain LDAP is not encrypted', 'LDAP simple no va cifrado'],
   'access realm add:type': ['The kind of directory server', 'La clase de servidor de directorio'],
   'audit export:format': [
@@ -76,12 +80,16 @@ const hints: Wordings = {
     'Markdown es una tabla; JSON incluye las firmas',
   ],
   'backup run:mode': ['Only a snapshot does not interrupt the guest', 'Solo la instantánea no interrumpe al guest'],
-  'class:what': ['It applies to every practice cluster', 'Vale para todos los clústeres de práctica'],
+  'ceph:disks': [
+    'Such as pve1:sdb,pve2:sdc, or sdb on each node. Default: all empty ones',
+    'Como pve1:sdb,pve2:sdc, o sdb en cada nodo. Por defecto: todos los vacíos',
+  ],
   'class exam:action': ['Default: show the state', 'Por defecto: mostrar el estado'],
   'class export:what': [
     'Results are CSV; grades are a workbook',
     'Los resultados son un CSV; las notas, un libro de Excel',
   ],
+  'class:what': ['It applies to every practice cluster', 'Vale para todos los clústeres de práctica'],
   'cluster join:host': ['Its address, such as 10.0.0.4', 'Su dirección, como 10.0.0.4'],
   'cluster remove:replication': ['Those that replicate to this node', 'Los que replican hacia este nodo'],
   'ct create:key': ['The public key, on one line', 'La clave pública, en una línea'],
@@ -92,17 +100,35 @@ const hints: Wordings = {
     'Freeze: HA guests cannot start or stop. Ignore: you manage them by hand',
     'Congelar: los guests con HA no se inician ni se detienen. Ignorar: los manejas tú',
   ],
+  'ha group create:name': [
+    'Letters, digits and hyphens, a letter first',
+    'Letras, cifras y guiones; empieza con una letra',
+  ],
   'ha policy:to': ['Default: show the present policy', 'Por defecto: mostrar la política actual'],
+  'ha set:comment': ['The word none removes it', 'La palabra none lo quita'],
   'ha unrule:rule': ['Its name in the list of HA rules', 'Su nombre en la lista de reglas de HA'],
   'impact:storage': ['Only for a storage loss', 'Solo para una pérdida de almacenamiento'],
   'incident export:format': ['Markdown is a table', 'Markdown es una tabla'],
   'language:language': ['Default: show the current language', 'Por defecto: mostrar el idioma actual'],
+  'learn answer:letter': ['The letter of your choice', 'La letra de tu opción'],
+  'learn cut:what': ['What the node loses', 'Lo que pierde el nodo'],
   'learn exam:what': ['Default: start the exam, or show it', 'Por defecto: empezar el examen o mostrarlo'],
   'node log:boot': [
     'The previous one has the log before the last restart',
     'El anterior tiene el registro previo al último reinicio',
   ],
+  'node prepare:dns': ['An address such as 10.0.0.1', 'Una dirección como 10.0.0.1'],
+  'node prepare:host': ['Its name in quorum.yaml', 'Su nombre en quorum.yaml'],
   'oncall maintenance:for': ['No alerts are sent for this long', 'Durante este tiempo no se envían alertas'],
+  'storage add:export': [
+    'The path on the NFS server, such as /volume1/vms',
+    'La ruta en el servidor NFS, como /volume1/vms',
+  ],
+  'storage add:id': ['Letters, digits and hyphens, a letter first', 'Letras, cifras y guiones; empieza con una letra'],
+  'storage add:namespace': [
+    'Only for Proxmox Backup Server and Ceph RBD',
+    'Solo para Proxmox Backup Server y Ceph RBD',
+  ],
   'storage add:type': [
     'NFS is the simplest that all nodes can share',
     'NFS es el más simple que todos los nodos pueden compartir',
@@ -117,6 +143,11 @@ const hints: Wordings = {
     'Windows gets drivers, Windows 11 also UEFI and a TPM',
     'Windows recibe controladores; Windows 11, también UEFI y TPM',
   ],
+  'vm migrate:local': [
+    'Needed if a disk is not on shared storage',
+    'Hace falta si un disco no está en almacenamiento compartido',
+  ],
+  'vm set:cores': ['Default: no change', 'Por defecto: sin cambio'],
   'vm set:tags': ['All its tags, with commas, or none', 'Todas sus etiquetas, con comas, o ninguna'],
   'vm snapshot:name': [
     '2 to 40 letters, digits and hyphens, a letter first',

@@ -123,7 +123,7 @@ describe('a command that lacks something', () => {
     await slack.until(() => slack.messages('ops').length === 2)
     await slack.mention({ user: 'luis', channel: 'ops', text: 'vm create', threadTs: root.ts })
     const thread = () => slack.messages('ops').find(({ ts }) => ts === root.ts)!
-    const card = await slack.until(() => thread().replies.find((reply) => read(reply).includes('still needs')))
+    const card = await slack.until(() => thread().replies.find((reply) => read(reply).includes('Create a VM')))
     expect(slack.view('luis')).toBeUndefined()
     await slack.click({ user: 'ana', target: card, actionId: 'form.submit' })
     await slack.until(() => slack.ephemerals('ana').length === 1)
@@ -139,7 +139,7 @@ describe('a command that lacks something', () => {
     await open({}, { withWorker: false })
     slack.error('views.open', 'expired_trigger_id')
     await slack.slash('/pve', 'vm create', { user: 'luis', ...ops })
-    const card = await cardWith(slack, 'ops', 'still needs')
+    const card = await cardWith(slack, 'ops', 'Create a VM')
     await slack.until(() => slack.calls('views.open').length === 1)
     expect(slack.view('luis')).toBeUndefined()
     await slack.click({ user: 'luis', target: card, actionId: 'form.submit' })
