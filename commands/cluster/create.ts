@@ -6,6 +6,9 @@
  *
  * The first node must be the host that answers Quorum's requests, because Quorum could not see a cluster on any other.
  * workers/cluster/cluster-create.ts creates it and waits for quorum; `cluster join` adds the other nodes.
+ *
+ * Only root may create a cluster. Where quorum.yaml has `root:` or lists the host, the job is for a worker with `--root`.
+ * Elsewhere, as after `quorum setup`, the requester enters the password.
  */
 
 import { z } from 'zod'
@@ -15,6 +18,7 @@ import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
+import type { Services } from '../../src/core/services.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { members } from '../../src/core/work/subjects.ts'
 import clusterCreate from '../../workers/cluster/cluster-create.ts'
@@ -52,6 +56,7 @@ export default defineCommand({
         restarts: 'The Proxmox services on {first} restart: it does not answer for some seconds. Guests keep running.',
         one: 'Only one corosync link: if its network fails, the nodes lose contact. To add a second one: {link}:ADDRESS',
         forever: 'The name cannot be changed later.',
+        password: "After you confirm, you enter root's password of {first} outside the chat. Quorum does not keep it.",
         clickMenu: 'Datacenter → Cluster → "Create Cluster"',
         clickFill: 'Cluster Name: {name}; choose the address of each link, then "Create"',
       },
@@ -82,6 +87,8 @@ export default defineCommand({
           'Los servicios de Proxmox en {first} se reinician: no responde durante unos segundos. Los guests siguen en ejecución.',
         one: 'Un solo enlace de corosync: si su red falla, los nodos pierden contacto. Para agregar otro: {link}:ADDRESS',
         forever: 'El nombre no se puede cambiar después.',
+        password:
+          'Después de confirmar, ingresas la contraseña de root de {first} fuera del chat. Quorum no la conserva.',
         clickMenu: 'Datacenter → Cluster → «Create Cluster»',
         clickFill: 'Cluster Name: {name}; elige la dirección de cada enlace y luego «Create»',
       },
@@ -114,7 +121,7 @@ export default defineCommand({
 
     if (name.length > maxNameLength) {
       const shorter = name.slice(0, maxNameLength).replace(/-+$/, '')
-      throw userError('long-name', { name, first, shorter, most: maxNameLength, length: name.length })
+      throw userError('long-name', { arg: 'name', name, first, shorter, most: maxNameLength, length: name.length })
     }
     if (status.cluster) throw new UserError('own-cluster', { node: here, cluster: status.cluster.name })
     if (first !== here) throw userError('other-first', { cluster, here, first, name })
@@ -127,7 +134,13 @@ export default defineCommand({
     const warnings = [translate('restarts', { first }), translate('forever')]
     if (listLinks(links).length < 2) warnings.push(translate('one', { link: link1 === undefined ? 'link1' : 'link0' }))
 
-    return planJob(clusterCreate.job({ name, first, link0, link1 }), {
+    const payload: z.input<typeof clusterCreate.payload> = { name, first, link0, link1 }
+    if (!(await mayHaveStoredPassword(services, cluster, first))) {
+      payload.asksForPassword = true
+      warnings.push(translate('password', { first }))
+    }
+
+    return planJob(clusterCreate.job(payload), {
       title: translate('title', { name, first }),
       node: first,
       fields: [
@@ -142,3 +155,9 @@ export default defineCommand({
     })
   },
 })
+
+/** The bot cannot read a stored password. It sees the entries that can hold one, even while their worker is stopped. */
+async function mayHaveStoredPassword(services: Services, cluster: string, host: string): Promise<boolean> {
+  const hasEntry = services.clustersWithRootEntry.includes(cluster) || services.hosts.some(({ name }) => name === host)
+  return hasEntry || (await services.hasRootWorker(cluster))
+}

@@ -30,6 +30,8 @@ declare module '../core/services.ts' {
     strings: Record<Language, Strings>
     /** The clusters of the configuration. */
     clusterNames: readonly string[]
+    /** Those that have `root:` there. */
+    clustersWithRootEntry: readonly string[]
     /** The clusters are simulated, in the lab or for a student. Then nobody may make Quorum connect to another host. */
     isSimulated: boolean
     /** The hosts of the configuration, whether they are in a cluster or not. */

@@ -37,8 +37,11 @@ export const baseJobPermissions: readonly Permission[] = [readPermissions.guests
 /** Whether a job, or one of its parts, makes a call that only root@pam can make: it needs a worker with root's password. */
 export function isForRoot({ worker, payload }: JobRequest): boolean {
   if (worker.parts) return worker.parts(payload).some(isForRoot)
-  return worker.needsRoot?.(payload) ?? worker.permissions?.some((permission) => 'rootOnly' in permission) ?? false
+  return worker.needsRoot?.(payload) ?? hasRootOnlyCall(worker)
 }
+
+export const hasRootOnlyCall = ({ permissions = [] }: Pick<Worker, 'permissions'>): boolean =>
+  permissions.some((permission) => 'rootOnly' in permission)
 
 /** Whether a worker's jobs change access rights, for which there is a separate token. */
 export const isForAccess = ({ permissions }: Pick<Worker, 'permissions'>): boolean =>

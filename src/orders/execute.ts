@@ -18,7 +18,7 @@ import { requireSameGuests } from '../core/guests/guest-identity.ts'
 import type { Locale } from '../core/language.ts'
 import type { Field, Message } from '../core/message.ts'
 import { jobIdOf, type Order, type OrderedJob, type PendingOrder, settlePlacement } from '../core/order.ts'
-import { isForRoot } from '../core/permissions.ts'
+import { hasRootOnlyCall, isForRoot } from '../core/permissions.ts'
 import { roleToRequest } from '../core/roles.ts'
 import { pinDay } from '../core/values/pin-day.ts'
 import { convertArguments, listMissingArguments } from '../syntax/parse.ts'
@@ -312,5 +312,6 @@ async function prepareJob(
 const maxShellCharacters = 400
 
 export function listRootShellLines({ job, explain: { shell } }: RunPlan): string[] | undefined {
-  return isForRoot(job) && shell.join('\n').length <= maxShellCharacters ? shell : undefined
+  const mayLogInAsRoot = isForRoot(job) || hasRootOnlyCall(job.worker)
+  return mayLogInAsRoot && shell.join('\n').length <= maxShellCharacters ? shell : undefined
 }

@@ -82,6 +82,7 @@ export function startDispatch() {
   const log = new MemoryLog(new Chain(randomBytes(32), 'matrix'))
   const known: Partial<DispatchServices> = {
     cardClicks: [drillClicks, incidentClicks],
+    clustersWithRootEntry: [],
     clusterNames: ['main'],
     oncall: new Proxy({ now: Date.now } as Oncall, { get: (own, name) => own[name as keyof Oncall] ?? touch }),
     health: new Proxy({ now: Date.now } as HealthStore, {

@@ -5,18 +5,26 @@
  * membership) and pmxcfs (the shared configuration), and the API refuses tokens meanwhile. So the job polls until the
  * host has quorum, a majority of the votes, and then until the task has ended, which may still restart them.
  *
+ * A job with `asksForPassword` declares no need for root. Any worker can run it, and it cannot reach a configured password.
+ *
  * After a crash the job logs in again, asking for the password if it is not configured, and finds its `clustercreate`
  * task by the cluster's name.
  */
 import { z } from 'zod'
-import { logInAsRoot, readFailure, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
+import {
+  createLoginsByEnteredPassword,
+  logInAsRoot,
+  readFailure,
+  readRootPassword,
+} from '../../src/cluster/hosts/root-login.ts'
 import { findWrongHostsEntry, refuseForeignLinks } from '../../src/cluster/nodes/membership/join-rules.ts'
 import { completeLinks } from '../../src/cluster/nodes/membership/links.ts'
+import { clusterErrorsEn, clusterErrorsEs } from '../../src/cluster/nodes/membership/texts.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { bootLimitMs } from '../../src/core/evidence/node-boot.ts'
 import { hasSucceeded } from '../../src/core/evidence/task-exit.ts'
 import { membershipChanges, membershipTimeoutMs } from '../../src/core/expected.ts'
-import { known, type Observed, observe, unobserved } from '../../src/core/observed.ts'
+import { bestEffort, known, type Observed, observe, unobserved } from '../../src/core/observed.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { ClusterStatus } from '../../src/proxmox/port.ts'
@@ -32,8 +40,12 @@ export default defineWorker({
     link1: z.string().optional(),
     /** More hosts join right after this job, so the warning about a single node is omitted. */
     more: z.boolean().optional(),
+    /** The requester enters root's password, outside of the chat. */
+    asksForPassword: z.literal(true).optional(),
   }),
   permissions: [{ rootOnly: 'POST /cluster/config' }, { path: '/', privileges: ['Sys.Audit'] }],
+  needsRoot: ({ asksForPassword }) => !asksForPassword,
+  needsPerson: ({ asksForPassword }) => asksForPassword === true,
   locks: () => ['cluster'],
   unstoppable: true,
   text: {
@@ -46,10 +58,14 @@ export default defineWorker({
       },
       done: 'Cluster {name} created: {first} has quorum',
       strings: {
-        alone: 'The cluster has only one node. To add another: cluster join HOST',
+        alone: 'The cluster has only one node.',
         stands: '{first} is in the cluster {name}',
       },
       errors: {
+        'create-mistyped-password': {
+          says: clusterErrorsEn['root-password'].says,
+          hint: 'cluster create {nameAndLinks}',
+        },
         'create-failed': {
           says: 'Proxmox reported an error while creating {name}.',
           hint: 'pvecm status; journalctl -u corosync -u pve-cluster   # on {first}',
@@ -69,10 +85,14 @@ export default defineWorker({
       },
       done: 'Clúster {name} creado: {first} tiene quórum',
       strings: {
-        alone: 'El clúster tiene un solo nodo. Para agregar otro: cluster join HOST',
+        alone: 'El clúster tiene un solo nodo.',
         stands: '{first} está en el clúster {name}',
       },
       errors: {
+        'create-mistyped-password': {
+          says: clusterErrorsEs['root-password'].says,
+          hint: 'cluster create {nameAndLinks}',
+        },
         'create-failed': {
           says: 'Proxmox informó un error al crear {name}.',
           hint: 'pvecm status; journalctl -u corosync -u pve-cluster   # en {first}',
@@ -87,7 +107,7 @@ export default defineWorker({
   async run({
     payload,
     proxmox,
-    root,
+    root: configuredRoot,
     strings,
     job,
     runStep,
@@ -104,9 +124,18 @@ export default defineWorker({
     // Earlier releases stored `true` as the result of this step.
     const links = hostCheck.links ?? { link0, link1 }
 
+    const root = payload.asksForPassword ? createLoginsByEnteredPassword(proxmox) : configuredRoot
     const login = { host: first, cluster: job.cluster }
     const password = await readRootPassword({ root, strings, secret }, 'password', login)
-    const host = await logInAsRoot(root, login, password)
+    const host = await logInAsRoot(root, login, password).catch((error: unknown) => {
+      const wasMistyped = error instanceof UserError && error.code === 'root-password' && !root.password(login)
+      if (!wasMistyped) throw error
+
+      // The usual advice is `job retry`, which does not repeat a job that was confirmed.
+      const typedLinks = Object.entries({ link0, link1 }).flatMap(([link, ip]) => (ip ? `${link}:${ip}` : []))
+      const nameAndLinks = [name, ...typedLinks].join(' ')
+      throw userError('create-mistyped-password', { place: first, nameAndLinks }).withCode('root-password')
+    })
 
     try {
       await expectChanges(membershipChanges(first), { forMs: membershipTimeoutMs })
@@ -160,7 +189,7 @@ export default defineWorker({
 
 /**
  * Returns the corosync links that the cluster is created with.
- * @throws UserError if another host answers, if it is in another cluster, or if its addresses do not fit
+ * @throws UserError if another host answers, if it is in another cluster, if its addresses do not fit, or if root has a second factor
  */
 async function checkHost(
   proxmox: ProxmoxPort,
@@ -179,6 +208,10 @@ async function checkHost(
 
   const wrongAddress = findWrongHostsEntry({ name: first, hosts, addresses })
   if (wrongAddress !== undefined) throw new UserError('join-hosts-file', { host: first, address: wrongAddress })
+
+  // Nobody should enter a password that cannot be used.
+  const hasSecondFactor = await bestEffort(proxmox.hasSecondFactor('root@pam'), 'with one, the login fails instead')
+  if (hasSecondFactor) throw new UserError('second-factor-in-job', { place: first }).withCode('root-second-factor')
 
   return { links: completeLinks(payload, { name: first, ip: localNode?.ip }) }
 }

@@ -54,7 +54,7 @@ export default defineWorker({
           '{host} had a vote but no valid certificate, so the other nodes could not use its API. Restarting pveproxy on {host} created it.',
         taskFailed:
           'The Proxmox task ended with an error, although {host} has a vote and its API answers: {failure}. To complete its files: `pvecm updatecerts` on {host}',
-        two: 'The cluster has two nodes: if one fails, quorum is lost. To add a third: cluster join HOST',
+        two: 'The cluster has two nodes: if one fails, quorum is lost.',
         pin: 'Add the new fingerprint of {host}, reported by {by}, under `tls: fingerprints:` of the cluster in quorum.yaml.',
         unproven: '{host} does not show the certificate yet that the cluster has for it. To compare: pvenode cert info',
         listed: '{host} is in the configuration of {cluster}, {state}',
@@ -82,7 +82,7 @@ export default defineWorker({
           '{host} tenía voto pero no un certificado válido, así que los otros nodos no podían usar su API. Al reiniciar pveproxy en {host} se creó.',
         taskFailed:
           'La tarea de Proxmox terminó con un error, aunque {host} tiene voto y su API responde: {failure}. Para completar sus archivos: `pvecm updatecerts` en {host}',
-        two: 'El clúster tiene dos nodos: si falla uno, se pierde el quórum. Para agregar un tercero: cluster join HOST',
+        two: 'El clúster tiene dos nodos: si falla uno, se pierde el quórum.',
         pin: 'Agrega la huella digital nueva de {host}, informada por {by}, bajo `tls: fingerprints:` del clúster en quorum.yaml.',
         unproven:
           '{host} todavía no muestra el certificado que el clúster tiene para él. Para comparar: pvenode cert info',

@@ -62,6 +62,7 @@ export function createDispatchServices(parts: {
     strings,
     clusters: readers,
     clusterNames: readers.names,
+    clustersWithRootEntry: config.clusters.filter(({ root }) => root !== undefined).map(({ name }) => name),
     isSimulated: environment.labControl !== undefined,
     cardClicks: listCardClicks(runtime),
     hosts: config.hosts.map(({ name, endpoint, cluster }) => ({ name, endpoint, cluster })),

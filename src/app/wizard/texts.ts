@@ -138,8 +138,8 @@ const en = {
   tokensTested: 'Proxmox tokens tested: {tokens}',
   saved: 'Settings saved in {configPath}\nSecrets saved in {envPath}. Keep a copy in a safe place.',
   shadowed: 'This shell has another {name}, which wins over the saved one. Before you start: unset {name}',
-  slackNext: 'Next step: quorum start. Then type /pve status in the channel.',
-  discordNext: 'Next step: quorum start. Then type /status in the channel.',
+  slackNext: 'Next step: quorum start. Then type /pve help in the channel.',
+  discordNext: 'Next step: quorum start. Then type /help in the channel.',
   webNext: 'Next step: quorum start. Then, in another terminal: quorum web-login {name}',
   keepNext: 'Next step: quorum start. If Quorum is running, restart it.',
 
@@ -287,8 +287,8 @@ const es = defineTranslation(en, {
   saved:
     'Configuración guardada en {configPath}\nSecretos guardados en {envPath}. Conserva una copia en un lugar seguro.',
   shadowed: 'Esta consola tiene otro valor de {name}, que prevalece sobre el guardado. Antes de iniciar: unset {name}',
-  slackNext: 'Siguiente paso: quorum start. Luego escribe /pve status en el canal.',
-  discordNext: 'Siguiente paso: quorum start. Luego escribe /status en el canal.',
+  slackNext: 'Siguiente paso: quorum start. Luego escribe /pve help en el canal.',
+  discordNext: 'Siguiente paso: quorum start. Luego escribe /help en el canal.',
   webNext: 'Siguiente paso: quorum start. Luego, en otra terminal: quorum web-login {name}',
   keepNext: 'Siguiente paso: quorum start. Si Quorum está en ejecución, reinícialo.',
 

@@ -129,6 +129,8 @@ Proxmox refuses some calls to every token, even to a token of root. They need \`
 One is the restore of a guest with bind mounts, \`lxc.*\` settings, or USB or PCI devices. The others are:
 
 ${rootCalls.join('\n')}
+
+\`cluster create\` and a join by address also work without \`--root\`: they [ask for the password](../guide/cluster.md#enter-roots-password).
 `
 }
 

@@ -11,16 +11,30 @@ import { bestEffort } from '../../core/observed.ts'
 import type { Values } from '../../core/placeholders.ts'
 import type { ProxmoxRootPort, Strings } from '../../core/ports.ts'
 import type { Secret } from '../../core/secret.ts'
+import type { ProxmoxWriter } from '../../proxmox/port.ts'
 
 type LoginTarget = Parameters<ProxmoxRootPort['open']>[0]
 export type RootClient = ReturnType<ProxmoxRootPort['open']>
+type RootLogins = Pick<ProxmoxRootPort, 'open' | 'password'>
 
 /** The part of a worker's context that `readRootPassword` uses. */
 interface Context {
-  root: ProxmoxRootPort
+  root: RootLogins
   strings: Strings
   secret(step: string, ask: { purpose: string; label: string }): Promise<Secret>
 }
+
+/**
+ * Logins on a cluster's own nodes that need no worker with `--root`, because they know no configured password.
+ * They use the addresses and certificates that the cluster's token uses.
+ */
+export const createLoginsByEnteredPassword = (proxmox: ProxmoxWriter): RootLogins => ({
+  password: () => undefined,
+  open({ host }, enteredPassword) {
+    if (!enteredPassword) throw new Error(`nobody has entered root's password of ${host}`)
+    return proxmox.openAsRoot(host, enteredPassword)
+  },
+})
 
 /** The configured password, or else the one that the requester enters outside of the chat in this step. */
 export async function readRootPassword(
@@ -38,7 +52,7 @@ export async function readRootPassword(
  * @throws UserError `root-password`, `root-second-factor`, `root-other-host`
  */
 export async function logInAsRoot(
-  root: ProxmoxRootPort,
+  root: RootLogins,
   place: LoginTarget,
   password: Secret,
   errorValues: Values = {},
