@@ -57,7 +57,7 @@ describe('a command that lacks something', () => {
   test('opens a modal with live lists at once; filled in, it runs on the same card', async () => {
     await open()
     const view = await openModal(slack, 'vm create memory:1G', { user: 'luis', ...ops })
-    expect(view.title).toBe('/pve vm create')
+    expect(view.title).toBe('Create a VM')
     const kinds = Object.fromEntries(
       elementsOf(await showAllFields('luis')).map(({ actionId, element }) => [actionId, element.type]),
     )
@@ -103,7 +103,7 @@ describe('a command that lacks something', () => {
     expect(fieldsOf('luis')).not.toContain('pool')
 
     await slack.submit({ user: 'luis', values: { id: 'fast', type: 'zfspool' } })
-    expect(fieldsOf('luis')[5]).toBe('pool')
+    expect(fieldsOf('luis').at(-1)).toBe('pool')
     expect(slack.view('luis')!.blocks.find(({ block_id }) => block_id === 'pool')).toHaveProperty('hint')
     expect(slack.violations).toEqual([])
   })
@@ -111,7 +111,7 @@ describe('a command that lacks something', () => {
   test('closing the modal drops the command, in the language of the one who typed it', async () => {
     await open(anaInSpanish(), { withWorker: false })
     await openModal(slack, 'vm create', { user: 'ana', ...ops })
-    await cardWith(slack, 'ops', 'vm crear')
+    await cardWith(slack, 'ops', 'Crear una VM')
     await slack.closeView('ana')
     await cardWith(slack, 'ops', 'Cancelad')
     expect(slack.violations).toEqual([])
