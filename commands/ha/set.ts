@@ -19,13 +19,8 @@ import {
 } from '../../src/cluster/guests/ha-state.ts'
 import { formatRankedNodes } from '../../src/cluster/ha/affinity.ts'
 import { type ResourceSettings, toResourceSettings, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
-import {
-  isInError,
-  isStartedState,
-  moveWarnings,
-  planChanges,
-  refuseConflicts,
-} from '../../src/cluster/ha/config-plan.ts'
+import { isInError, moveWarnings, planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
+import { isStartedState } from '../../src/cluster/ha/due-moves.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { settleLeavingGroup } from '../../src/cluster/ha/settle-request.ts'
@@ -108,6 +103,7 @@ export default defineCommand({
     group: arg.text({ names: 'group' }).optional(),
   }),
   positionals: ['guest'],
+  mainArguments: ['state', 'group'],
   text,
   phrases: {
     en: [

@@ -45,7 +45,7 @@ describe.each(['7.2', '8.4', '9.2'] as const)('HA groups on Proxmox VE %s', (pve
     ['ha group create none pve1', 'ha-group-reserved'],
     ['ha group create other pve1,PVE1', 'ha-bad-group-nodes'],
     ['ha group create other pve9', 'unknown-node'],
-    ['ha group set shop guests:mail', 'ha-not-managed'],
+    ['ha group set shop guests:9000', 'ha-template'],
     ['ha group set shop', 'ha-nothing-to-change'],
     ['ha group set SHOP', 'ha-nothing-to-change'],
     ['ha add mail group:other', 'ha-no-group'],

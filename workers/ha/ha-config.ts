@@ -45,6 +45,8 @@ const payloadSchema = z.object({
   awaits: AwaitedGuest.optional(),
   /** Further guests that must reach the same state. */
   alsoAwaits: z.array(AwaitedGuest.omit({ state: true })).optional(),
+  /** The group for which the awaited guests were added to HA. */
+  group: z.string().optional(),
 })
 export type HaConfigPayload = z.infer<typeof payloadSchema>
 
@@ -83,6 +85,7 @@ export default defineWorker({
         disabled: 'disabled in HA',
         ignored: 'ignored by HA',
         gone: 'removed from HA',
+        inGroup: '{guests} in group {group}',
         node: 'Node',
         migrated: 'Migrated by HA',
         move: '{name} from {from} to {node}',
@@ -114,6 +117,7 @@ export default defineWorker({
         disabled: 'HA desactivada',
         ignored: 'HA no hace nada',
         gone: 'ya sin HA',
+        inGroup: '{guests} en el grupo {group}',
         node: 'Nodo',
         migrated: 'HA migró',
         move: '{name} de {from} a {node}',
@@ -132,7 +136,7 @@ export default defineWorker({
   },
   async run(context) {
     const { payload, job, proxmox, drafts, applyOnce, runStep, pollUntil, translate, strings, userError } = context
-    const { changes, awaits, alsoAwaits = [], savedDrafts = [], deletedDrafts = [] } = payload
+    const { changes, awaits, alsoAwaits = [], group, savedDrafts = [], deletedDrafts = [] } = payload
 
     for (const [index, haChange] of changes.entries()) {
       const request = {
@@ -219,7 +223,8 @@ export default defineWorker({
       for (const { state, vmid } of services.filter((service) => !isApplied(service)))
         warnings.push(translate('notYet', { state: state === 'gone' ? '?' : state, guest: vmid }))
 
-      const what = guests.map(({ sid, name }) => titleOfSid(sid, name)).join(', ')
+      const titles = guests.map(({ sid, name }) => titleOfSid(sid, name)).join(', ')
+      const what = group === undefined ? titles : translate('inGroup', { guests: titles, group })
       const places = services.filter(isApplied).flatMap(({ name, node }) => {
         if (!node) return []
         return guests.length > 1 ? `${node} (${name})` : node

@@ -20,7 +20,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   subjects: { changes: ['group:{name}', 'ha'], uses: [anyNode] },
-  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     name: arg.text({ names: 'group' }),
     nodes: arg.text({ lists: 'rankedNodes' }).optional(),
@@ -36,7 +36,7 @@ export default defineCommand({
       args: {
         name: 'Name of the group',
         nodes: 'Nodes, with a priority if you like; the highest wins: pve1:2,pve2:1',
-        guests: 'Guests managed by HA to add: 100,101',
+        guests: 'Guests to add: 100,101. Those without HA are added to HA',
         restricted: 'true: its guests never run on other nodes',
         nofailback: 'true: guests do not migrate back when a preferred node returns',
       },
@@ -46,7 +46,7 @@ export default defineCommand({
       args: {
         name: 'Nombre del grupo',
         nodes: 'Nodos, con prioridad si quieres; gana la más alta: pve1:2,pve2:1',
-        guests: 'Guests con HA que se agregan: 100,101',
+        guests: 'Guests que se agregan: 100,101. Los que no tienen HA se agregan a HA',
         restricted: 'true: sus guests nunca se ejecutan en otros nodos',
         nofailback: 'true: los guests no regresan cuando vuelve un nodo preferido',
       },

@@ -5,6 +5,8 @@
  * rule that prefers another node restarts a container there, because containers cannot migrate live. The plan finds
  * both cases and then requires a confirmation.
  */
+
+import { joinFirstNames } from '../../core/cards/name-list.ts'
 import type { RunPlan } from '../../core/command.ts'
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
@@ -14,11 +16,12 @@ import type { Strings } from '../../core/ports.ts'
 import { getConfirmedHaState, type HaSnapshot, refuseFirst, sidOf } from '../guests/ha-state.ts'
 import { receivingNodes } from '../guests/receiving-nodes.ts'
 import { wordUnmanaged } from '../guests/site-advice.ts'
-import { type Affinities, allowedNodes, findNodeAffinity, preferredNodes, toAffinities } from './affinity.ts'
+import { type Affinities, allowedNodes, preferredNodes, toAffinities } from './affinity.ts'
 import { applyChanges, type HaChange } from './changes.ts'
 import { listClicks } from './clicks.ts'
 import { conflictsWith, findConflicts } from './conflicts.ts'
 import { describeChanges, type NameOf, shellCommand } from './describe-changes.ts'
+import { findDueMoves, listConcernedSids, toEffectiveAffinities } from './due-moves.ts'
 import { findFailbackTarget } from './selection.ts'
 
 type SharedPlan = Pick<RunPlan, 'node' | 'fields' | 'warnings' | 'explain' | 'state' | 'risk'>
@@ -38,7 +41,7 @@ export function planChanges(
   const plan: SharedPlan = {
     node: pickClockNode(snapshot),
     fields: describeChanges(changes, strings, nameGuestsOf(snapshot)),
-    warnings: [...downtimeWarnings, ...warnings],
+    warnings: [...downtimeWarnings, ...announceMoves(snapshot, changes, strings), ...warnings],
     explain: { shell: changes.map(shellCommand), clicks: listClicks(changes, strings) },
     state: getConfirmedHaState(snapshot),
   }
@@ -66,28 +69,44 @@ export function isInError({ entries }: HaSnapshot, sid: string): boolean {
   return (entry?.crmState ?? entry?.state) === 'error'
 }
 
-/** Warns if HA migrates the guest as soon as these changes are made. Without a rule, its node is closed to guests. */
+/** Says which guests HA migrates for a group as soon as these changes are made. Those with the same way share a sentence. */
+function announceMoves(snapshot: HaSnapshot, changes: readonly HaChange[], { ha }: Strings): string[] {
+  // Of two guests that must be apart or together both are due, and HA decides which one leaves.
+  if (changes.some((change) => change.what === 'rule' && change.to && change.to.kind !== 'prefer')) return []
+
+  const nameOf = nameGuestsOf(snapshot)
+  const sids = listConcernedSids(toEffectiveAffinities(snapshot, changes), changes)
+  const ways = new Map<string, { node: string; target: string; rule: string; names: string[] }>()
+  for (const { sid, from: node, targets, rule } of findDueMoves(snapshot, sids, changes)) {
+    if (rule === undefined) continue
+
+    const key = [node, rule, ...targets].join()
+    const way = ways.get(key) ?? { node, target: targets.join(` ${ha.warnings.or} `), rule, names: [] }
+    way.names.push(nameOf(sid))
+    ways.set(key, way)
+  }
+  return [...ways.values()].map(({ names, ...way }) =>
+    interpolate(ha.warnings.moves, { ...way, guests: joinFirstNames(names) }),
+  )
+}
+
+/** Warns if HA may take the guest off a node that is closed to guests. `planChanges` announces all other migrations. */
 export function moveWarnings(
   snapshot: HaSnapshot,
   changes: readonly HaChange[],
   { sid, node, failback }: { sid: string; node: string; failback: boolean },
   { ha }: Strings,
 ): string[] {
+  if (receivingNodes(snapshot).includes(node)) return []
+
   const { affinities } = applyChanges(snapshot, changes)
   const preferred = preferredNodes(affinities, sid, receivingNodes(snapshot))
   const hasBetterNode = preferred.length > 0 && !preferred.includes(node)
   const mayStay = !failback && allowedNodes(affinities, sid, [node]).includes(node)
   if (!hasBetterNode || mayStay) return []
 
-  const values = { node, target: preferred.join(', ') }
-  const rule = findNodeAffinity(affinities, sid)?.name
-  return [
-    rule === undefined ? interpolate(ha.warnings.leaves, values) : interpolate(ha.warnings.moves, { ...values, rule }),
-  ]
+  return [interpolate(ha.warnings.leaves, { node, target: preferred.join(', ') })]
 }
-
-/** HA moves only the guests that it keeps running. */
-export const isStartedState = (state: string): boolean => state === 'started' || state === 'enabled'
 
 /**
  * @param mayBeEmpty whether the rule may have no guests. By default a group may, and a rule of Proxmox VE 9 may not.

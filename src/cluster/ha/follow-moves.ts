@@ -11,14 +11,9 @@
 import { hasFailed } from '../../core/evidence/task-exit.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { RunContext, WorkerStrings } from '../../core/worker.ts'
-import { disarmedState, type HaSnapshot, readHa, sidOf, vmidOfSid } from '../guests/ha-state.ts'
-import { receivingNodes } from '../guests/receiving-nodes.ts'
-import { listCompanions, toAffinities } from './affinity.ts'
+import { readHa, sidOf, vmidOfSid } from '../guests/ha-state.ts'
 import type { HaChange } from './changes.ts'
-import { modelManagedGuest } from './cluster-model.ts'
-import { isStartedState } from './config-plan.ts'
-import { findGroup, listGroups } from './groups.ts'
-import { findFailbackTarget } from './selection.ts'
+import { findDueMoves, listConcernedSids, toEffectiveAffinities } from './due-moves.ts'
 
 /** An idle HA needs some rounds of 10 s to take up a guest. */
 const beginTimeoutMs = 60_000
@@ -38,41 +33,20 @@ export type Move = Place & { from: string }
 
 const isMoving = (state: string): boolean => state === 'migrate' || state === 'relocate'
 
-function listChangedSids(snapshot: HaSnapshot, change: HaChange): string[] {
-  if (change.what === 'resource') return [change.id]
-  if (change.what === 'rule') return change.to?.sids ?? []
-  return findGroup(listGroups(snapshot, []), change.id)?.sids ?? []
-}
-
 /** Reads where HA has the guests that these changes concern. */
 async function readPlaces(proxmox: ProxmoxPort, changes: readonly HaChange[]): Promise<Place[]> {
   const snapshot = await readHa(proxmox, proxmox.pace.signal('plan'))
-  const online = receivingNodes(snapshot)
   const names = new Map(snapshot.guests.map((guest) => [sidOf(guest), guest.name]))
   const entries = new Map(snapshot.entries.map((entry) => [entry.sid, entry]))
-  const places = Object.fromEntries(snapshot.guests.map((guest) => [sidOf(guest), { node: guest.node, idle: false }]))
-  const isArmed = disarmedState(snapshot) === undefined
 
-  // Proxmox ignores a rule that has errors. Without failback, it leaves a guest on any node that the rules allow.
-  const rules = snapshot.rules?.filter(({ errors }) => Object.keys(errors).length === 0)
-  const ranked = toAffinities({ ...snapshot, rules })
-  const nodeAffinities = ranked.nodeAffinities
-    .filter(({ strict }) => strict)
-    .map((affinity) => ({ ...affinity, nodes: affinity.nodes.map(({ node }) => ({ node, priority: 0 })) }))
-  const unranked = { ...ranked, nodeAffinities }
-
-  const changedSids = changes.flatMap((change) => listChangedSids(snapshot, change))
-  const sids = new Set(changedSids.flatMap((sid) => listCompanions(ranked, sid)))
-  return snapshot.managed.flatMap((resource) => {
-    const { sid } = resource
+  const sids = listConcernedSids(toEffectiveAffinities(snapshot, []), changes)
+  const misplacedSids = new Set(findDueMoves(snapshot, sids, []).map(({ sid }) => sid))
+  return snapshot.managed.flatMap(({ sid }) => {
     const entry = entries.get(sid)
     if (!entry || !sids.has(sid)) return []
 
     const { node, state = '' } = entry
-    const affinities = modelManagedGuest(resource, entry, snapshot).failback ? ranked : unranked
-    const mayMove = isArmed && isStartedState(resource.state) && state !== 'error' && online.includes(node)
-    const isMisplaced = mayMove && findFailbackTarget({ sid, affinities, places, online, at: node }) !== undefined
-    return { sid, name: names.get(sid) || sid, node, state, isDue: isMisplaced || isMoving(state) }
+    return { sid, name: names.get(sid) || sid, node, state, isDue: misplacedSids.has(sid) || isMoving(state) }
   })
 }
 

@@ -2,7 +2,7 @@
 import { UserError } from '../../core/errors.ts'
 
 /** The plan reads each guest, and its card has warnings for each. */
-const maxFurtherGuests = 10
+export const maxFurtherGuests = 10
 
 /** Lists the guests as they were typed. @throws UserError `ha-too-many-guests` */
 export function listTypedGuests({ guest, guests = '' }: { guest: string; guests?: string | undefined }): string[] {

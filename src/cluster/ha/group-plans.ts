@@ -14,11 +14,18 @@ import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { RankedNode } from '../../proxmox/port.ts'
-import { findNamedGuests, type HaSnapshot, readHa, refuseWithoutQuorum, sidOf } from '../guests/ha-state.ts'
+import {
+  disarmedState,
+  findNamedGuests,
+  type HaSnapshot,
+  readHa,
+  refuseWithoutQuorum,
+  sidOf,
+} from '../guests/ha-state.ts'
 import { formatRankedNodes, parseNodes, sortByPriority } from './affinity.ts'
 import { type HaChange, withoutUnchanged } from './changes.ts'
 import { listClicks } from './clicks.ts'
-import { planChanges, refuseConflicts } from './config-plan.ts'
+import { planChanges, refuseConflicts, summarizeChanges } from './config-plan.ts'
 import { describeChanges, shellCommand } from './describe-changes.ts'
 import type { Draft } from './drafts.ts'
 import {
@@ -32,12 +39,22 @@ import {
   saveAsRule,
   toDraft,
 } from './groups.ts'
+import { checkNewMembers, chooseHaState, readNewMembers, withNewMembers } from './new-members.ts'
 
 type Context = Omit<PlanContext<unknown, CommandStrings>, 'translate'>
 
 /** The worker `ha-config`. It is passed in because files in src/ may not import workers. */
 interface ConfigWorker {
-  job(payload: { changes: HaChange[]; savedDrafts?: Required<Draft>[]; deletedDrafts?: string[] }): JobRequest
+  job(payload: ConfigPayload): JobRequest
+}
+
+interface ConfigPayload {
+  changes: HaChange[]
+  savedDrafts?: Required<Draft>[]
+  deletedDrafts?: string[]
+  awaits?: { sid: string; name: string; state: 'started' }
+  alsoAwaits?: { sid: string; name: string }[]
+  group?: string
 }
 
 /** What the commands for HA groups plan with. */
@@ -62,28 +79,29 @@ interface GroupArguments {
 }
 
 /** Plans to save `currentGroup` with the typed settings. @throws UserError if Proxmox would refuse or ignore the result */
-export function planSavingGroup(
+export async function planSavingGroup(
   worker: ConfigWorker,
   facts: GroupFacts,
   currentGroup: Group,
   args: GroupArguments,
-): Plan {
+): Promise<Plan> {
   const { snapshot, groups, cluster, strings } = facts
   refuseWithoutQuorum(snapshot, cluster)
 
-  const addedSids = findNamedGuests(snapshot, args.guests ?? '', cluster).map(sidOf)
+  const addedGuests = findNamedGuests(snapshot, args.guests ?? '', cluster)
   const group: Group = {
     name: currentGroup.name,
     nodes: args.nodes === undefined ? currentGroup.nodes : resolveNodes(facts, args.nodes),
     strict: args.restricted ?? currentGroup.strict,
     nofailback: args.nofailback ?? currentGroup.nofailback,
-    sids: [...new Set([...currentGroup.sids, ...addedSids])].sort(),
+    sids: [...new Set([...currentGroup.sids, ...addedGuests.map(sidOf)])].sort(),
   }
   if (snapshot.rules && group.sids.length === 0) return planSavingDraft(facts, group)
 
-  const changes = withoutUnchanged(
-    snapshot.rules ? computeRuleChanges(facts, group, args) : saveAsNativeGroup(snapshot, group),
-  )
+  const newMembers = await readNewMembers(facts, addedGuests)
+  const computeChanges = (assumed: HaSnapshot): HaChange[] =>
+    assumed.rules ? computeRuleChanges({ snapshot: assumed, groups }, group, args) : saveAsNativeGroup(assumed, group)
+  const changes = withoutUnchanged(withNewMembers(snapshot, newMembers, computeChanges))
   const isUnchanged = changes.length === 0 && group.nofailback === currentGroup.nofailback
   if (isUnchanged) throw new UserError('ha-nothing-to-change', { what: group.name })
   refuseConflicts(snapshot, changes, group.name)
@@ -91,12 +109,24 @@ export function planSavingGroup(
   const otherDrafts = draftsAfter(groups, changes).filter(({ name }) => name !== group.name)
   const savedDrafts = snapshot.rules ? [...otherDrafts, toDraft(group)] : []
 
-  const plan = planChanges(snapshot, changes, strings, listWarnings(facts, group))
+  const payload: ConfigPayload = { changes, savedDrafts }
+  const [first, ...further] = newMembers
+    .filter((member) => chooseHaState(member) === 'started')
+    .map(({ sid, guest }) => ({ sid, name: guest.name }))
+  if (first && disarmedState(snapshot) === undefined) {
+    payload.awaits = { ...first, state: 'started' }
+    payload.alsoAwaits = further
+    payload.group = group.name
+  }
+
+  const memberWarnings = await checkNewMembers(facts, newMembers, group, changes)
+  const plan = planChanges(snapshot, changes, strings, [...memberWarnings, ...listWarnings(facts, group)])
+  if (newMembers.length > 0) plan.fields = summarizeChanges(snapshot, changes, strings)
   if (currentGroup.sids.length > 0) {
     plan.fields = [...(plan.fields ?? []), { name: strings.ha.labels.guests, value: nameGuests(snapshot, group.sids) }]
   }
 
-  return planJob(worker.job({ changes, savedDrafts }), {
+  return planJob(worker.job(payload), {
     title: interpolate(strings.ha.groups.save, { group: group.name }),
     running: interpolate(strings.ha.groups.saving, { group: group.name }),
     ...plan,
@@ -134,7 +164,7 @@ export function computeRuleChanges(
 
 function listWarnings({ strings }: GroupFacts, { nodes, strict, nofailback, sids }: Group): string[] {
   const warnings: string[] = []
-  if (sids.length > 0 && !nofailback) warnings.push(strings.ha.groups.moves)
+  if (sids.length > 0 && !nofailback) warnings.push(strings.ha.groups.failsBack)
   if (strict && nodes.length === 1) warnings.push(interpolate(strings.ha.groups.oneNode, { node: nodes[0]!.node }))
   return warnings
 }

@@ -58,7 +58,7 @@ export function findFailbackTarget(choice: Choice & { at: string }): string | un
 }
 
 /** Finds the most preferred nodes that the rules allow. */
-function findBestNodes(choice: Choice): string[] {
+export function findBestNodes(choice: Choice): string[] {
   const avoidedNodes = findNodesToAvoid(choice)
   const isAllowed = (node: string) => !avoidedNodes.has(node) && !choice.tried?.includes(node)
 

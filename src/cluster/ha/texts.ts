@@ -104,7 +104,8 @@ export const haEn = {
   },
   warnings: {
     stops: 'HA shuts down {guests}.',
-    moves: 'HA migrates it from {node} to {target}, which rule {rule} prefers.',
+    moves: 'HA migrates {guests} from {node} to {target}, which group {rule} prefers.',
+    or: 'or',
     leaves: 'HA may migrate it to {target}, because {node} takes no guests now.',
     restarts: 'Containers do not migrate live: HA stops {guests}, then starts them on another node.',
     disarmed: 'HA is disarmed and does nothing with it until: ha arm',
@@ -117,7 +118,8 @@ export const haEn = {
     saved: 'HA group {group} saved: {nodes}',
     isDraft:
       'Proxmox VE 9 shows it as a node affinity rule once it has a guest; until then only Quorum stores it. To add one: ha add GUEST group:{group}',
-    moves: 'HA migrates its guests to the online node with the highest priority, live where possible.',
+    failsBack: 'When a node with a higher priority comes back online, HA migrates its guests there.',
+    addsToHa: 'Not managed by HA yet, so this adds to HA: {guests}.',
     oneNode: 'It is restricted to {node}: if that node fails, its guests stay down.',
     delete: 'Delete HA group {group}',
     deleting: 'Deleting HA group {group}',
@@ -236,7 +238,8 @@ export const haEs = defineTranslation(haEn, {
   },
   warnings: {
     stops: 'HA apaga {guests}.',
-    moves: 'HA hace la migración de {node} a {target}, que la regla {rule} prefiere.',
+    moves: 'HA migra {guests} de {node} a {target}, que el grupo {rule} prefiere.',
+    or: 'o',
     leaves: 'HA puede hacer la migración a {target}, porque {node} no recibe guests ahora.',
     restarts: 'Los contenedores no migran en caliente: HA detiene {guests} y luego los inicia en otro nodo.',
     disarmed: 'HA está desarmada y no hace nada hasta: ha arm',
@@ -249,7 +252,8 @@ export const haEs = defineTranslation(haEn, {
     saved: 'Grupo de HA {group} guardado: {nodes}',
     isDraft:
       'Proxmox VE 9 lo muestra como regla de afinidad de nodos cuando tiene un guest; hasta entonces solo Quorum lo guarda. Para agregar uno: ha add GUEST group:{group}',
-    moves: 'HA migra sus guests al nodo en línea con la prioridad más alta, en vivo si es posible.',
+    failsBack: 'Cuando vuelve a estar en línea un nodo con más prioridad, HA migra allí sus guests.',
+    addsToHa: 'Aún sin HA, así que esto agrega a HA: {guests}.',
     oneNode: 'Está restringido a {node}: si ese nodo falla, sus guests quedan caídos.',
     delete: 'Eliminar el grupo de HA {group}',
     deleting: 'Eliminando el grupo de HA {group}',

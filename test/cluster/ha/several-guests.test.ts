@@ -19,7 +19,7 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
   afterAll(() => harness.close())
 
   const listMembers = async () => (await harness.say('ha groups')).table?.rows.map((row) => row[4])
-  const moves = 'HA migrates it from pve1 to pve2, which rule office prefers.'
+  const announce = (guests: string) => `HA migrates ${guests} from pve1 to pve2, which group office prefers.`
 
   test('one guest has the payload of earlier releases, and its defaults are details', async () => {
     const card = await harness.say('ha add db restart:3')
@@ -29,6 +29,7 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
 
   test.each([
     ['ha add db guests:local', 'ha-local-disk'],
+    ['ha group set office guests:db,local', 'ha-local-disk'],
     ['ha add db guests:web', 'ha-already'],
     ['ha add db guests:999', 'unknown-guest'],
     ['ha remove web guests:db', 'ha-not-under'],
@@ -43,14 +44,14 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
   })
 
   test('ha set warns only of a migration that HA will make', async () => {
-    expect(warningsOf(await harness.say('ha set web group:office'))).toEqual([moves])
+    expect(warningsOf(await harness.say('ha set web group:office'))).toEqual([announce('web')])
     expect(warningsOf(await harness.say('ha set web group:office state:ignored'))).toEqual([])
     expect(warningsOf(await done(harness, 'ha set web group:calm'))).toEqual([])
   })
 
   test('one job adds each guest once, and a managed one only changes its group', async () => {
     const card = await done(harness, 'ha add db guests:mail,101,web group:office restart:3')
-    expect(warningsOf(card)).toContain(`db, mail, web: ${moves}`)
+    expect(warningsOf(card)).toContain(announce('db, mail, web'))
     expect(card.outcome?.values).toEqual({ what: 'VM 101 (db), VM 102 (mail)', now: 'started' })
     expect(await listMembers()).toEqual(['none', 'web (vm:100), db (vm:101), mail (vm:102)'])
     expect((await harness.proxmox.haResources()).find(({ sid }) => sid === 'vm:100')?.maxRestart).toBe(1)
@@ -69,6 +70,15 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
     expect(listMainValues(card)[0]).toBe('gains pve1, pve3; loses pve2 → pve1 pve3')
   })
 
+  test.each([
+    ['ha group set office pve1,pve3', 'web, db, mail from pve2 to pve1 or pve3'],
+    ['ha group set office pve1,pve2', undefined],
+    ['ha group set office pve3 nofailback:true', undefined],
+    ['ha group create strict pve3 guests:db nofailback:true restricted:true', 'db from pve2 to pve3'],
+  ])('%s announces the migration of %s', async (line, expected) => {
+    expect(/^HA migrates (.*), which/m.exec(warningsOf(await harness.say(line)).join('\n'))?.[1]).toBe(expected)
+  })
+
   test('a change ends when HA has migrated the guests, and says where to', async () => {
     const { outcome, expected } = await done(harness, 'ha group set office pve3')
     const lines = ['db', 'mail', 'web'].map((name) => `move {"name":"${name}","from":"pve2","node":"pve3"}`)
@@ -85,6 +95,18 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
     expect(outcome?.values).toEqual({ what: 'VM 100 (web), VM 101 (db), VM 102 (mail)', now: 'gone' })
     expect(await harness.proxmox.haResources()).toEqual([])
     expect(await listMembers()).toEqual(['none', 'none'])
+  })
+
+  test('a new group adds its guests to HA, and starts none of them', async () => {
+    await done(harness, 'vm stop mail')
+    const card = await done(harness, 'ha group create tier1 pve2 guests:db,mail')
+    expect(warningsOf(card).slice(0, 2)).toEqual([
+      'HA migrates db from pve3 to pve2, which group tier1 prefers.',
+      'Not managed by HA yet, so this adds to HA: db, mail.',
+    ])
+    expect(card.outcome?.fields?.at(-1)?.value).toBe('move {"name":"db","from":"pve3","node":"pve2"}')
+    expect((await listMembers())?.at(-1)).toBe('db (vm:101), mail (vm:102)')
+    expect((await harness.proxmox.haResources()).map(({ state }) => state)).toEqual(['started', 'stopped'])
   })
 
   test('a migration that HA cannot make is a warning', async () => {

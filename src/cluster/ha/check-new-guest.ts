@@ -1,0 +1,104 @@
+/**
+ * Checks a guest that is about to come under high availability (HA), by `ha add` or by joining a group.
+ *
+ * Proxmox also accepts guests that cannot start anywhere else, for example with a disk on local storage, and that shows
+ * only when their node fails.
+ */
+import type { CommandStrings, PlanContext } from '../../core/command.ts'
+import { refuseAll, UserError } from '../../core/errors.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
+import type { GuestFacts } from '../guests/guest.ts'
+import { type HaSnapshot, refuseFirst } from '../guests/ha-state.ts'
+import { wordBlocker } from '../guests/site-advice.ts'
+import { findStartBlockers, replicasOf } from '../guests/start-blockers.ts'
+import type { StartFacts } from '../guests/start-facts.ts'
+import { isOwnGuest } from '../hosts/own-place.ts'
+import { survivesOneFailure } from '../hosts/quorum.ts'
+import { allowedNodes } from './affinity.ts'
+import { applyChanges, type HaChange } from './changes.ts'
+import { moveWarnings } from './config-plan.ts'
+import { describeRisk, readGuestStorageRisks } from './storage-risks.ts'
+
+const texts = defineTexts({
+  en: {
+    replica: 'If its node fails, it starts from a replica ({nodes}) and loses what was written since the last sync.',
+    starts: 'It is stopped: HA starts it.',
+    tooFewNodes:
+      'The cluster has only {count} nodes. HA needs three, or two and a connected QDevice, so that quorum survives the failure of one.',
+  },
+  es: {
+    replica: 'Si falla su nodo, inicia desde una réplica ({nodes}) y pierde lo escrito desde la última sincronización.',
+    starts: 'No está en ejecución: HA hace el inicio.',
+    tooFewNodes:
+      'El clúster solo tiene {count} nodos. HA necesita tres, o dos y un QDevice conectado, para que el quórum resista la falla de uno.',
+  },
+})
+
+type Context = Pick<PlanContext<unknown, CommandStrings>, 'proxmox' | 'cluster' | 'services' | 'caller' | 'signal'>
+
+interface Addition {
+  snapshot: HaSnapshot
+  changes: readonly HaChange[]
+  startFacts: StartFacts
+  failback: boolean
+  /** What prevents a start on other nodes is then only a warning. */
+  anyway?: boolean | undefined
+}
+
+export function warnOfTooFewNodes(
+  { nodes }: HaSnapshot,
+  voters: Parameters<typeof survivesOneFailure>[0],
+  language: Language,
+): string[] {
+  const isTooSmall = nodes.length < 3 && !survivesOneFailure(voters)
+  return isTooSmall ? [interpolate(texts[language].tooFewNodes, { count: nodes.length })] : []
+}
+
+/** Returns the warnings about one guest. @throws UserError if it could not start on another node */
+export async function checkNewGuest(
+  { proxmox, cluster, services, caller, signal }: Context,
+  facts: GuestFacts,
+  { snapshot, changes, startFacts, failback, anyway }: Addition,
+): Promise<string[]> {
+  const strings = services.strings[caller.language]
+  const { guest, sid, config } = facts
+  const { name, vmid, node } = guest
+
+  const nodeNames = snapshot.nodes.map((member) => member.name)
+  const targets = allowedNodes(applyChanges(snapshot, changes).affinities, sid, nodeNames)
+  const blockers = findStartBlockers(guest, config, startFacts, targets).map((blocker) => ({
+    code: blocker.code,
+    values: {
+      ...wordBlocker(blocker, facts),
+      ...blocker.values,
+      name,
+      guest: vmid,
+      ...(blocker.isLate && { textCode: 'ha-start-late' }),
+    },
+  }))
+  // A template can start nowhere, so `anyway` does not apply to it.
+  refuseFirst(blockers.filter(({ code }) => code === 'ha-template'))
+  // All obstacles are named at once, so that nobody removes one only to be refused for the next.
+  if (!anyway) refuseAll(blockers.map(({ code, values }) => UserError.unchecked(code, values)))
+
+  const replicaNodes = replicasOf(vmid, config, startFacts).map((replica) => replica.node)
+  const risks = await readGuestStorageRisks(proxmox, { facts, storages: startFacts.storages, targets }, signal)
+
+  const warnings = blockers.map(({ code, values }) => interpolate(strings.errors[code].says, values))
+  if (isOwnGuest(services.power.findOwnPlace(cluster), vmid)) warnings.push(strings.ha.impact.ownGuest)
+  if (replicaNodes.length > 0)
+    warnings.push(interpolate(texts[caller.language].replica, { nodes: replicaNodes.join(', ') }))
+  for (const risk of risks) warnings.push(describeRisk(risk, strings))
+
+  const isStarted = changes.some(({ what, id, to }) => what === 'resource' && id === sid && to?.state === 'started')
+  if (isStarted && facts.state.status === 'stopped') warnings.push(texts[caller.language].starts)
+  return [...warnings, ...moveWarnings(snapshot, changes, { sid, node, failback }, strings)]
+}
+
+/** Says each warning once, after the names of the guests that it is about. */
+export function nameWarnings(guests: readonly GuestFacts[], warningsOfEach: readonly string[][]): string[] {
+  return [...new Set(warningsOfEach.flat())].map((warning) => {
+    const concerned = guests.filter((_, index) => warningsOfEach[index]?.includes(warning))
+    return `${concerned.map(({ guest }) => guest.name).join(', ')}: ${warning}`
+  })
+}
