@@ -21,7 +21,7 @@ import { observe } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import type { OwnJob } from '../src/core/work/own-work.ts'
 import { guestsStillDown, isStoppedByHa, type ObservedGuest } from '../src/features/incidents/affected.ts'
-import { incidentTitle } from '../src/features/incidents/cards/incident-card.ts'
+import { titleWithAck } from '../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext, guestTitle } from '../src/features/incidents/cards/incident-lines.ts'
 import { readFailedStarts } from '../src/features/incidents/faults/failed-starts.ts'
 import { describeNamedCauses } from '../src/features/incidents/faults/fault-card.ts'
@@ -211,7 +211,7 @@ export default defineCommand({
       return lines.join('\n')
     }
     const incidentLines = incidents.map((incident) =>
-      `${incidentTitle(incident, context)} (\`incident show ${incident.id}\`) ${describeUnseenBeginning(incident, context)}`.trim(),
+      `${titleWithAck(incident, context)} (\`incident show ${incident.id}\`) ${describeUnseenBeginning(incident, context)}`.trim(),
     )
 
     const counts = { nodeCount: neededNodes.length, runningCount: running.length, guestCount: guests.length }

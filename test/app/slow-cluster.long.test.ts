@@ -247,7 +247,7 @@ describe.concurrent('on a slow cluster', () => {
     await site.answerTo('impact pve1')
 
     cutPower(site.cluster, site.cluster.nodes[0]!)
-    await site.waitForAlert(/Node pve1 offline: 1 recovered/)
+    await site.waitForAlert(/Node pve1 offline: 1 VM recovered elsewhere/)
     await site.waitForAlert(/VM 100 \(web\) started on pve2; downtime/)
     expect(site.findGuest('web')?.node).toBe('pve2')
   })

@@ -89,8 +89,8 @@ export default defineWorker({
       done: 'Node {node}: {now}',
       strings: {
         off: 'off, confirmed by its BMC',
-        left: 'has left the cluster and no longer answers',
-        stillOn: 'has left the cluster, but is still on',
+        left: 'offline, and no longer answers',
+        stillOn: 'offline, but still on',
         checkConsole: '{node} may still run guests. Check its console before you cut its power.',
         recoveryUnknown: 'It is unknown whether HA has recovered {name}: {reason}',
         offAlone: 'no longer answers',
@@ -121,8 +121,8 @@ export default defineWorker({
       done: 'Nodo {node}: {now}',
       strings: {
         off: 'apagado, confirmado por su BMC',
-        left: 'salió del clúster y ya no responde',
-        stillOn: 'salió del clúster, pero sigue encendido',
+        left: 'fuera de línea, y ya no responde',
+        stillOn: 'fuera de línea, pero sigue encendido',
         checkConsole: 'Puede que {node} aún ejecute guests. Revisa su consola antes de cortarle la energía.',
         recoveryUnknown: 'No se sabe si HA recuperó {name}: {reason}',
         offAlone: 'ya no responde',

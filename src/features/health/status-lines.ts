@@ -30,7 +30,7 @@ import type { OwnJob } from '../../core/work/own-work.ts'
 import type { Guest, HaEntry, Node, StorageOnNode, Task } from '../../proxmox/port.ts'
 import { taskTitle } from '../../proxmox/tasks/task-history.ts'
 import { describeTask } from '../../proxmox/tasks/task-titles.ts'
-import { incidentTitle } from '../incidents/cards/incident-card.ts'
+import { titleWithAck } from '../incidents/cards/incident-card.ts'
 import type { RenderContext } from '../incidents/cards/incident-lines.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import { describeJob, type NamedJob } from '../incidents/own-acts.ts'
@@ -326,13 +326,13 @@ export function incidentsLine(reading: Observed<Incident[]>, context: RenderCont
   if (!reading.isKnown) return buildUnknownLine(name, translate('incidentsUnknown'), reading, texts)
 
   const incidents = reading.value
-  const entries = incidents.slice(0, maxTasks).map((incident) => `${incidentTitle(incident, context)} (${incident.id})`)
+  const entries = incidents.slice(0, maxTasks).map((incident) => `${titleWithAck(incident, context)} (${incident.id})`)
   const line = buildListLine(name, entries, strings.common.none)
   if (incidents.length === 0) return line
 
   const short = incidents
     .slice(0, maxTasks)
-    .map((incident) => incidentTitle(incident, context))
+    .map((incident) => titleWithAck(incident, context))
     .join('\n')
   return { ...line, short, state: 'warning', problem: translate('openIncidents', { count: incidents.length }) }
 }

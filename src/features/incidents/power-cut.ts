@@ -68,6 +68,8 @@ export function addPowerCut(card: Message, incident: Incident, context: RenderCo
   const mergedCard = {
     ...card,
     ...powerCutCard,
+    // This is the power cut's own title, with who has acknowledged it.
+    title: card.title,
     fields: [...powerCutCard.fields, ...fields],
     actions: [...powerCutCard.actions, ...actions],
   }

@@ -33,7 +33,7 @@ test('node shutdown: told once, and the card ends with what another member sees'
   const end = await installation.carryOut('node shutdown pve3')
   expect(end).toMatchObject({
     calls: ['hostPower'],
-    card: { state: 'ok', title: expect.stringContaining('pve3: has left the cluster and no longer answers') },
+    card: { state: 'ok', title: expect.stringContaining('pve3: offline, and no longer answers') },
   })
   expect(end.processCount).toBeGreaterThan(4)
   expect(host('pve3').power).toBe('off')

@@ -113,5 +113,5 @@ test('node shutdown does not call a node off that has lost only corosync', async
     await cluster.clock.advance(20)
   })
 
-  expect(card).toMatchObject({ state: 'warning', title: 'Node pve2: has left the cluster, but is still on' })
+  expect(card).toMatchObject({ state: 'warning', title: 'Node pve2: offline, but still on' })
 })

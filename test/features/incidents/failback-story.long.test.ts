@@ -54,7 +54,11 @@ test.each(['8.4', '9.2'] as const)(
     await cluster.clock.advance(30)
     await chat.card(({ title }) => title === 'Node pve3 offline: 2 guests affected', 'the incident', 'ops')
     await cluster.clock.advance(240)
-    await chat.card(({ title }) => title === 'Node pve3 offline: 2 recovered', 'both recoveries', 'ops')
+    await chat.card(
+      ({ title }) => title === 'Node pve3 offline: 2 guests recovered elsewhere',
+      'both recoveries',
+      'ops',
+    )
 
     powerOn(cluster, pve3)
     const resolved = await waitFor('the end', ({ incident, state, thread }) => !!incident && state === 'ok' && !thread)

@@ -36,7 +36,7 @@ test('the incident of a failed node stays open until every guest runs again, als
 
   await cluster.until('the recovery', async () => /recovered/.test((await card()).title))
   expect(await card()).toMatchObject({
-    title: 'Node pve1 offline: 1 VM affected, 1 recovered',
+    title: 'Node pve1 offline: 1 VM affected, 1 VM recovered elsewhere',
     text: expect.stringMatching(
       /^db1 is down or unreachable since .*\. web1 has started on pve[23] \(downtime \d min( \d+ s)?\)\.$/,
     ),

@@ -128,11 +128,11 @@ test('an incident on Slack, Discord and the web: what people do on one platform 
   expect(refused.message.error?.hint).toContain('luis')
 
   await discord.click({ user: 'luis', message: inDiscord, button: 'note:' })
-  expect(discord.modal('luis')).toMatchObject({ title: 'Note' })
+  expect(discord.modal('luis')).toMatchObject({ title: 'Add a note' })
   await discord.submitModal({ user: 'luis', values: { text: 'the switch was off' } })
   await slack.click({ user: 'ana', target: anaMessage, actionId: 'note' })
   const view = await slack.until(() => slack.view('ana'))
-  expect(view.title).toBe('Nota')
+  expect(view.title).toBe('Agregar una nota')
   await slack.submit({ user: 'ana', values: { text: 'ya tiene luz' } })
   const note = (text: string) => bot.card(({ title }) => title.includes(text), text, 'ops')
   expect((await note('Note by luis: the switch was off')).threadId).toBe(web.id)

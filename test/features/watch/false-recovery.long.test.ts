@@ -59,7 +59,7 @@ describe('a VM that HA starts on a Ceph without monitors', () => {
     lab.afterPoll = () => {}
     setMonitorBlocked(lab.sim, lab.sim.nodes[0]!, false)
     await lab.pass(90)
-    expect(lab.card(nodeIncident(lab)).title).toBe('Node pve3 offline: 1 recovered')
+    expect(lab.card(nodeIncident(lab)).title).toBe('Node pve3 offline: 1 VM recovered elsewhere')
     expect(lab.card(nodeIncident(lab)).text).toContain('downtime 10 min')
 
     lab.apply('powerOn', 'pve3')

@@ -3,7 +3,7 @@
  * the incident changes.
  *
  * An open card says what is broken, what happens next by itself and what to do (together, its "outlook"), under a title
- * like `Node pve1 offline: 1 VM affected, 1 recovered`. A resolved card gives the outcome and the downtimes instead.
+ * like `Node pve1 offline: 1 VM affected, 1 VM recovered elsewhere`. A resolved card gives the outcome and the downtimes instead.
  * Rendering depends only on the stored incident and the reader's language and time zone, so any process can do it.
  */
 import { asDetail } from '../../../core/cards/marks.ts'
@@ -39,7 +39,7 @@ import { describeStorageLoss } from './storage-loss.ts'
 
 /** A notice, which collects events that need no action, gets no text, fields or buttons. */
 export function incidentCard(incident: Incident, context: RenderContext): Message {
-  const card: Message = { title: incidentTitle(incident, context), state: incidentCardState(incident) }
+  const card: Message = { title: titleWithAck(incident, context), state: incidentCardState(incident) }
   const event = mainEvent(incident)
   if (event) Object.assign(card, toMessageEvent(event))
   if (incident.isNotice) return card
@@ -92,8 +92,29 @@ export function expectedEventCard(event: IncidentEvent, context: RenderContext):
   return template === undefined ? card : { ...card, title: interpolate(template, { cluster: event.cluster }) }
 }
 
-/** What and on what: `Node pve1 offline: 1 VM affected, 1 recovered`. */
+/** What and on what: `Node pve1 offline: 1 VM affected, 1 VM recovered elsewhere`. */
 export function incidentTitle(incident: Incident, context: RenderContext): string {
+  const guests = countGuests(listRecovered(incident), context)
+  return buildTitle(incident, interpolate(context.strings.incidents.node.recoveredElsewhere, { guests }), context)
+}
+
+/** For the card, and for lists that have no other place for the state. Colleagues see at once that somebody is on it. */
+export function titleWithAck(incident: Incident, context: RenderContext): string {
+  const { state, ack } = incident
+  const title = incidentTitle(incident, context)
+  if (state !== 'acknowledged' || !ack) return title
+  return interpolate(context.strings.incidents.titleWithAck, { title, who: context.nameOf(ack.by) })
+}
+
+/** The rules of a pager may match this title, so it keeps its released words: `Node pve1 offline: 1 recovered`. */
+export function titleForPager(incident: Incident, context: RenderContext): string {
+  const count = listRecovered(incident).length
+  return buildTitle(incident, interpolate(context.strings.incidents.node.recovered, { count }), context)
+}
+
+const listRecovered = ({ affected }: Incident): AffectedGuest[] => affected.filter(({ state }) => state === 'running')
+
+function buildTitle(incident: Incident, recoveredText: string, context: RenderContext): string {
   const { more } = context.strings.incidents
   const event = mainEvent(incident)
   const eventLine = event ? eventText(event, incident, context) : incident.subject
@@ -108,7 +129,7 @@ export function incidentTitle(incident: Incident, context: RenderContext): strin
   if (isCephIncident(incident)) return cephTitle(incident, context)
   if (isFaultIncident(incident)) return faultIncidentTitle(incident, context)
   if (incident.state === 'resolved') return buildResolvedTitle(incident, line, context)
-  if (event?.kind === 'node.lost') return buildNodeTitle(incident, line, context)
+  if (event?.kind === 'node.lost') return buildNodeTitle(incident, line, recoveredText, context)
   if (isOutage(incident)) return buildOutageTitle(incident, context)
 
   const backups = incident.kind === 'backup.failed' ? failedBackupsOf(incident) : []
@@ -149,7 +170,12 @@ function buildOutageTitle(incident: Incident, context: RenderContext): string {
 }
 
 /** A node that is only cut off is "offline" here too, because the rules of a pager may match this title. */
-function buildNodeTitle(incident: Incident, offlineTitle: string, context: RenderContext): string {
+function buildNodeTitle(
+  incident: Incident,
+  offlineTitle: string,
+  recoveredText: string,
+  context: RenderContext,
+): string {
   const { node: titles } = context.strings.incidents
   const down = guestsStillDown(incident)
   const guests = countGuests(down, context)
@@ -163,11 +189,10 @@ function buildNodeTitle(incident: Incident, offlineTitle: string, context: Rende
     return down.length === 0 ? online : `${online}: ${interpolate(template, { guests })}`
   }
 
-  const recoveredCount = incident.affected.filter(({ state }) => state === 'running').length
   const counts: string[] = []
   if (down.length > 0) counts.push(interpolate(titles.affected, { guests }))
   if (cephOutageOf(incident)) counts.unshift(titles.cephUnavailable)
-  else if (recoveredCount > 0) counts.push(interpolate(titles.recovered, { count: recoveredCount }))
+  else if (listRecovered(incident).length > 0) counts.push(recoveredText)
   return counts.length === 0 ? offlineTitle : `${offlineTitle}: ${counts.join(', ')}`
 }
 

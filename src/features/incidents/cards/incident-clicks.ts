@@ -196,9 +196,9 @@ export async function noteForm(click: NoteClick, services: DispatchServices): Pr
   return {
     card,
     action: 'note',
-    title: texts.note,
+    title: texts.noteTitle,
     text: interpolate(texts.noteAsk, { incident: incident.id, title }),
-    fields: [{ name: noteField, label: texts.note, type: 'text', required: true }],
+    fields: [{ name: noteField, label: texts.note, hint: texts.noteHint, type: 'text', required: true }],
     completes: [],
     labels: { submit: actions.note, cancel: actions['form.cancel'] },
   }

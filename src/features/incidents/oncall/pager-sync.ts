@@ -20,7 +20,7 @@ import {
 } from '../../../engine/store/queues.ts'
 import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import { incidentTitle } from '../cards/incident-card.ts'
+import { titleForPager } from '../cards/incident-card.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
 import { escalationSeverity } from '../faults/urgency.ts'
 import type { Incident, Incidents } from '../incidents.ts'
@@ -192,7 +192,7 @@ export class PagerSync {
     return {
       action,
       dedupKey: makeDedupKey(id, key),
-      summary: `${cluster}: ${timestampsAsText(incidentTitle(incident, this.#options.renderContext))}`,
+      summary: `${cluster}: ${timestampsAsText(titleForPager(incident, this.#options.renderContext))}`,
       source: cluster,
       severity: escalationSeverity(incident),
       timestamp: openedAt,

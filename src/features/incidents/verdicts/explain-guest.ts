@@ -10,7 +10,6 @@ import { describePower } from '../../../cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import type { WithStrings } from '../../../cluster/guests/guest-command.ts'
 import { findManaged, type HaSnapshot, readHa, sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
-import { withKnownNames } from '../../../cluster/guests/known-names.ts'
 import { findReasons } from '../../../cluster/ha/why/why.ts'
 import { readWhyFacts, type WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
 import { describeFormerState } from '../../../cluster/hosts/former-fields.ts'
@@ -50,7 +49,6 @@ export async function readGuestContext({ proxmox, cluster, services, signal }: C
     ...ha,
     boots,
     entries: withoutAwaitedLrms(ha.entries, boots),
-    guests: [...(await withKnownNames(ha.guests, services, cluster))],
     manualPowerNodes,
   }
   return incidents.isKnown
