@@ -21,6 +21,7 @@ import { redact } from '../core/redact.ts'
 import type { Identity } from '../core/roles.ts'
 import { timestampMarkup } from '../core/time.ts'
 import { originalCard } from '../orders/approvals.ts'
+import { askClicks, withAskButton } from '../orders/ask-for-role.ts'
 import { decide } from '../orders/decisions.ts'
 import { findCreatingJob } from '../orders/dependencies.ts'
 import type { CardClick, Click, DispatchServices, TypedLine } from '../orders/events.ts'
@@ -139,16 +140,8 @@ export class Dispatch {
     try {
       await resumeOrder(pending, services)
     } catch (thrown) {
-      const locale = { language, tz }
-      await this.#answerError(thrown, {
-        identity,
-        target,
-        thread,
-        card,
-        line: formLine ?? line,
-        locale,
-        isPublic: true,
-      })
+      const attempt = { identity, target, thread, card, line: formLine ?? line, locale: { language, tz } }
+      await this.#answerError(thrown, { ...attempt, isPublic: true })
       await services.pendingOrders.remove((await services.pendingOrders.find(card)) ?? pending)
     }
     await notifyAfterWait(pending.order, services)
@@ -289,7 +282,7 @@ export class Dispatch {
       }
     }
 
-    for (const find of [...services.cardClicks, offerClicks, commandClicks]) {
+    for (const find of [askClicks, ...services.cardClicks, offerClicks, commandClicks]) {
       const click = await find(clicked, locale, services)
       if (click) return click
     }
@@ -330,8 +323,8 @@ export class Dispatch {
     if (says && message.error) message.error.says = says
     if (remark) message.text = remark
 
-    const conversation = { identity, target, thread }
-    const answer: Answer = await withHintButtons(message, { conversation, read, strings, own }, this.#services)
+    const hinted = await withHintButtons(message, { conversation: attempt, read, strings, own }, this.#services)
+    const answer: Answer = await withAskButton(hinted, error, attempt, this.#services)
     if (buttons.length > 0)
       answer.message.actions = [...buttons, ...(answer.message.actions ?? [])].sort(
         (a, b) => Number(opensForm(a.id)) - Number(opensForm(b.id)),

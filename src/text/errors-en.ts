@@ -28,6 +28,10 @@ export const errorsEn = {
   },
   'missing-argument': { says: '{arg} is required.', hint: 'help {command}' },
   'not-allowed': { says: '{command} needs the role {needs}; here you have {have}.', hint: 'Ask one of: {who}' },
+  'asked-too-often': {
+    says: 'Nobody was asked: the limit is {count} requests in {minutes} minutes.',
+    hint: 'If it is urgent, call a colleague.',
+  },
   'which-pool': {
     says: 'Your role is limited to the pools {pools}. Say which one: {arg}.',
     hint: '{line} {arg}:{first}',
@@ -63,6 +67,10 @@ export const errorsEn = {
   'ambiguous-guest': { says: 'Several guests are called "{given}": {vmids}.', hint: 'Use the VMID: {first}' },
   'unknown-node': { says: 'There is no node "{given}" in {cluster}. There are: {nodes}.', hint: 'node list' },
   'node-offline': { says: 'Node {node} is offline.', hint: 'why {node}' },
+  'guest-node-offline': {
+    says: 'Node {node} is offline, and {name} is on it.',
+    hint: 'If the node stays down: `node recover {node}`. For the cause: `why {node}`',
+  },
   'unknown-storage': { says: 'There is no storage "{given}" on {node}. There are: {storages}.', hint: 'storage list' },
   'list-hidden': {
     says: "Quorum's token lacks {privilege}, so Proxmox hides from it what this command must see. Grant that privilege in Proxmox.",

@@ -30,6 +30,10 @@ export const errorsEs = translateErrors(errorsEn, {
   },
   'missing-argument': 'Falta {arg}.',
   'not-allowed': { says: '{command} necesita el rol {needs}; aquí tienes {have}.', hint: 'Pídeselo a: {who}' },
+  'asked-too-often': {
+    says: 'No se le pidió a nadie: el límite es de {count} solicitudes en {minutes} minutos.',
+    hint: 'Si es urgente, llama a un colega.',
+  },
   'which-pool': 'Tu rol vale solo en los pools {pools}. Indica cuál: {arg}.',
   'outside-pools': 'Tu rol vale solo en los pools {pools}, no en «{given}».',
   'no-roles': {
@@ -56,6 +60,10 @@ export const errorsEs = translateErrors(errorsEn, {
   'ambiguous-guest': { says: 'Varios guests se llaman «{given}»: {vmids}.', hint: 'Usa el VMID: {first}' },
   'unknown-node': 'No hay ningún nodo «{given}» en {cluster}. Hay: {nodes}.',
   'node-offline': 'El nodo {node} está fuera de línea.',
+  'guest-node-offline': {
+    says: 'El nodo {node} está fuera de línea, y {name} está en él.',
+    hint: 'Si el nodo no vuelve: `node recover {node}`. Para ver la causa: `why {node}`',
+  },
   'unknown-storage': 'No hay ningún almacenamiento «{given}» en {node}. Hay: {storages}.',
   'list-hidden':
     'Al token de Quorum le falta {privilege}, así que Proxmox le oculta lo que este comando necesita ver. Dale ese privilegio en Proxmox.',

@@ -1,0 +1,304 @@
+/**
+ * Lets somebody who is refused for a missing role ask those who have it.
+ *
+ * The refusal gets a button, which posts the refused line in a channel and mentions them. The button of that request
+ * runs the line as if the person who presses it had typed it, so the asker gains nothing, and a risky change still needs
+ * its confirmation and approvals.
+ *
+ * A `page` would not do: it wakes people, which a viewer may not, and cannot reach a group that holds a role.
+ */
+
+import { joinFirstNames } from '../core/cards/name-list.ts'
+import { type Card, CardStage } from '../core/cards/outbox.ts'
+import { isDirectMessage, type Speaker } from '../core/direct-messages.ts'
+import { Unavailable, UserError } from '../core/errors.ts'
+import { readButtonTimestamp } from '../core/guests/guest-identity.ts'
+import { defineTexts, interpolate, type Language, type Locale } from '../core/language.ts'
+import { type ActionId, type Message, runAction, type Target } from '../core/message.ts'
+import { bestEffort } from '../core/observed.ts'
+import { redact } from '../core/redact.ts'
+import { type Identity, isRoleAtLeast, type Role, roles, roleToRequest } from '../core/roles.ts'
+import { isComplete } from '../syntax/error-message.ts'
+import { assignArguments } from '../syntax/parse.ts'
+import { unwrapLine } from '../syntax/pasted.ts'
+import type { Conversation } from './alerts.ts'
+import { originalCard } from './approvals.ts'
+import { chooseCluster, takesCommands } from './choose-cluster.ts'
+import type { CardClicks, Click, DispatchServices } from './events.ts'
+import { executeLine } from './execute.ts'
+import { canMention } from './notify.ts'
+import { answerCardKey, readLine, readOrder } from './read-order.ts'
+import { toRoleScope } from './rights.ts'
+
+const texts = defineTexts({
+  en: {
+    ask: { viewer: 'Ask a colleague', operator: 'Ask an operator', admin: 'Ask an admin' },
+    request: '{asker} asks for help: {summary}',
+    requestText: 'For {who}: this needs the role {role}. It runs in your name, and a risky change asks you first.',
+    run: 'Run this command',
+    taken: '{who} has taken the request of {asker}',
+    here: 'Your request for {who} goes to this channel',
+    elsewhere: 'Your request for {who} goes to {channel}',
+    direct: 'Your request goes to {who} as a direct message',
+    repeated: 'You have already asked for this, so nobody is asked again',
+    urgent: 'If it is urgent, call them too.',
+    silent: 'It notifies nobody. If it is urgent, call them too.',
+  },
+  es: {
+    ask: { viewer: 'Pedir a un colega', operator: 'Pedir a un operador', admin: 'Pedir a un administrador' },
+    request: '{asker} pide ayuda: {summary}',
+    requestText:
+      'Para {who}: esto necesita el rol {role}. Se ejecuta a tu nombre, y un cambio riesgoso te pregunta antes.',
+    run: 'Ejecutar este comando',
+    taken: '{who} tomó la solicitud de {asker}',
+    here: 'Tu solicitud para {who} va a este canal',
+    elsewhere: 'Tu solicitud para {who} va a {channel}',
+    direct: 'Tu solicitud va a {who} como mensaje directo',
+    repeated: 'Ya pediste esto, así que no se vuelve a pedir',
+    urgent: 'Si es urgente, llama también por teléfono.',
+    silent: 'No genera ninguna notificación. Si es urgente, llama también por teléfono.',
+  },
+})
+
+/** One person makes at most this many requests in each period of the clock. */
+const requestLimit = { count: 3, minutes: 15 } as const
+/** A request shows its whole line, so that nobody runs a part that they have not seen. */
+const maxLineLength = 300
+const maxNamedCount = 5
+
+const toAskAction = (role: Role): ActionId => runAction(`ask ${role}`)
+const takeAction = runAction('ask take')
+
+/** What somebody typed or clicked. For a click, `thread` is the card of the button. */
+interface Attempt extends Conversation {
+  line: string
+  action?: ActionId
+  locale: Locale
+}
+
+interface Wish {
+  /** It means the same in every channel. */
+  line: string
+  cluster: string | undefined
+  role: Role
+}
+
+type Refusal = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds'>
+
+/** Any other refusal stays as it is, and so does one for which nobody can be asked. */
+export async function withAskButton(
+  refusal: Refusal,
+  error: UserError | Unavailable,
+  attempt: Attempt,
+  services: DispatchServices,
+): Promise<Refusal> {
+  if (!(error instanceof UserError) || error.code !== 'not-allowed' || services.student) return refusal
+
+  const wish = await bestEffort(readWish(error, attempt, services), 'only a button is lost')
+  const audience = wish && (await bestEffort(findAudience(wish, attempt, services), 'only a button is lost'))
+  if (!wish || !audience) return refusal
+
+  const { action, thread = '', locale } = attempt
+  const { line, cluster, role } = wish
+  const label = texts[locale.language].ask[role]
+  const clickedCard = action && (await services.outbox.find(thread))
+  return {
+    message: { ...refusal.message, actions: [{ id: toAskAction(role), label, line, style: 'primary' }] },
+    cluster,
+    seenAtSeconds: clickedCard?.seenAtSeconds,
+  }
+}
+
+async function readWish(error: UserError, attempt: Attempt, services: DispatchServices): Promise<Wish | undefined> {
+  const { alerts, catalogue, clusterNames } = services
+  const line = await findRefusedLine(attempt, services)
+  if (line === undefined || !canShowWhole(line) || !isComplete(line, catalogue)) return undefined
+
+  const { entry, rest } = readLine(line, catalogue)
+  const { command } = entry
+  const given = assignArguments(rest, command)
+  const cluster = await chooseCluster(given.cluster, attempt, services)
+  if (cluster === undefined && command.cluster !== false) return undefined
+
+  // The request stands in another place, so it spells out what the channel and the thread have implied.
+  const words = [line]
+  const isAboutThread = command.takesIncidentOfThread && Object.keys(given.values).length === 0
+  const incident = isAboutThread ? await alerts?.incidentOfThread(attempt) : undefined
+  if (incident !== undefined) words.push(`incident:${incident}`)
+  if (cluster !== undefined && given.cluster === undefined && clusterNames.length > 1) words.push(`cluster:${cluster}`)
+
+  // A card may have refused the click before its command, which needs more, was asked.
+  const role = roles.findLast((one) => one === error.values.needs || one === roleToRequest(command))
+  return role && { line: words.join(' '), cluster, role }
+}
+
+async function findRefusedLine(
+  { line, action, thread: card = '' }: Attempt,
+  { jobs, pendingOrders }: DispatchServices,
+): Promise<string | undefined> {
+  if (action === undefined) return unwrapLine(line)
+
+  // These cards already wait for somebody with the role, and their line would order the same a second time.
+  if (action === takeAction || (await pendingOrders.find(originalCard(card)))) return undefined
+  if (line !== action) return line
+
+  const job = await jobs.ofCard(originalCard(card))
+  return job && `job ${action} ${job.id}`
+}
+
+const canShowWhole = (line: string): boolean =>
+  line.length <= maxLineLength && redact(line) === line && !/\p{C}/u.test(line)
+
+interface Audience {
+  kind: 'here' | 'elsewhere' | 'direct'
+  target: Target
+  accounts: Identity[]
+}
+
+/** The first place in which somebody holds the role: the asker's channel, those of the cluster, or a direct message. */
+async function findAudience(wish: Wish, asker: Speaker, services: DispatchServices): Promise<Audience | undefined> {
+  const { access, catalogue, channels, pages } = services
+  const { line, role, cluster = '' } = wish
+  const { command } = readLine(line, catalogue).entry
+  const listHolders = (target: Target): string[] =>
+    access.whoMay(role, toRoleScope({ ...command, cluster }, target), asker.identity)
+
+  // Anybody can write to the bot, so a stranger's words go only where the stranger could write them anyway.
+  const isStranger = (await access.grantsOf(asker.identity)).length === 0
+  const targets = isDirectMessage(asker) ? [] : [asker.target]
+  if (!isStranger) targets.push(...channels.posts(cluster))
+
+  for (const target of targets) {
+    const [platform] = target.split(':')
+    const accounts = [...new Set(listHolders(target).flatMap((who) => access.accountsOf(who)))].filter((account) =>
+      account.startsWith(`${platform}:`),
+    )
+    if (accounts.length === 0 || !takesCommands({ identity: asker.identity, target }, services)) continue
+    return { kind: target === asker.target ? 'here' : 'elsewhere', target, accounts }
+  }
+  if (isStranger) return undefined
+
+  for (const account of access.people.flatMap(({ name }) => pages.reachOf(name).accounts)) {
+    if (access.samePerson(account, asker.identity)) continue
+    const heldRole = await access.roleOf(account, toRoleScope({ ...command, cluster }, account))
+    if (isRoleAtLeast(heldRole, role)) return { kind: 'direct', target: account, accounts: [account] }
+  }
+  return undefined
+}
+
+/** Takes the button of a refusal, and that of its request. The line comes from the stored card, never from the click. */
+export const askClicks: CardClicks = async (clicked, locale, services) => {
+  const role = roles.find((one) => toAskAction(one) === clicked.action)
+  if (role === undefined && clicked.action !== takeAction) return undefined
+
+  const card = await services.outbox.find(clicked.card)
+  const line = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
+  if (!card || line === undefined) return undefined
+
+  const take = role
+    ? () => ask(card, { line, role, cluster: card.cluster }, clicked, locale.language, services)
+    : () => takeRequest(card, line, clicked, locale, services)
+  return { line, isRepeatable: true, take }
+}
+
+/** The answer says where the request goes, and not that it has arrived: the outbox delivers it later. */
+async function ask(
+  refusal: Card,
+  wish: Wish,
+  clicked: Click,
+  language: Language,
+  services: DispatchServices,
+): Promise<void> {
+  const { access, catalogue, clusters, conversations, outbox } = services
+  const { line, cluster, role } = wish
+  const { identity, event } = clicked
+  if (refusal.onlyTo !== undefined && !access.samePerson(identity, refusal.onlyTo))
+    throw new UserError('not-yours', { who: access.nameOf(refusal.onlyTo), line })
+
+  const audience = await findAudience(wish, { identity, target: refusal.target }, services)
+  if (!audience) throw new UserError('nothing-waits')
+
+  const labels = texts[language]
+  const key = await reserveRequest(identity, line, services)
+  if (!(await conversations.claim(`${key}.asked`, event)))
+    return answerAsker({ title: labels.repeated, state: 'info', text: labels.urgent }, refusal, clicked, services)
+
+  const { kind, target, accounts } = audience
+  const asker = access.nameOf(identity)
+  const who = joinFirstNames(
+    accounts.map((account) => access.nameOf(account)),
+    maxNamedCount,
+  )
+  const { summary } = readLine(line, catalogue).entry.command.text[language]
+  const message: Message = {
+    title: interpolate(labels.request, { asker, summary }),
+    state: 'waiting',
+    text: interpolate(labels.requestText, { who, role }),
+    quote: line,
+    request: { by: asker, line },
+    actions: [{ id: takeAction, label: labels.run, line, style: 'primary' }],
+  }
+  const seenAtSeconds = refusal.seenAtSeconds ?? (await readButtonTimestamp(message, () => clusters.get(cluster ?? '')))
+  const mentions = accounts.filter((account) => canMention(account, target))
+  await outbox.put({ key, target, message, language, mentions, cluster, seenAtSeconds, order: CardStage.waiting })
+
+  const title = interpolate(labels[kind], { who, channel: target })
+  const text = mentions.length > 0 ? labels.urgent : labels.silent
+  await answerAsker({ title, state: 'info', text }, refusal, clicked, services)
+}
+
+/**
+ * Returns the key of the request's card, which is the same for the same line within one period.
+ * @throws UserError `asked-too-often`
+ */
+async function reserveRequest(identity: Identity, line: string, services: DispatchServices): Promise<string> {
+  const { access, conversations, hash, now } = services
+  const person = access.person(identity)?.name ?? identity
+  const period = Math.floor(now() / (requestLimit.minutes * 60_000))
+
+  for (let slot = 0; slot < requestLimit.count; slot++) {
+    const key = `r-${hash(['ask', person, period, slot])}`
+    if (await conversations.claim(`${key}.line`, line)) return key
+  }
+  throw new UserError('asked-too-often', requestLimit)
+}
+
+async function answerAsker(message: Message, refusal: Card, clicked: Click, services: DispatchServices): Promise<void> {
+  const { thread } = refusal
+  await services.outbox.put({
+    ...refusal,
+    key: answerCardKey(clicked, services),
+    message: thread === undefined ? message : { ...message, thread },
+    onlyTo: clicked.identity,
+  })
+}
+
+/** Several people are asked, and only the first press counts: a second must not add another 10 GB to a disk. */
+async function takeRequest(
+  card: Card,
+  line: string,
+  clicked: Click,
+  locale: Locale,
+  services: DispatchServices,
+): Promise<void> {
+  const { access, conversations, outbox } = services
+  // Somebody without the role is refused here, before they could keep the request from those who have it.
+  await readOrder({ ...clicked, text: line }, locale, services)
+  if (!(await conversations.claim(card.key, clicked.event))) throw new UserError('nothing-waits')
+
+  try {
+    await executeLine(line, clicked, locale, services, card.seenAtSeconds)
+  } catch (error) {
+    // Without Redis the job may have been queued, and the same click is delivered again.
+    const isUncertain = error instanceof Unavailable && error.code === 'redis-gone'
+    if (!isUncertain) await conversations.release(card.key)
+    throw error
+  }
+
+  const request = card.message.request!
+  const title = interpolate(texts[card.language ?? 'en'].taken, {
+    who: access.nameOf(clicked.identity),
+    asker: request.by,
+  })
+  await outbox.put({ ...card, message: { title, state: 'info', request }, order: CardStage.decided })
+}
