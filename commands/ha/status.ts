@@ -20,7 +20,6 @@ import {
   sidOf,
   vmidOfSid,
 } from '../../src/cluster/guests/ha-state.ts'
-import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
 import { withLiveStatus } from '../../src/cluster/guests/troubles.ts'
 import { findNodeAffinity, toAffinities } from '../../src/cluster/ha/affinity.ts'
 import { type HaFault, listGuestsWithGap, listHaFaults } from '../../src/cluster/ha/describe-protection.ts'
@@ -180,8 +179,7 @@ export default defineCommand({
       readSpareNodes({ proxmox, services, cluster, signal }),
       observe(proxmox.clusterOptions({ signal })),
     ])
-    const guests = await withKnownNames(snapshot.guests, services, cluster)
-    const status = await readStatus(proxmox, { ...snapshot, guests: [...guests] }, spares, caller.language, signal)
+    const status = await readStatus(proxmox, snapshot, spares, caller.language, signal)
     status.faults.push(
       ...warnOfLeftIgnored(await services.power.readShutdown(cluster), status.haGuests, caller.language),
     )

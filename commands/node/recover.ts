@@ -10,21 +10,21 @@ import { z } from 'zod'
 import { readHa } from '../../src/cluster/guests/ha-state.ts'
 import { hasSharedDisks } from '../../src/cluster/guests/site-advice.ts'
 import { describeHeldGuests, findHeldGuests } from '../../src/cluster/nodes/maintenance/held-guests.ts'
+import { describeDiskKinds, readDiskKinds } from '../../src/cluster/nodes/maintenance/stranded-disks.ts'
 import { findAnswering, findStrandedGuests } from '../../src/cluster/nodes/membership/dead-nodes.ts'
+import { joinFirstNames } from '../../src/core/cards/name-list.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { hasQuorum, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { type Action, commandButton, type Field } from '../../src/core/message.ts'
-import { bestEffort } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
-import type { Guest, Proxmox } from '../../src/proxmox/port.ts'
 
 export default defineCommand({
   aliases: { es: ['recuperar'] },
   role: 'viewer',
   risk: 'reads',
-  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: z.object({ node: arg.node() }),
   positionals: ['node'],
   text: {
@@ -45,12 +45,11 @@ export default defineCommand({
           'Nothing can start without quorum. If no other node can return, lower the expected votes: cluster expect',
         ha: 'Let HA recover its guests',
         haText:
-          'Guests managed by HA that are still on {node}: {count}. HA needs quorum and 2 to 4 minutes. See: ha status',
+          'Guests managed by HA that are still on {node}: {guests}. HA needs quorum and 2 to 4 minutes. See: ha status',
         guests: 'Move the guests without HA',
-        localGuestsText:
-          'Guests without HA on {node}: {count}. Their disks are local and not replicated, so they need a backup: backup list',
+        localGuestsText: 'Their disks are local and not replicated, so they need a backup: backup list',
         guestsText:
-          'Guests without HA on {node}: {count}. Those with local disks need a backup. For those with shared or replicated disks: node rescue {node}',
+          'Those with local disks need a backup. For those with shared or replicated disks: node rescue {node}',
         remove: 'Repair or remove the node',
         removeText:
           'A repaired node rejoins when it boots. If it never returns, once it has no guests: cluster remove {node}',
@@ -74,12 +73,11 @@ export default defineCommand({
         quorumText:
           'Sin quórum nada puede iniciar. Si ningún otro nodo puede volver, baja los votos esperados: cluster expect',
         ha: 'Deja que HA recupere sus guests',
-        haText: 'Guests con HA que siguen en {node}: {count}. HA necesita quórum y de 2 a 4 minutos. Mira: ha status',
+        haText: 'Guests con HA que siguen en {node}: {guests}. HA necesita quórum y de 2 a 4 minutos. Mira: ha status',
         guests: 'Mover los guests sin HA',
-        localGuestsText:
-          'Guests sin HA en {node}: {count}. Sus discos son locales y no tienen réplica, así que necesitan un respaldo: backup list',
+        localGuestsText: 'Sus discos son locales y no tienen réplica, así que necesitan un respaldo: backup list',
         guestsText:
-          'Guests sin HA en {node}: {count}. Los que tienen discos locales necesitan un respaldo. Para los de discos compartidos o replicados: node rescue {node}',
+          'Los que tienen discos locales necesitan un respaldo. Para los de discos compartidos o replicados: node rescue {node}',
         remove: 'Reparar o quitar el nodo',
         removeText:
           'Un nodo reparado vuelve al clúster al arrancar. Si no va a volver, cuando ya no tenga guests: cluster remove {node}',
@@ -100,7 +98,7 @@ export default defineCommand({
     { input: 'node recover pve3', answers: true },
     { input: 'node recover pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, translate, caller, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
     const [snapshot, status] = await Promise.all([readHa(proxmox, signal), proxmox.clusterStatus({ signal })])
     const { name: node, online } = findAnyNode(status.members, args.node, cluster)
     if (online) return answer({ title: translate('online', { node }) })
@@ -111,14 +109,19 @@ export default defineCommand({
 
     // Restoring quorum is safe only if every missing node is off, and not just the one that was asked about.
     const missingNodes = isQuorate ? [node] : offlineNodes.toSorted()
-    const answeringNode = await findAnswering(proxmox, missingNodes, signal)
-
-    const guestCount = snapshot.guests.filter((guest) => guest.node === node).length
     const stranded = findStrandedGuests(snapshot, node)
-    const strandedCount = stranded.length
-    const canRescue = hasSharedDisks(snapshot) || (await mayHaveReplica(proxmox, stranded, signal))
+    const [answeringNode, guestsByDisk] = await Promise.all([
+      findAnswering(proxmox, missingNodes, signal),
+      readDiskKinds(stranded, { proxmox, volumeReader: services.volumes(cluster), resources: snapshot }),
+    ])
+
+    const areAllLocal = guestsByDisk.get('local')?.length === stranded.length
+    const canRescue = hasSharedDisks(snapshot) || !areAllLocal
     const heldGuests = findHeldGuests(snapshot, node)
-    const recoverableCount = guestCount - strandedCount - heldGuests.length
+    const leftByHa = new Set([...stranded, ...heldGuests.map(({ guest }) => guest)])
+    const recoverableNames = snapshot.guests
+      .filter((guest) => guest.node === node && !leftByHa.has(guest))
+      .map(({ name }) => name)
 
     const steps: Field[] = []
     if (answeringNode)
@@ -126,14 +129,19 @@ export default defineCommand({
     steps.push({ name: translate('off'), value: translate('offText', { nodes: missingNodes.join(', ') }) })
     if (!isQuorate) steps.push({ name: translate('quorum'), value: translate('quorumText') })
 
-    if (recoverableCount > 0)
-      steps.push({ name: translate('ha'), value: translate('haText', { node, count: recoverableCount }) })
+    if (recoverableNames.length > 0)
+      steps.push({
+        name: translate('ha'),
+        value: translate('haText', { node, guests: joinFirstNames(recoverableNames) }),
+      })
     steps.push(...describeHeldGuests(heldGuests, node, caller.language))
-    if (strandedCount > 0)
+    if (stranded.length > 0) {
+      const advice = translate(areAllLocal ? 'localGuestsText' : 'guestsText', { node })
       steps.push({
         name: translate('guests'),
-        value: translate(canRescue ? 'guestsText' : 'localGuestsText', { node, count: strandedCount }),
+        value: [...describeDiskKinds(guestsByDisk, caller.language), advice].join('\n'),
       })
+    }
 
     steps.push({
       name: translate('remove'),
@@ -142,7 +150,7 @@ export default defineCommand({
 
     const buttons: Action[] = []
     if (!isQuorate) buttons.push(commandButton('cluster expect', translate('quorum')))
-    else if (strandedCount > 0 && canRescue) buttons.push(commandButton(`node rescue ${node}`, translate('guests')))
+    else if (stranded.length > 0 && canRescue) buttons.push(commandButton(`node rescue ${node}`, translate('guests')))
 
     return answer({
       title: translate('title', { node }),
@@ -153,8 +161,3 @@ export default defineCommand({
     })
   },
 })
-
-async function mayHaveReplica(proxmox: Proxmox, guests: readonly Guest[], signal: AbortSignal): Promise<boolean> {
-  const jobs = await bestEffort(proxmox.replicationPlans({ signal }), '`node rescue` then looks for the disks')
-  return jobs?.some((job) => guests.some(({ vmid }) => vmid === job.guest)) ?? true
-}

@@ -26,6 +26,7 @@ import {
   findHeldGuests,
   refuseHeldGuests,
 } from '../../src/cluster/nodes/maintenance/held-guests.ts'
+import { isDiskContent } from '../../src/cluster/nodes/maintenance/stranded-disks.ts'
 import { findStrandedGuests, moveConfigLine, refuseIfAnswering } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
@@ -221,8 +222,6 @@ export default defineCommand({
     })
   },
 })
-
-const isDiskContent = (content: string): boolean => content === 'images' || content === 'rootdir'
 
 function refuseOtherGuests(
   snapshot: HaSnapshot,

@@ -31,6 +31,7 @@ export default defineCommand({
     repository: arg.choice(['no-subscription']).optional(),
   }),
   positionals: ['node'],
+  mainArguments: ['wakeonlan', 'repository'],
   text: {
     en: {
       summary: 'Set the Wake-on-LAN address or the package repository of a node',

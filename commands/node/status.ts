@@ -7,7 +7,6 @@
  */
 import { z } from 'zod'
 import { guestStateCell } from '../../src/cluster/guests/describe-guest.ts'
-import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
 import { describeUnread } from '../../src/cluster/guests/prediction.ts'
 import { isTroubled, withLiveStatus } from '../../src/cluster/guests/troubles.ts'
 import { listHaFaults } from '../../src/cluster/ha/describe-protection.ts'
@@ -119,9 +118,8 @@ export default defineCommand({
       ? unobserved('offline')
       : await observe(proxmox.hostStatus(node, { signal, wait: 'probe' }))
 
-    const namedGuests = await withKnownNames(listedGuests, services, cluster)
     const liveStates: Awaited<typeof liveReading> = reading.isKnown ? await liveReading : new Map()
-    const guests = namedGuests.map((guest) => withLiveStatus(guest, liveStates.get(guest.vmid)))
+    const guests = listedGuests.map((guest) => withLiveStatus(guest, liveStates.get(guest.vmid)))
 
     const boots = await readBootingNodes(proxmox, [listedNode])
     const boot = boots.get(node)

@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { guestMemoryCell, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
-import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
 import { matchesFilters, refuseHiddenPool } from '../../src/cluster/guests/selection.ts'
 import { isBroken, isTroubled } from '../../src/cluster/guests/troubles.ts'
 import { rowButtons } from '../../src/core/cards/row-buttons.ts'
@@ -157,7 +156,7 @@ export default defineCommand({
     // Proxmox keeps the last known state of the guests of an offline node.
     const online = new Set(listUpNodes(nodes))
     const kind = path.startsWith('ct') ? 'lxc' : 'qemu'
-    const listed = (await withKnownNames(guests, services, cluster))
+    const listed = guests
       .map((guest) => (online.has(guest.node) ? guest : { ...guest, status: 'unknown' as const }))
       .filter((guest) => guest.kind === kind)
       .filter((guest) => matchesFilters(guest, { ...args, node }))

@@ -4,7 +4,6 @@ import { interpolateUnchecked } from '../../src/core/language.ts'
 import type { Message } from '../../src/core/message.ts'
 import { arrangeTable } from '../../src/core/table.ts'
 import { timestampsAsText } from '../../src/core/time.ts'
-import type { Incident } from '../../src/features/incidents/incidents.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
@@ -124,12 +123,8 @@ describe('six minutes after a node has failed', () => {
     expect(await lines()).toEqual(['node recover pve2'])
   })
 
-  test('its guests keep the names that the incident has recorded', async () => {
+  test('a guest that no watcher has seen is called by its VMID', async () => {
     expect((await say('vm list node:pve2')).table!.rows[0]![1]).toBe('VM 101')
-    const affected: Incident['affected'] = [{ guest: 'vm:101', name: 'db1', state: 'down' }]
-    harness.incidents.list = async () => [{ affected } as Incident]
-    for (const line of ['vm list node:pve2', 'node status pve2'])
-      expect((await say(line)).table!.rows[0]![1]).toBe('db1')
   })
 })
 

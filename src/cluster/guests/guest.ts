@@ -8,7 +8,7 @@
  * that are compared to notice a change meanwhile. One of them is the `digest`, Proxmox's checksum of the configuration.
  */
 import { UserError } from '../../core/errors.ts'
-import { findGuest, findNode, findVmidsByName, readResources } from '../../core/guests/find.ts'
+import { findGuest, findVmidsByName, readResources, requireNodeOfGuest } from '../../core/guests/find.ts'
 import { refuseOldName } from '../../core/guests/renamed-guests.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { Guest, GuestConfig, GuestState, Proxmox, Resources } from '../../proxmox/port.ts'
@@ -58,7 +58,7 @@ export async function readGuest(
   const resources = await readResources(proxmox, signal)
   const listed =
     findTemplateOn(resources.guests, typedGuest, cloneNode) ?? findGuest(resources.guests, typedGuest, cluster)
-  findNode(resources.nodes, listed.node, cluster)
+  requireNodeOfGuest(resources.nodes, listed, cluster)
 
   const [config, state] = await Promise.all([
     proxmox.guestConfig(listed, { signal }),

@@ -149,6 +149,16 @@ export function findNode<N extends { name: string; status: string }>(
   return node
 }
 
+/** @throws UserError `node-offline`, with the way to get the guest back */
+export function requireNodeOfGuest(
+  nodes: readonly { name: string; status: string }[],
+  { name, node }: Pick<Guest, 'name' | 'node'>,
+  cluster: string,
+): void {
+  if (isUp(findAnyNode(nodes, node, cluster))) return
+  throw new UserError('guest-node-offline', { name, node }).withCode('node-offline')
+}
+
 /** Storages as their nodes see them now: what a node last said before it went offline is not believed. */
 export function markOfflineStorages<S extends { node: string; status: 'available' | 'unknown' }>(
   storages: readonly S[],

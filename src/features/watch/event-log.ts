@@ -112,6 +112,23 @@ async function readPoll(redis: Redis, recordCrypto: RecordCrypto, keyPrefix: str
   return recordCrypto.unwrap('watch-beat', keyPrefix, await redis.get(`${keyPrefix}:beat`))
 }
 
+/** The position that an entry is sealed with, so that its seal is invalid anywhere else. */
+const toSealContext = (keyPrefix: string, numbers: readonly number[]): string => `${keyPrefix}#${numbers.join('.')}`
+
+async function readState<S extends object>(
+  redis: Redis,
+  recordCrypto: RecordCrypto,
+  keyPrefix: string,
+): Promise<StoredState<S>> {
+  const [revision, sealed, last] = await redis.hmget(`${keyPrefix}:kept`, 'revision', 'memory', 'last')
+  const position = { revision: Number(revision ?? 0), lastCursor: Number(last ?? 0) }
+  if (!sealed) return position
+
+  const sealContext = toSealContext(keyPrefix, [position.revision, position.lastCursor])
+  const state = recordCrypto.unwrap<S>('watch-memory', sealContext, sealed)
+  return state ? { ...position, state } : { ...position, isForged: true }
+}
+
 /** For a reader that needs no events, and so no subscription. */
 export const readLastPoll = ({
   redis,
@@ -120,6 +137,12 @@ export const readLastPoll = ({
   cluster,
 }: Omit<Options, 'subscriber'>): Promise<Poll | undefined> =>
   readPoll(redis, recordCrypto, getKeyPrefix(prefix, cluster))
+
+/** Like `readLastPoll`, for the watcher's state. */
+export async function readLastState<S extends object>(options: Omit<Options, 'subscriber'>): Promise<S | undefined> {
+  const { redis, recordCrypto, prefix, cluster } = options
+  return (await readState<S>(redis, recordCrypto, getKeyPrefix(prefix, cluster))).state
+}
 
 /** `S` is the type of the watcher's state. Processes that only read events can leave it out. */
 export class EventLog<S extends object = object> {
@@ -164,16 +187,9 @@ export class EventLog<S extends object = object> {
   }
 
   async loadState(): Promise<StoredState<S>> {
-    const [revision, sealed, last] = await this.#redis.hmget(this.#key('kept'), 'revision', 'memory', 'last')
-    const position = { revision: Number(revision ?? 0), lastCursor: Number(last ?? 0) }
-    if (!sealed) return position
-
-    const sealContext = this.#sealContext(position.revision, position.lastCursor)
-    const state = this.#recordCrypto.unwrap<S>('watch-memory', sealContext, sealed)
-    if (!state) return { ...position, isForged: true }
-
-    this.#trackRecord(this.#keyPrefix, { revision: position.revision })
-    return { ...position, state }
+    const stored = await readState<S>(this.#redis, this.#recordCrypto, this.#keyPrefix)
+    if (stored.state) this.#trackRecord(this.#keyPrefix, { revision: stored.revision })
+    return stored
   }
 
   /**
@@ -312,6 +328,5 @@ export class EventLog<S extends object = object> {
     return () => this.#wakeListeners.delete(callback)
   }
 
-  /** The position that an entry is sealed with, so that its seal is invalid anywhere else. */
-  #sealContext = (...numbers: number[]) => `${this.#keyPrefix}#${numbers.join('.')}`
+  #sealContext = (...numbers: number[]) => toSealContext(this.#keyPrefix, numbers)
 }

@@ -23,7 +23,7 @@ import { openQuorumCheckedReaders } from '../../clusters.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 import { openIncidents } from '../incidents/incidents.ts'
 import { openOwnPlaceSources } from '../power/own-place.ts'
-import { addLostStorages } from '../watch/watch.ts'
+import { addWatchedFacts } from '../watch/watch.ts'
 import { limitDrillsTo } from './limit-to-cluster.ts'
 import { startDrillReminder } from './reminder.ts'
 import { openScheduledRuns, type PlannedRun } from './scheduled-runs.ts'
@@ -72,7 +72,7 @@ function openScheduledDrills(
   runtime: Runtime,
   { config, environment, drills, jobs, incidents, now }: Parts & { incidents: Incidents; now(): number },
 ): Pick<ScheduleActions, 'checkConditions' | 'start'> {
-  const views = addLostStorages(runtime, openQuorumCheckedReaders(runtime))
+  const views = addWatchedFacts(runtime, openQuorumCheckedReaders(runtime))
   const factSources = { work: runtime.work, incidents, power: openOwnPlaceSources(config, environment) }
   return openScheduledRuns(runtime, { kind: drillScheduleKind, config, jobs, views, now, planRun })
 

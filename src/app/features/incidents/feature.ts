@@ -9,7 +9,7 @@ import { incidentClicks } from '../../../features/incidents/cards/incident-click
 import type { Incidents } from '../../../features/incidents/incidents.ts'
 import type { Alerts } from '../../../orders/alerts.ts'
 import type { Feature } from '../types.ts'
-import { addLostStorages } from '../watch/watch.ts'
+import { addWatchedFacts } from '../watch/watch.ts'
 import { openAlerts } from './alerts.ts'
 import { openIncidents } from './incidents.ts'
 import { startIncidentUpdaters, startVerdictPosters } from './updaters.ts'
@@ -32,7 +32,7 @@ export const incidentsFeature = {
   },
 
   startInWorker({ runtime, environment, readers, lab, restMs }) {
-    const updaters = startIncidentUpdaters(runtime, addLostStorages(runtime, readers), lab, {
+    const updaters = startIncidentUpdaters(runtime, addWatchedFacts(runtime, readers), lab, {
       labControl: environment.labControl,
       restMs,
     })

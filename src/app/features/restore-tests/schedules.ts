@@ -22,7 +22,7 @@ import { openQuorumCheckedReaders } from '../../clusters.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 import { openScheduledRuns, openScheduleStore, type PlannedRun } from '../drills/scheduled-runs.ts'
 import type { WorkerContext } from '../types.ts'
-import { addLostStorages } from '../watch/watch.ts'
+import { addWatchedFacts } from '../watch/watch.ts'
 
 /** This bounds the card and the requests of a run. The other guests come first in the next one. */
 const maxGuestsPerRun = 50
@@ -31,7 +31,7 @@ export const openTestSchedules = (runtime: Runtime): ScheduleStore<TestSchedule>
   openScheduleStore(runtime, testScheduleKind)
 
 export function startTestSchedules({ runtime, config, jobs, services }: WorkerContext): ScheduleManager<TestSchedule> {
-  const views = addLostStorages(runtime, openQuorumCheckedReaders(runtime))
+  const views = addWatchedFacts(runtime, openQuorumCheckedReaders(runtime))
   const now = Date.now
   const runs = openScheduledRuns(runtime, { kind: testScheduleKind, config, jobs, views, now, planRun })
 

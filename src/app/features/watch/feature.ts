@@ -9,7 +9,7 @@ import type { SignalStore } from '../../../features/watch/signals/signal-store.t
 import type { Feature, RunningInBot } from '../types.ts'
 import { awaitPolls } from './await-polls.ts'
 import { isLeftOut, openSignals, startSignalMonitor } from './signals.ts'
-import { addLostStorages, openEventLog, readWatchMetrics, startWatchers } from './watch.ts'
+import { addWatchedFacts, openEventLog, readWatchMetrics, startWatchers } from './watch.ts'
 
 declare module '../../../core/services.ts' {
   interface Services {
@@ -26,7 +26,7 @@ export const watchFeature = {
     isLeftOut: (cluster: string, sid: string) => isLeftOut(config, cluster, sid),
   }),
 
-  wrapReaders: addLostStorages,
+  wrapReaders: addWatchedFacts,
 
   startInBot({ runtime, services }) {
     // An HTTP request must fail at once while Redis does not answer.

@@ -11,7 +11,8 @@ import type { OwnWork } from '../../../core/work/own-work.ts'
 import { openCounterStore, withCounterReadings } from '../../../features/usage/counters.ts'
 import { ClusterPoller } from '../../../features/watch/cluster-poller.ts'
 import { compareSnapshot } from '../../../features/watch/compare.ts'
-import { EventLog, readLastPoll } from '../../../features/watch/event-log.ts'
+import { EventLog, readLastPoll, readLastState } from '../../../features/watch/event-log.ts'
+import { withKnownNames } from '../../../features/watch/known-names.ts'
 import type { SignalMonitor } from '../../../features/watch/signals/monitor.ts'
 import type { WatchState } from '../../../features/watch/state.ts'
 import type { UnwatchedPeriod } from '../../../features/watch/unwatched.ts'
@@ -30,10 +31,13 @@ export const openEventLog = (
   cluster: string,
 ): EventLog<WatchState> => new EventLog<WatchState>({ redis: queueRedis, subscriber, prefix, cluster, recordCrypto })
 
-/** The same readers, whose lists show a storage as unknown as soon as the watcher has found it dead. */
-export function addLostStorages({ requestRedis: redis, prefix, recordCrypto }: Runtime, readers: Clusters): Clusters {
-  const correct = (cluster: string): Proxmox =>
-    withLostStorages(readers.get(cluster), () => readLastPoll({ redis, prefix, recordCrypto, cluster }), Date.now)
+/** The same readers, whose lists have what only the watcher knows: dead storages, and the guests of a dead node. */
+export function addWatchedFacts({ requestRedis: redis, prefix, recordCrypto }: Runtime, readers: Clusters): Clusters {
+  const correct = (cluster: string): Proxmox => {
+    const store = { redis, prefix, recordCrypto, cluster }
+    const named = withKnownNames(readers.get(cluster), () => readLastState<WatchState>(store))
+    return withLostStorages(named, () => readLastPoll(store), Date.now)
+  }
   return createClusters(readers.names.map(correct))
 }
 
