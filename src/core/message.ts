@@ -134,8 +134,20 @@ export const stateIcons: Record<State, string> = {
   stale: '❔',
 }
 
-export const iconOf = (message: Pick<Message, 'state' | 'error'>): string =>
-  asksBack(message) ? '💬' : stateIcons[message.state]
+/** What gives a card its icon and colour. */
+export type Appearance = State | 'offer' | 'acknowledged'
+
+type Appearing = Pick<Message, 'state' | 'error' | 'incidentState' | 'countdownEndsAt'>
+
+/** An acknowledgement does not stop the countdown to a shutdown, so that card goes on looking urgent. */
+export function appearanceOf(message: Appearing): Appearance {
+  if (asksBack(message)) return 'offer'
+  return message.incidentState === 'acknowledged' && !message.countdownEndsAt ? 'acknowledged' : message.state
+}
+
+const icons: Record<Appearance, string> = { ...stateIcons, offer: '💬', acknowledged: '👀' }
+
+export const iconOf = (message: Appearing): string => icons[appearanceOf(message)]
 
 /** How a value is shown to people. A program reads the value itself, which a mark never changes. */
 export interface Mark {

@@ -27,6 +27,18 @@ const table = tableOf(
 )
 const request = { by: 'Ana <@U1>', line: 'note i-1 `x` <!channel>' }
 
+test('an acknowledged incident has its own icon and colour, unless it counts down to a shutdown', () => {
+  const open = card({ state: 'failed', incidentState: 'open' })
+  const acknowledged: Message = { ...open, incidentState: 'acknowledged' }
+  const countdown = { ...acknowledged, countdownEndsAt: '2027-01-01T00:00:00Z' }
+  const titles = [open, acknowledged, countdown].map((message) => forSlack(message, 'i-1', english).text)
+  expect(titles).toEqual(['❌ Card', '👀 Card', '❌ Card'])
+
+  expect(forDiscord(acknowledged, 'i-1', english).components).toMatchObject([
+    { accent_color: 0x3498db, components: [{ content: '**👀 Card**' }] },
+  ])
+})
+
 describe('in Slack', () => {
   test('fields have their dot and bar, and details follow in small type', () => {
     expect(inSlack({ fields })).toMatchObject([

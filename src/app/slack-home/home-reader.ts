@@ -179,7 +179,13 @@ export class HomeReader {
         const text = [cluster, describeState(incident, context), timestampMarkup(Date.parse(incident.openedAt), person)]
         const state = card?.message.state ?? (isOffOnPurpose(incident) ? 'info' : 'warning')
         entries.push({
-          message: { title: incidentTitle(incident, context), state, text: text.join(' · ') },
+          message: {
+            ...card?.message,
+            title: incidentTitle(incident, context),
+            state,
+            incidentState: incident.state,
+            text: text.join(' · '),
+          },
           posted: card?.posted,
         })
       }

@@ -21,13 +21,14 @@ import {
 import type { Language } from '../../core/language.ts'
 import {
   type Action,
+  type Appearance,
+  appearanceOf,
   asksBack,
   buttonId,
   type Field,
   iconOf,
   type Message,
   type Requested,
-  type State,
   stateIcons,
 } from '../../core/message.ts'
 import {
@@ -78,7 +79,7 @@ const limits = {
   id: 100,
 }
 
-const colours: Record<State, number> = {
+const colours: Record<Appearance, number> = {
   info: 0x5865f2,
   queued: 0x99aab5,
   running: 0x3498db,
@@ -88,6 +89,8 @@ const colours: Record<State, number> = {
   failed: 0xe74c3c,
   refused: 0x95a5a6,
   stale: 0x99aab5,
+  offer: 0x95a5a6,
+  acknowledged: 0x3498db,
 }
 
 export interface Rendered {
@@ -112,7 +115,7 @@ export function render(message: Message, card: string, { language, simulated }: 
   if (simulated !== undefined) components.push(textDisplay(footer(simulated)))
 
   return asMessage([
-    { type: ComponentType.Container, id: markerId(card), accent_color: colours[message.state], components },
+    { type: ComponentType.Container, id: markerId(card), accent_color: colours[appearanceOf(message)], components },
   ])
 }
 

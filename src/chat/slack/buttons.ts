@@ -36,7 +36,13 @@ export function listenToButtons(app: App, ports: ListenPorts): void {
     keepResponseUrl(click, body, ports)
 
     const replyPrivately = async (text: 'tooLate' | 'notStored'): Promise<void> => {
-      await respond({ text: translate(text, click.locales), response_type: 'ephemeral', replace_original: false })
+      const reply = {
+        text: translate(text, click.locales),
+        response_type: 'ephemeral',
+        replace_original: false,
+      } as const
+      const thread_ts = findOpenThread(body)
+      await respond(thread_ts === undefined ? reply : { ...reply, thread_ts })
     }
 
     if (opensForm(button.action)) {
@@ -64,8 +70,12 @@ function keepResponseUrl(click: Click, body: BlockAction, { cardOf, responses }:
   // A card that only this person sees cannot be edited, so its next state needs a URL too.
   if (body.container.is_ephemeral) cards.push(click.card, clickOn(click.card))
 
-  for (const card of cards) responses.keep(card, body.response_url, body.user.id)
+  for (const card of cards) responses.keep(card, body.response_url, body.user.id, findOpenThread(body))
 }
+
+/** A reply is seen only in its thread. The first message of a thread is also seen in the channel. */
+const findOpenThread = ({ container }: BlockAction): string | undefined =>
+  container.thread_ts === container.message_ts ? undefined : container.thread_ts
 
 async function storeClick(click: Click, { inbox, log }: ListenPorts): Promise<'stored' | 'failed'> {
   try {

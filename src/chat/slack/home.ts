@@ -8,7 +8,7 @@
 import type { App, BlockAction } from '@slack/bolt'
 import type { HomeView, KnownBlock, SectionBlock } from '@slack/types'
 import { interpolate, type Language } from '../../core/language.ts'
-import { type Message, stateIcons, type Table } from '../../core/message.ts'
+import { iconOf, type Message, type Table } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
 import { arrangeTable, type Cell } from '../../core/table.ts'
 import { steadyNow } from '../../core/time.ts'
@@ -24,7 +24,7 @@ import { cutEscaped, plainText } from './texts.ts'
 
 /** Something to look at or to decide. It is done on its card, where the whole plan or incident is shown. */
 export interface HomeEntry {
-  message: Pick<Message, 'title' | 'state' | 'text'>
+  message: Pick<Message, 'title' | 'state' | 'text' | 'incidentState' | 'countdownEndsAt'>
   /** Where its card is in Slack, if it has one there. */
   posted?: string | undefined
 }
@@ -97,8 +97,9 @@ export function homeView({ look, updated, content }: HomePage, links: ReadonlyMa
 
 const header = (text: string): KnownBlock => ({ type: 'header', text: plainText(text, limits.header) })
 
-function summaryBlock({ title, state, text }: HomeEntry['message']): SectionBlock {
-  const titleLine = `*${cutEscaped(`${stateIcons[state]} ${title.replaceAll('*', '∗')}`, limits.title)}*`
+function summaryBlock(message: HomeEntry['message']): SectionBlock {
+  const { title, text } = message
+  const titleLine = `*${cutEscaped(`${iconOf(message)} ${title.replaceAll('*', '∗')}`, limits.title)}*`
   return { type: 'section', text: mrkdwn(text ? `${titleLine}\n${cutEscaped(text, limits.text)}` : titleLine) }
 }
 

@@ -14,20 +14,28 @@ const validMs = 29 * 60_000
 const maxUses = 5
 const requestTimeoutMs = 5000
 
+interface Entry {
+  url: string | undefined
+  user: string
+  thread: string | undefined
+  at: number
+  uses: number
+}
+
 /**
  * The `response_url` of each slash command and click, by the card that answers it. Through it a person gets an answer also where the
  * bot may not post, such as in a private channel that it is not in. Kept in this process only.
  */
 export class ResponseUrls {
   readonly #now: () => number
-  readonly #entriesByCard = new Map<string, { url: string | undefined; user: string; at: number; uses: number }>()
+  readonly #entriesByCard = new Map<string, Entry>()
 
   constructor(now: () => number) {
     this.#now = now
   }
 
   /** A message that mentions the bot has no URL; its author is kept all the same. */
-  keep(card: string, url: string | undefined, user: string): void {
+  keep(card: string, url: string | undefined, user: string, thread?: string): void {
     const now = this.#now()
     for (const [otherCard, { at }] of this.#entriesByCard) {
       if (now - at < validMs) break
@@ -35,12 +43,17 @@ export class ResponseUrls {
     }
 
     this.#entriesByCard.delete(card)
-    this.#entriesByCard.set(card, { url, user, at: now, uses: 0 })
+    this.#entriesByCard.set(card, { url, user, thread, at: now, uses: 0 })
   }
 
   /** The Slack id of the person whom the card answers. Later lines of a block get no URL, whose five uses would not do. */
   callerOf(card: string): string | undefined {
     return (this.#entriesByCard.get(card) ?? this.#entriesByCard.get(firstCardOfBlock(card)))?.user
+  }
+
+  /** The first message of the thread, if the card answers a click on one of its replies. */
+  threadOfClick(card: string): string | undefined {
+    return this.#entriesByCard.get(card)?.thread
   }
 
   /** Whether the card answers a message, which others can read, and not a slash command or a click. */

@@ -29,7 +29,7 @@ import { classifyFailure, isThreadClosed } from './failure.ts'
 import { filesAsText, listUploads, uploadFiles } from './files.ts'
 import { withMentions } from './mentions.ts'
 import type { Pace } from './pace.ts'
-import { formatPlace, type MessageLocation, parsePlace, targetOf, threadOf } from './place.ts'
+import { formatPlace, type MessageLocation, parsePlace, targetOf, threadKey, threadOf } from './place.ts'
 import { type Rendered, render, renderFallbacks } from './render.ts'
 import { Retries } from './retries.ts'
 import { cutCode } from './texts.ts'
@@ -95,7 +95,7 @@ export class SlackSender {
         ? this.#postPublicly(addressedCard, { thread, isRetry }).catch((error) =>
             this.#postToCaller(card, error, { isRetry }),
           )
-        : this.#postPrivately(card, person, { isRetry }))
+        : this.#postPrivately(inThreadOfReply(card, rootPosted), person, { isRetry }))
       await this.#deleteReplaced(card)
       return formatPlace(place)
     } catch (error) {
@@ -135,7 +135,7 @@ export class SlackSender {
 
       // The interim state was public, but the result is for the requester alone, so the public message is replaced.
       await this.#delete(place)
-      return formatPlace(await this.#postPrivately(card, person, { isRetry: false }))
+      return formatPlace(await this.#postPrivately(inThreadOfReply(card, rootPosted), person, { isRetry: false }))
     } catch (error) {
       throw this.#toDeliveryError(error)
     }
@@ -316,10 +316,10 @@ export class SlackSender {
     return { channel: posted.channel ?? channel, ts: posted.ts!, root: thread, isPrivate: false }
   }
 
-  /** Slack shows these messages only in threads that have replies, so below a card they go to the channel. */
+  /** Slack shows these messages only in threads that have replies, so the answer to a card in the channel goes there. */
   async #postEphemeral(card: ShownCard, user: string): Promise<MessageLocation> {
     const channel = getChannelId(card)
-    const root = threadOf(card.thread, undefined)
+    const root = threadOf(card.thread, undefined) ?? this.#options.clients.responses.threadOfClick(card.key)
     const inThread = root === undefined ? {} : { thread_ts: root }
     const { message_ts } = await this.#send(card, 'post', 'chat.postEphemeral', (body) =>
       this.#options.clients.final.chat.postEphemeral({ channel, user, ...body, ...inThread }),
@@ -458,6 +458,13 @@ const nowhere = ({ channel, root }: Pick<MessageLocation, 'channel' | 'root'>): 
   root,
   isPrivate: true,
 })
+
+/** Whoever acts on a reply has its thread open, which on a phone hides the channel. */
+function inThreadOfReply(card: ShownCard, rootPosted: string | undefined): ShownCard {
+  const { channel, ts, root } = parsePlace(rootPosted ?? '')
+  const answersReply = root !== undefined && ts !== '' && channel === getChannelId(card)
+  return answersReply ? { ...card, thread: threadKey(channel, root) } : card
+}
 
 const isClosedOffer = ({ offer, message }: ShownCard): boolean => offer !== undefined && !asksBack(message)
 

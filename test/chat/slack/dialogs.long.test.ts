@@ -108,6 +108,14 @@ describe('a command that lacks something', () => {
     expect(slack.violations).toEqual([])
   })
 
+  test('a choice that was typed can be taken back', async () => {
+    await open({}, { withWorker: false })
+    await openModal(slack, 'vm create iso:debian-12.iso', { user: 'luis', ...ops })
+    await slack.submit({ user: 'luis', values: { name: 'blank', iso: 'Not set' } })
+    expect(read(await cardWith(slack, 'ops', 'blank'))).not.toMatch(/debian-12|not set/)
+    expect(slack.violations).toEqual([])
+  })
+
   test('closing the modal drops the command, in the language of the one who typed it', async () => {
     await open(anaInSpanish(), { withWorker: false })
     await openModal(slack, 'vm create', { user: 'ana', ...ops })
@@ -127,6 +135,7 @@ describe('a command that lacks something', () => {
     expect(slack.view('luis')).toBeUndefined()
     await slack.click({ user: 'ana', target: card, actionId: 'form.submit' })
     await slack.until(() => slack.ephemerals('ana').length === 1)
+    expect(slack.ephemerals('ana')[0]!.threadTs).toBe(root.ts)
     expect(slack.view('ana')).toBeUndefined()
     await slack.click({ user: 'luis', target: card, actionId: 'form.submit' })
     await slack.until(() => slack.view('luis'))

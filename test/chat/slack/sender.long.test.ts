@@ -100,6 +100,19 @@ describe('a card in Slack', () => {
     expect(slack.violations).toEqual([])
   })
 
+  test('a private answer to a reply is in its thread, and one to the first card in the channel', async () => {
+    const sender = toSlack()
+    const target = `slack:${slack.channels.ops}`
+    const card = (key: string) => ({ key, target, message: { title: key, state: 'info' } as const })
+    const list = await sender.post(card('list'), false, undefined)
+    const form = await sender.post({ ...card('form'), thread: 'list' }, false, list)
+
+    const onlyTo = `slack:${slack.users.luis}`
+    await sender.post({ ...card('r-1'), thread: 'form', onlyTo }, false, form)
+    await sender.post({ ...card('r-2'), thread: 'list', onlyTo }, false, list)
+    expect(slack.ephemerals('luis').map(({ threadTs }) => threadTs)).toEqual([list.split('/')[1], undefined])
+  })
+
   test('to a person it goes into their direct messages, is edited there, and found there when the answer was lost', async () => {
     const sender = toSlack()
     const card = (title: string) => ({

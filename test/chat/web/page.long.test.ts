@@ -7,6 +7,7 @@ import { commandButton, type Message } from '../../../src/core/message.ts'
 import { timestampMarkup } from '../../../src/core/time.ts'
 import { barriers } from '../../fixtures/readable.ts'
 import { hasBrowser, pasteAndSend, startBrowser } from './browser.ts'
+import { isInView, listBrokenValues } from './measure.ts'
 import { demoLab, hostile, PageFixture, samples } from './page-fixture.ts'
 
 describe('the files of the page', () => {
@@ -66,6 +67,7 @@ test.each([
   ['x a>b/x r/x b/x', 'x+b+r'],
   ['a x yes note>a', 'a x yes'],
   ['a>b b>a', 'b'],
+  ['a b/a c/b d/c e/d f/e', 'a+b+c+d+e+f'],
 ])('of the cards %s people see %s', (posted, shown) => {
   const entries = posted.split(' ').map((word, seq) => {
     const [, id = '', replacedBy, thread] = /(\w+)(?:>(\w+))?(?:\/(\w+))?/.exec(word)!
@@ -187,6 +189,77 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await page.locator(':focus').getAttribute('data-id')).toBe(replacedBy)
     expect(await pxFromTop()).toBeLessThan(20)
     expect(await page.locator('#aloud').textContent()).toContain('Tall')
+  })
+
+  test.each([390, 1280])('at %i px each answer in a chain of buttons comes into view', async (width) => {
+    const actions = [commandButton('vm list', 'Next')]
+    const result = (lines: number): Message => ({ title: 'Done', state: 'ok', text: 'line\n'.repeat(lines), actions })
+    const thread = fixture.say(result(30))
+    for (let i = 0; i < 30; i++) fixture.say({ title: `message ${i}`, state: 'info' })
+    const page = await open({ viewport: { width, height: 700 } })
+
+    let id = thread
+    for (const lines of [3, 60, 15, 20]) {
+      await card(page, id).getByRole('button', { name: 'Next' }).click()
+      id = fixture.say({ ...samples.confirm, thread })
+      await expect.poll(() => isInView(card(page, id))).toBe(true)
+
+      await card(page, id).getByRole('button', { name: 'Shut down pve1' }).click()
+      for (const title of ['Begun', 'Ended']) fixture.say({ title, state: 'info', thread })
+      fixture.edit(id, { ...result(lines), thread })
+      await card(page, id).getByRole('button', { name: 'Next' }).waitFor()
+      await expect.poll(() => isInView(card(page, id))).toBe(true)
+    }
+  })
+
+  test('in a long thread on a phone, the header is whole and the form of a button comes into view', async () => {
+    const thread = fixture.say({ ...samples.spanish, actions: [{ id: 'note', label: 'Note' }] })
+    for (let i = 0; i < 40; i++) fixture.say({ title: `reply ${i}`, state: 'info', thread })
+    const page = await open({ viewport: { width: 390, height: 844 } })
+    await page.getByRole('link', { name: 'Show all 40 replies' }).click()
+    await page.getByText('reply 0').waitFor()
+    for (const part of await page.locator('.top :is(.channel-name, .tabs)').all())
+      expect(await part.evaluate((it) => it.scrollWidth - it.clientWidth)).toBe(0)
+
+    await page.getByRole('button', { name: 'Note' }).click()
+    const form = card(page, fixture.say({ ...samples.form, thread }))
+    await expect.poll(() => isInView(form)).toBe(true)
+  })
+
+  test('an acknowledged incident has another icon and colour, on its card and in the banner', async () => {
+    const incident: Message = { title: 'Node pve1 offline', state: 'failed', incidentState: 'open' }
+    const id = fixture.say(incident, { id: 'i-1.web.general' })
+    const page = await open()
+    const parts = [card(page, id), page.locator('.open-incidents')]
+    const readColours = () =>
+      Promise.all(parts.map((part) => part.locator('.icon').evaluate((icon) => getComputedStyle(icon).color)))
+    const [alarm] = await readColours()
+
+    fixture.edit(id, { ...incident, incidentState: 'acknowledged' })
+    for (const part of parts) await part.locator('.icon-acknowledged').waitFor()
+    expect(await readColours()).not.toContain(alarm)
+  })
+
+  test('no value breaks over three lines, at any width', async () => {
+    const columns = ['Name', 'State', 'Node', 'VMID', 'CPU', 'Memory', 'Uptime', 'HA']
+    const row = ['debian-12-template', 'running', 'pve1', '100', '1', '2 GiB', '2 d 23 h 54 min', 'started']
+    const marks = columns.map((name) => (name === 'Memory' ? { percent: 62, short: '1.24 / 2 GiB' } : {}))
+    const thread = fixture.say({ title: 'VMs', state: 'info', table: { columns, rows: [row], marks: [marks] } })
+    const fields = [{ name: 'Fingerprint', value: Array(32).fill('D0').join(':') }]
+    const reply = fixture.say({ ...samples.confirm, fields, thread })
+    const page = await open({ viewport: { width: 390, height: 844 } })
+    await card(page, reply).waitFor()
+
+    for (const width of [390, 480, 560, 640, 1280, 1366]) {
+      await page.setViewportSize({ width, height: 844 })
+      await expect.poll(() => listBrokenValues(page), { message: `${width} px` }).toEqual([])
+    }
+  })
+
+  test('a host outside the cluster has neither votes nor quorum', async () => {
+    Object.assign(fixture.lab!.nodes[2]!, { votes: 0, quorate: true })
+    const page = await open()
+    expect(await page.locator('[data-node=pve3] .votes').textContent()).toBe('not in a cluster')
   })
 
   test('looking at the log decides nothing: the other buttons stay on', async () => {

@@ -39,6 +39,8 @@ export function createRecorder(transcript: Transcript, views: Views, triggers: T
     'chat.delete': (_, answer) => transcript.removed(string(answer.channel), string(answer.ts)),
     'chat.postEphemeral': (args, answer) => {
       const at = { user: string(args.user), channel: string(args.channel), ts: string(answer.message_ts) }
+      // Slack accepts it, but shows it only in a thread that has replies (docs.slack.dev, chat.postEphemeral).
+      if (transcript.find(at.channel, string(args.thread_ts))?.replies.length === 0) return
       transcript.ephemerals.push(ephemeral('chat.postEphemeral', at, args))
     },
     'files.completeUploadExternal': (args, answer) => {

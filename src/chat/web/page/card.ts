@@ -7,7 +7,7 @@
  */
 import type { VNode } from 'preact'
 import { shortJobId } from '../../../core/job-id.ts'
-import { type Action, asksBack, forPeople, type Message, type State } from '../../../core/message.ts'
+import { type Action, appearanceOf, forPeople, type Message, type State } from '../../../core/message.ts'
 import { Bar, percentText } from './bar.ts'
 import { ErrorPart } from './error-part.ts'
 import { FieldsPart } from './fields-part.ts'
@@ -32,10 +32,13 @@ export function Thread({ card, replies, isEcho, isOpen }: ThreadOf & { isOpen: b
   const { strings, channel } = usePage()
   const showsAllReplies = isOpen || replies.length <= maxUnfoldedReplies
   const newest = showsAllReplies ? replies : replies.slice(-foldedReplyCount)
-  // An open form and a running job stay in sight above their own replies.
+  // An open form, a running job and the newest buttons stay in sight above their own replies.
+  const newestWithButtons = replies.findLast(({ message }) => message.actions?.length)
   const shown = replies.filter(
     (reply) =>
-      newest.includes(reply) || reply.message.actions?.some(({ id }) => id === 'cancel' || id === 'form.cancel'),
+      newest.includes(reply) ||
+      reply === newestWithButtons ||
+      reply.message.actions?.some(({ id }) => id === 'cancel' || id === 'form.cancel'),
   )
   // A click on a reply is answered in the same thread, which frees its buttons.
   const renderReply = (listed: ChatMessage) =>
@@ -79,11 +82,12 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
   const clicks = useClicks(listed, replies)
   const shown = withoutFieldFaults(listed.message)
   const message = forPeople(isEcho ? withFaultAsTitle(shown) : shown)
-  const isOffer = asksBack(message)
+  const appearance = appearanceOf(message)
+  const isOffer = appearance === 'offer'
   const state = strings.states[isOffer ? 'info' : message.state]
-  return html`<article class="card state-${isOffer ? 'offer' : message.state}" data-id=${listed.id} data-revision=${listed.revision} data-lesson=${message.lesson}>
+  return html`<article class="card state-${appearance}" data-id=${listed.id} data-revision=${listed.revision} data-lesson=${message.lesson}>
     <header class="card-head">
-      <${Icon} name=${isOffer ? 'unknown' : message.state} />
+      <${Icon} name=${isOffer ? 'unknown' : appearance} />
       <h2>${message.title}</h2>
       <span class="aside"><span class=${labelledStates.has(message.state) ? 'state' : 'unseen'}>${state}</span><${Time} listed=${listed} /></span>
     </header>

@@ -3,17 +3,20 @@
  *
  * Quorum edits its messages while their jobs run, so the list changes height without any new message. It therefore
  * follows size changes with a ResizeObserver. A new message that is taller than the window is shown from its beginning,
- * and following stops only when the person scrolls up, not when the browser does because a message shrank.
+ * and following stops only when the person scrolls up, not when the browser does because a message shrank. After a click
+ * it follows the answer instead, wherever that is, until the person scrolls.
  */
 import type { RefObject, VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Thread } from './card.ts'
+import { type Answers, listMessages, useAnswers } from './hooks/use-answers.ts'
 import { html } from './html.ts'
 import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
 import { Command } from './rich-text.ts'
 import type { Strings } from './texts.ts'
 import type { Thread as ThreadOf } from './timeline.ts'
+import type { ChatMessage } from './wire.ts'
 
 const pageSize = 150
 const nearEndPx = 60
@@ -35,13 +38,13 @@ interface MessageListProps {
 export function MessageList({ threads, isThread, loaded, firstUnread, starters, summary }: MessageListProps): VNode {
   const { strings } = usePage()
   const [shownCount, setShownCount] = useState(pageSize)
-  const { box, content, pinned, toEnd, followAnew, reveal } = useFollowing(isThread)
+  const { box, content, pinned, toEnd, followAnew, followClick, reveal } = useFollowing(isThread, useAnswers(threads))
   const noteClick = useReplacements(threads, followAnew)
   const visible = threads.slice(-shownCount)
   const question = useQuestionAbove(visible, box)
   return html`<div class="messages-box">
     ${question && html`<button type="button" class="to-question" onClick=${() => reveal(question)}>↑ ${strings.questionAbove}</button>`}
-    <div class="messages" ref=${box} tabindex="0" role="region" aria-label=${strings.messages}>
+    <div class="messages" ref=${box} onClick=${followClick} tabindex="0" role="region" aria-label=${strings.messages}>
       <ol ref=${content} onClick=${noteClick}>
         ${threads.length > shownCount && html`<li class="earlier"><button type="button" class="button" onClick=${() => setShownCount(shownCount + pageSize)}>${strings.earlier}</button></li>`}
         ${visible.flatMap((thread, index) => [
@@ -94,7 +97,7 @@ function getFollowPosition(box: HTMLElement, isThread: boolean): number {
 /** Passes the focus from a clicked card to the one that replaces it. Returns the handler for clicks in the list. */
 function useReplacements(threads: readonly ThreadOf[], onReplaced: () => void): (event: Event) => void {
   const clickedId = useRef('')
-  const messages = threads.flatMap(({ card, replies }) => [card, ...replies])
+  const messages = threads.flatMap(listMessages)
 
   useLayoutEffect(() => {
     onReplaced()
@@ -116,7 +119,7 @@ function useReplacements(threads: readonly ThreadOf[], onReplaced: () => void): 
 function useQuestionAbove(threads: readonly ThreadOf[], box: RefObject<HTMLElement | null>): HTMLElement | undefined {
   const [question, setQuestion] = useState<HTMLElement>()
   const newest = threads
-    .flatMap(({ card, replies }) => [card, ...replies])
+    .flatMap(listMessages)
     .findLast(({ message }) => message.state === 'waiting' && message.actions?.length)
 
   useEffect(() => {
@@ -136,7 +139,18 @@ function useQuestionAbove(threads: readonly ThreadOf[], box: RefObject<HTMLEleme
   return question
 }
 
-function useFollowing(isThread: boolean) {
+/** Scrolls no further than needed. If not all fit, the newest answer with buttons wins, from its beginning. */
+function scrollToAnswers(box: HTMLElement, answers: readonly ChatMessage[]): void {
+  // A phone's keyboard makes the list smaller, and the browser then keeps the field in view.
+  if (box.querySelector(':is(input, select):enabled:focus')) return
+
+  for (const answer of [answers.at(-1), answers.findLast(({ message }) => message.actions?.length)]) {
+    const card = answer && box.querySelector<HTMLElement>(`[data-id="${answer.id}"]`)
+    card?.scrollIntoView({ block: card.offsetHeight > box.clientHeight ? 'start' : 'nearest' })
+  }
+}
+
+function useFollowing(isThread: boolean, answers: Answers) {
   const box = useRef<HTMLDivElement>(null)
   const content = useRef<HTMLOListElement>(null)
   const [pinned, setPinned] = useState(true)
@@ -145,33 +159,53 @@ function useFollowing(isThread: boolean) {
   const lastRangePx = useRef(0)
   /** The newest thread, once it has been in view to its end. From then on its end is followed, however tall it grows. */
   const fullySeenThread = useRef<Element | null>(null)
+  const rememberPosition = (element: HTMLElement) => {
+    lastTopPx.current = element.scrollTop
+    lastRangePx.current = getScrollRange(element)
+  }
+
   const toEnd = () => {
     const element = box.current
     if (!element) return
+    answers.forget()
     const last = element.querySelector('.thread:last-child')
     const rangePx = getScrollRange(element)
     const endPx = last === fullySeenThread.current ? rangePx : getFollowPosition(element, isThread)
     // Does not scroll back up if the person has read on in a tall message.
     element.scrollTop = Math.max(element.scrollTop, endPx)
-    lastTopPx.current = element.scrollTop
-    lastRangePx.current = rangePx
+    rememberPosition(element)
 
     // What replaces a card in progress, or a form, is read from its beginning.
     const isProvisional = last?.querySelector('.state-running, .state-queued, form')
     fullySeenThread.current = element.clientHeight > 0 && endPx === rangePx && !isProvisional ? last : null
   }
 
+  const follow = () => {
+    const found = answers.list()
+    if (found && box.current) {
+      scrollToAnswers(box.current, found)
+      rememberPosition(box.current)
+    } else if (isFollowing.current) toEnd()
+  }
+
+  const followClick = ({ target }: Event) => {
+    const cardId = (target as Element).closest('.actions button')?.closest('article')?.dataset.id
+    if (cardId === undefined) return
+    answers.expect(cardId)
+    rememberPosition(box.current!)
+  }
+
   useEffect(() => {
     const element = box.current
     const handleScroll = () => {
       if (!element || element.clientHeight === 0) return // hidden on a phone: no position to judge by
-      // The event of our own scrolling can come after the next message, so only a move upwards ends the following.
+      // The event of our own scrolling can come after the next message, so only another position ends the following.
       // The browser itself moves upwards when a card shrinks for a moment while it is edited.
-      const isMovedByPerson = element.scrollTop < lastTopPx.current && getScrollRange(element) === lastRangePx.current
+      const isMovedByPerson = element.scrollTop !== lastTopPx.current && getScrollRange(element) === lastRangePx.current
+      if (isMovedByPerson) answers.forget()
       if (element.scrollTop > getFollowPosition(element, isThread) - nearEndPx) isFollowing.current = true
       else if (isMovedByPerson) isFollowing.current = false
-      lastTopPx.current = element.scrollTop
-      lastRangePx.current = getScrollRange(element)
+      rememberPosition(element)
       setPinned(isFollowing.current)
     }
     element?.addEventListener('scroll', handleScroll, { passive: true })
@@ -179,7 +213,7 @@ function useFollowing(isThread: boolean) {
   }, [])
 
   useLayoutEffect(() => {
-    const resizeObserver = new ResizeObserver(() => isFollowing.current && toEnd())
+    const resizeObserver = new ResizeObserver(follow)
     if (box.current) resizeObserver.observe(box.current)
     if (content.current) resizeObserver.observe(content.current)
     return () => resizeObserver.disconnect()
@@ -187,6 +221,7 @@ function useFollowing(isThread: boolean) {
 
   /** When a card above it goes, the beginning of a tall message would move out of view. */
   const followAnew = () => {
+    if (answers.list()) return follow()
     if (!isFollowing.current || !box.current) return
     box.current.scrollTop = 0
     toEnd()
@@ -194,10 +229,11 @@ function useFollowing(isThread: boolean) {
 
   const reveal = (card: HTMLElement) => {
     isFollowing.current = false
+    answers.forget()
     card.tabIndex = -1
     card.focus({ preventScroll: true })
     card.scrollIntoView({ block: 'start' })
   }
 
-  return { box, content, pinned, toEnd, followAnew, reveal }
+  return { box, content, pinned, toEnd, followAnew, followClick, reveal }
 }

@@ -5,6 +5,7 @@
  */
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import { appearanceOf } from '../../../core/message.ts'
 import { ErrorPart } from './error-part.ts'
 import { useClicks } from './hooks/use-clicks.ts'
 import { html } from './html.ts'
@@ -54,8 +55,9 @@ function OpenIncident({ card, replies }: Thread): VNode {
     setReplyCountAtClick(replies.length)
     clicks.click('cancel')
   }
-  return html`<div class="incident-row">
-    <a class="open-incident" href=${hrefOf(channel, card.id)}><${Icon} name="warning" />${title}</a>
+  const isAcknowledged = appearanceOf(card.message) === 'acknowledged'
+  return html`<div class="incident-row state-${isAcknowledged ? 'acknowledged' : 'failed'}">
+    <a class="open-incident" href=${hrefOf(channel, card.id)}><${Icon} name=${isAcknowledged ? 'acknowledged' : 'warning'} />${title}</a>
     ${countdownEndsAt && html`<${SecondsLeft} endsAt=${countdownEndsAt} />`}
     ${abort && html`<button type="button" class="button danger" disabled=${clicks.isSent('cancel')} onClick=${clickAbort}>${abort.label}</button>`}
   </div>

@@ -25,7 +25,11 @@ export function RichText({ text }: { text: string }): VNode {
   return html`<div class="text">${splitAtCode(text).map(Span)}</div>`
 }
 
+/** The SHA-256 of a certificate. People compare it by eye, so it is set in two equal rows. */
+const fingerprint = /^(?:\w\w:){31}\w\w$/
+
 function Span({ kind, value }: Piece): VNode | string {
+  if (fingerprint.test(value)) return html`<span class="fingerprint">${value}</span>`
   if (kind === 'text') return value
   if (kind === 'block') return html`<pre class="block">${value}</pre>`
   return value.startsWith('/pve ') ? html`<${Command} text=${value} />` : html`<code>${value}</code>`

@@ -79,12 +79,27 @@ function useLayout(): RefObject<HTMLDivElement | null> {
 
 /** Cells on one line each if they fit, else wrapped cells, else stacked rows. */
 function chooseLayout(box: HTMLElement): void {
-  const measureHeight = (layout: 'plain' | 'wrapped' | 'stacked'): number => {
+  const fits = (layout: 'plain' | 'wrapped'): boolean => {
     box.dataset.layout = layout
-    return box.scrollWidth > box.clientWidth ? Number.POSITIVE_INFINITY : box.offsetHeight
+    return box.scrollWidth <= box.clientWidth && !hasBrokenValue(box)
   }
-  if (Number.isFinite(measureHeight('plain'))) return
-  if (measureHeight('wrapped') < measureHeight('stacked') * wrappedHeightAllowance) box.dataset.layout = 'wrapped'
+  if (fits('plain')) return
+
+  box.dataset.layout = 'stacked'
+  const maxHeightPx = box.offsetHeight * wrappedHeightAllowance
+  if (!fits('wrapped') || box.offsetHeight >= maxHeightPx) box.dataset.layout = 'stacked'
+}
+
+/** A value that a narrow column breaks over three lines no longer reads as one. A sentence may take more. */
+function hasBrokenValue(box: HTMLElement): boolean {
+  const texts = document.createTreeWalker(box.querySelector('tbody')!, NodeFilter.SHOW_TEXT)
+  const range = new Range()
+  while (texts.nextNode()) {
+    const text = texts.currentNode.textContent!
+    range.selectNode(texts.currentNode)
+    if (text.length <= maxDataCellLength && !text.includes('\n') && range.getClientRects().length > 2) return true
+  }
+  return false
 }
 
 /** Columns of numbers, with or without a unit, are aligned to the right. Bars stay aligned to the left. */

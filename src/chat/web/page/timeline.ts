@@ -8,9 +8,6 @@
 import { foldReplies } from '../../../core/cards/replies.ts'
 import type { ChatMessage } from './wire.ts'
 
-/** Ends the search for the root of a thread, in case replies form a cycle. */
-const maxHops = 4
-
 /** The messages of a channel in the order in which they were posted, each in its newest revision. Never mutated. */
 export type Timeline = ReadonlyMap<string, ChatMessage>
 
@@ -103,7 +100,9 @@ export const findThread = (allThreads: readonly Thread[], id: string): Thread | 
 /** The first card of a thread: a reply can be to a reply. A message that replies to itself, directly or not, is its own card. */
 function findRootCard(entry: ChatMessage, timeline: Timeline): ChatMessage {
   let card = entry
-  for (let hops = 0; hops < maxHops; hops++) {
+  const visited = new Set<ChatMessage>()
+  while (!visited.has(card)) {
+    visited.add(card)
     const parent = timeline.get(card.threadId ?? card.id)
     if (!parent || parent === card) return card
     card = parent

@@ -39,9 +39,12 @@ export function NodeCard({
   const { name, votes, load, guests, storages } = node
   const condition = node.isOffOnPurpose ? 'spare' : node.condition
   const icon = conditionIcons[condition]
+  // A host outside a cluster has no vote, and Proxmox calls it quorate.
+  const describeVotes = ({ count, isQuorate }: NonNullable<PanelNode['votes']>): string =>
+    count === 0 ? strings.notInCluster : `${strings.votes(count)} · ${isQuorate ? strings.quorate : strings.notQuorate}`
   return html`<article class="node state-${icon}" data-node=${name} aria-label=${name}>
     <header><h2>${name}</h2><span class="condition"><${ClusterIcon} name=${icon} />${strings.conditions[condition]}</span></header>
-    ${votes && html`<p class="votes">${strings.votes(votes.count)} · ${votes.isQuorate ? strings.quorate : strings.notQuorate}</p>`}
+    ${votes && html`<p class="votes">${describeVotes(votes)}</p>`}
     ${load && html`<div class="load"><${Load} name="CPU" percent=${load.cpuPercent} /><${Load} name=${strings.memory} percent=${load.memoryPercent} /></div>`}
     <${GuestList} guests=${guests} isNodeOnline=${condition === 'online'} onShow=${onShow} />
     <ul class="storages" aria-label=${strings.storages}>${storages.map((storage) => html`<${Storage} key=${storage.storage} storage=${storage} />`)}</ul>
