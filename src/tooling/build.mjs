@@ -84,11 +84,11 @@ function staleOutputs(paths) {
 
 const isPageScript = (path) => path.startsWith('src/chat/web/page/') && !path.endsWith('/assets.ts')
 
-/** Browsers download these scripts. Their names stay, so that a stack trace can still be read. */
+/** Browsers download these scripts. The names of functions stay, so that a stack trace can still be read. */
 async function shrinkScript(path, code) {
   const { minify } = await import('rolldown/utils')
   const compress = { target: 'es2023', keepNames: { function: true, class: true } }
-  const minified = await minify(path, code, { compress, mangle: false, module: true })
+  const minified = await minify(path, code, { compress, mangle: { keepNames: true }, module: true })
   return minified.code
 }
 
