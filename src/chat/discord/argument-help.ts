@@ -17,6 +17,7 @@ import { limitToPools, rightsFor } from '../../orders/rights.ts'
 import { takesAt } from '../../syntax/at-argument.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { completeTime, completeValue, type OwnLists } from '../../syntax/completion-values.ts'
+import { titleAct } from '../../syntax/labels/act-titles.ts'
 
 interface Options extends Addressing, OwnLists {
   catalogue: Catalogue
@@ -51,7 +52,7 @@ export interface ArgumentHelp {
   /** The values of `argument` that contain what is typed so far; none for people who may not run the command there. */
   complete(request: HelpRequest & TypedArgument & { limit: number }): Promise<Choice[]>
   /** The fields of a form for the other arguments. A command that would be refused has no form: its answer says why. */
-  missingFields(request: HelpRequest): Promise<FormField[] | undefined>
+  missingFields(request: HelpRequest): Promise<{ title: string; fields: FormField[] } | undefined>
 }
 
 const filterNames = (typed: string, names: readonly string[]): Choice[] =>
@@ -131,13 +132,16 @@ export function argumentHelp(ports: Options): ArgumentHelp {
 
       const language = await ports.languageOf(request.identity, request.locales)
       const fields = await buildFormFields(
-        allowed.entry.command,
+        allowed.entry,
         { ...request.values },
         language,
         findVisibleCluster(allowed),
         allowed.pools ? undefined : ports,
       )
-      return fields.filter(({ name }) => !(name in request.values))
+      return {
+        title: titleAct(allowed.entry, language),
+        fields: fields.filter(({ name }) => !(name in request.values)),
+      }
     },
   }
 }

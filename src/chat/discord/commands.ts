@@ -76,13 +76,13 @@ async function openForm(
   if (customId.length > maxCustomIdLength) return 'no-form'
 
   const lookup = argumentHelp.missingFields({ ...callerOf(interaction), path, values })
-  const fields = await bestEffort(withTimeLimit(lookupTimeoutMs, lookup), 'the card then asks for what is missing')
-  if (!fields?.some(({ required, type }) => required && type !== 'secret')) return 'no-form'
+  const form = await bestEffort(withTimeLimit(lookupTimeoutMs, lookup), 'the card then asks for what is missing')
+  if (!form?.fields.some(({ required, type }) => required && type !== 'secret')) return 'no-form'
 
   // This form has no card with "More options", so advanced fields take the room that is left.
-  const allNames = fields.map(({ name }) => name)
+  const allNames = form.fields.map(({ name }) => name)
   try {
-    await interaction.showModal(modal(`/${path}`, customId, fields, allNames))
+    await interaction.showModal(modal(form.title, customId, form.fields, allNames))
     return 'answered'
   } catch (error) {
     if (isAnswered(error)) return 'answered'

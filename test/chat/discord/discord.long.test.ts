@@ -4,6 +4,7 @@ import { buildSlashDefinitions } from '../../../src/chat/discord/definitions.ts'
 import { register } from '../../../src/chat/discord/register.ts'
 import type { FormField, Message } from '../../../src/core/message.ts'
 import { Catalogue } from '../../../src/syntax/catalogue.ts'
+import { titleAct } from '../../../src/syntax/labels/act-titles.ts'
 import { buttonsIn, type DiscordStandIn, textOf } from '../../stand-ins/discord/index.ts'
 import { adapter, cardOf, catalogue, isClean } from './fixture.ts'
 
@@ -84,9 +85,11 @@ describe('what people do', () => {
     const { discord, said } = await adapter()
     const { response } = await discord.slash('drill plan', ofStorage, inGeneral)
     const customId = expect.stringMatching(/^say:\/drill plan node:pve1 kind:storage#\w+$/)
-    expect(response).toMatchObject({ type: 9, data: { title: '/drill plan', custom_id: customId } })
-    const label = catalogue.get('drill plan')!.command.text.es.args.storage
-    expect(discord.modal('ana')!.components[0]).toMatchObject({ type: 18, label })
+    expect(response).toMatchObject({
+      type: 9,
+      data: { title: titleAct(catalogue.get('drill plan')!, 'es'), custom_id: customId },
+    })
+    expect(discord.modal('ana')!.components[0]).toMatchObject({ type: 18, label: 'Almacenamiento' })
     await discord.submitModal({ user: 'ana', values: { storage: 'nas', accept: 'db 1' } })
     await discord.until(() => said.length === 1)
     expect(said[0]!.text).toMatch(/^\/drill plan node:pve1 kind:storage storage:nas .*accept:"db 1"/)
