@@ -12,31 +12,20 @@
 
 import { z } from 'zod'
 import { type GuestFacts, guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
-import {
-  disarmedState,
-  type HaSnapshot,
-  readHa,
-  refuseFirst,
-  refuseWithoutQuorum,
-} from '../../src/cluster/guests/ha-state.ts'
-import { wordBlocker } from '../../src/cluster/guests/site-advice.ts'
-import { findStartBlockers, replicasOf } from '../../src/cluster/guests/start-blockers.ts'
-import { readStartFacts, type StartFacts } from '../../src/cluster/guests/start-facts.ts'
-import { allowedNodes } from '../../src/cluster/ha/affinity.ts'
-import { applyChanges, type HaChange, type ResourceSettings, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
+import { disarmedState, type HaSnapshot, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
+import { readStartFacts } from '../../src/cluster/guests/start-facts.ts'
+import { type HaChange, type ResourceSettings, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
+import { checkNewGuest, nameWarnings, warnOfTooFewNodes } from '../../src/cluster/ha/check-new-guest.ts'
 import { moveWarnings, planChanges, refuseConflicts, summarizeChanges } from '../../src/cluster/ha/config-plan.ts'
 import { listTypedGuests, withoutRepeats } from '../../src/cluster/ha/further-guests.ts'
 import { type Join, planJoins } from '../../src/cluster/ha/group-joins.ts'
 import { draftsAfter, type Group, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { settleJoiningGroup } from '../../src/cluster/ha/settle-request.ts'
-import { describeRisk, readGuestStorageRisks } from '../../src/cluster/ha/storage-risks.ts'
-import { isOwnGuest } from '../../src/cluster/hosts/own-place.ts'
-import { survivesOneFailure } from '../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { defineCommand, type PlanContext, planJob } from '../../src/core/command.ts'
-import { refuseAll, UserError, type UserErrorFactory } from '../../src/core/errors.ts'
-import { defineTexts, interpolate } from '../../src/core/language.ts'
+import { UserError, type UserErrorFactory } from '../../src/core/errors.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -61,12 +50,8 @@ const text = defineTexts({
     strings: {
       title: 'Add {guest} to HA',
       running: 'Adding {guest} to HA',
-      replica: 'If its node fails, it starts from a replica ({nodes}) and loses what was written since the last sync.',
-      starts: 'It is stopped: HA starts it.',
       onlyJoins: 'It is already managed by HA, so it only joins the group.',
       isMember: 'It is already in this group, and stays as it is.',
-      tooFewNodes:
-        'The cluster has only {count} nodes. HA needs three, or two and a connected QDevice, so that quorum survives the failure of one.',
       noFailback: 'Until all nodes run Proxmox VE 9, failback is a setting of the HA group, so it is ignored here.',
     },
     errors: {
@@ -90,13 +75,8 @@ const text = defineTexts({
     strings: {
       title: 'Agregar {guest} a HA',
       running: 'Agregando {guest} a HA',
-      replica:
-        'Si falla su nodo, inicia desde una réplica ({nodes}) y pierde lo escrito desde la última sincronización.',
-      starts: 'No está en ejecución: HA hace el inicio.',
       onlyJoins: 'Ya tiene HA, así que solo se une al grupo.',
       isMember: 'Ya está en este grupo, y no cambia.',
-      tooFewNodes:
-        'El clúster solo tiene {count} nodos. HA necesita tres, o dos y un QDevice conectado, para que el quórum resista la falla de uno.',
       noFailback:
         'Hasta que todos los nodos tengan Proxmox VE 9, el failback es un ajuste del grupo de HA, así que aquí se ignora.',
     },
@@ -106,7 +86,7 @@ const text = defineTexts({
   },
 })
 
-type Context = PlanContext<{ state: ResourceSettings['state']; anyway?: boolean | undefined }, typeof text.en>
+type Context = PlanContext<unknown, typeof text.en>
 type CommandError = UserErrorFactory<typeof text.en.errors>
 
 export default defineCommand({
@@ -208,13 +188,12 @@ export default defineCommand({
     const guestWarnings = await requestEach(guests, async (facts) => {
       const join = joins.find(({ sid }) => sid === facts.sid)
       if (join) return warnOfJoin(context, join, snapshot, changes)
-      return checkNewGuest(context, facts, { snapshot, changes, startFacts, failback })
+      return checkNewGuest(context, facts, { snapshot, changes, startFacts, failback, anyway: args.anyway })
     })
 
     const warnings = areSeveral ? nameWarnings(guests, guestWarnings) : guestWarnings.flat()
-    const count = snapshot.nodes.length
     const isDisarmed = disarmedState(snapshot) !== undefined
-    if (count < 3 && !survivesOneFailure(voters)) warnings.push(translate('tooFewNodes', { count }))
+    warnings.push(...warnOfTooFewNodes(snapshot, voters, caller.language))
     if (args.failback !== undefined && !snapshot.rules) warnings.push(translate('noFailback'))
     if (isDisarmed) warnings.push(strings.ha.warnings.disarmed)
 
@@ -236,14 +215,6 @@ export default defineCommand({
   },
 })
 
-/** Says each warning once, after the names of the guests that it is about. */
-function nameWarnings(guests: readonly GuestFacts[], warningsOfEach: readonly string[][]): string[] {
-  return [...new Set(warningsOfEach.flat())].map((warning) => {
-    const concerned = guests.filter((_, index) => warningsOfEach[index]?.includes(warning))
-    return `${concerned.map(({ guest }) => guest.name).join(', ')}: ${warning}`
-  })
-}
-
 function warnOfJoin(
   { translate, services, caller }: Context,
   join: Join,
@@ -254,51 +225,6 @@ function warnOfJoin(
 
   const moves = join.isStarted ? moveWarnings(snapshot, changes, join, services.strings[caller.language]) : []
   return [translate('onlyJoins'), ...moves]
-}
-
-interface Addition {
-  snapshot: HaSnapshot
-  changes: readonly HaChange[]
-  startFacts: StartFacts
-  failback: boolean
-}
-
-/** Returns the warnings about one guest. @throws UserError if it could not start on another node */
-async function checkNewGuest(
-  { args, proxmox, cluster, translate, services, caller, signal }: Context,
-  facts: GuestFacts,
-  { snapshot, changes, startFacts, failback }: Addition,
-): Promise<string[]> {
-  const strings = services.strings[caller.language]
-  const { guest, sid, config } = facts
-  const { name, vmid, node } = guest
-
-  const nodeNames = snapshot.nodes.map((member) => member.name)
-  const targets = allowedNodes(applyChanges(snapshot, changes).affinities, sid, nodeNames)
-  const blockers = findStartBlockers(guest, config, startFacts, targets).map((blocker) => ({
-    code: blocker.code,
-    values: {
-      ...wordBlocker(blocker, facts),
-      ...blocker.values,
-      name,
-      guest: vmid,
-      ...(blocker.isLate && { textCode: 'ha-start-late' }),
-    },
-  }))
-  // A template can start nowhere, so `anyway` does not apply to it.
-  refuseFirst(blockers.filter(({ code }) => code === 'ha-template'))
-  // All obstacles are named at once, so that nobody removes one only to be refused for the next.
-  if (!args.anyway) refuseAll(blockers.map(({ code, values }) => UserError.unchecked(code, values)))
-
-  const replicaNodes = replicasOf(vmid, config, startFacts).map((replica) => replica.node)
-  const risks = await readGuestStorageRisks(proxmox, { facts, storages: startFacts.storages, targets }, signal)
-
-  const warnings = blockers.map(({ code, values }) => interpolate(strings.errors[code].says, values))
-  if (isOwnGuest(services.power.findOwnPlace(cluster), vmid)) warnings.push(strings.ha.impact.ownGuest)
-  if (replicaNodes.length > 0) warnings.push(translate('replica', { nodes: replicaNodes.join(', ') }))
-  for (const risk of risks) warnings.push(describeRisk(risk, strings))
-  if (args.state === 'started' && facts.state.status === 'stopped') warnings.push(translate('starts'))
-  return [...warnings, ...moveWarnings(snapshot, changes, { sid, node, failback }, strings)]
 }
 
 /** @throws UserError `ha-already`, which suggests the `ha set` command that does what was asked for */

@@ -22,6 +22,7 @@ import {
 import { Dispatch } from '../../src/dialog/dispatch.ts'
 import { Chain } from '../../src/engine/audit/chain.ts'
 import { Trail } from '../../src/engine/audit/trail.ts'
+import { nextSteps } from '../../src/features/drills/next-step/offer-step.ts'
 import { drillClicks } from '../../src/features/drills/schedules/schedule-cards.ts'
 import type { HealthStore } from '../../src/features/health/health-store.ts'
 import { incidentClicks } from '../../src/features/incidents/cards/incident-clicks.ts'
@@ -146,6 +147,7 @@ export function startDispatch() {
       listWaiting: async () => [],
       decisionOf: async () => undefined,
     },
+    nextSteps,
     conversations: new MemoryConversations(),
     once: (_about, change) => change(),
     approvals: (of) => (of === 'endangers' ? 0 : 1),
