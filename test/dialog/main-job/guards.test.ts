@@ -131,7 +131,8 @@ test('a role that is limited to a pool learns no HA group from a sentence', asyn
 test('a word without a place gets the form, which names it and has the other values', async () => {
   const card = await talk('create a vm called lab1 with 4 cores from the fedora iso')
   expect(card).toMatchObject({
-    title: expect.stringContaining('fedora'),
+    title: 'Create a VM',
+    text: expect.stringContaining('fedora'),
     state: 'refused',
     error: { code: 'unknown-meaning' },
   })

@@ -51,7 +51,7 @@ test('Slack: a lesson in direct messages, in Spanish, with a dialog and an incid
   await card('Aprobaste la lección 1')
 
   await openModal(slack, 'vm create disk:8G', { user: 'ana', channel })
-  await card('vm crear')
+  await card('Crear una VM')
   await slack.submit({ user: 'ana', values: { name: 'tienda' } })
   await card('(tienda) creada')
   await write('learn cut pve2')
