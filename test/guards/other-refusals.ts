@@ -68,7 +68,7 @@ const impossible = codes(`
   cannot-disarm ceph-bad-name ceph-bad-network ceph-disk-other-class ceph-no-address ceph-no-network
   ceph-other-release ceph-release-behind ceph-several-addresses ceph-unknown-osd clone-of-node-path
   clone-to-local-storage container-lock disk-unused disk-without-snapshots drill-decided fixed-size
-  gateway-without-address guest-and-filter guest-names-unknown guest-names-unknown-near guest-node-offline ha-bad-group-nodes ha-bad-name
+  gateway-without-address guest-and-filter guest-names-unknown guest-names-unknown-near ha-bad-group-nodes ha-bad-name
   ha-name-taken ha-since-nine has-name in-other-state incident-elsewhere installer-too-old is-a-group is-container
   is-disarmed is-halted is-html is-paused is-starting iso-elsewhere join-bad-name join-no-answer join-offline-member
   join-unknown-name key-lost key-paused migrate-unknown

@@ -22,6 +22,7 @@ async function startWithGuestsOnPve3(pve: '8.4' | '9.2') {
   const lab = new Caller(sim)
   await lab.begin('POST', '/nodes/pve3/qemu', { vmid: 100, name: 'web', scsi0: 'Storage:8' })
   await lab.begin('POST', '/nodes/pve3/lxc', { vmid: 101, hostname: 'dns', storage: 'Storage', ostemplate })
+  await lab.begin('POST', '/nodes/pve3/qemu', { vmid: 102, name: 'spare', scsi0: 'Storage:8' })
   await sim.cluster.clock.advance(60)
   for (const sid of ['vm:100', 'ct:101']) await lab.call('POST', '/cluster/ha/resources', { sid, state: 'started' })
   await sim.cluster.clock.advance(60)

@@ -197,3 +197,28 @@ test('page takes a mention on Slack and on Discord, and the answer comes back fr
   await close()
   await bot.close()
 })
+
+test('a viewer on Slack or Discord asks an operator, who is mentioned and takes the request', async () => {
+  const bot = await installation.bot('asking', settings())
+
+  await slack.slash('/pve', 'vm create asked1', { user: 'eva', channel: 'ops' })
+  const refusal = await slack.until(() => slack.ephemerals('eva').at(-1))
+  await slack.click({ user: 'eva', target: refusal, actionId: 'run.ask.operator' })
+  const request = await cardWith(slack, 'ops', 'asked1')
+  expect(JSON.stringify(request)).toContain(`<@${slack.users.ana}>`)
+  await slack.click({ user: 'ana', target: request, actionId: 'run.ask.take' })
+  await slack.until(() => slack.messages('ops').some((message) => /ana (?:has taken|tomó)/.test(read(message))))
+
+  await discord.slash('vm create', { name: 'asked2' }, { user: 'eva', channel: 'ops' })
+  const hasButton = (id: string) => (message: { components: unknown }) =>
+    JSON.stringify(message.components).includes(id)
+  const toEva = await discord.until(() => discord.ephemerals('eva').find(hasButton('run.ask.operator')))
+  await discord.click({ user: 'eva', message: toEva, button: 'run.ask.operator:' })
+  const inDiscord = await discord.until(() => discord.messages('ops').find(hasButton('run.ask.take')))
+  expect(JSON.stringify(inDiscord)).toContain(`<@${discord.users.luis}>`)
+  await discord.click({ user: 'luis', message: inDiscord, button: 'run.ask.take:' })
+  await onDiscord('luis has taken the request')
+
+  expect([discord.violations, slack.violations]).toEqual([[], []])
+  await bot.close()
+})
