@@ -136,7 +136,8 @@ async function findRefusedLine(
   { line, action, thread: card = '' }: Attempt,
   { jobs, pendingOrders }: DispatchServices,
 ): Promise<string | undefined> {
-  if (action === undefined) return unwrapLine(line)
+  // A slash command of Discord arrives as `/vm start`.
+  if (action === undefined) return unwrapLine(line).replace(/^\//, '')
 
   // These cards already wait for somebody with the role, and their line would order the same a second time.
   if (action === takeAction || (await pendingOrders.find(originalCard(card)))) return undefined

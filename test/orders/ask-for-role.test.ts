@@ -29,7 +29,7 @@ async function ask(line: string, who = 'viewer') {
   return harness.outbox.cards.get(harness.outbox.keys.at(-1)!)!.message
 }
 
-test.each(['node reboot pve3', 'please reboot pve3'])(
+test.each(['node reboot pve3', '/node reboot pve3', 'please reboot pve3'])(
   'after "%s", an admin is one press from the confirmation',
   async (line) => {
     expect((await ask(line, 'operator')).title).toBe('Your request for admin goes to this channel')

@@ -61,6 +61,10 @@ test.each(['8.4', '9.2'] as const)(
       'ops',
     )
 
+    // After five minutes Proxmox has forgotten the name of the guest that was left behind.
+    await cluster.clock.advance(60)
+    expect(JSON.stringify(await chat.answerTo('admin', 'node recover pve3'))).toContain('spare: disk on shared storage')
+
     powerOn(cluster, pve3)
     const resolved = await waitFor('the end', ({ incident, state, thread }) => !!incident && state === 'ok' && !thread)
     const [button] = resolved.message.actions ?? []
