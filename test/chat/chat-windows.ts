@@ -1,0 +1,200 @@
+/** A chat as each person sees it: cards, the colours of their buttons, and the fields that a form marks as required. */
+import type { Page } from 'playwright-core'
+import type { Language } from '../../src/core/language.ts'
+import type { RunQuorum } from '../fixtures/lone-host.ts'
+import { flat } from '../stand-ins/discord/components.ts'
+import { buttonsIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
+import { fields, list, string } from '../stand-ins/slack/fields.ts'
+import { elementsOf } from '../stand-ins/slack/index.ts'
+import { botScopes } from '../../src/chat/slack/manifest.ts'
+import { read, workspace } from './slack/installation.ts'
+import { startBrowser } from './web/browser.ts'
+
+export interface ShownButton {
+  label: string
+  /** `primary` or `danger`, and empty for a plain button. */
+  style: string
+  press(): Promise<unknown>
+}
+
+export interface ShownCard {
+  id: string
+  text: string
+  buttons: ShownButton[]
+}
+
+export interface ShownForm {
+  id: string
+  text: string
+  /** The names of the required fields that have no value yet. */
+  missing: string[]
+  submit(values: Record<string, string>): Promise<unknown>
+}
+
+export interface ChatWindow {
+  type(line: string): Promise<unknown>
+  /** Includes threads and what only this person sees. */
+  listCards(): Promise<ShownCard[]>
+  findForm(): Promise<ShownForm | undefined>
+}
+
+export interface ChatPlatform {
+  /** The options of `quorum setup` that connect it. */
+  setupOptions: string[]
+  openWindow(user: string, runQuorum: RunQuorum): Promise<ChatWindow>
+  violations: readonly string[]
+  close(): Promise<void>
+}
+
+const channel = 'ops'
+const locales = { en: 'en-US', es: 'es-419' }
+
+const describeTeam = (names: string[], language: Language) => ({
+  users: names.map((name) => ({ name, locale: locales[language] })),
+  channels: [{ name: channel }],
+})
+
+export async function startSlackChat(names: string[], language: Language): Promise<ChatPlatform> {
+  const slack = await workspace({ ...describeTeam(names, language), scopes: [...botScopes] })
+
+  const openWindow = async (user: string): Promise<ChatWindow> => ({
+    type: (line) => slack.slash('/pve', line, { user, channel }),
+    async listCards() {
+      const messages = slack.messages(channel).flatMap((message) => [message, ...message.replies])
+      return [...messages, ...slack.ephemerals(user)].map((target) => ({
+        id: target.ts,
+        text: read(target),
+        buttons: elementsOf(target).map(({ element, actionId }) => ({
+          label: string(fields(element.text).text),
+          style: string(element.style),
+          press: () => slack.click({ user, target, actionId }),
+        })),
+      }))
+    },
+    async findForm() {
+      const view = slack.view(user)
+      const inputs = view?.blocks.filter(({ type }) => type === 'input') ?? []
+      if (!view || inputs.length === 0) return undefined
+
+      const isEmpty = (element: unknown): boolean => !Object.keys(fields(element)).some((key) => key.startsWith('initial_'))
+      const missing = inputs.filter(({ optional, element }) => !optional && isEmpty(element))
+      return {
+        id: view.id,
+        text: read(view),
+        missing: missing.map(({ block_id }) => string(block_id)),
+        submit: (values) => slack.submit({ user, values }),
+      }
+    },
+  })
+
+  const tokens = ['--slack-bot-token', slack.botToken, '--slack-app-token', slack.appToken]
+  const setupOptions = [...tokens, '--slack-api-url', slack.apiUrl, '--channel', channel]
+  return { setupOptions, openWindow, violations: slack.violations, close: slack.close }
+}
+
+const discordStyles: Record<number, string> = { 1: 'primary', 4: 'danger' }
+
+export async function startDiscordChat(names: string[], language: Language): Promise<ChatPlatform> {
+  const discord = await startDiscord(describeTeam(names, language))
+  for (const name of names) discord.openDirectMessages(name)
+
+  const openWindow = async (user: string): Promise<ChatWindow> => ({
+    type: (line) => discord.slash('pve', { line }, { user, channel }),
+    async listCards() {
+      const threads = discord.calls('create_thread_from_message').filter(({ outcome }) => outcome === 'ok')
+      const places = [`dm-${user}`, channel, ...threads.map(({ params }) => string(params.message_id))]
+      return [...places.flatMap((place) => discord.messages(place)), ...discord.ephemerals(user)].map((message) => ({
+        id: message.id,
+        text: textOf(message),
+        buttons: buttonsIn(message.components).map(({ customId, label, style }) => ({
+          label,
+          style: discordStyles[style] ?? '',
+          press: () => discord.click({ user, message, button: customId }),
+        })),
+      }))
+    },
+    async findForm() {
+      const modal = discord.modal(user)
+      if (!modal) return undefined
+
+      const parts = flat(modal.components)
+      const missing = parts
+        .filter(({ custom_id, required }) => custom_id && required !== false)
+        .filter(({ value, options }) => !value && !list(options).some((option) => fields(option).default))
+      return {
+        id: modal.customId,
+        text: [modal.title, ...parts.flatMap(({ label, description }) => [label, description])].filter(Boolean).join('\n'),
+        missing: missing.map(({ custom_id }) => string(custom_id)),
+        submit: (values) => discord.submitModal({ user, values }),
+      }
+    },
+  })
+
+  const setupOptions = ['--discord-token', discord.token, '--discord-api-url', discord.apiUrl, '--channel', channel]
+  return { setupOptions, openWindow, violations: discord.violations, close: discord.close }
+}
+
+/** Each person signs in with the link of `quorum web-login`, in a browser of a phone's size. */
+export async function startWebChat(_names: string[], language: Language): Promise<ChatPlatform> {
+  const browser = await startBrowser()
+  const violations: string[] = []
+
+  async function openWindow(user: string, runQuorum: RunQuorum): Promise<ChatWindow> {
+    const viewport = { width: 390, height: 844 }
+    const page = await browser.newPage({ viewport, locale: locales[language], reducedMotion: 'reduce' })
+    page.on('pageerror', ({ message }) => violations.push(message))
+    await page.goto((await runQuorum(['web-login', user])).trim())
+    await page.getByRole('button').click()
+
+    return {
+      async type(line) {
+        await page.locator('.entry').fill(line)
+        await page.locator('.entry').press('Enter')
+      },
+      listCards: () => listWebCards(page),
+      findForm: () => findWebForm(page),
+    }
+  }
+
+  return { setupOptions: ['--chat', 'web'], openWindow, violations, close: () => browser.close() }
+}
+
+async function listWebCards(page: Page): Promise<ShownCard[]> {
+  const cards = await page.locator('.messages .card').evaluateAll((elements: HTMLElement[]) =>
+    elements.map((card) => ({
+      id: card.dataset.id!,
+      text: card.innerText,
+      buttons: [...card.querySelectorAll<HTMLElement>(':scope > .actions button')].map((button) => ({
+        label: button.innerText,
+        style: /primary|danger/.exec(button.className)?.[0] ?? '',
+      })),
+    })),
+  )
+
+  return cards.map((card) => ({
+    ...card,
+    buttons: card.buttons.map((button) => ({
+      ...button,
+      press: () => page.locator(`[data-id="${card.id}"]`).getByRole('button', { name: button.label, exact: true }).click(),
+    })),
+  }))
+}
+
+async function findWebForm(page: Page): Promise<ShownForm | undefined> {
+  const forms = await page.locator('.card:has(form)').evaluateAll((cards: HTMLElement[]) =>
+    cards.map((card) => ({
+      id: card.dataset.id!,
+      text: card.innerText,
+      missing: [...card.querySelectorAll<HTMLInputElement>('[required]')].flatMap(({ name, value }) => (value ? [] : name)),
+    })),
+  )
+  const newest = forms.at(-1)
+  if (!newest) return undefined
+
+  const form = page.locator(`[data-id="${newest.id}"] form`)
+  async function submit(values: Record<string, string>): Promise<void> {
+    for (const [name, value] of Object.entries(values)) await form.locator(`[name="${name}"]`).fill(value)
+    await form.locator('[type=submit]').click()
+  }
+  return { ...newest, submit }
+}
