@@ -34,12 +34,13 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [clusterCreate],
   args: z.object({
-    name: arg.name(),
+    name: arg.name({ max: maxNameLength }),
     first: arg.node().optional(),
     link0: arg.text().optional(),
     link1: arg.text().optional(),
   }),
   positionals: ['name', 'first'],
+  mainArguments: [],
   text: {
     en: {
       summary: 'Create a cluster on a host that is in none',

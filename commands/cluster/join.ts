@@ -163,7 +163,6 @@ export default defineCommand({
   workers: [clusterJoin, clusterJoinAddress],
   args: argsSchema,
   positionals: ['host'],
-  mainArguments: ['fingerprint', 'lose'],
   text,
   phrases: {
     en: [

@@ -1,12 +1,12 @@
 /** A chat as each person sees it: cards, the colours of their buttons, and the fields that a form marks as required. */
 import type { Page } from 'playwright-core'
+import { botScopes } from '../../src/chat/slack/manifest.ts'
 import type { Language } from '../../src/core/language.ts'
 import type { RunQuorum } from '../fixtures/lone-host.ts'
 import { flat } from '../stand-ins/discord/components.ts'
 import { buttonsIn, startDiscord, textOf } from '../stand-ins/discord/index.ts'
 import { fields, list, string } from '../stand-ins/slack/fields.ts'
 import { elementsOf } from '../stand-ins/slack/index.ts'
-import { botScopes } from '../../src/chat/slack/manifest.ts'
 import { read, workspace } from './slack/installation.ts'
 import { startBrowser } from './web/browser.ts'
 
@@ -76,7 +76,8 @@ export async function startSlackChat(names: string[], language: Language): Promi
       const inputs = view?.blocks.filter(({ type }) => type === 'input') ?? []
       if (!view || inputs.length === 0) return undefined
 
-      const isEmpty = (element: unknown): boolean => !Object.keys(fields(element)).some((key) => key.startsWith('initial_'))
+      const isEmpty = (element: unknown): boolean =>
+        !Object.keys(fields(element)).some((key) => key.startsWith('initial_'))
       const missing = inputs.filter(({ optional, element }) => !optional && isEmpty(element))
       return {
         id: view.id,
@@ -123,7 +124,9 @@ export async function startDiscordChat(names: string[], language: Language): Pro
         .filter(({ value, options }) => !value && !list(options).some((option) => fields(option).default))
       return {
         id: modal.customId,
-        text: [modal.title, ...parts.flatMap(({ label, description }) => [label, description])].filter(Boolean).join('\n'),
+        text: [modal.title, ...parts.flatMap(({ label, description }) => [label, description])]
+          .filter(Boolean)
+          .join('\n'),
         missing: missing.map(({ custom_id }) => string(custom_id)),
         submit: (values) => discord.submitModal({ user, values }),
       }
@@ -175,7 +178,8 @@ async function listWebCards(page: Page): Promise<ShownCard[]> {
     ...card,
     buttons: card.buttons.map((button) => ({
       ...button,
-      press: () => page.locator(`[data-id="${card.id}"]`).getByRole('button', { name: button.label, exact: true }).click(),
+      press: () =>
+        page.locator(`[data-id="${card.id}"]`).getByRole('button', { name: button.label, exact: true }).click(),
     })),
   }))
 }
@@ -185,7 +189,9 @@ async function findWebForm(page: Page): Promise<ShownForm | undefined> {
     cards.map((card) => ({
       id: card.dataset.id!,
       text: card.innerText,
-      missing: [...card.querySelectorAll<HTMLInputElement>('[required]')].flatMap(({ name, value }) => (value ? [] : name)),
+      missing: [...card.querySelectorAll<HTMLInputElement>('[required]')].flatMap(({ name, value }) =>
+        value ? [] : name,
+      ),
     })),
   )
   const newest = forms.at(-1)

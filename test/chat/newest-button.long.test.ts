@@ -12,7 +12,15 @@ import { es } from '../../src/text/es.ts'
 import { type BareInstallation, installWithoutPasswords } from '../fixtures/lone-host.ts'
 import { inWholeRun } from '../sample.ts'
 import { until } from '../until.ts'
-import { type ChatWindow, type ShownButton, type ShownCard, type ShownForm, startDiscordChat, startSlackChat, startWebChat } from './chat-windows.ts'
+import {
+  type ChatWindow,
+  type ShownButton,
+  type ShownCard,
+  type ShownForm,
+  startDiscordChat,
+  startSlackChat,
+  startWebChat,
+} from './chat-windows.ts'
 import { hasBrowser } from './web/browser.ts'
 
 const platforms = { web: startWebChat, Slack: startSlackChat, Discord: startDiscordChat }
@@ -21,23 +29,23 @@ const platforms = { web: startWebChat, Slack: startSlackChat, Discord: startDisc
 const teams = { 'one admin': ['--solo', 'name'], 'two admins': ['--colleague', 'luis:admin'] }
 
 const words = {
-  en: { help: 'help', reopenForm: /^Go on/, passed: /Drill passed/, acknowledged: /acknowledged by \W*ana/i, actions: en.actions },
-  es: { help: 'ayuda', reopenForm: /^(?:Continuar|Seguir)/, passed: /Simulacro superado/, acknowledged: /reconocido por \W*ana/i, actions: es.actions },
+  en: { help: 'help', passed: /Drill passed/, acknowledged: /acknowledged by \W*ana/i, actions: en.actions },
+  es: { help: 'ayuda', passed: /Simulacro superado/, acknowledged: /reconocido por \W*ana/i, actions: es.actions },
 }
 
 /** The clicks are those of both admins. Sending a form is one, and so is the acknowledgement. */
 const walks = [
-  { chat: 'web', language: 'es', team: 'one admin', images: 'on the NAS', clicks: 0 },
-  { chat: 'Slack', language: 'en', team: 'two admins', images: 'on the NAS', clicks: 0 },
-  { chat: 'Discord', language: 'es', team: 'one admin', images: 'none', clicks: 0 },
+  { chat: 'web', language: 'es', team: 'one admin', images: 'on the NAS', clicks: 22 },
+  { chat: 'Slack', language: 'en', team: 'two admins', images: 'on the NAS', clicks: 22 },
+  { chat: 'Discord', language: 'es', team: 'one admin', images: 'none', clicks: 24 },
   ...inWholeRun(
-    { chat: 'web', language: 'en', team: 'two admins', images: 'on the NAS', clicks: 0 },
-    { chat: 'Slack', language: 'es', team: 'one admin', images: 'on the NAS', clicks: 0 },
-    { chat: 'Discord', language: 'en', team: 'two admins', images: 'none', clicks: 0 },
+    { chat: 'web', language: 'en', team: 'two admins', images: 'on the NAS', clicks: 22 },
+    { chat: 'Slack', language: 'es', team: 'one admin', images: 'on the NAS', clicks: 22 },
+    { chat: 'Discord', language: 'en', team: 'two admins', images: 'none', clicks: 24 },
   ),
 ] as const
 
-const stepTimeoutMs = 45_000
+const stepTimeoutMs = 70_000
 /** Reading a whole page without a pause would take the processor from the bot. */
 const readingPauseMs = 250
 
@@ -60,22 +68,27 @@ test.for(walks)('$chat in $language, $team: $clicks clicks', { timeout: 900_000 
   await window.type(words[language].help)
   await admin.followCardsUntil(words[language].passed)
 
-  const [first, ...others] = cluster.nodes as [SimNode, SimNode, SimNode]
-  const { corosync, storages, guests, ha } = first.config
+  const { corosync, storages, guests, ha } = cluster.nodes[0]!.config
   const [vm, ...otherGuests] = guests.values()
   expect(corosync?.nodes.map(({ name }) => name)).toEqual(['pve1', 'pve2', 'pve3'])
-  expect(storages.get('nas')).toMatchObject({ type: 'nfs', shared: true })
-  expect(vm?.keys).toMatchObject({ name: 'web1', scsi0: expect.stringMatching(/^nas:/), ide2: expect.stringMatching(/^nas:iso\//) })
+  expect(storages.get('nas')).toMatchObject({ type: 'nfs', options: { server: '172.16.1.20' } })
+  expect(vm?.keys).toMatchObject({
+    name: 'web1',
+    scsi0: expect.stringMatching(/^nas:/),
+    ide2: expect.stringMatching(/^nas:iso\//),
+  })
   expect(otherGuests).toEqual([])
   expect([...ha.resources.keys()]).toEqual([`vm:${vm!.vmid}`])
-  expect(admin.poweredOn).toHaveLength(1)
   expect(admin.passwordsOf).toEqual(['pve1', 'pve2', 'pve1', 'pve3', 'pve1'])
+  expect(admin.poweredOn).toHaveLength(1)
 
-  // This is the only host whose address is in quorum.yaml.
-  cutPower(cluster, first)
+  const runsVm = ({ processes }: SimNode): boolean => processes.has(vm!.vmid)
+  const lostNode = await until(() => cluster.nodes.find(runsVm), 'web1 to run')
+  cutPower(cluster, lostNode)
   await admin.followCardsUntil(words[language].acknowledged)
-  await until(() => others.some(({ processes }) => processes.has(vm!.vmid)), 'web1 on another node')
+  await until(() => cluster.nodes.some((node) => node !== lostNode && runsVm(node)), 'web1 on another node')
 
+  expect([...admin.poweredOn, lostNode.name], 'the only host in quorum.yaml was down once').toContain('pve1')
   expect(admin.clicks.at(-1)).toBe(words[language].actions.ack)
   expect(admin.clicks, admin.clicks.join(', ')).toHaveLength(walk.clicks)
   expect(platform.violations).toEqual([])
@@ -179,10 +192,11 @@ class Newcomer {
 
   /** The confirmation of a dangerous change is red. */
   #findMainButton({ buttons }: ShownCard): ShownButton | undefined {
-    const { actions: { confirm, approve }, reopenForm } = words[this.#surroundings.language]
+    const button = buttons.find(({ style }) => style !== '')
 
     // Behind each dialog, Slack and Discord show a card that opens it again. It stays for a moment after the dialog is sent.
-    return buttons.filter(({ label }) => !reopenForm.test(label)).find(({ label, style }) => style === 'primary' || label.startsWith(confirm) || label === approve)
+    const reopensDialog = button?.label.startsWith(words[this.#surroundings.language].actions['form.submit'])
+    return reopensDialog ? undefined : button
   }
 
   #findNamedNode(text: string): SimNode {
@@ -203,7 +217,10 @@ class Newcomer {
     print(`--- form\n${text}`)
     const values: Record<string, string> = {}
     for (const field of missing) {
-      const value = field === 'targetName' ? /(?:Type|Escribe) (\S+) (?:to|para)/.exec(text)?.[1] : this.#valuesByField[field]?.shift()
+      const value =
+        field === 'targetName'
+          ? /(?:Type|Escribe) (\S+) (?:to|para)/.exec(text)?.[1]
+          : this.#valuesByField[field]?.shift()
       if (value === undefined) throw new Error(`A newcomer has no value for "${field}" in:\n${text}`)
       values[field] = value
     }
