@@ -134,10 +134,13 @@ export default defineCommand({
       table: { columns: [labels.node, 'ID', labels.status, translate('votes'), translate('links')], rows },
     }
     if (isAdmin && cluster.quorate) {
-      card.actions = rowButtons(
-        unjoinedHosts.map(({ name }) => ({ line: `cluster join ${name}`, label: translate('join', { name }) })),
-        { line: 'cluster join', label: translate('joinOne') },
-      )
+      const byAddress = { line: 'cluster join', label: translate('joinOne') }
+      const listed = unjoinedHosts.map(({ name }) => ({
+        line: `cluster join ${name}`,
+        label: translate('join', { name }),
+      }))
+      const hostButtons = rowButtons(listed, byAddress).filter(({ line }) => line !== byAddress.line)
+      card.actions = [...hostButtons, formButton(byAddress.line, byAddress.label)]
     }
     return answer(card)
   },

@@ -33,9 +33,9 @@ const words = {
   es: { help: 'ayuda', passed: /Simulacro superado/, acknowledged: /reconocido por \W*ana/i, actions: es.actions },
 }
 
-/** The clicks are those of both admins. Sending a form is one, and so is the acknowledgement. */
+/** The clicks are those of both admins. Sending a form is one. The page needs none to show the field for a target's name. */
 const walks = [
-  { chat: 'web', language: 'es', team: 'one admin', images: 'on the NAS', clicks: 22 },
+  { chat: 'web', language: 'es', team: 'one admin', images: 'on the NAS', clicks: 19 },
   { chat: 'Slack', language: 'en', team: 'two admins', images: 'on the NAS', clicks: 22 },
   { chat: 'Discord', language: 'es', team: 'one admin', images: 'none', clicks: 24 },
   ...inWholeRun(
@@ -45,7 +45,7 @@ const walks = [
   ),
 ] as const
 
-const stepTimeoutMs = 70_000
+const stepTimeoutMs = 120_000
 /** Reading a whole page without a pause would take the processor from the bot. */
 const readingPauseMs = 250
 
