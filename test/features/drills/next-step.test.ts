@@ -1,8 +1,10 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { forPeople, type Message, opensForm } from '../../../src/core/message.ts'
+import type { Order } from '../../../src/core/order.ts'
+import { nextSteps } from '../../../src/features/drills/next-step/offer-step.ts'
 import type { DrillReport } from '../../../src/features/drills/report/report.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
-import type { Scenario } from '../../../src/simulator/scenarios.ts'
+import { NAS, type Scenario } from '../../../src/simulator/scenarios.ts'
 import { formCluster } from '../../../src/simulator/system/hosts.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { wrapClient } from '../../commands/fixtures/read-each-once.ts'
@@ -61,7 +63,7 @@ describe('the next step', () => {
   })
 
   test('is shared storage, on the NAS if there is one', async () => {
-    const { config, stepAfter } = await openSite('cluster')
+    const { harness, config, stepAfter } = await openSite('cluster')
     config.storages.delete('Storage')
     config.storages.get('NASAccess')!.content = ['iso']
     expect(await stepAfter('help')).toBe('storage update NASAccess content:iso,images,rootdir')
@@ -69,6 +71,9 @@ describe('the next step', () => {
     config.storages.delete('NASAccess')
     expect(await stepAfter('help')).toBe(addStorage)
     expect(await stepAfter('help', 'operator')).toBeUndefined()
+
+    harness.services.isSimulated = true
+    expect(await stepAfter('help')).toContain(`server:${NAS.options.server} export:${NAS.options.export}`)
   })
 
   test('is a VM from an ISO, from a template without one, and an image without either', async () => {
@@ -148,6 +153,26 @@ describe('the next step', () => {
 })
 
 describe('no step is offered', () => {
+  test('while a job takes it, or on a result after which its person has typed on', async () => {
+    const { harness, stepAfter } = await openSite('cluster')
+    const order = { card: 'c-1', path: 'storage add', values: {}, cluster: 'main', language: 'en' } as Order
+    Object.assign(order, { requester: 'web:admin', target: 'web:general' })
+    const offer = async () =>
+      mainButtonOf(await nextSteps.addToResult({ title: 'Added', state: 'ok' }, order, harness.services))?.label
+
+    const queued = [
+      { ...order, createdAt: 1 },
+      { ...order, card: 'c-2', requester: 'web:ana', createdAt: 2 },
+    ]
+    Object.assign(harness.jobs, { listOrders: async () => queued })
+    expect(await offer()).toBe('Create a VM')
+    queued.push({ ...order, card: 'c-3', createdAt: 3 })
+    expect(await offer()).toBeUndefined()
+
+    harness.jobs.views.push({ ...order, path: 'vm create', state: 'running' } as never)
+    expect(await stepAfter('help')).toBeUndefined()
+  })
+
   test('on a lone host with guests', async () => {
     const { stepAfter } = await openSite('single')
     for (const line of ['help', 'drill run pve1', 'ha set web state:stopped']) {

@@ -43,6 +43,9 @@ interface Site extends Resources, ClusterStatus {
   reports: DrillReport[]
 }
 
+/** Nobody could guess where the lab has its NAS, so the form comes with it. */
+const labNas = { server: '172.16.1.20', export: '/volume1/NASAccess' }
+
 /** Each guest that is inspected costs a request. */
 const maxInspectedGuests = 3
 
@@ -65,7 +68,7 @@ export async function findNextStep(context: Context, focus: Focus): Promise<Step
   if (hasHaGuest && site.reports.some(provesRecovery)) return 'lacks-nothing'
 
   const storage = findSharedStorage(site, 'qemu') ?? findReplicationPool(site)
-  if (storage === undefined) return chooseStorageStep(site)
+  if (storage === undefined) return chooseStorageStep(site, context)
   return guests.length === 0 ? findVmStep(site, storage, context) : findGuestStep(site, focus, context)
 }
 
@@ -110,12 +113,13 @@ function findSharedStorage({ sections }: Site, kind: Guest['kind']): string | un
 }
 
 /** By default, `storage add` gives a NAS no disks of guests. */
-function chooseStorageStep({ sections }: Site): Step {
+function chooseStorageStep({ sections }: Site, { services }: Context): Step {
   const array = sections.find(({ type }) => type === 'iscsi')
   if (array) return steps.chooseLun(array.storage)
 
   const nas = sections.filter(servesSeveralNodes).find(({ type }) => type === 'nfs' || type === 'cifs')
-  return nas ? steps.allowDisks(nas) : steps.addStorage()
+  if (nas) return steps.allowDisks(nas)
+  return services.isSimulated ? steps.addStorage(labNas) : steps.addStorage()
 }
 
 async function findVmStep(site: Site, storage: string, { proxmox, signal }: Context): Promise<Step> {

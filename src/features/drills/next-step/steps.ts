@@ -33,10 +33,10 @@ export const steps = {
     values: { host },
     label: { en: `Join ${host}`, es: `Unir ${host}` },
   }),
-  addStorage: (): Step => ({
+  addStorage: (nas?: { server: string; export: string }): Step => ({
     supplies: 'storage',
     path: 'storage add',
-    values: { type: 'nfs', content: [...diskContents, 'iso'].join() },
+    values: { type: 'nfs', ...nas, content: [...diskContents, 'iso'].join() },
     label: { en: 'Add shared storage', es: 'Agregar almacenamiento compartido' },
   }),
   allowDisks: ({ storage, content }: StorageConfig): Step => ({
