@@ -182,7 +182,7 @@ export function modelGuest(guest: HaSnapshot['guests'][number], snapshot: Placem
   }
 }
 
-export function modelManagedGuest(
+function modelManagedGuest(
   resource: HaSnapshot['managed'][number],
   entry: HaSnapshot['entries'][number] | undefined,
   { manager, groups }: HaSnapshot,
