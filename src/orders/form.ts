@@ -176,13 +176,12 @@ const mainFieldCount = 5
  * first, advanced ones last.
  */
 export async function buildFormFields(
-  source: Entry | Command,
+  entry: Entry,
   typedValues: Record<string, string>,
   language: Language,
   proxmox: ProxmoxPort | undefined,
   own?: OwnNames,
 ): Promise<FormField[]> {
-  const entry = 'file' in source ? source : { path: '', file: '', command: source }
   const { command } = entry
   // A name completes the line of a new VM, but its form must still offer a template.
   const { name: _name, ...deciding } = typedValues

@@ -47,6 +47,16 @@ test('a wrong value stands only at its field, which it names by its label', asyn
   expect(reply).toMatchObject({ error: { code: 'bad-argument' }, replacedBy: key })
 })
 
+test.each(['Mi Clúster', 'a-name-that-is-too-long'])(
+  'the cluster name "%s" is refused with its true limit',
+  async (name) => {
+    const { key } = await harness.say('cluster create', 'admin')
+    const { message } = await harness.click(key, 'form.submit', 'admin', { name })
+
+    expect(message.error?.fields).toEqual({ name: expect.stringContaining('15') })
+  },
+)
+
 test('a guest that does not exist is a wrong value too', async () => {
   const { key } = await harness.say('vm start')
   const { message, reply } = await harness.click(key, 'form.submit', 'operator', { guest: 'nowhere' })
