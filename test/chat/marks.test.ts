@@ -131,6 +131,17 @@ describe('in Discord', () => {
   })
 })
 
+test('Discord shows `/pve line:…` as it is typed', () => {
+  const line = '/pve line:drill done'
+  expect(inDiscord({ text: line, request: { by: 'Ana', line } })).toEqual([line, `-# Ana: \`${line}\``])
+})
+
+test('in Discord a refusal for a missing role keeps its button, also if it cannot be private', () => {
+  const error = { code: 'not-allowed', says: 'You need the role admin.', hint: '' }
+  const refusal = card({ state: 'refused', error, actions: [{ id: 'retry', label: 'Ask an admin' }] })
+  expect(JSON.stringify(renderShort(refusal, 'c-1', '42', english))).toContain('Ask an admin')
+})
+
 test('Discord’s dialog has the five fields that are not advanced', () => {
   const formFields = [...'abcdefg'].map((name, index) => ({
     name,

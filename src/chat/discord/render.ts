@@ -46,7 +46,7 @@ import { fieldText, forInlineCode, isDetail, markPrefix, plainValues } from '../
 import { translate } from '../texts.ts'
 import { buildMoreMenu } from './modal.ts'
 import { alignedLines, tableText } from './table.ts'
-import { code, codeOverhead, cut, escaped, plain } from './texts.ts'
+import { code, codeOverhead, cut, escaped, plain, withoutPve } from './texts.ts'
 
 /** Room that is kept for the line "and N more". */
 const moreLineLength = 16
@@ -147,11 +147,14 @@ export function renderShort(
   return asMessage([{ ...textDisplay(lines.join('\n')), id: markerId(card) }, ...buildButtonRows(actions ?? [], card)])
 }
 
-/** Nobody must agree to a plan of which something was left out. Of private cards in a channel, only an offer has buttons. */
+/**
+ * Nobody must agree to a plan of which something was left out. Of private cards in a channel, only an offer has buttons,
+ * and the refusal that can ask somebody with the missing role.
+ */
 export function keepsButtonsWhenShort(message: Message, to?: string): boolean {
   const hasAllValues = plainValues(message).join('\n').length <= (to === undefined ? limits.plainValues : 0)
   if (asksBack(message)) return hasAllValues
-  if (to !== undefined) return false
+  if (to !== undefined) return message.error?.code === 'not-allowed'
 
   const hasWholeText = (message.text ?? '').length <= limits.shortSentence
   return message.state !== 'waiting' || (hasAllValues && hasWholeText)
@@ -200,7 +203,7 @@ const footer = (simulated: string) => `-# **${simulated}**`
 
 /** Discord reads neither markdown nor mentions between backticks. */
 function writeRequestLine({ by, line }: Requested): string {
-  const command = cut(forInlineCode(plain(line)).replace(/^\/pve (?=[a-z])/, '/'), limits.line) || '–'
+  const command = cut(withoutPve(forInlineCode(plain(line))), limits.line) || '–'
   return `-# ${escaped(forInlineCode(by), limits.person)}: \`${command}\``
 }
 

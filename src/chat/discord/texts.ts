@@ -45,8 +45,8 @@ export function escapeText(text: string): string {
   return escaped + escapeMarks(text.slice(from))
 }
 
-/** In Discord commands are typed without `/pve`. */
-const withoutPve = (text: string): string => text.replace(/(^|[\s`«“"(])\/pve (?=[a-z])/g, '$1/')
+/** In Discord commands are typed without `/pve`, except for `/pve line:…` itself. */
+export const withoutPve = (text: string): string => text.replace(/(^|[\s`«“"(])\/pve (?!line:)(?=[a-z])/g, '$1/')
 
 /** Discord shows these in the reader's zone. None of its styles has both the day and seconds. */
 const timeMarks: Record<TimestampStyle, (seconds: number) => string> = {
