@@ -8,6 +8,7 @@
 import type { Request } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { takesAt } from '../../syntax/at-argument.ts'
+import { hasTerm } from '../resolver/lexicon.ts'
 import { findTimeOfChange } from '../resolver/time-of-change.ts'
 import type { Reader } from './completion.ts'
 
@@ -40,7 +41,7 @@ export function amendTime(
   if (time) return { at: joinTime(time.at, old), rest: time.rest }
 
   const isOnlyNow =
-    nowPattern.test(normalizeWord(line)) && said.words.every(({ term }) => ['filler', 'please'].includes(term))
+    nowPattern.test(normalizeWord(line)) && said.words.every((word) => hasTerm(word, 'filler', 'please'))
   return old !== '' && isOnlyNow ? { at: undefined, rest: '' } : undefined
 }
 

@@ -8,12 +8,12 @@ import { parseSize } from '../../core/values/size.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
 import { isPeriod } from '../resolver/days.ts'
 import { findGuestNamed } from '../resolver/entities.ts'
-import { isGrammar } from '../resolver/lexicon.ts'
+import { hasTerm, isGrammar, type Term } from '../resolver/lexicon.ts'
 import { toMemorySize } from '../resolver/quantities.ts'
 import { type Reading, takesRemarks } from '../resolver/reading.ts'
 import type { Sentence } from '../resolver/sentence.ts'
-import { isUnknown, type Word } from '../resolver/words.ts'
-import { isName, type Reader, readComplete } from './completion.ts'
+import { isName, isUnknown, type Word } from '../resolver/words.ts'
+import { type Reader, readComplete } from './completion.ts'
 import type { Relation } from './markers.ts'
 
 /** How a follow-up relates to the request. */
@@ -29,13 +29,12 @@ export interface Manner {
 
 type Values = Record<string, string>
 
-/** These link values or say what they are: "4 cores", "the vm web2". */
-const linkingTerms =
-  `filler please to and called name thanks first memory cores disk space vm container node server storage group more`.split(
-    ' ',
-  )
+/** These say what a value is: "4 cores", "the vm web2". */
+const labelTerms: Term[] = ['memory', 'cores', 'disk', 'space', 'vm', 'container', 'node', 'server', 'storage', 'group']
+const linkingTerms = labelTerms.concat('filler', 'please', 'to', 'and', 'called', 'name', 'thanks', 'first', 'more')
 /** These lead to a value, whatever the command: "put it on pve2", "it needs 8G". */
-const settingTerms = 'make put give set resize add rename run load need be subject what fine'.split(' ')
+const settingVerbs: Term[] = ['make', 'put', 'give', 'set', 'resize', 'add', 'rename', 'run', 'load']
+const settingTerms: Term[] = [...settingVerbs, 'need', 'be', 'subject', 'what', 'fine']
 const amounts = ['for', 'cores', 'memory', 'disk', 'size']
 const sources = ['iso', 'template', 'image', 'source']
 /** An argument of one of these sets takes the place of the others. */
@@ -47,7 +46,7 @@ function withoutSource({ values: { iso: _iso, template: _template, ...values }, 
   return { ...request, values }
 }
 
-const isManner = (word: Word): boolean => isPeriod(word) || ['force', 'gracefully'].includes(word.term)
+const isManner = (word: Word): boolean => isPeriod(word) || hasTerm(word, 'force', 'gracefully')
 
 /** Undefined if a word has no place in the request. */
 export function putValues(before: Reading, sentence: Sentence, manner: Manner, reader: Reader): Request | undefined {
@@ -179,14 +178,14 @@ function placeName(word: Word, before: Reading, { words }: Sentence, manner: Man
   const { command } = before.entry
   const { text, thing } = word
   const isNamed =
-    words.some(({ term }) => ['called', 'name', 'rename'].includes(term)) || unplaced?.includes(values.name ?? '')
+    words.some((word) => hasTerm(word, 'called', 'name', 'rename')) || unplaced?.includes(values.name ?? '')
   const missing = manner.isOpen && !command.phrases?.defaults ? listMissingArguments(before, command) : []
   const wanted = (isNamed ? ['name'] : missing).find((name) => command.args.shape[name]?.safeParse(text).success)
   const mayBeName =
     (isNamed || words.every((other) => other === word || isGrammar(other.term) || /^pone?le$/i.test(other.text))) &&
     !isGrammar(word.term) &&
-    !['hello', 'help', 'thanks'].includes(word.term) &&
-    (!word.form || ['test', 'backup'].includes(word.term))
+    !hasTerm(word, 'hello', 'help', 'thanks') &&
+    (!word.form || hasTerm(word, 'test', 'backup'))
   // A name stands apart from other values: "wiki, 4 cores", but not "que quede en pve3".
   const isEmbedded =
     !isNamed &&

@@ -5,7 +5,7 @@
 
 import type { Request } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import { isGrammar } from '../resolver/lexicon.ts'
+import { hasTerm, isGrammar } from '../resolver/lexicon.ts'
 import { symptomTerms } from '../resolver/reasons.ts'
 import { questionTerms } from '../resolver/sentence.ts'
 import { looksLikeName, type Word } from '../resolver/words.ts'
@@ -38,8 +38,7 @@ export function amend(line: string, { request, isOpen }: Previous, reader: Reade
   const timed = before.isChange ? amendTime({ line, rest }, request, reader) : undefined
   const sentence = reader.read(timed?.rest ?? rest)
   const [first] = sentence.words
-  const isQuestion =
-    [...questionTerms, 'be', 'show', 'list'].includes(first?.term ?? '') && !/^(?:can|que)$/i.test(first!.text)
+  const isQuestion = hasTerm(first, ...questionTerms, 'be', 'show', 'list') && !/^(?:can|que)$/i.test(first!.text)
   const own = sentence.words.some(({ form }) => form) ? readComplete(rest, reader) : undefined
   const target = own?.entry.command.positionals?.[0] ?? ''
   const standsAlone =
@@ -69,7 +68,7 @@ function dropRemarks(text: string, reader: Reader): string {
     const bearsOnRequest = (word: Word): boolean =>
       word.form === 'imperative' ||
       looksLikeName(word) ||
-      ['later', 'called', 'need'].includes(word.term) ||
+      hasTerm(word, 'later', 'called', 'need') ||
       !['guest', 'node', 'host', undefined].includes(word.thing?.kind)
     const isStatement =
       (/\b(?:es|is|it['’]?s|was|too)\b/.test(clause) && words.length > 0 && !words.some(({ thing }) => thing)) ||
@@ -80,7 +79,7 @@ function dropRemarks(text: string, reader: Reader): string {
       doubts.every((word) => /n['’]?t$/i.test(word.text) || words[words.indexOf(word) - 1]?.term === 'be') &&
       !clause.includes('?') &&
       !words.some(bearsOnRequest) &&
-      !words.some(({ term }) => ['iso', 'template', 'group', 'nogroup'].includes(term))
+      !words.some((word) => hasTerm(word, 'iso', 'template', 'group', 'nogroup'))
     )
   }
   const clauses = text.split(/(?<=[,.;!]) /)

@@ -7,10 +7,10 @@
 import { blank, type Request } from '../../core/conversation.ts'
 import type { UserError } from '../../core/errors.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
-import { isGrammar } from '../resolver/lexicon.ts'
-import { isTooLong, type Word } from '../resolver/words.ts'
+import { hasTerm, isGrammar } from '../resolver/lexicon.ts'
+import { isName, isTooLong, type Word } from '../resolver/words.ts'
 import { amend, type Previous } from './amend.ts'
-import { type Completion, isName, type Reader } from './completion.ts'
+import type { Completion, Reader } from './completion.ts'
 import { completeName, findByPlace } from './descriptions.ts'
 import { stripSentenceMarkers, stripValueMarkers } from './markers.ts'
 import { fillSubject, hasPronoun, maxNamesAtOnce } from './pronouns.ts'
@@ -132,8 +132,7 @@ function readNames(text: string, choices: readonly string[], reader: Reader): st
   const { words } = reader.read(rest)
   const isAnswer = (word: Word): boolean => isName(word) || choices.includes(normalizeWord(word.text))
   const isOnlyNames = words.every(
-    (word) =>
-      isAnswer(word) || ['filler', 'please', 'and', 'to', 'vm', 'container', 'node', 'group'].includes(word.term),
+    (word) => isAnswer(word) || hasTerm(word, 'filler', 'please', 'and', 'to', 'vm', 'container', 'node', 'group'),
   )
   const names = words.filter(isAnswer).map((word) => word.text)
   return isOnlyNames && names.length > 0 ? names.join(' and ') : undefined

@@ -2,12 +2,13 @@
 
 import type { Inventory, Request } from '../../core/conversation.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
+import { emptyInventory } from '../resolver/entities.ts'
 import { type Interpretation, interpret } from '../resolver/interpret.ts'
 import { fillArguments } from '../resolver/match.ts'
-import { emptyInventory, getPhraseIndex } from '../resolver/phrase-index.ts'
+import { getPhraseIndex } from '../resolver/phrase-index.ts'
 import { parseRequest, type Reading, readRequest } from '../resolver/reading.ts'
 import { readSentence, type Sentence } from '../resolver/sentence.ts'
-import { isTooLong, type Word } from '../resolver/words.ts'
+import { isName, isTooLong, type Word } from '../resolver/words.ts'
 
 /** The resolver, with the names that the person may see. */
 export interface Reader {
@@ -63,9 +64,6 @@ export interface Completion {
   sentence: string
   asks?: { choices: string[]; cause?: 'subject-gone' }
 }
-
-export const isName = ({ thing }: Word): boolean =>
-  thing?.guest !== undefined || thing?.kind === 'node' || thing?.kind === 'host'
 
 export const listNames = (sentence: string, reader: Reader): string[] =>
   isTooLong(sentence)

@@ -15,6 +15,7 @@ import { questionCard } from '../resolver/cards.ts'
 import type { Entity } from '../resolver/entities.ts'
 import { languageOfLine } from '../resolver/guess-line.ts'
 import type { Interpretation } from '../resolver/interpret.ts'
+import { hasTerm } from '../resolver/lexicon.ts'
 import type { Reading } from '../resolver/reading.ts'
 import { type Resolution, resolveLine, splitOptions } from '../resolver/resolve-line.ts'
 import { questionTerms } from '../resolver/sentence.ts'
@@ -113,8 +114,7 @@ function mayAgree(text: string, question: OpenQuestion, reader: Reader, services
   if (words.some((word) => word.thing || looksLikeName(word)) || doubts.length > 0) return false
   if (words.some(({ form }) => form === 'imperative')) return repeats(rest ?? text, question, services)
   return (
-    rest !== undefined &&
-    !words.some(({ term }) => ['because', 'later', 'show', 'list', ...questionTerms].includes(term))
+    rest !== undefined && !words.some((word) => hasTerm(word, 'because', 'later', 'show', 'list', ...questionTerms))
   )
 }
 
@@ -178,9 +178,8 @@ function leavesOpen(
       : looksLikeName(word) || (word.term === 'later' && !futureVerbPattern.test(word.text.toLowerCase()))
   if (words.some(isNew) || reader.read(completed.sentence).words.some(isNew)) return false
 
-  const isQuestion =
-    text.includes('?') || [...questionTerms, 'be', 'show', 'list', 'howto'].includes(words[0]?.term ?? '')
-  const isCourtesy = words.every(({ term }) => ['filler', 'hello', 'thanks'].includes(term))
+  const isQuestion = text.includes('?') || hasTerm(words[0], ...questionTerms, 'be', 'show', 'list', 'howto')
+  const isCourtesy = words.every((word) => hasTerm(word, 'filler', 'hello', 'thanks'))
   return isQuestion || isCourtesy || words.every(isUnknown)
 }
 

@@ -16,8 +16,9 @@ import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { answerCardKey, tryReadLine } from '../../orders/read-order.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
-import { isGrammar } from '../resolver/lexicon.ts'
-import { emptyInventory, getPhraseIndex } from '../resolver/phrase-index.ts'
+import { emptyInventory } from '../resolver/entities.ts'
+import { isGrammar, type Term } from '../resolver/lexicon.ts'
+import { getPhraseIndex } from '../resolver/phrase-index.ts'
 import { takesRemarks } from '../resolver/reading.ts'
 import { isTooLong, readWords, type Word } from '../resolver/words.ts'
 import { isLatestOfAll, recall } from './history.ts'
@@ -174,7 +175,7 @@ function takesOk(question: OpenQuestion, button: Action, services: DispatchServi
 }
 
 /** These add nothing to a yes. Any other word of grammar, such as "but", "if" or "tomorrow", may change the request. */
-const politeTerms = ['filler', 'please', 'thanks', 'and']
+const politeTerms: Term[] = ['filler', 'please', 'thanks', 'and']
 
 /** Whether some words only say the request again: "(yes,) reboot it". */
 export function repeats(rest: string, { turn }: OpenQuestion, { catalogue }: DispatchServices): boolean {

@@ -8,12 +8,13 @@
 import { blank } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { likeliestOf } from '../resolver/interpret.ts'
+import { hasTerm } from '../resolver/lexicon.ts'
 import type { Reading } from '../resolver/reading.ts'
 import type { Sentence } from '../resolver/sentence.ts'
 import { isPlural } from '../resolver/unaccounted.ts'
 import { isSilent } from '../resolver/weights.ts'
-import { isUnknown, looksLikeName, type Word } from '../resolver/words.ts'
-import { append, type Completion, isName, type Reader, readComplete, readWithName, replaceWords } from './completion.ts'
+import { isName, isUnknown, looksLikeName, type Word } from '../resolver/words.ts'
+import { append, type Completion, type Reader, readComplete, readWithName, replaceWords } from './completion.ts'
 import { anyOf } from './markers.ts'
 import type { Subject } from './subjects.ts'
 
@@ -117,7 +118,7 @@ const mayDeleteOtherObject = ({ words }: Sentence, { kind }: Gap): boolean =>
   words.some(({ term }) => term === 'delete') &&
   !words.some(
     ({ term, thing }) =>
-      ['vm', 'container', 'snapshot', 'ha', 'group', 'disk'].includes(term) || thing?.kind === 'group',
+      hasTerm({ term }, 'vm', 'container', 'snapshot', 'ha', 'group', 'disk') || thing?.kind === 'group',
   )
 
 /** What the line means without a subject, if it is complete so. */
@@ -135,8 +136,7 @@ function mayHaveSubject({ text, words }: Sentence, gap: Gap, alone: Reading | un
 
   if (alone) {
     const isAboutAll =
-      asksForSubjectPattern.test(normalizeWord(text)) ||
-      words.some(({ term }) => ['cluster', 'all', 'node'].includes(term))
+      asksForSubjectPattern.test(normalizeWord(text)) || words.some((word) => hasTerm(word, 'cluster', 'all', 'node'))
     return !alone.isChange && !isAboutAll && continuationPattern.test(normalizeWord(text))
   }
 

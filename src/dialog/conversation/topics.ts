@@ -10,14 +10,16 @@ import { normalizeWord } from '../../core/normalize-word.ts'
 import { findDescribed, listTemplates } from '../resolver/described.ts'
 import { findGuestNamed } from '../resolver/entities.ts'
 import { type Interpretation, likeliestOf } from '../resolver/interpret.ts'
+import { hasTerm, type Term } from '../resolver/lexicon.ts'
 import type { Reading } from '../resolver/reading.ts'
 import type { Word } from '../resolver/words.ts'
-import { append, type Completion, isName, type Reader } from './completion.ts'
+import { isName } from '../resolver/words.ts'
+import { append, type Completion, type Reader } from './completion.ts'
 import { fillSubject } from './pronouns.ts'
 import type { Subject } from './subjects.ts'
 
 /** The terms that set each topic. */
-const termsByTopic = {
+const termsByTopic: Record<string, Term[]> = {
   drill: ['drill', 'impact', 'failover'],
   group: ['group'],
   ha: ['ha', 'protect', 'unprotected', 'failover'],
@@ -54,7 +56,7 @@ const mildVerbPattern = /\b(?:remove|take|drop|pull|kick|quit|sac|retir|remov|re
 function isRequest(text: string, reader: Reader): boolean {
   const { words, requested, isHowTo } = reader.read(text)
   const asks = ({ form, term, text: word }: Word): boolean =>
-    form !== undefined || ['please', 'need', 'more', 'run', 'get'].includes(term) || /^(?:use|[uú]sa)/i.test(word)
+    form !== undefined || hasTerm({ term }, 'please', 'need', 'more', 'run', 'get') || /^(?:use|[uú]sa)/i.test(word)
   const hasDestination = words.some(isName) && /\b(?:in there|in it|ah[ií]|too|tambi[eé]n)[.! ]{0,3}$/.test(text)
   return (
     !isHowTo && ([...requested].some(asks) || hasDestination || likeliestOf(reader.interpret(text))?.isChange === true)
@@ -71,7 +73,7 @@ export function fillSubjectAndTopic(text: string, subject: Subject, reader: Read
   const meant = plain?.asks ? undefined : likeliestOf(interpretation)
   const isClear = meant?.isChange && !meant.isIncomplete && interpretation.verdict !== 'partial'
   const hasMildVerb = mildVerbPattern.test(normalizeWord(text))
-  const namesKind = words.some(({ term }) => ['vm', 'container', 'cluster'].includes(term))
+  const namesKind = words.some((word) => hasTerm(word, 'vm', 'container', 'cluster'))
   const mayBeMilder = meant?.entry.command.risk === 'destroys' && !namesKind && (plain !== undefined || hasMildVerb)
 
   const topics = listTopics(subject.said, reader)
@@ -112,7 +114,7 @@ function isBetter(
   const isTopicTakenAsName = topic in termsByTopic && Object.values(reading.values).includes(topic)
   // "Create a vm" lacks a value, and is clear about its command.
   const namesCommand =
-    meant?.isChange && !words.some(isName) && words.some(({ term }) => ['vm', 'node', 'drill'].includes(term))
+    meant?.isChange && !words.some(isName) && words.some((word) => hasTerm(word, 'vm', 'node', 'drill'))
   if (isFinal || isTopicTakenAsName || (namesCommand && reading.entry !== meant.entry)) return false
   // "Grow it by 20G" fits the memory as well, until the topic decides.
   return reading.line !== meant?.line || topic === 'disk'

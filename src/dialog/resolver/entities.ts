@@ -48,6 +48,8 @@ export interface Entity {
   namesake?: Entity | undefined
 }
 
+export const emptyInventory: Inventory = { guests: [], nodes: [], storages: [] }
+
 const guestsByInitial = new WeakMap<Inventory['guests'], Map<number, NamedGuest[]>>()
 
 /** Gives an upper-case letter the code of the lower-case one. */
@@ -176,7 +178,7 @@ const numbersByWord = new Map(
 const articles = ['a', 'an', 'one', 'half', 'un', 'una', 'media']
 
 /** Most words cannot, and skip the many patterns of `findQuantity`. */
-export const mayBeginQuantity = (word: string): boolean =>
+const mayBeginQuantity = (word: string): boolean =>
   numbersByWord.has(word) || /\d|^(?:at|desde)\b/.test(word) || timeWordStart.test(word)
 
 /**

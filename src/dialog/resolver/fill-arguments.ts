@@ -20,7 +20,7 @@ import { parseSize } from '../../core/values/size.ts'
 import { findPastDay } from './days.ts'
 import { takeSource } from './described.ts'
 import type { EntityKind } from './entities.ts'
-import { isGrammar, type Lexicon } from './lexicon.ts'
+import { isGrammar, isWordOf, type Lexicon } from './lexicon.ts'
 import { takeGroup, takeNodesOfGroup, takesAllHosts } from './members.ts'
 import { followsUsedWord } from './new-name.ts'
 import type { Pattern } from './phrase-index.ts'
@@ -28,7 +28,7 @@ import { smallestLikelyDiskBytes, withSign } from './quantities.ts'
 import type { Sentence } from './sentence.ts'
 import { takePlace } from './take-place.ts'
 import type { WordPool } from './word-pool.ts'
-import { originPattern, type Word } from './words.ts'
+import type { Word } from './words.ts'
 
 /** An argument has the same name in every command, so its name says what it takes. Its kind decides for the other names. */
 const entityKindsByName: Readonly<Record<string, readonly EntityKind[]>> = {
@@ -326,8 +326,7 @@ export class ArgumentFiller {
 
   #findNode(): string | undefined {
     // In "restart web on pve1" and "move web from pve1", the node only says where the guest is.
-    const isOrigin = (word: Word): boolean =>
-      'guest' in this.values && originPattern.test(this.#pool.wordBefore(word)?.text ?? '')
+    const isOrigin = (word: Word): boolean => 'guest' in this.values && isWordOf('origin', this.#pool.wordBefore(word))
     for (const word of this.#pool.listEntities(['node'])) {
       const isLocation = 'guest' in this.values && this.#pool.wordBefore(word)?.term === 'filler'
       if ((isOrigin(word) || isLocation) && word.thing?.value === this.#pool.guest?.node) this.#pool.used.add(word)

@@ -19,9 +19,10 @@ import type { Catalogue } from '../../syntax/catalogue.ts'
 import { byFrequencyOfUse } from '../../syntax/everyday.ts'
 import { quote } from '../../syntax/write-line.ts'
 import { isPastDay } from './days.ts'
-import { isGrammar } from './lexicon.ts'
+import { emptyInventory } from './entities.ts'
+import { hasTerm, isGrammar } from './lexicon.ts'
 import { listUnmatchedWords, type Match, type MatchContext, matchPattern } from './match.ts'
-import { emptyInventory, getPhraseIndex } from './phrase-index.ts'
+import { getPhraseIndex } from './phrase-index.ts'
 import { isChange, type Reading, readRequest } from './reading.ts'
 import { listReasonWords } from './reasons.ts'
 import { isLoneVerb, isRequested } from './requested.ts'
@@ -201,7 +202,7 @@ function judge(first: Reading | undefined, matches: Match[], allowed: Match[], s
   const asksWhatIf = allowed[0]?.pattern.terms.includes('if')
   const minScore = isDoubtful && !asksWhatIf ? minScores.sureDespiteDoubt : minScores.sure
   // "Which vms are not …" must not be answered with those that are.
-  const asksWhich = ['what', 'howmany', 'list', 'show'].includes(sentence.words[0]?.term ?? '')
+  const asksWhich = hasTerm(sentence.words[0], 'what', 'howmany', 'list', 'show')
   const dropsNot = sentence.doubts.some(
     (word) => word.term === 'not' && word.clause === 0 && !allowed[0]?.used.has(word),
   )
@@ -221,7 +222,7 @@ export const detectLanguage = (text: string, catalogue: Catalogue): Language | u
     : detectSentenceLanguage(readSentence(text, getPhraseIndex(catalogue).lexicon, emptyInventory))
 
 function toSearchTerms({ term, form, thing }: Word): string[] {
-  const query = [term]
+  const query: string[] = [term]
   if (term === 'container') query.push('vm')
   if (form === 'past') query.push('past')
   if (thing) query.push(`{${thing.kind}}`)

@@ -13,9 +13,22 @@ import type { VerbForms, Vocabulary } from './vocabulary.ts'
 import { english } from './vocabulary-en.ts'
 import { spanish } from './vocabulary-es.ts'
 
+type TermOf<Words extends Vocabulary> = keyof Words['grammar'] | keyof Words['actions'] | keyof Words['words']
+
+/** The terms that code may name. Any other word of a phrase is a term of its own, as `impact`, `pool` and `tag` are. */
+export type Term =
+  | TermOf<typeof english>
+  | TermOf<typeof spanish>
+  | 'filler'
+  | 'value'
+  | 'unknown'
+  | 'impact'
+  | 'pool'
+  | 'tag'
+
 /** What a word or an expression means. */
 export interface Meaning {
-  term: string
+  term: Term
   /** Only a verb that can order a change has a form. */
   form?: keyof VerbForms
   /** The language that it gives away. English nouns and verbs give none away, since they are the commands' own words. */
@@ -23,25 +36,26 @@ export interface Meaning {
 }
 
 /** Words that both languages have. */
-const sharedWords: Readonly<Record<string, string>> = { a: 'to', me: 'filler', no: 'not', d: 'filler' }
+const sharedWords: Readonly<Record<string, Term>> = { a: 'to', me: 'filler', no: 'not', d: 'filler' }
 
 /** These English words are no part of a command, so a line with them is English. */
-const englishSmallTalk = ['hello', 'thanks', 'abilities', 'newcomer']
+const englishSmallTalk: Term[] = ['hello', 'thanks', 'abilities', 'newcomer']
 
-/** words.ts finds no longer expression in a sentence. */
 const maxExpressionWords = 5
 const minLengthToCorrect = 4
 const minLengthForTwoTypos = 8
 
 const splitList = (text: string): string[] => text.split(',').map((entry) => entry.trim())
 
+const listTerms = (table: Readonly<Record<string, string>>) => Object.entries(table) as [Term, string][]
+
 /** The meanings of all known words and expressions. */
 export class Lexicon {
   readonly #meanings = new Map<string, Meaning>()
   /** The number of words in the longest expression that begins with a word. */
   readonly #expressionLengths = new Map<string, number>()
-  /** What can follow the dots behind a verb, such as `off` behind `turn`. */
-  readonly #particles = new Map<string, Set<string>>()
+  /** The verbs whose particle may stand further on, as in "turn web off". */
+  readonly separableVerbs = new Set<string>()
   /** What a mistyped word may be corrected to, by first letter. A letter's search tree is built for its first typo. */
   readonly #spellings = new Map<string, { words: string[]; tree?: SearchableMap<Meaning> | undefined }>()
 
@@ -63,37 +77,32 @@ export class Lexicon {
     return singulars.map((word) => this.#meanings.get(word)).find(hasPlural)
   }
 
-  /** The longest expression of several adjacent words that begins at `start`. */
-  findExpression(words: readonly string[], start: number): { term: string; length: number } | undefined {
-    const first = words[start]!
-    const maxLength = Math.min(this.#expressionLengths.get(first) ?? 0, words.length - start, maxExpressionWords)
+  /** The longest expression of several adjacent words that these words begin with. */
+  findExpression(words: readonly string[]): (Meaning & { length: number }) | undefined {
+    const first = words[0]!
+    const maxLength = Math.min(this.#expressionLengths.get(first) ?? 0, words.length, maxExpressionWords)
 
     for (let length = maxLength; length > 1; length--) {
-      const rest = words.slice(start + 1, start + length).join(' ')
-      const meaning =
-        this.find(`${first} ${rest}`) ?? (this.#particles.has(first) ? this.find(`${first} … ${rest}`) : undefined)
-      if (meaning) return { term: meaning.term, length }
+      const rest = words.slice(1, length).join(' ')
+      const meaning = this.find(`${first} ${rest}`) ?? this.find(`${first} … ${rest}`)
+      if (meaning) return { ...meaning, length }
     }
     return undefined
-  }
-
-  /** Whether the word at `start` is a verb whose particle may stand further on, as in "turn web off". */
-  hasDistantParticle(words: readonly string[], start: number): boolean {
-    const particles = this.#particles.get(words[start]!)
-    return particles !== undefined && words.slice(start + 2).some((word) => particles.has(word))
   }
 
   /**
    * Adds a word of a command or of a phrase, unless it is known.
    * @param term what it stands for, unless it is a term of its own
    */
-  learn(word: string, language: Language, term?: string): void {
-    if (this.find(word)) return
+  learn(word: string, language: Language, term?: Term): Meaning {
+    const known = this.find(word)
+    if (known) return known
 
     const singular = word.replace(/(?<=\w\w[^su])s$/, '')
-    const meaning = toMeaning(term ?? singular, language)
+    const meaning = toMeaning(term ?? (singular as Term), language)
     this.#add(word, meaning)
     this.#add(singular, meaning)
+    return meaning
   }
 
   /** The meaning of the word that was probably meant. The first letter must be right, so that `top` never becomes `stop`. */
@@ -119,18 +128,18 @@ export class Lexicon {
   }
 
   #addWords({ fillers, grammar, words }: Vocabulary, language: Language): void {
-    for (const [term, entries] of Object.entries({ ...grammar, filler: fillers })) {
+    for (const [term, entries] of listTerms({ ...grammar, filler: fillers })) {
       for (const entry of splitList(entries)) this.#addExact(entry, { term, language })
     }
 
-    for (const [term, entries] of Object.entries(words)) {
+    for (const [term, entries] of listTerms(words)) {
       const meaning = englishSmallTalk.includes(term) ? { term, language } : toMeaning(term, language)
       for (const entry of splitList(entries)) this.#add(entry, meaning)
     }
   }
 
   #addVerbs({ actions, conjugate }: Vocabulary, language: Language): void {
-    const verbs = Object.entries(actions).flatMap(([term, entries]) =>
+    const verbs = listTerms(actions).flatMap(([term, entries]) =>
       splitList(entries).map((entry) => {
         const infinitive = entry.split(' ', 1)[0]!
         return { term, infinitive, rest: entry.slice(infinitive.length), forms: conjugate(infinitive) }
@@ -173,7 +182,7 @@ export class Lexicon {
   #indexExpression(words: readonly string[]): void {
     const first = words[0]!
     this.#expressionLengths.set(first, Math.max(words.length, this.#expressionLengths.get(first) ?? 0))
-    if (words[1] === '…') this.#particles.set(first, (this.#particles.get(first) ?? new Set<string>()).add(words[2]!))
+    if (words[1] === '…') this.separableVerbs.add(first)
   }
 }
 
@@ -184,9 +193,15 @@ const hasPlural = (meaning: Meaning | undefined): boolean =>
 const grammarTerms = new Set(['filler', ...Object.keys(english.grammar)])
 
 /** Whether a term gives a sentence its form and not its subject. */
-export const isGrammar = (term: string): boolean => grammarTerms.has(term)
+export const isGrammar = (term: Term): boolean => grammarTerms.has(term)
 
-const toMeaning = (term: string, language: Language): Meaning => (language === 'es' ? { term, language } : { term })
+export const hasTerm = (word: Meaning | undefined, ...terms: Term[]): boolean => !!word && terms.includes(word.term)
+
+/** Whether a word has one of the spellings of a class, in either language. */
+export const isWordOf = (wordClass: keyof typeof english.classes, word: { key: string } | undefined): boolean =>
+  !!word && `, ${english.classes[wordClass]}, ${spanish.classes[wordClass]},`.includes(`, ${word.key},`)
+
+const toMeaning = (term: Term, language: Language): Meaning => (language === 'es' ? { term, language } : { term })
 
 /** Swapped letters are the likeliest typo, then a missing letter. */
 function rankTypo(typed: string, word: string): number {

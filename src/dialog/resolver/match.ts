@@ -14,7 +14,7 @@ import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { assignArguments, listMissingArguments, tokenize } from '../../syntax/parse.ts'
 import { isPastDay } from './days.ts'
 import { ArgumentFiller, type FillContext } from './fill-arguments.ts'
-import { isGrammar } from './lexicon.ts'
+import { hasTerm, isGrammar, type Term } from './lexicon.ts'
 import { isOptional, type Pattern, type PhraseIndex } from './phrase-index.ts'
 import { chooseEntry } from './reading.ts'
 import type { Sentence } from './sentence.ts'
@@ -66,7 +66,7 @@ const factors = {
 }
 
 /** The words that only say what kind of thing an argument is: "the vm web", "4G of memory". */
-const kindTerms: Readonly<Record<string, readonly string[]>> = {
+const kindTerms: Readonly<Record<string, readonly Term[]>> = {
   guest: ['vm', 'container', 'server'],
   template: ['vm', 'template'],
   system: ['template', 'iso'],
@@ -139,7 +139,7 @@ export function fillArguments(entry: Entry, context: MatchContext): { values: Re
   return { values: filler.values, left: pool.listUnused(({ term }) => !(term in filler.values)) }
 }
 
-function standsFor(word: Word, term: string, { entry }: Pattern): boolean {
+function standsFor(word: Word, term: Term, { entry }: Pattern): boolean {
   if (word.term === term) return true
   if (term === 'past') return word.form === 'past'
   return term === 'vm' && word.term === 'container' && entry.command.also !== undefined
@@ -152,18 +152,18 @@ function findAsides({ words, requested }: Sentence, keywords: readonly Word[], {
   const makesSomething = / (?:create|clone|add)$/.test(path)
   const isAside = (clause: number): boolean => {
     const clauseWords = words.filter((word) => word.clause === clause)
-    const [first] = clauseWords.filter(({ term }) => !['filler', 'please', 'and'].includes(term))
+    const [first] = clauseWords.filter((word) => !hasTerm(word, 'filler', 'please', 'and'))
     const isAboutOtherThings = clauseWords.some(isUnknown) && !clauseWords.some(({ thing }) => thing)
     if (first?.form === 'imperative' && requested.has(first) && !isAboutOtherThings) return false
 
     // "New vm, wiki, ubuntu iso" and ", call it wiki" go on with the request.
     const hasLabel = clauseWords.some(
-      ({ term, thing }) => ['name', 'iso', 'template', 'all'].includes(term) || thing?.kind === 'system',
+      ({ term, thing }) => hasTerm({ term }, 'name', 'iso', 'template', 'all') || thing?.kind === 'system',
     )
     const isDetail =
       (hasLabel || clauseWords.length === 1) &&
       clause > keywords[0]!.clause &&
-      !clauseWords.some(({ term }) => ['be', 'because', 'subject'].includes(term))
+      !clauseWords.some((word) => hasTerm(word, 'be', 'because', 'subject'))
     if (clauseWords.some(({ isNewName, term }) => isNewName || term === 'nogroup') || (isDetail && makesSomething))
       return false
     return (

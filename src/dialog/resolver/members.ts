@@ -1,14 +1,16 @@
 /** Takes the HA groups, their nodes and the hosts to join out of a sentence. A command's `settle` makes these values exact. */
+
 import type { Inventory } from '../../core/conversation.ts'
+import { hasTerm, isWordOf } from './lexicon.ts'
 import type { Pattern } from './phrase-index.ts'
 import type { WordPool } from './word-pool.ts'
-import { originPattern, type Word } from './words.ts'
+import type { Word } from './words.ts'
 
 /** In "move web from prod to office", the first group only says where the guest is. */
 export function takeGroup(pool: WordPool): string | undefined {
   const groups = pool.listEntities(['group'])
-  const content = pool.words.filter(({ term, text }) => !['group', 'ha'].includes(term) && text !== 'the')
-  const isOrigin = (word: Word): boolean => originPattern.test(content[content.indexOf(word) - 1]?.text ?? '')
+  const content = pool.words.filter(({ term, text }) => !hasTerm({ term }, 'group', 'ha') && text !== 'the')
+  const isOrigin = (word: Word): boolean => isWordOf('origin', content[content.indexOf(word) - 1])
   if (groups.length > 1) for (const word of groups.filter(isOrigin)) pool.used.add(word)
 
   const [group] = pool.listEntities(['group'])
@@ -24,20 +26,19 @@ export function takeNodesOfGroup({ entry, text }: Pattern, pool: WordPool, inven
   const nodes = pool.listEntities(['node'])
   if (nodes.length === 0) return takeAllNodes(pool, inventory)
 
-  const says = (pattern: RegExp): boolean => pool.words.some((word) => pattern.test(word.text))
+  const says = (wordClass: 'only' | 'also'): boolean => pool.words.some((word) => isWordOf(wordClass, word))
   const isFollowUp = text === ''
-  const isWhole = (entry.path.endsWith(' create') && !isFollowUp) || says(/^(?:only|just|s[oó]lo|solamente)$/i)
+  const isWhole = (entry.path.endsWith(' create') && !isFollowUp) || says('only')
 
   const findSign = (node: Word, index: number): string => {
-    const verb = pool.words.findLast(({ form, endIndex }) => form && endIndex < node.endIndex)?.term ?? ''
+    const verb = pool.words.findLast(({ form, endIndex }) => form && endIndex < node.endIndex)
     const isSwap =
-      nodes.length === 2 && (['replace', 'swap'].includes(verb) || pool.wordBefore(nodes[1]!)?.text === 'por')
+      nodes.length === 2 && (hasTerm(verb, 'replace', 'swap') || pool.wordBefore(nodes[1]!)?.text === 'por')
     if (isSwap) return index === 0 ? '-' : '+'
-    if (['delete', 'takeout'].includes(verb)) return '-'
+    if (hasTerm(verb, 'delete', 'takeout')) return '-'
 
-    const isAdded =
-      ['add', 'put', 'join', 'give', 'resize'].includes(verb) || says(/^(?:too|also|as well|tambi[eé]n)$/i)
-    return !isWhole && (isAdded || (nodes.length === 1 && verb !== 'set' && !isFollowUp)) ? '+' : ''
+    const isAdded = hasTerm(verb, 'add', 'put', 'join', 'give', 'resize') || says('also')
+    return !isWhole && (isAdded || (nodes.length === 1 && verb?.term !== 'set' && !isFollowUp)) ? '+' : ''
   }
   return nodes.map((node, index) => findSign(node, index) + pool.take(node)).join()
 }

@@ -2,7 +2,7 @@
  * Guesses which word of a sentence is the name of something new, such as `web3` in "create a vm called web3". The
  * cluster does not know that name yet, so only its position and shape can show it.
  */
-import { isGrammar } from './lexicon.ts'
+import { hasTerm, isGrammar, type Term } from './lexicon.ts'
 import { isVague } from './weights.ts'
 import { isUnknown, type Word } from './words.ts'
 
@@ -17,13 +17,12 @@ export function followsUsedWord(word: Word, words: readonly Word[], used: Readon
  * @param used the words that are accounted for already
  */
 export function findNewName(words: readonly Word[], used: ReadonlySet<Word>): Word | undefined {
-  const follows = (word: Word, ...terms: string[]): boolean =>
-    terms.includes(words[words.indexOf(word) - 1]?.term ?? '')
+  const follows = (word: Word, ...terms: Term[]): boolean => hasTerm(words[words.indexOf(word) - 1], ...terms)
   const isNoun = ({ term, thing }: Word): boolean => !thing && !isGrammar(term) && !isVague(term)
   const endsName = (word: Word): boolean => {
     const next = words[words.indexOf(word) + 1]
     return (
-      !['ha', 'vm', 'container', 'group'].includes(word.term) &&
+      !hasTerm(word, 'ha', 'vm', 'container', 'group') &&
       (next?.clause === word.clause
         ? /^(?:from|with|using|on|desde|a partir de|con|en)$/i.test(next.text)
         : !follows(word, 'create'))
@@ -38,17 +37,14 @@ export function findNewName(words: readonly Word[], used: ReadonlySet<Word>): Wo
     (word) => isUnknown(word) && (follows(word, 'to') || /^pone?le$/i.test(words[words.indexOf(word) - 1]?.text ?? '')),
     // These have a meaning elsewhere: "create vm test", "delete snapshot test of web".
     (word) =>
-      (isNoun(word) || ['show', 'list', 'cluster'].includes(word.term)) &&
+      (isNoun(word) || hasTerm(word, 'show', 'list', 'cluster')) &&
       follows(word, 'vm', 'group', 'create') &&
       endsName(word),
     (word) =>
       (isUnknown(word) && words[words.indexOf(word) + 1]?.term === 'group') ||
-      (isAlone(word) &&
-        isNoun(word) &&
-        word.clause === 1 &&
-        ['vm', 'new', 'group'].includes(words[words.indexOf(word) - 1]!.term)) ||
+      (isAlone(word) && isNoun(word) && word.clause === 1 && follows(word, 'vm', 'new', 'group')) ||
       (isAlone(word) && isUnknown(word)),
-    (word) => (isNoun(word) || ['fine', 'new'].includes(word.term)) && follows(word, 'snapshot'),
+    (word) => (isNoun(word) || hasTerm(word, 'fine', 'new')) && follows(word, 'snapshot'),
   ]
 
   // In "snapshot db1 and db2" and "db1, db2", the second name is a guest that does not exist.

@@ -9,12 +9,9 @@ import type { Phrase } from '../../core/command.ts'
 import { type Language, languages } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
-import { Lexicon } from './lexicon.ts'
-import { PhraseReader } from './phrase-terms.ts'
+import { Lexicon, type Term } from './lexicon.ts'
 import { isSilent } from './weights.ts'
-import type { Word } from './words.ts'
-
-export { emptyInventory } from './phrase-terms.ts'
+import { readPhrase, type Word } from './words.ts'
 
 /** One wording of a command's phrase. */
 export interface Wording {
@@ -27,15 +24,15 @@ export interface Wording {
 }
 
 export interface Pattern extends Wording {
-  terms: readonly string[]
+  terms: readonly Term[]
   /** The kinds of value that it has a place for. */
   places: readonly string[]
 }
 
 /** People leave out these words of a command's name: "nodes" is "node list". In a phrase, only `show` may be left out. */
-const optionalTerms = ['list', 'show', 'status']
+const optionalTerms: Term[] = ['list', 'show', 'status']
 
-export const isOptional = (term: string, { text, entry }: Wording): boolean =>
+export const isOptional = (term: Term, { text, entry }: Wording): boolean =>
   term === 'show' || (text === entry.path && optionalTerms.includes(term))
 
 /** It bounds the time that a line of many known words takes. */
@@ -46,20 +43,19 @@ const placePattern = /(?<=\{)\w+(?=\})/g
 export class PhraseIndex {
   readonly lexicon = new Lexicon()
   readonly #patterns: Pattern[]
-  readonly #termsByKey = new Map<string, Set<string>>()
+  readonly #termsByKey = new Map<string, Set<Term>>()
   readonly #fillersByFile = new Map<string, readonly string[]>()
 
   constructor(catalogue: Catalogue) {
     // `ct start` is found as `vm start`, whose file has the phrases of both.
     const entries = catalogue.entries.filter(({ path, file }) => path === file)
     const names = entries.map((entry): Wording => ({ entry, language: 'en', text: entry.path, args: '' }))
-    const reader = new PhraseReader(this.lexicon)
 
     // An alias gets the term of its command's name, so the names are read first.
-    const namePatterns = names.map((name) => compile(name, reader))
+    const namePatterns = names.map((name) => compile(name, this.lexicon))
     for (const entry of entries) this.#learnAliases(entry, catalogue)
 
-    const patterns = [...entries.flatMap(wordingsOf).map((wording) => compile(wording, reader)), ...namePatterns]
+    const patterns = [...entries.flatMap(wordingsOf).map((wording) => compile(wording, this.lexicon)), ...namePatterns]
     const patternsByKey = new Map<string, Pattern>()
     for (const pattern of patterns) patternsByKey.set(toPatternKey(pattern), pattern)
     this.#patterns = [...patternsByKey.values()]
@@ -67,7 +63,7 @@ export class PhraseIndex {
     for (const { file, command } of entries) {
       const read = (language: Language): string[] =>
         (command.phrases?.fillers?.[language].split(/,\s+/) ?? []).flatMap((word) =>
-          word.startsWith('{') ? word : reader.read(word, language),
+          word.startsWith('{') ? word : readPhrase(word, language, this.lexicon),
         )
       this.#fillersByFile.set(file, languages.flatMap(read))
     }
@@ -99,7 +95,7 @@ export class PhraseIndex {
    * The terms of a command's phrases.
    * @param args leaves out the phrases that imply other arguments than these, such as `overwrite:true`
    */
-  termsOf({ path }: Entry, args?: string): ReadonlySet<string> {
+  termsOf({ path }: Entry, args?: string): ReadonlySet<Term> {
     const isCounted = (pattern: Pattern): boolean =>
       pattern.entry.path === path && (args === undefined || pattern.args === '' || pattern.args === args)
 
@@ -125,10 +121,10 @@ export class PhraseIndex {
   }
 }
 
-function compile({ entry, language, text, args }: Wording, reader: PhraseReader): Pattern {
-  const terms = reader
-    .read(text, language)
-    .filter((term, index, all) => term !== 'value' && !isSilent(term) && all.indexOf(term) === index)
+function compile({ entry, language, text, args }: Wording, lexicon: Lexicon): Pattern {
+  const terms = readPhrase(text, language, lexicon).filter(
+    (term, index, all) => term !== 'value' && !isSilent(term) && all.indexOf(term) === index,
+  )
   return { entry, language, text, args, terms, places: text.match(placePattern) ?? [] }
 }
 

@@ -4,8 +4,10 @@
  * In "4G ram 40G disk", the first size becomes memory and the second a disk. In "add 4G to web", the size is `+4G`.
  * The functions that label words change them in place.
  */
+
 import { parseSize, writeSize } from '../../core/values/size.ts'
 import type { Entity } from './entities.ts'
+import { hasTerm, isWordOf } from './lexicon.ts'
 import type { Word } from './words.ts'
 
 /** Without a unit, a number up to this one counts gigabytes of memory, and a larger one megabytes. */
@@ -38,7 +40,7 @@ export function labelQuantities(words: readonly Word[]): void {
 
   const labels = words.filter(
     ({ term, isCorrected }, index) =>
-      ['memory', 'disk'].includes(term) &&
+      hasTerm({ term }, 'memory', 'disk') &&
       (!isCorrected || words.slice(Math.max(0, index - 2), index + 3).some(({ thing }) => thing)),
   )
   const sizes = words.filter((word) => isKind(word, 'size'))
@@ -98,7 +100,7 @@ function isAddition(words: readonly Word[], quantity: Word): boolean {
   if (before?.term === 'to') return false
 
   const isGivenTo = words[words.indexOf(quantity) + 1]?.term === 'to'
-  return words.some(({ term }) => ['add', 'more', 'another'].includes(term) || (term === 'resize' && isGivenTo))
+  return words.some((word) => hasTerm(word, 'add', 'more', 'another') || (term === 'resize' && isGivenTo))
 }
 
 const isReduction = (words: readonly Word[]): boolean =>
@@ -108,8 +110,7 @@ const isReduction = (words: readonly Word[]): boolean =>
 export function withSign(words: readonly Word[], quantity: Word): string {
   const amount = quantity.thing!.value.replace(/^\+/, '')
   const before = words[words.indexOf(quantity) - 1]?.text ?? ''
-  if (isReduction(words) && (/^(?:by|en)$/i.test(before) || words.some(isLess))) return `-${amount}`
+  if (isReduction(words) && (/^(?:by|en)$/i.test(before) || words.some((word) => isWordOf('less', word))))
+    return `-${amount}`
   return isAddition(words, quantity) ? `+${amount}` : amount
 }
-
-const isLess = ({ text }: Word): boolean => /^(?:less|menos)$/i.test(text)

@@ -5,6 +5,7 @@
  * must stand in a request, and there must be no negation or condition. unaccounted.ts checks the rest of the sentence.
  */
 
+import { hasTerm } from './lexicon.ts'
 import type { Match, MatchContext } from './match.ts'
 import { takesRemarks } from './reading.ts'
 import type { Sentence } from './sentence.ts'
@@ -60,7 +61,7 @@ function isOrdered({ keywords, used }: Match, { words, requested }: Sentence): b
 /** A verb is everyday language unless something ties it to the cluster: "create a ticket", "stop it". Alone, it asks for its form. */
 export function isLoneVerb({ keywords, used, emptyPlaces, hasGuessedName }: Match, { words }: Sentence): boolean {
   const [verb, second] = keywords
-  if (!verb?.form || second || hasGuessedName || ['snapshot', 'backup'].includes(verb.term)) return false
+  if (!verb?.form || second || hasGuessedName || hasTerm(verb, 'snapshot', 'backup')) return false
 
   const objects = [...used].filter((word) => word !== verb)
   if (objects.length > 0) return objects.every((word) => isUnknown(word) && !word.thing && !/[\d-]/.test(word.text))

@@ -37,6 +37,7 @@ import {
   withExactLine,
 } from './cards.ts'
 import { type Interpretation, interpret } from './interpret.ts'
+import { hasTerm } from './lexicon.ts'
 import { type InexactLine, orderOf, type Preview, preview } from './preview.ts'
 import type { Reading } from './reading.ts'
 import { resolverTexts } from './texts.ts'
@@ -193,9 +194,7 @@ async function askAboutWords(
   // Somebody who may not make the change learns that first.
   const order = await orderOf(reading.line, inexactLine)
   const question = unaccountedCard(interpretation, inventory, inexactLine)
-  const isAboutTime = interpretation.unaccounted!.some(
-    (word) => speaksOfTime(word) || ['because', 'when'].includes(word.term),
-  )
+  const isAboutTime = interpretation.unaccounted!.some((word) => speaksOfTime(word) || hasTerm(word, 'because', 'when'))
   const hasForm =
     !isAboutTime && reading.entry.command.risk !== 'destroys' && editButtons(reading, order.language).length > 0
   return {

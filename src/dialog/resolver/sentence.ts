@@ -10,9 +10,9 @@ import type { Inventory } from '../../core/conversation.ts'
 import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { findNamed, isSameName } from './entities.ts'
-import { isGrammar, type Lexicon } from './lexicon.ts'
+import { hasTerm, isGrammar, isWordOf, type Lexicon, type Term } from './lexicon.ts'
 import { labelQuantities } from './quantities.ts'
-import { isUnknown, readWords, type Word } from './words.ts'
+import { isName, isUnknown, readWords, type Word } from './words.ts'
 
 export interface Sentence {
   text: string
@@ -25,7 +25,9 @@ export interface Sentence {
   requested: ReadonlySet<Word>
 }
 
-export const questionTerms = ['what', 'whatis', 'howmany', 'where', 'when', 'who', 'why']
+export const questionTerms: Term[] = ['what', 'whatis', 'howmany', 'where', 'when', 'who', 'why']
+
+const kindsOfThing: Term[] = ['vm', 'container', 'server', 'cluster', 'node', 'disk', 'storage']
 
 export function readSentence(
   text: string,
@@ -41,7 +43,7 @@ export function readSentence(
   labelExceptions(words)
   markRepetition(words)
 
-  const opening = words.find(({ term }) => !['filler', 'hello', 'please', 'and', 'need', 'subject'].includes(term))
+  const opening = words.find((word) => !hasTerm(word, 'filler', 'hello', 'please', 'and', 'need', 'subject'))
   for (const word of words) {
     // Inside a sentence, the Spanish "como" means "as".
     if (word.term === 'howto' && word !== opening && !word.text.includes(' ')) word.term = 'called'
@@ -56,7 +58,11 @@ export function readSentence(
   labelStates(words, requested)
   // The condition in "so it restarts if pve1 dies" is none of the request's.
   const isInPurpose = (clause: number): boolean =>
-    clause > 0 && /^(?:so |para|to )/i.test(words.find((word) => word.clause === clause)!.text)
+    clause > 0 &&
+    isWordOf(
+      'goal',
+      words.find((word) => word.clause === clause),
+    )
 
   return {
     text,
@@ -88,7 +94,7 @@ function labelByNeighbors(words: readonly Word[], { listed, groups = [] }: Inven
   for (const [index, word] of words.entries()) {
     const next = words[index + 1]
     const isLabeled = (kind = ''): boolean =>
-      [words[index - 1]?.term, next?.term].includes(kind === 'guest' ? 'vm' : kind)
+      [words[index - 1], next].some((label) => label?.term === (kind === 'guest' ? 'vm' : kind))
     const labeled = [word.thing?.namesake, word.thing].find((thing) => isLabeled(thing?.kind))
     if (labeled) word.thing = { ...labeled, namesake: undefined }
 
@@ -101,20 +107,7 @@ function labelByNeighbors(words: readonly Word[], { listed, groups = [] }: Inven
       Object.assign(word, { term: 'value', thing: { kind: 'group', value: empty.name } })
     if (word.term !== 'adjective') continue
     const describes =
-      next?.clause === word.clause &&
-      [
-        'value',
-        'unknown',
-        'adjective',
-        'vm',
-        'container',
-        'server',
-        'cluster',
-        'node',
-        'disk',
-        'storage',
-        'test',
-      ].includes(next.term)
+      next?.clause === word.clause && hasTerm(next, 'value', 'unknown', 'adjective', 'test', ...kindsOfThing)
     word.term = word.thing ? 'value' : 'unknown'
     if (describes && !isLabeled('group') && next.thing?.kind !== 'node') word.term = 'filler'
   }
@@ -127,35 +120,34 @@ function labelColleagues(words: Word[], teamNames: readonly string[]): void {
   for (const [index, word] of words.entries()) {
     if (!isUnknown(word) || !names.has(normalizeWord(word.text))) continue
 
-    const { text, clause, endIndex } = word
-    words[index] = { text, clause, endIndex, term: 'unknown', thing: { kind: 'person', value: text } }
+    const { text, key, clause, endIndex } = word
+    words[index] = { text, key, clause, endIndex, term: 'unknown', thing: { kind: 'person', value: text } }
   }
 }
 
 /** In "all but web" and "todas menos web", the guest is the one that is not meant. */
 function labelExceptions(words: readonly Word[]): void {
   for (const [index, word] of words.entries()) {
-    const next = words.slice(index + 1).find(({ term }) => !['filler', 'to', 'vm', 'node'].includes(term))
-    const isBeforeName =
-      next?.thing?.guest !== undefined || next?.thing?.kind === 'node' || /^the$/i.test(words[index + 1]?.text ?? '')
+    const next = words.slice(index + 1).find((word) => !hasTerm(word, 'filler', 'to', 'vm', 'node'))
+    const isBeforeName = (next && isName(next)) || isWordOf('definite', words[index + 1])
     const isStatement = words.some(({ term, clause }) => term === 'be' && clause === word.clause)
-    if (/^(?:but|menos)$/i.test(word.text) && isBeforeName && !isStatement) word.term = 'not'
+    if (isWordOf('exception', word) && isBeforeName && !isStatement) word.term = 'not'
   }
 }
 
 /** "On saturdays" and "los viernes" say "every" without that word. */
 function markRepetition(words: Word[]): void {
-  const isWeekdays = ({ text, thing }: Word, index: number): boolean =>
-    thing?.kind === 'time' && (/(?:days|bados|mingos)$/i.test(text) || /^los$/i.test(words[index - 1]?.text ?? ''))
+  const isWeekdays = (word: Word, index: number): boolean =>
+    word.thing?.kind === 'time' && (isWordOf('weekdays', word) || words[index - 1]?.key === 'los')
 
   const index = words.findIndex(isWeekdays)
   if (index === -1) return
-  const { text, clause, endIndex } = words[index]!
-  words.splice(index, 0, { text, clause, endIndex, term: 'regular' })
+  const { text, key, clause, endIndex } = words[index]!
+  words.splice(index, 0, { text, key, clause, endIndex, term: 'regular' })
   if (words[index - 2]?.term === 'all') words[index - 2]!.term = 'regular'
 }
 
-const statesByVerb = new Map([
+const statesByVerb = new Map<Term, Term>([
   ['off', 'stopped'],
   ['snapshot', 'snapshots'],
 ])
@@ -195,14 +187,14 @@ function findRequested(words: readonly Word[]): Set<Word> {
 
 /** "Que web arranque sola" is a wish, and no question. */
 const beginsWish = ({ text }: Word, next: Word | undefined): boolean =>
-  text.toLowerCase() === 'que' && (next?.term === 'value' || /^(?:el|la)$/.test(next?.text ?? ''))
+  text.toLowerCase() === 'que' && (next?.term === 'value' || isWordOf('definite', next))
 
 /** "Agregue db" is an order to usted. With its accent, or after "ya", it tells what somebody has done. */
 const isPoliteOrder = ({ form, language, text }: Word, before: Word | undefined): boolean =>
   form === 'present' &&
   language === 'es' &&
   /[ea]$/i.test(text) &&
-  (before === undefined || ['please', 'hello'].includes(before.term))
+  (before === undefined || hasTerm(before, 'please', 'hello'))
 
 function nextStance(stance: Stance, { term, form, text }: Word): Stance {
   if (stance === 'question') return stance

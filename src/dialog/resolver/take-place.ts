@@ -4,7 +4,7 @@
  * Most places take a value of their own kind. New names, people and free text cannot be looked up in the cluster, so
  * they are found by their position.
  */
-import { isGrammar } from './lexicon.ts'
+import { hasTerm, isGrammar } from './lexicon.ts'
 import type { Pattern } from './phrase-index.ts'
 import type { Sentence } from './sentence.ts'
 import type { WordPool } from './word-pool.ts'
@@ -46,7 +46,7 @@ function findColleague(pool: WordPool): Word | undefined {
 /** In "rename files to backup", the last word is a name, whatever it means elsewhere. */
 function endsAsName(word: Word, pool: WordPool): boolean {
   if (word !== pool.words.at(-1) || word.thing) return false
-  return !isGrammar(word.term) && isGrammar(pool.wordBefore(word)?.term ?? '')
+  return !isGrammar(word.term) && isGrammar(pool.wordBefore(word)?.term ?? 'unknown')
 }
 
 /** Free text is everything after the words of the phrase, as it was typed. */
@@ -63,6 +63,6 @@ function takeRest({ words, text }: Sentence, pool: WordPool): string | undefined
 
 /** After a person's name, "please" is no message, and neither is a condition or a time: "notify ana when it is done". */
 function isMessage(words: readonly Word[]): boolean {
-  const beginsCondition = ['if', 'when', 'later', 'because'].includes(words[0]!.term)
+  const beginsCondition = hasTerm(words[0], 'if', 'when', 'later', 'because')
   return !beginsCondition && words.some(({ term }) => term !== 'please')
 }

@@ -5,10 +5,11 @@
  * it. Not every time is such a time: "the backup of monday" names a backup, and "restart web, it crashed at 2am" gives
  * a reason. The words before the time and the tense of its clause tell these apart.
  */
+
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
 import { parseLaterTime } from '../../core/values/later-time.ts'
-import { isGrammar } from './lexicon.ts'
+import { hasTerm, isGrammar } from './lexicon.ts'
 import type { Sentence } from './sentence.ts'
 import type { Word } from './words.ts'
 
@@ -131,6 +132,6 @@ function tellsOfPast({ term, form, text }: Word): boolean {
   // "Madrugada" is a word of the past, and also the hours in which people plan their work.
   if (term === 'past') return normalizeWord(text) !== 'madrugada'
 
-  const isPastFailure = ['down', 'trouble', 'failed'].includes(term) && /(?:ed|ó|yo)$/i.test(text)
+  const isPastFailure = hasTerm({ term }, 'down', 'trouble', 'failed') && /(?:ed|ó|yo)$/i.test(text)
   return form === 'past' || isPastFailure
 }

@@ -9,18 +9,15 @@
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
 import { isPastDay } from './days.ts'
-import { isGrammar } from './lexicon.ts'
+import { isGrammar, isWordOf, type Term } from './lexicon.ts'
 import { listUnmatchedWords, type Match, type MatchContext } from './match.ts'
-import { conditionPattern, listReasonWords, symptomTerms } from './reasons.ts'
+import { listReasonWords, symptomTerms } from './reasons.ts'
 import { isLooseTimeWord, postpones } from './time-of-change.ts'
 import { isVague } from './weights.ts'
 import { isUnknown, looksLikeName, type Word } from './words.ts'
 
 /** Words that ask to see something. */
-const viewingTerms = ['list', 'show', 'status', 'check']
-
-/** After these stands the name of something: "to zeus", "and mail". */
-const beforeNamePattern = /^(?:to|into|onto|on|in|from|of|and|&|as|with|al?|en|del?|desde|y|con|como)$/
+const viewingTerms: Term[] = ['list', 'show', 'status', 'check']
 
 export const isPlural = ({ text }: Word): boolean => /s$/i.test(text)
 
@@ -89,11 +86,7 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
   if (term === 'value' || isUnknown(word) || isPastDay(word)) return false
 
   if (term === 'later' || term === 'when' || isLooseTimeWord(word)) return isRelated
-  if (term === 'because')
-    return (
-      !conditionPattern.test(normalizeWord(word.text)) ||
-      normalizeWord(match.pattern.text).includes(normalizeWord(word.text))
-    )
+  if (term === 'because') return !isWordOf('condition', word) || normalizeWord(match.pattern.text).includes(word.key)
   if (term === 'past') return isRelated
   if (term === 'all') return isRelated || !hasTarget
   if (viewingTerms.includes(term)) return isQuestion(match)
@@ -114,8 +107,8 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
 /** Whether a word may well be small talk. One that stands where a name or the verb's object would is none: "restart nginx on web". */
 export function mayBeSmallTalk(word: Word, words: readonly Word[]): boolean {
   const earlier = words.slice(0, words.indexOf(word)).filter(({ clause }) => clause === word.clause)
-  const before = earlier.findLast(({ text }) => !/^(?:the|my|our|el|la|los|las|mi)$/i.test(text))
-  const isNamePlace = before?.form === 'imperative' || beforeNamePattern.test(normalizeWord(before?.text ?? ''))
+  const before = earlier.findLast((one) => !isWordOf('definite', one))
+  const isNamePlace = before?.form === 'imperative' || isWordOf('beforeName', before)
   const followsTarget = before?.thing?.guest !== undefined || before?.thing?.kind === 'node'
   return isUnknown(word) && !word.thing && !looksLikeName(word) && !isNamePlace && !followsTarget
 }

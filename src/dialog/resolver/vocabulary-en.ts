@@ -6,11 +6,12 @@ function conjugate(verb: string): VerbForms {
   return {
     imperative: [verb],
     present: [`${verb}s`, `${verb}es`, `${stem}ing`, `${doubled}ing`],
+    /** A time in the past, or an auxiliary verb of the past. */
     past: [`${stem}ed`, `${doubled}ed`],
   }
 }
 
-export const english: Vocabulary = {
+export const english = {
   conjugate,
   fillers: `the, an, of, on, in, at, for, from, with, by, onto, about, my, our, your, its, it, this, that, these, those, them,
     us, there, here, now, right now, just, again, also, too, some, one, really, very, quick, quickly, real quick, asap, still,
@@ -23,29 +24,40 @@ export const english: Vocabulary = {
     sort of, a sec, rn, btw, fyi, tho, though, guy, folks, boss, just in case, to be safe, on the safe side, while youre at it,
     w/, w, this time, finally, existing, brand, entirely, altogether, beforehand, manually, manual, completely`,
   grammar: {
+    /** A negation. */
     not: `not, dont, do not, never, nobody, no one, noone, shouldnt, mustnt, cant, cannot, wont, didnt, doesnt, isnt, arent,
       wasnt, havent, hasnt, hold off, avoid, refrain, no need, dont need to, nevermind, never mind, forget, except, instead, rather than,
       leave, wait, nope, neither, nor, prevent, forbid, without, wouldnt, couldnt`,
+    /** A condition or a doubt. */
     if: `if, would, might, maybe, perhaps, suppose, supposing, imagine, assuming, in case, unless, whether, what happens,
       what would happen, what will happen, should i, should we, shall i, can i, could i, may i, safe, safely, safe to, ok to,
       okay to, thinking, considering, wonder, wondering, hypothetically, probably, once, do i need to, do we need to, risky, dangerous`,
+    /** A time in the future. */
     later: `later, tomorrow, tonight, soon, someday, eventually, next week, next month, next year, this weekend, this evening,
       will, ill, going to, gonna, plan to, planning, about to, after lunch, after hours, after work, in a bit,
       in a while, in a moment`,
+    /** A time in the past, or an auxiliary verb of the past. */
     past: `did, was, were, had, yesterday, yesterdays, ago, already, earlier, last night, last nights, last week, last month,
       overnight, this morning, recently, recent, lately, last time, anyone, anybody, someone, somebody, said, told, ive, weve`,
+    /** Asks how to do what follows. */
     howto: `how do i, how do we, how do you, how can i, how can we, how to, how would i, how should i, how does one, help me,
       help with, help on, help for, whats the command, what is the command, which command, what command, command to,
       command for, syntax, is there a way, whats the way to, best way to, is it possible, where do i, where can i, show me how, teach me how, usage of`,
+    /** What follows is a request, also in the form of a question. */
     please: `please, pls, plz, kindly, can you, could you, would you, will you, can u, could u, can we, could we, can someone,
       can somebody, lets, let me, go ahead, time to, should, must, have to, has to, gotta, try, try to, let, make sure, ensure, sudo, can i get,
       can i have, can i see, could i get, if you can, if possible,
       would you mind, do you mind, when you can, when you get a chance, do me a favor, if you dont mind`,
+    /** Like `please`, and it may ask for a new thing. */
     need: 'need, needs, can i get a, can i get an, can i have a, could i get a, time for, want, wants, wanna, id like, would like, could use, give me, gimme, get me',
+    /** Begins a question at the start of a clause. Elsewhere, what follows is a statement. */
     be: 'is, are, am, does, do, has, have, got, seems, looks, keeps, any, anything, hows, how is, how are, how, can, isit',
+    /** What follows is a statement. */
     subject: 'i, we, he, she, they, you, u, im, youre, theyre',
+    /** Begins a clause that gives a reason. */
     because: `because, cause, cuz, since, before, after, but, so that, so i, so we, so it, for my, for our, for the, while,
       until, in order to, so they, for class, for testing, to check, to make sure, to verify, to confirm`,
+    /** A new name may follow. */
     called:
       'called, named, as, call it, name it, with the name, under the name, with name, name is, names, name should be, hostname, name the vm, call the vm, call the copy, call the clone, call the new one, call that, call this one, call the group',
     to: 'to, into, over to',
@@ -58,6 +70,30 @@ export const english: Vocabulary = {
     when: 'when, whens, what time',
     who: 'who, whos, whom',
     why: 'why, whys, how come, root cause, cause of, reason for, what caused',
+  },
+  classes: {
+    definite: 'the, my, our',
+    /** These may stand before an order. */
+    opening: 'ok',
+    /** What follows says where something is, and not where it goes. */
+    origin: 'from, off, of',
+    /** After these stands the name of something: "to zeus", "and mail". */
+    beforeName: 'to, into, onto, on, in, from, of, and, &, as, with',
+    /** What follows says when the change is wanted. */
+    condition: 'after, until, while',
+    objection: 'but',
+    exception: 'but',
+    goal: 'so that, so i, so we, so it, so they, to check, to make sure, to verify, to confirm',
+    /** What follows may be a purpose as well as a value: "para el proveedor", "para pve4". */
+    purpose: 'for my, for our, for the, for class, for testing, before',
+    /** What follows goes on with the request: ", also the mail server". */
+    continuation: 'to, on, in, at, from, with, using, also, only, just, then',
+    /** "Drain pve3, hay que cambiar la fuente" tells of work that people will do. */
+    work: 'gotta, have to, were, swapping, replacing, patching, fixing',
+    only: 'only, just',
+    also: 'too, also, as well',
+    less: 'less',
+    weekdays: 'mondays, tuesdays, wednesdays, thursdays, fridays, saturdays, sundays',
   },
   actions: {
     start: `start, boot, boot … up, start … up, power … on, power … up, turn … on, switch … on, bring … up, fire … up,
@@ -241,4 +277,4 @@ export const english: Vocabulary = {
     newcomer:
       'who are you, im new, i am new, im a student, where do i start, how do i start, where do i begin, getting started',
   },
-}
+} satisfies Vocabulary

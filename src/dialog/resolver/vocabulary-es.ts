@@ -47,7 +47,7 @@ function conjugate(verb: string): VerbForms {
   }
 }
 
-export const spanish: Vocabulary = {
+export const spanish = {
   conjugate,
   fillers: `el, la, los, las, lo, le, les, un, una, uno, unos, unas, de, del, en, con, por, mi, mis, tu, tus, su, sus, nuestro,
     nuestra, este, esto, estos, estas, ese, esa, eso, esos, aqui, ahi, ahora, ahorita, ya, hoy, otra vez, de nuevo, tambien,
@@ -86,6 +86,23 @@ export const spanish: Vocabulary = {
     when: 'cuando, a que hora',
     who: 'quien, quienes',
     why: 'por que, xq, pq, causa de, causa del, motivo de, motivo del, razon de, razon del, que causo',
+  },
+  classes: {
+    definite: 'el, la, los, las, mi',
+    opening: 'y, ahora, entonces, bueno, porfa, pues',
+    origin: 'de, del, desde',
+    beforeName: 'a, al, en, de, del, desde, y, con, como',
+    condition: 'despues, hasta, mientras, sin que',
+    objection: 'pero',
+    exception: 'menos',
+    goal: 'para, para que',
+    purpose: 'para, antes',
+    continuation: 'a, al, en, de, del, desde, con, tambien, solo',
+    work: 'vamos a, hay que, tenemos que, tengo que, toca',
+    only: 'solo, solamente',
+    also: 'tambien',
+    less: 'menos',
+    weekdays: 'sabados, domingos',
   },
   actions: {
     start: 'iniciar, arrancar, encender, enciende, encienda, enciendo, prender, levantar, despertar, despierta',
@@ -265,4 +282,4 @@ export const spanish: Vocabulary = {
     newcomer: `quien eres, soy nuevo, soy nueva, soy estudiante, como empiezo, como comienzo, por donde empiezo,
       por donde comienzo, no entiendo, no se que hacer, no se por donde empezar, que hago, que es esto, empezar, comenzar`,
   },
-}
+} satisfies Vocabulary

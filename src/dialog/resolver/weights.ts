@@ -4,12 +4,13 @@
  * Words are given as terms, their meanings. Fillers count nothing and vague words little. A name or an imperative verb
  * that the phrase leaves over counts most, because the sentence then probably asks for something else.
  */
+import type { Term } from './lexicon.ts'
 import type { Word } from './words.ts'
 
-const silentTerms = new Set(['filler', 'please', 'be', 'subject', 'because', 'called', 'to', 'and', 'howto'])
+const silentTerms = new Set<Term>(['filler', 'please', 'be', 'subject', 'because', 'called', 'to', 'and', 'howto'])
 
 /** These fit many commands. */
-const vagueTerms = new Set([
+const vagueTerms = new Set<Term>([
   'list',
   'show',
   'status',
@@ -39,9 +40,9 @@ const vagueTerms = new Set([
   'thanks',
 ])
 
-export const isSilent = (term: string): boolean => silentTerms.has(term)
+export const isSilent = (term: Term): boolean => silentTerms.has(term)
 
-export const isVague = (term: string): boolean => vagueTerms.has(term)
+export const isVague = (term: Term): boolean => vagueTerms.has(term)
 
 const weights = { silent: 0, vague: 0.25, past: 0.5, unknown: 0.6, term: 1, name: 1.2, order: 1.5 }
 

@@ -5,12 +5,23 @@
  * `4G`), or both. The longest known expression wins, and its parts may be apart, as in "turn web off". A word that is
  * still unknown is corrected if a name or a known word is a typo away.
  */
+
 import { editDistance } from '../../core/closest-matches.ts'
 import type { Inventory } from '../../core/conversation.ts'
+import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { cleanName } from '../../syntax/pasted.ts'
-import { type Entity, findByShape, findMistypedName, findNamed, findQuantity, systems } from './entities.ts'
+import {
+  type Entity,
+  emptyInventory,
+  findByShape,
+  findMistypedName,
+  findNamed,
+  findQuantity,
+  systems,
+} from './entities.ts'
 import type { Lexicon, Meaning } from './lexicon.ts'
+import { hasTerm, isWordOf, type Term } from './lexicon.ts'
 
 /**
  * A word or an expression of a sentence. Its term is `unknown` if it has no meaning, and `value` if it is only a thing. A guest
@@ -19,6 +30,8 @@ import type { Lexicon, Meaning } from './lexicon.ts'
 export interface Word extends Meaning {
   /** As it was typed, without punctuation. */
   text: string
+  /** In lower case, without accents and apostrophes. */
+  key: string
   thing?: Entity
   /** Its term or its thing was found by correcting a typo, so it may be something else. */
   isCorrected?: true
@@ -36,23 +49,16 @@ export const isUnknown = ({ term, isCorrected }: Word): boolean => term === 'unk
 /** No everyday word has digits or hyphens. */
 export const looksLikeName = (word: Word): boolean => isUnknown(word) && !word.thing && /[\d_-]/.test(word.text)
 
-/** What follows says where something is, and not where it goes. */
-export const originPattern = /^(?:from|off|of|del?|desde)$/i
+export const isName = ({ thing }: Word): boolean =>
+  thing?.guest !== undefined || thing?.kind === 'node' || thing?.kind === 'host'
 
-interface Piece {
-  text: string
-  /** In lower case, without accents and apostrophes. */
-  key: string
-  endsClause: boolean
-  endIndex: number
-}
+type Piece = Pick<Word, 'text' | 'key' | 'endIndex'> & { endsClause: boolean }
 
 /** A longer text is no request. The limit also bounds the time that a line takes. */
 const maxWords = 60
 const maxWordLength = 300
 /** Correcting is slow, and a line with more unknown words is about something else. */
 const maxCorrectedWords = 8
-const maxExpressionWords = 5
 /** In "turn the web vm off", three words stand between the verb and its particle. */
 const maxParticleGap = 3
 
@@ -67,15 +73,22 @@ export function isTooLong(sentence: string): boolean {
   return pieces.length > maxWords || pieces.some(({ length }) => length > maxWordLength)
 }
 
-export function readWords(sentence: string, lexicon: Lexicon, inventory: Inventory): Word[] {
+/** The terms of a command's phrase. A word that the lexicon does not know is no typo there, and is learned. */
+export function readPhrase(phrase: string, language: Language, lexicon: Lexicon): Term[] {
+  // A number keeps the words before and after a place from being read as one expression.
+  const sentence = phrase.replace(/\{\w+\}/g, '0')
+  return readWords(sentence, lexicon, emptyInventory, (key) => lexicon.learn(key, language)).map(({ term }) => term)
+}
+
+export function readWords(sentence: string, lexicon: Lexicon, inventory: Inventory, readUnknown = correctTypo): Word[] {
   const unread = splitIntoPieces(sentence).flatMap((piece) => splitJoinedCommand(piece, lexicon, inventory))
   const words: Word[] = []
   let clause = 0
 
   while (unread.length > 0) {
-    const { length, ...read } = readNewName(words, unread[0]!, inventory) ?? readNext(unread, lexicon, inventory)
+    const read = readNewName(words, unread[0]!, inventory) ?? readNext(unread, lexicon, inventory)
     const mayBeTypo = read.term === 'unknown' && !read.isNewName && words.filter(isUnknown).length < maxCorrectedWords
-    const found = mayBeTypo ? correctTypo(unread[0]!.key, lexicon, inventory) : read
+    const { length, ...found } = mayBeTypo ? { ...readUnknown(unread[0]!.key, lexicon, inventory), length: 1 } : read
 
     const pieces = unread.splice(0, length)
     const last = pieces.at(-1)!
@@ -86,19 +99,17 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
     if (last.key === 'porque' && words.length === 0) found.term = 'why'
     // One drops the memory to 4G, or a node from a group.
     if (last.key === 'drop' && !unread.some(({ key }) => key === 'to' || key === 'by')) found.term = 'takeout'
-    const isOpening = words.every(
-      (word) => word.clause < clause || /^(?:y|ok|ahora|entonces|bueno|porfa|pues)$/i.test(word.text),
-    )
-    const isOrder =
-      last.key === 'para'
-        ? words.length === 0
-        : isOpening && length === 1 && /^(?:activa|corre)$/.test(last.key) && !sentence.includes('?')
+    const isOpening = (word: Word): boolean => word.clause < clause || isWordOf('opening', word)
+    const mayBeOrder = length === 1 && ['activa', 'corre'].includes(last.key) && !sentence.includes('?')
+    const isOrder = last.key === 'para' ? words.length === 0 : mayBeOrder && words.every(isOpening)
     if (isOrder) Object.assign(found, lexicon.find(`${last.key}r`))
 
     // In "a vm for my class called lab1", the request goes on after its reason.
     const endsReason = found.term === 'called' && words.find((word) => word.clause === clause)?.term === 'because'
     if (found.term === 'because' || endsReason) clause += 1
-    words.push({ ...found, text: pieces.map(({ text }) => text).join(' '), clause, endIndex: last.endIndex })
+    const text = pieces.map((piece) => piece.text).join(' ')
+    const key = pieces.map((piece) => piece.key).join(' ')
+    words.push({ text, key, clause, endIndex: last.endIndex, ...found })
     if (last.endsClause) clause += 1
   }
 
@@ -118,22 +129,22 @@ function readNewName(words: readonly Word[], piece: Piece, inventory: Inventory)
 
 const endsRequest = (words: readonly Word[]): boolean =>
   words.at(-1)?.term === 'value' ||
-  (words[0]?.form === 'imperative' && ['cores', 'memory', 'disk', 'ha', 'cluster'].includes(words.at(-1)!.term))
+  (words[0]?.form === 'imperative' && hasTerm(words.at(-1), 'cores', 'memory', 'disk', 'ha', 'cluster'))
 
 function splitIntoPieces(sentence: string): Piece[] {
   return matchPieces(sentence).flatMap(({ 0: typed, index }) => {
+    const endIndex = index + typed.length
+    // The thousands of phrases are read when the bot starts, and most of their words need no cleaning.
+    if (/^(?!q$|pa$)[a-z\d]+$/.test(typed)) return { text: typed, key: typed, endIndex, endsClause: false }
+
     const clean = cleanName(typed).replace(/^[¿¡(`'“‘«]+|(?<=^\w{1,30})[/+]$/g, '')
     const bareLength = clean.split('').findLastIndex((character) => !closingPunctuation.includes(character)) + 1
     const bare = clean.slice(0, bareLength)
     const punctuation = clean.slice(bareLength)
 
     const text = bare.replace(/^"(.*)"$/s, '$1')
-    const piece = {
-      text,
-      key: normalizeWord(text).replace(/['’]/g, '').replace(/^q$/, 'que').replace(/^pa$/, 'para'),
-      endIndex: index + typed.length,
-    }
-    return /[\p{L}\d&+]/u.test(text) ? { ...piece, endsClause: /[?!.,;:…]/.test(punctuation) } : []
+    const key = normalizeWord(text).replace(/['’]/g, '').replace(/^q$/, 'que').replace(/^pa$/, 'para')
+    return /[\p{L}\d&+]/u.test(text) ? { text, key, endIndex, endsClause: /[?!.,;:…]/.test(punctuation) } : []
   })
 }
 
@@ -149,7 +160,7 @@ function splitJoinedCommand(piece: Piece, lexicon: Lexicon, inventory: Inventory
   ]
 }
 
-type WordReading = Omit<Word, 'text' | 'clause' | 'endIndex'> & { length: number }
+type WordReading = Omit<Word, 'text' | 'key' | 'clause' | 'endIndex'> & { length: number }
 
 /** Reads the word or expression that begins with the first unread piece. A verb's particle is taken out of `unread`, wherever it stands. */
 function readNext(unread: Piece[], lexicon: Lexicon, inventory: Inventory): WordReading {
@@ -157,17 +168,14 @@ function readNext(unread: Piece[], lexicon: Lexicon, inventory: Inventory): Word
   const keys = unread.slice(0, clauseEnd === -1 ? undefined : clauseEnd + 1).map(({ key }) => key)
   const first = unread[0]!
 
-  const named = findName(first, inventory)
+  const named = inventory === emptyInventory ? undefined : findName(first, inventory)
   const quantity = findQuantity(keys)
   if (quantity && (!named || quantity.length > 1)) return { term: 'value', ...quantity }
 
-  for (let length = Math.min(maxExpressionWords, keys.length); length > 1; length--) {
-    const [verb, ...rest] = keys.slice(0, length)
-    const meaning = lexicon.find([verb, ...rest].join(' ')) ?? lexicon.find([verb, '…', ...rest].join(' '))
-    if (meaning) return { ...meaning, length }
-  }
+  const expression = lexicon.findExpression(keys)
+  if (expression) return expression
 
-  const separable = named ? undefined : takeParticle(unread, keys, lexicon)
+  const separable = named || !lexicon.separableVerbs.has(first.key) ? undefined : takeParticle(unread, keys, lexicon)
   if (separable) return { ...separable, length: 1 }
 
   const option = readOption(unread, inventory)
