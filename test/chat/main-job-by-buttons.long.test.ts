@@ -111,6 +111,6 @@ async function doMainJob(phone: Phone, { expect, onTestFinished }: TestContext):
   await follow(phone.config ? ['Go on'] : [], { iso: 'debian-12.iso' }, 'create app3 from the fedora iso')
   await finish('the VM of the form', () => findGuest('app3'))
   expect(findGuest('app3')!.keys.ide2).toContain('iso/debian-12.iso')
-  await waitFor('the question to go', async () => !(await phone.read()).includes('What do you mean'))
+  await waitFor('the question to go', async () => !(await phone.read()).includes('Not used'))
   expect(phone.violations).toEqual([])
 }

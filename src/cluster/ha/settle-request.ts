@@ -7,12 +7,13 @@
 
 import type { Settle } from '../../core/command.ts'
 import type { NamedGroup } from '../../core/conversation.ts'
-import { formatRankedNodes } from './affinity.ts'
+import { formatRankedNodes, parseNodes } from './affinity.ts'
 
 /** Turns `first:pve2` or `nodes:+pve3,-pve1` into the group's whole new list. */
 export const settleNodes: Settle = (values, { inventory }) => {
   const group = inventory.groups?.find(({ name }) => name === values.name)
-  if (group && values.first !== undefined) return { values: { ...values, nodes: rankFirst(group, values.first) } }
+  const preferred = values.nodes?.includes(':') ? values.nodes : values.first && `${values.first}:1`
+  if (group && preferred) return { values: { ...values, nodes: rankAbove(group, preferred) } }
   if (!/^[+-]/.test(values.nodes ?? '')) return { values }
 
   const { nodes: difference = '', ...others } = values
@@ -20,10 +21,12 @@ export const settleNodes: Settle = (values, { inventory }) => {
   return { values: nodes === '' ? others : { ...others, nodes } }
 }
 
-function rankFirst({ nodes }: NamedGroup, first: string): string {
-  const rest = nodes.filter(({ node }) => node !== first)
-  const priority = Math.max(0, ...rest.map((member) => member.priority)) + 1
-  return formatRankedNodes([{ node: first, priority }, ...rest])
+/** The nodes that the person has not ranked stay in the group, below the others. */
+function rankAbove({ nodes }: NamedGroup, preferred: string): string {
+  const ranked = parseNodes(preferred) ?? []
+  const rest = nodes.filter(({ node }) => !ranked.some((member) => member.node === node))
+  const base = Math.max(0, ...rest.map(({ priority }) => priority))
+  return formatRankedNodes([...ranked.map(({ node, priority }) => ({ node, priority: base + priority })), ...rest])
 }
 
 /** The other nodes keep their priorities, and a new one gets the lowest of them. */

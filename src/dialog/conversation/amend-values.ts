@@ -13,7 +13,7 @@ import { toMemorySize } from '../resolver/quantities.ts'
 import { type Reading, takesRemarks } from '../resolver/reading.ts'
 import type { Sentence } from '../resolver/sentence.ts'
 import { isName, isUnknown, type Word } from '../resolver/words.ts'
-import { type Reader, readComplete } from './completion.ts'
+import { listItems, type Reader, readComplete } from './completion.ts'
 import type { Relation } from './markers.ts'
 
 /** How a follow-up relates to the request. */
@@ -225,11 +225,8 @@ function askOtherCommand(
     [entry.path.replace(/^(?:vm|ct|node) /, ''), target, ...content.map(({ text }) => text)].join(' '),
     reader,
   )
-  const isTaken = content.filter(isName).every(({ thing }) =>
-    Object.values(asked?.request.values ?? {})
-      .join()
-      .includes(thing!.value),
-  )
+  const taken = listItems(asked?.request.values ?? {})
+  const isTaken = content.filter(isName).every(({ thing }) => taken.includes(thing!.value.toLowerCase()))
   if (!asked || !isTaken) return undefined
   return { ...asked.request, values: { ...(asked.entry === entry && others), ...asked.request.values } }
 }

@@ -30,6 +30,7 @@ export interface Context {
 export interface CompletedLine extends Completion {
   /** The request before, with other values. The sentence is then its exact line. */
   request?: Request | undefined
+  unused?: string
   /** `amendment`: it goes on with the line before. */
   source: 'typed' | 'subject' | 'amendment'
   /** It replaces or refuses what the open question asks. */

@@ -3,12 +3,12 @@
 import type { Inventory, Request } from '../../core/conversation.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { emptyInventory } from '../resolver/entities.ts'
-import { type Interpretation, interpret } from '../resolver/interpret.ts'
+import { findMeantReading, type Interpretation, interpret } from '../resolver/interpret.ts'
 import { fillArguments } from '../resolver/match.ts'
 import { getPhraseIndex } from '../resolver/phrase-index.ts'
 import { parseRequest, type Reading, readRequest } from '../resolver/reading.ts'
 import { readSentence, type Sentence } from '../resolver/sentence.ts'
-import { isName, isTooLong, type Word } from '../resolver/words.ts'
+import { isName, type Word } from '../resolver/words.ts'
 
 /** The resolver, with the names that the person may see. */
 export interface Reader {
@@ -66,12 +66,7 @@ export interface Completion {
 }
 
 export const listNames = (sentence: string, reader: Reader): string[] =>
-  isTooLong(sentence)
-    ? []
-    : reader
-        .read(sentence)
-        .words.filter(isName)
-        .map(({ thing }) => thing!.value)
+  reader.read(sentence).words.flatMap((word) => (isName(word) ? word.thing!.value : []))
 
 /** The command that a sentence surely means, if nothing is missing. */
 export function readComplete(text: string, reader: Reader): Reading | undefined {
@@ -103,16 +98,13 @@ export function append(text: string, addition: string, reader: Reader): string {
 
 /** The command that a sentence means, if that is one on this guest or node. */
 export function readWithName(sentence: string, name: string, reader: Reader): Reading | undefined {
-  const { verdict, readings, blocked } = reader.interpret(sentence)
-  const first = verdict === 'sure' ? readings[0] : blocked
+  const first = findMeantReading(reader.interpret(sentence))
   if (!first) return undefined
 
   const { name: _newName, text: _freeText, ...values } = first.request.values
-  const isTarget = Object.values(values).some((value) =>
-    value
-      .toLowerCase()
-      .split(/(?:^|,)[+-]?/)
-      .includes(name.toLowerCase()),
-  )
-  return isTarget ? first : undefined
+  return listItems(values).includes(name.toLowerCase()) ? first : undefined
 }
+
+/** Each value, or each item of one that is a list, in lower case and without its sign. */
+export const listItems = (values: Request['values']): string[] =>
+  Object.values(values).flatMap((value) => value.toLowerCase().split(/(?:^|,)[+-]?/))

@@ -15,8 +15,8 @@ import { questionCard } from '../resolver/cards.ts'
 import type { Entity } from '../resolver/entities.ts'
 import { languageOfLine } from '../resolver/guess-line.ts'
 import type { Interpretation } from '../resolver/interpret.ts'
+import { findMeantReading } from '../resolver/interpret.ts'
 import { hasTerm } from '../resolver/lexicon.ts'
-import type { Reading } from '../resolver/reading.ts'
 import { type Resolution, resolveLine, splitOptions } from '../resolver/resolve-line.ts'
 import { questionTerms } from '../resolver/sentence.ts'
 import { resolverTexts } from '../resolver/texts.ts'
@@ -58,8 +58,8 @@ export async function converse(
 
   // A line such as "no" or "web2" has no language of its own, and keeps that of the conversation.
   const goesOn = completed.source !== 'typed' || question !== undefined || isReply
-  const hasVerb =
-    !isReply && !isTooLong(text) && scene.reader.read(text).words.some(({ form, term }) => form || term === 'run')
+  const { words } = scene.reader.read(text)
+  const hasVerb = !isReply && words.some(({ form, term }) => form || term === 'run')
   const keepsLanguage = goesOn && !hasVerb && languageOfLine(text, services.catalogue) === undefined
   const language = (keepsLanguage && history.find((turn) => turn.language)?.language) || typedLocale.language
   const locale = { ...typedLocale, language }
@@ -91,11 +91,8 @@ export async function converse(
   if (completed.asks) return { kind: 'card', locale, message: askWhich(completed.asks, language) }
 
   const typedCommand = completed.sentence === text && !completed.request ? exactCommand : undefined
-  const isAcknowledgement =
-    scene.isUnderAlert &&
-    !question &&
-    !isTooLong(text) &&
-    scene.reader.read(text).words.some(({ term, isCorrected }) => term === 'ack' && !isCorrected)
+  const saysAck = words.some(({ term, isCorrected }) => term === 'ack' && !isCorrected)
+  const isAcknowledgement = scene.isUnderAlert && !question && saysAck
   const line = { interpretation, inventory: scene.inventory, typedCommand, refusal, isExplained, isAcknowledgement }
   const resolution = await resolveLine(line, { ...scene.inexactLine, locale })
   if (resolution.kind === 'unresolved' && question && !isWithdrawn) {
@@ -118,14 +115,8 @@ function mayAgree(text: string, question: OpenQuestion, reader: Reader, services
   )
 }
 
-const findMeantReading = ({ verdict, readings, blocked }: Interpretation): Reading | undefined =>
-  verdict === 'sure' ? readings[0] : blocked
-
-function describeTurn({
-  scene: { cluster, reader },
-  completed: { sentence, asks },
-  interpretation,
-}: Understood): Partial<Turn> {
+function describeTurn({ scene: { cluster, reader }, completed, interpretation }: Understood): Partial<Turn> {
+  const { sentence, asks } = completed
   if (asks) return { cluster, sentence, choices: asks.choices.slice(0, maxChoices) }
 
   const reading = findMeantReading(interpretation)
@@ -151,7 +142,7 @@ function withdraws(
 ): boolean {
   if (verdict === 'sure' && !readings[0]!.isChange)
     return (isRefusal && !sentence.includes('?')) || (isCorrection && source === 'amendment')
-  return isCorrection || (!isTooLong(sentence) && reader.read(sentence).doubts.some(({ term }) => term === 'not'))
+  return isCorrection || reader.read(sentence).doubts.some(({ term }) => term === 'not')
 }
 
 /**
@@ -178,9 +169,9 @@ function leavesOpen(
       : looksLikeName(word) || (word.term === 'later' && !futureVerbPattern.test(word.text.toLowerCase()))
   if (words.some(isNew) || reader.read(completed.sentence).words.some(isNew)) return false
 
-  const isQuestion = text.includes('?') || hasTerm(words[0], ...questionTerms, 'be', 'show', 'list', 'howto')
+  const asks = text.includes('?') || hasTerm(words[0], ...questionTerms, 'be', 'show', 'list', 'howto')
   const isCourtesy = words.every((word) => hasTerm(word, 'filler', 'hello', 'thanks'))
-  return isQuestion || isCourtesy || words.every(isUnknown)
+  return asks || isCourtesy || words.every(isUnknown)
 }
 
 const remindOf = ({ card }: OpenQuestion, language: Language): string =>
@@ -194,9 +185,6 @@ function askWhich({ choices, cause }: NonNullable<CompletedLine['asks']>, langua
   const shown = choices.slice(0, maxChoices)
   const list = new Intl.ListFormat(language, { type: 'disjunction' })
   const names = choices.length > maxChoices ? `${shown.join(', ')}…` : list.format(shown)
-  return questionCard(
-    interpolate(texts.whichOf, { names }),
-    says,
-    choices.length > 1 ? texts.typeChoice : texts.typeName,
-  )
+  const hint = choices.length > 1 ? texts.typeChoice : texts.typeName
+  return questionCard(interpolate(texts.whichOf, { names }), says, hint)
 }

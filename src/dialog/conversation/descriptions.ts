@@ -82,15 +82,8 @@ export function completeName(text: string, reader: Reader): Completion | undefin
 
   for (const word of reader.read(text).words.slice(0, maxCompletedWords)) {
     const isInUse = isUnknown(word) ? Object.values(otherValues).some((value) => value.includes(word.text)) : understood
-    if (
-      (word.thing && word.thing.kind !== 'group') ||
-      word.isNewName ||
-      isInUse ||
-      isGrammar(word.term) ||
-      isVague(word.term) ||
-      !/^[a-z]{2,}$/i.test(word.text)
-    )
-      continue
+    const hasMeaning = (word.thing && word.thing.kind !== 'group') || isGrammar(word.term) || isVague(word.term)
+    if (hasMeaning || word.isNewName || isInUse || !/^[a-z]{2,}$/i.test(word.text)) continue
 
     const choices = listNamesBeginningWith(word.text.toLowerCase(), reader.inventory)
     if (choices.length === 0) continue

@@ -117,8 +117,7 @@ const mayDeleteOtherObject = ({ words }: Sentence, { kind }: Gap): boolean =>
   kind === 'any' &&
   words.some(({ term }) => term === 'delete') &&
   !words.some(
-    ({ term, thing }) =>
-      hasTerm({ term }, 'vm', 'container', 'snapshot', 'ha', 'group', 'disk') || thing?.kind === 'group',
+    (word) => hasTerm(word, 'vm', 'container', 'snapshot', 'ha', 'group', 'disk') || word.thing?.kind === 'group',
   )
 
 /** What the line means without a subject, if it is complete so. */
@@ -160,7 +159,8 @@ function findGap({ text, words }: Sentence, reader: Reader): Gap | undefined {
     (isName(word) || looksLikeName(word) || (isUnknown(word) && words[index + 1]?.term === 'be'))
   const namesGuest = words.some(({ thing }) => thing?.guest)
   const isPlace = placePattern.test(pronouns[0]?.[0] ?? '') || pronouns[0]?.groups?.node !== undefined
-  if ((namesGuest && !isPlace) || (!isPlace && words.some(isOwnSubject))) return undefined
+  const namesPlace = words[0]?.term === 'if' && words.some(({ thing }) => thing?.kind === 'node')
+  if (isPlace ? namesPlace : namesGuest || words.some(isOwnSubject)) return undefined
 
   if (pronouns[0]) {
     const { guest, plural } = pronouns[0].groups!

@@ -12,7 +12,6 @@ import { listMissingArguments } from '../../syntax/parse.ts'
 import { findNamed } from '../resolver/entities.ts'
 import { type InexactLine, readInventory } from '../resolver/preview.ts'
 import { splitOptions } from '../resolver/resolve-line.ts'
-import { isTooLong } from '../resolver/words.ts'
 import { createReader, type Reader } from './completion.ts'
 import { recall } from './history.ts'
 import { findAlertsAbove, findSubject, isNewer, type Subject } from './subjects.ts'
@@ -46,18 +45,14 @@ export async function openScene(
 
   const isClusterFromMemory = cluster !== usual
   const argument = isClusterFromMemory ? cluster : named
-  const inexactLine = {
-    said: typed,
-    locale,
-    services,
-    clusterArgument: argument === undefined ? '' : ` cluster:${argument}`,
-  }
+  const clusterArgument = argument === undefined ? '' : ` cluster:${argument}`
+  const inexactLine = { said: typed, locale, services, clusterArgument }
 
   // A list that costs requests of its own is read only for talk that may be about it.
   const unnamed = createReader(undefined, services.catalogue, [])
   const { sentence = '', line = '' } = history.find((turn) => turn.line) ?? {}
   const has = (text: string, hints: readonly string[]): boolean =>
-    !isTooLong(text) && unnamed.read(text).words.some(({ term, thing }) => hints.includes(thing?.kind ?? term))
+    unnamed.read(text).words.some(({ term, thing }) => hints.includes(thing?.kind ?? term))
   const mayNameIso =
     has(typed.text, isoHints) || /^vm (?:create|clone)|content:iso/.test(line) || has(sentence, ['iso'])
   const mayNameGroup = !has(typed.text, ['size', 'memory', 'disk', 'cores']) || has(typed.text, ['group', 'ha'])
@@ -67,20 +62,10 @@ export async function openScene(
     inventory && cluster !== undefined
       ? await findSubject({ history: turns, alerts, typed }, { cluster, inventory }, services)
       : undefined
-  return {
-    inexactLine,
-    cluster,
-    isClusterFromMemory,
-    inventory,
-    subject,
-    turns,
-    isUnderAlert: alerts.length > 0,
-    reader: createReader(
-      inventory,
-      services.catalogue,
-      services.access.people.map(({ name }) => name),
-    ),
-  }
+  const teamNames = services.access.people.map(({ name }) => name)
+  const reader = createReader(inventory, services.catalogue, teamNames)
+  const isUnderAlert = alerts.length > 0
+  return { inexactLine, cluster, isClusterFromMemory, inventory, subject, turns, isUnderAlert, reader }
 }
 
 /**

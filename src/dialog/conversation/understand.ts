@@ -3,7 +3,7 @@
 import { blank, type Turn } from '../../core/conversation.ts'
 import type { UserError } from '../../core/errors.ts'
 import type { Locale } from '../../core/language.ts'
-import { opensForm, questionCode } from '../../core/message.ts'
+import { opensForm } from '../../core/message.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import type { Interpretation } from '../resolver/interpret.ts'
 import { splitOptions } from '../resolver/resolve-line.ts'
@@ -42,10 +42,10 @@ export async function understand(talk: Talk, services: DispatchServices): Promis
   return { scene, completed, interpretation: interpretCompleted(completed, scene) }
 }
 
-function interpretCompleted({ request, sentence }: CompletedLine, { reader }: Scene): Interpretation {
+function interpretCompleted({ request, sentence, unused = '' }: CompletedLine, { reader }: Scene): Interpretation {
   if (!request) return reader.interpret(sentence)
 
-  const reading = reader.readRequest(request)
+  const reading = { ...reader.readRequest(request), unused }
   const unaccounted = [...reader.read(request.unplaced?.join(' ') ?? '').words]
   if (unaccounted.length === 0) return { verdict: 'sure', readings: [reading], hasUnknownWords: false }
   return { verdict: 'partial', readings: [], blocked: reading, unaccounted, hasUnknownWords: true }
@@ -59,19 +59,10 @@ async function complete(
   const { subject, reader } = scene
   const { sentence: text } = splitOptions(typed.text)
   const reply = readReply(text)
-  const { actions = [], error } = question?.card.message ?? {}
+  const { actions = [] } = question?.card.message ?? {}
   const offered =
     question && !findAgreeButton(question) ? actions.flatMap(({ id, line }) => (!opensForm(id) && line) || []) : []
 
-  // The card has asked whether some words may be left out, and now shows the plan without them.
-  const isYesToRest = reply !== undefined && error?.code === questionCode && offered.length === 1
-  if (isYesToRest)
-    return {
-      ...asTyped(offered[0]!),
-      request: reader.parseRequest(offered[0]!),
-      source: 'amendment',
-      isCorrection: true,
-    }
   // After a drill's plan, "run it" answers no question, and is a request.
   if ((reply && (question || !/\b(?:run|ejec|let'?s do)/i.test(text))) || !subject) return asTyped(text)
 

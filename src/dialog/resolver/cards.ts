@@ -19,6 +19,7 @@ import {
   optionalField,
   questionCode,
 } from '../../core/message.ts'
+import type { Order } from '../../core/order.ts'
 import type { Template } from '../../core/placeholders.ts'
 import { redact } from '../../core/redact.ts'
 import { abridgeQuestion, confirmButton, needsTypedName } from '../../orders/approvals.ts'
@@ -28,10 +29,11 @@ import { planFields, shortTitle } from '../../orders/order-card.ts'
 import { formatDueTime } from '../../orders/schedule.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
 import type { Interpretation } from './interpret.ts'
+import { hasLimit } from './limits.ts'
 import type { InexactLine, Preview } from './preview.ts'
 import type { Reading } from './reading.ts'
 import { resolverTexts } from './texts.ts'
-import { looksLikeName } from './words.ts'
+import { looksLikeName, quoteWords } from './words.ts'
 
 export type Offer = Exclude<Preview, { kind: 'refused' }>
 
@@ -41,13 +43,17 @@ export const buttonOf = ({ reading: { line } }: Offer): Action => commandButton(
 export const editButtons = ({ line, entry }: Reading, language: Language): Action[] =>
   Object.keys(entry.command.args.shape).length === 0 ? [] : [formButton(line, resolverTexts[language].edit)]
 
-/** An answer with the line that asks for it exactly, and with buttons for the other readings. */
-export function withExactLine(answer: Answer, line: string, others: readonly Offer[], language: Language): Answer {
+/** Names the words that had no effect. An answer to only a part of the question is not green. */
+export function withUnused(card: Message, words: string, language: Language): Message {
+  if (words === '') return card
+  const note = interpolate(resolverTexts[language].unused, { words })
+  return amendText({ ...card, isPartlyUnknown: true }, (text) => `${text}\n${note}`)
+}
+
+/** An answer with the line that asks for it exactly. */
+export function withExactLine(answer: Answer, { unused }: Reading, { line, language }: Order): Answer {
   const note = interpolate(resolverTexts[language].exactLine, { line })
-  return withButtons(
-    amendText({ state: 'info', ...answer }, (text) => `${text}\n${note}`),
-    others,
-  )
+  return amendText(withUnused({ state: 'info', ...answer }, unused, language), (text) => `${text}\n${note}`)
 }
 
 export function withButtons(answer: Answer, offers: readonly Offer[]): Answer {
@@ -66,13 +72,8 @@ export function offerCard(offers: readonly Offer[], { clusterArgument, locale, s
   const [only, ...others] = offers
 
   // A question that fits less well than the change only gets a button.
-  const isSingleChange =
-    only !== undefined &&
-    only.kind !== 'answer' &&
-    only.reading.isChange &&
-    !others.some(({ reading }) => reading.isChange)
-  if (isSingleChange) {
-    const { question, says, label } = phraseOffer(only, language)
+  if (only?.reading.isChange && only.kind !== 'answer' && !others.some(({ reading }) => reading.isChange)) {
+    const { question, says, label } = phraseOffer(only.order)
     const button = commandButton(only.reading.line, only.kind === 'form' ? texts.openForm : label)
     // The title of some plans is a question already.
     const title = shortTitle(only.title).replace(/^¿|\?$/g, '')
@@ -110,7 +111,7 @@ function withPlan(
   const confirm = confirmButton(order, plan, services)
   // Only a risky change is confirmed. Any other is run or scheduled, and so is one whose next card asks for a name.
   if (approvalClasses(reading.entry.command, plan).length === 0 || needsTypedName(order, plan, services))
-    confirm.label = phraseOffer({ order }, order.language).label
+    confirm.label = phraseOffer(order).label
   const actions: Action[] = [
     confirm,
     { id: 'cancel', label: strings.actions.cancel },
@@ -118,7 +119,7 @@ function withPlan(
   ]
 
   const texts = resolverTexts[order.language]
-  const notes = [...optionalField(texts.reason, reading.reason), ...optionalField(texts.next, reading.next.join(', '))]
+  const notes = optionalField(texts.next, reading.next.join(', '))
   const fields = [...planFields(plan, strings), ...notes]
   const summary = abridgeQuestion(order, plan, services)
   const shown = summary ? { ...summary, fields: [...summary.fields, ...notes] } : { fields }
@@ -132,10 +133,11 @@ function withPlan(
 
 export function nextCard(line: string, language: Language): Message {
   const texts = resolverTexts[language]
+  const name = line.split(' ')[2]
   return {
-    title: interpolate(texts.nextQuestion, { name: line.split(' ')[2]! }),
+    title: name ? interpolate(texts.nextQuestion, { name }) : texts.alsoAcknowledge,
     state: 'refused',
-    error: { code: offerCode, says: texts.afterJob, hint: line, commands: [line] },
+    error: { code: offerCode, says: name ? texts.afterJob : texts.notRun, hint: line, commands: [line] },
     actions: [{ ...commandButton(line, texts.run), style: 'primary' }, formButton(line, texts.edit)],
   }
 }
@@ -149,46 +151,37 @@ export const questionCard = (title: string, says: string, hint: string): Message
 
 /** Asks about the words that a change would drop. */
 export function unaccountedCard(
-  { blocked: reading, unaccounted = [], isSmallTalkLeft }: Interpretation,
+  { blocked: reading, unaccounted = [] }: Interpretation,
   inventory: Inventory | undefined,
-  { locale, clusterArgument }: InexactLine,
+  { locale }: InexactLine,
 ): Message {
   const texts = resolverTexts[locale.language]
-  const words = [...new Set(unaccounted.map(({ text }) => redact(text)))].join(', ')
+  const words = quoteWords(unaccounted)
   const summary = reading!.entry.command.text[locale.language].summary
   const says = interpolate(texts.unaccounted, { summary, words })
 
+  if (hasLimit(unaccounted))
+    return questionCard(interpolate(texts.checkLimit, { words }), texts.unchanged, texts.checkForm)
+
   const taken = unaccounted.find(({ text, thing }) => thing?.guest && text === reading!.values.name)?.text
-  if (taken !== undefined)
-    return questionCard(interpolate(texts.nameTaken, { name: taken }), texts.unchanged, texts.typeOtherName)
+  if (taken !== undefined) return questionCard(interpolate(texts.nameTaken, { name: taken }), says, texts.typeOtherName)
 
   const name = unaccounted.find(looksLikeName)?.text
   if (name !== undefined && inventory) {
     const names = [...inventory.nodes, ...inventory.guests].map((named) => named.name)
     const near = closestMatches(name, names).join(', ')
     const hint = near === '' ? texts.sayAgain : interpolate(texts.nearNames, { near })
-    return questionCard(interpolate(texts.noSuchName, { name: redact(name) }), texts.unchanged, hint)
+    return questionCard(interpolate(texts.noSuchName, { name: redact(name) }), says, hint)
   }
 
-  const title = interpolate(texts.whatIsMeant, { words })
-  if (!isSmallTalkLeft) return questionCard(title, says, texts.sayAgain)
-
-  const line = reading!.line + clusterArgument
-  return {
-    ...questionCard(title, says, line),
-    error: { code: questionCode, says: `${says} ${texts.withoutThem}`, hint: line, commands: [line] },
-    actions: [commandButton(reading!.line, reading!.line)],
-  }
+  return questionCard(interpolate(texts.unused, { words }), says, texts.sayAgain)
 }
 
 /** The offer of a change for later says when that is. */
-function phraseOffer(
-  { order }: Pick<Offer, 'order'>,
-  language: Language,
-): { question: Template<'title'>; says: string; label: string } {
+function phraseOffer({ dueAtMs, language, tz }: Order): { question: Template<'title'>; says: string; label: string } {
   const texts = resolverTexts[language]
-  if (order.dueAtMs === undefined) return { question: texts.question, says: texts.notRun, label: texts.run }
+  if (dueAtMs === undefined) return { question: texts.question, says: texts.notRun, label: texts.run }
 
-  const time = formatDueTime(order.dueAtMs, { language, tz: order.tz })
+  const time = formatDueTime(dueAtMs, { language, tz })
   return { question: texts.laterQuestion, says: interpolate(texts.notScheduled, { time }), label: texts.schedule }
 }

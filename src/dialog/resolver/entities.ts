@@ -87,16 +87,14 @@ export function findNamed(word: string, inventory: Inventory): Entity | undefine
       .map((value) => ({ kind, value }))
   const toName = ({ name }: { name: string }): string => name
 
+  const storageNames = storages.map(({ storage }) => storage)
   const guest = findGuestNamed(word, inventory)
   const [first, namesake] = [
     ...among('node', nodes.map(toName)),
     ...(guest ? [toGuestEntity(guest, isSameName(guest.name, word) ? guest.name : word)] : []),
     ...among('host', listed?.host),
     ...among('group', groups.map(toName)),
-    ...among(
-      'storage',
-      storages.map(({ storage }) => storage),
-    ),
+    ...among('storage', storageNames),
   ]
   return first && { ...first, namesake }
 }

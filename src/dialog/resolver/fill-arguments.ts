@@ -17,6 +17,7 @@ import { parseDurationMs } from '../../core/values/duration.ts'
 import { parseLaterTime } from '../../core/values/later-time.ts'
 import { findPeriodWord } from '../../core/values/period-words.ts'
 import { parseSize } from '../../core/values/size.ts'
+import type { Catalogue } from '../../syntax/catalogue.ts'
 import { findPastDay } from './days.ts'
 import { takeSource } from './described.ts'
 import type { EntityKind } from './entities.ts'
@@ -25,6 +26,7 @@ import { takeGroup, takeNodesOfGroup, takesAllHosts } from './members.ts'
 import { followsUsedWord } from './new-name.ts'
 import type { Pattern } from './phrase-index.ts'
 import { smallestLikelyDiskBytes, withSign } from './quantities.ts'
+import { parseRequest } from './reading.ts'
 import type { Sentence } from './sentence.ts'
 import { takePlace } from './take-place.ts'
 import type { WordPool } from './word-pool.ts'
@@ -81,6 +83,7 @@ const periodLengths = [
 export interface FillContext {
   sentence: Sentence
   lexicon: Lexicon
+  catalogue: Catalogue
   inventory: Inventory
 }
 
@@ -100,6 +103,7 @@ export class ArgumentFiller {
   }
 
   fill(): void {
+    for (const word of this.#pool.listEntities(['pair'])) this.#fillPair(word)
     this.#fillEndTime()
     for (const pair of this.#pattern.args.split(' ').filter(Boolean)) this.#fillImplied(pair)
     Object.assign(this.values, { ...takeSource(this.#command, this.#pool, this.#context), ...this.values })
@@ -122,6 +126,17 @@ export class ArgumentFiller {
     const schemas = Object.entries(this.#command.args.shape) as [string, z.ZodType][]
     const [name] = schemas.find(([key, schema]) => describeArg(schema).kind === place && !(key in this.values)) ?? []
     if (name !== undefined) this.values[name] = this.#pool.takeText(word, place)
+  }
+
+  /** An argument that was typed as in an exact line is read by the parser. */
+  #fillPair(word: Word): void {
+    const request = parseRequest(`${this.#pattern.entry.path} ${word.thing!.value}`, this.#context.catalogue)
+    const [name, value] = Object.entries(request?.values ?? {})[0] ?? []
+    // The parser takes a pair with an unknown key for a positional value.
+    if (name === undefined || value === undefined || value === word.thing!.value) return
+
+    this.values[name] = value
+    this.#pool.takeText(word, name)
   }
 
   /** All words after "until" are one time: "until tomorrow 8am". */
@@ -173,11 +188,8 @@ export class ArgumentFiller {
     if (kind === 'vmid') return this.#findNewVmid()
     if (kind === 'guest') return this.#findGuest(name)
     if (kind === 'node') return this.#findNode()
-    if (
-      name === 'vmids' ||
-      (name === 'guests' && ('guest' in this.#command.args.shape || this.#pattern.entry.path === 'ha group set'))
-    )
-      return undefined
+    const hasOneGuest = 'guest' in this.#command.args.shape || this.#pattern.entry.path === 'ha group set'
+    if (name === 'vmids' || (name === 'guests' && hasOneGuest)) return undefined
 
     const kinds =
       name === 'disk' && kind === 'word' ? ['device'] : (entityKindsByName[name] ?? entityKindsByArgKind[kind])
@@ -212,9 +224,8 @@ export class ArgumentFiller {
     const { shape } = this.#command.args
     const signed = withSign(words, word)
     if ('guest' in shape && (name === 'memory' || name === 'cores')) return signed
-    return describeArg(shape[name] as z.ZodType).kind === 'newSize' && signed.startsWith('+')
-      ? signed
-      : value.replace(/^\+/, '')
+    const canGrow = describeArg(shape[name] as z.ZodType).kind === 'newSize'
+    return canGrow && signed.startsWith('+') ? signed : value.replace(/^\+/, '')
   }
 
   /** A filter of a list is named by its word: "failed tasks". A flag of a change is too important to be guessed. */
@@ -300,11 +311,8 @@ export class ArgumentFiller {
 
   /** A new VMID follows the words that are understood already, as in `qm clone 9000 200`. */
   #findNewVmid(): string | undefined {
-    const [word] = this.#pool
-      .listEntities(['number'])
-      .filter(
-        (candidate) => candidate.text.length >= 3 && followsUsedWord(candidate, this.#pool.words, this.#pool.used),
-      )
+    const isVmid = (word: Word) => word.text.length >= 3 && followsUsedWord(word, this.#pool.words, this.#pool.used)
+    const word = this.#pool.listEntities(['number']).find(isVmid)
     return word && this.#pool.take(word)
   }
 

@@ -18,26 +18,27 @@ import { readsAt, takesAt } from '../../syntax/at-argument.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { byFrequencyOfUse } from '../../syntax/everyday.ts'
 import { quote } from '../../syntax/write-line.ts'
-import { isPastDay } from './days.ts'
 import { emptyInventory } from './entities.ts'
-import { hasTerm, isGrammar } from './lexicon.ts'
-import { listUnmatchedWords, type Match, type MatchContext, matchPattern } from './match.ts'
+import { isGrammar, isWordOf } from './lexicon.ts'
+import { applyLimit, listLimitWords } from './limits.ts'
+import { findLocation, listUnmatchedWords, type Match, type MatchContext, matchPattern } from './match.ts'
 import { getPhraseIndex } from './phrase-index.ts'
-import { isChange, type Reading, readRequest } from './reading.ts'
-import { listReasonWords } from './reasons.ts'
-import { isLoneVerb, isRequested } from './requested.ts'
+import { hasSafeForm, isChange, type Reading, readRequest } from './reading.ts'
+import { asksForNewVm, isLoneVerb, isRequested } from './requested.ts'
 import { detectSentenceLanguage, readSentence, type Sentence } from './sentence.ts'
 import { findTimeOfChange, type TimeOfChange } from './time-of-change.ts'
-import { isQuestion, isRounded, listUnaccountedWords, mayBeSmallTalk } from './unaccounted.ts'
+import { isQuestion, listUnaccountedWords, listUnusedWords, mayBeSmallTalk } from './unaccounted.ts'
 import { isVague } from './weights.ts'
-import { isTooLong, isUnknown, looksLikeName, type Word } from './words.ts'
+import { isName, isTooLong, isUnknown, quoteWords, type Word } from './words.ts'
 
 type Verdict =
   /** The first reading is meant. */
   | 'sure'
   /** One of the readings may be meant. */
   | 'unsure'
-  /** The sentence speaks of a change without asking for it, as in "do not stop db". */
+  /** A question or a negation, such as "do not stop db". It gets the nearest answer, if there is one. */
+  | 'nearest'
+  /** The sentence speaks of a change without asking for it, as in "I restarted db". */
   | 'refrain'
   /** The sentence asks for a change, but with words that this change would drop. */
   | 'partial'
@@ -53,13 +54,14 @@ export interface Interpretation {
   hasUnknownWords: boolean
   /** With the verdict `partial`: that change. It is no reading, so that nothing offers it by mistake. */
   blocked?: Reading
-  /** The words that stand in the way of a change: those that it would drop, or the negation. */
+  /** The words that this change would drop. */
   unaccounted?: Word[]
-  /** Those words may well be small talk, so the change may still be offered without them. */
-  isSmallTalkLeft?: boolean
 }
 
 export const likeliestOf = ({ blocked, readings }: Decision): Reading | undefined => blocked ?? readings[0]
+
+export const findMeantReading = ({ verdict, readings, blocked }: Decision): Reading | undefined =>
+  verdict === 'sure' ? readings[0] : blocked
 
 type Decision = Omit<Interpretation, 'hasUnknownWords'>
 
@@ -109,7 +111,7 @@ export function interpret(
 
   // A change that was asked for with a time is never offered for now.
   const reads = result.readings.filter(({ isChange }) => !isChange)
-  if (reads.length === result.readings.length) return { ...result, isSmallTalkLeft: false }
+  if (reads.length === result.readings.length) return result
   return { verdict: 'refrain', readings: reads, hasUnknownWords: result.hasUnknownWords }
 }
 
@@ -145,7 +147,7 @@ function orderForTime(decision: Decision, { at, isInOtherClause }: TimeOfChange)
 
 /** "Delete web" is asked about if a guest and an HA group have that name. In "add pve3 to web" only the group fits. */
 function decideForNamesakes(context: MatchContext): Decision {
-  const first = decide(context)
+  const first = decideInParts(context)
   const word = context.sentence.words.findLast(({ thing }) => thing?.namesake)
   if (!word) return first
 
@@ -155,6 +157,29 @@ function decideForNamesakes(context: MatchContext): Decision {
   )
   const readings = fitting.map((decision) => decision.readings[0]!)
   return new Set(readings.map(({ line }) => line)).size > 1 ? { verdict: 'ambiguous', readings } : (fitting[0] ?? first)
+}
+
+/** A wish that is understood only without its limit, or without a second order, gets its form or its answer, which names that part. */
+function decideInParts(context: MatchContext): Decision {
+  const whole = decide(context)
+  const meant = likeliestOf(whole)
+  const { words, doubts, isHowTo } = context.sentence
+  const second = words.filter(({ form }) => form === 'imperative')[1]
+  const rest = second && doubts.length === 0 && whole.verdict !== 'sure' ? words.slice(words.indexOf(second)) : []
+  const unaccounted = [...listLimitWords(context.sentence), ...rest]
+  if (unaccounted.length === 0 || meant?.isChange || isHowTo) return whole
+
+  const sentence = { ...context.sentence, words: words.filter((word) => !unaccounted.includes(word)), doubts: [] }
+  const part = decide({ ...context, sentence })
+  const wish = likeliestOf(part)
+  if (wish?.isChange && hasSafeForm(wish)) {
+    const blocked = { ...applyLimit(wish, unaccounted, context), unused: wish.unused }
+    return { verdict: 'partial', readings: [], blocked, unaccounted: [...(part.unaccounted ?? []), ...unaccounted] }
+  }
+
+  // "Which vms are not on pve1" must not be answered with those that are.
+  const isInverted = wish && wish.entry === meant?.entry && meant.unused !== '' && doubts[0]?.term === 'not'
+  return isInverted ? { verdict: 'nearest', readings: [{ ...wish, unused: quoteWords(unaccounted) }] } : whole
 }
 
 function decide(context: MatchContext): Decision {
@@ -176,13 +201,17 @@ function decide(context: MatchContext): Decision {
   const best = requested.find((match) => !allowed.includes(match) && !isQuestion(match))
   const unaccounted = best ? listUnaccountedWords(best, context) : []
   if (best && !isBetter(allowed[0], best, unaccounted)) {
-    const isSmallTalkLeft = unaccounted.every((word) => mayBeSmallTalk(word, sentence.words) || isRounded(word, best))
-    return { verdict: 'partial', readings: [], blocked: toReading(best, context), unaccounted, isSmallTalkLeft }
+    const reading = toReading(best, context)
+    const isSmallTalk = unaccounted.every((word) => mayBeSmallTalk(word, sentence.words))
+    if (isSmallTalk && best.entry.command.risk !== 'destroys') return { verdict: 'sure', readings: [reading] }
+    return { verdict: 'partial', readings: [], blocked: reading, unaccounted }
   }
 
   const readings = selectMatches(allowed).map((match) => toReading(match, context))
   const verdict = judge(readings[0], matches, allowed, sentence)
-  return verdict === 'refrain' ? { verdict, readings, unaccounted: [...sentence.doubts] } : { verdict, readings }
+  // "Do not back up anything" has the words of a list, and asks for none.
+  const isIdle = !sentence.isQuestion && !sentence.words.some(isName) && sentence.words.some(({ form }) => form)
+  return { verdict, readings: verdict === 'nearest' && isIdle ? [] : readings }
 }
 
 /**
@@ -201,29 +230,23 @@ function judge(first: Reading | undefined, matches: Match[], allowed: Match[], s
   const isDoubtful = sentence.doubts.length > 0
   const asksWhatIf = allowed[0]?.pattern.terms.includes('if')
   const minScore = isDoubtful && !asksWhatIf ? minScores.sureDespiteDoubt : minScores.sure
-  // "Which vms are not …" must not be answered with those that are.
-  const asksWhich = hasTerm(sentence.words[0], 'what', 'howmany', 'list', 'show')
-  const dropsNot = sentence.doubts.some(
-    (word) => word.term === 'not' && word.clause === 0 && !allowed[0]?.used.has(word),
-  )
-  if (first && asksWhich && dropsNot) return 'unsure'
   if (first && (first.isChange || first.score >= minScore)) return 'sure'
 
   // "Do not stop db" is understood well enough, so it is not answered with "which one do you mean?"
-  const speaksOfChange = isDoubtful && sentence.words.some(({ form }) => form !== undefined)
-  if (speaksOfChange || matches[0] !== allowed[0]) return 'refrain'
+  if (isDoubtful && (first || sentence.words.some(({ form }) => form))) return 'nearest'
+  if (matches[0] !== allowed[0]) return sentence.isQuestion || isDoubtful ? 'nearest' : 'refrain'
+  if (first && sentence.isQuestion && [...allowed[0]!.used].some(isName)) return 'nearest'
   return first ? 'unsure' : 'nothing'
 }
 
 /** The language of a line that is no exact command, where its words tell. */
 export const detectLanguage = (text: string, catalogue: Catalogue): Language | undefined =>
-  isTooLong(text)
-    ? undefined
-    : detectSentenceLanguage(readSentence(text, getPhraseIndex(catalogue).lexicon, emptyInventory))
+  detectSentenceLanguage(readSentence(text, getPhraseIndex(catalogue).lexicon, emptyInventory))
 
-function toSearchTerms({ term, form, thing }: Word): string[] {
+function toSearchTerms({ term, form, thing }: Word, index: number, words: readonly Word[]): string[] {
   const query: string[] = [term]
   if (term === 'container') query.push('vm')
+  if (term === 'need' && isWordOf('indefinite', words[index + 1])) query.push('new')
   if (form === 'past') query.push('past')
   if (thing) query.push(`{${thing.kind}}`)
   if (thing?.kind === 'template') query.push('{guest}')
@@ -244,6 +267,9 @@ function isPlausible(match: Match, { sentence }: MatchContext): boolean {
   if (isGuess && !isGreeting && listUnmatchedWords(match, sentence).some(isUnknown)) return false
 
   if (isChange(match) && isLoneVerb(match, sentence)) return false
+  const isAboutGuest = (word: Word) => word.thing?.guest && used.has(findLocation(word, sentence.words)!)
+  if (isChange(match) && entry.group === 'node' && sentence.words.some(isAboutGuest)) return false
+  if (entry.path === 'vm create' && !asksForNewVm(match, sentence)) return false
 
   // Whatever is said about a guest or a node, its card may help.
   if (match.keywords.length === 0 && !isChange(match) && !isGuess) return true
@@ -280,12 +306,9 @@ function byLikelihood(a: Match, b: Match): number {
 
 function toReading(match: Match, context: MatchContext): Reading {
   const { entry, values, score, emptyPlaces } = match
-  const reasonWords = listReasonWords(match, context)
-  const isReasonWorthQuoting = reasonWords.some(({ term }) => !isGrammar(term) && !isVague(term))
-
   const reading = readRequest({ path: entry.path, values }, context.catalogue, context.inventory)
-  const reason = isReasonWorthQuoting ? reasonWords.map(({ text }) => text).join(' ') : ''
-  return { ...reading, isIncomplete: reading.isIncomplete || emptyPlaces.length > 0, reason, score }
+  const unused = quoteWords(listUnusedWords(match, context))
+  return { ...reading, isIncomplete: reading.isIncomplete || emptyPlaces.length > 0, unused, score }
 }
 
 /** The first match and those that are nearly as good, each command once. */
@@ -311,18 +334,8 @@ function selectMatches(matches: readonly Match[]): Match[] {
 function explainHow(match: Match, context: MatchContext): Decision {
   const { catalogue, sentence } = context
   const change = toReading(match, context)
-  const help = catalogue.get('help')
-  if (!help) return { verdict: 'nothing', readings: [] }
-
-  const explanation = {
-    ...change,
-    entry: help,
-    line: `help ${change.entry.path}`,
-    isChange: false,
-    isIncomplete: false,
-  }
-  const dropsValue = listUnaccountedWords(match, context).some(
-    (word) => word.thing || looksLikeName(word) || isPastDay(word),
-  )
-  return { verdict: 'sure', readings: sentence.doubts.length > 0 || dropsValue ? [explanation] : [explanation, change] }
+  const line = `help ${change.entry.path}`
+  const explanation = { ...change, entry: catalogue.get('help')!, line, isChange: false, isIncomplete: false }
+  const isExact = sentence.doubts.length === 0 && change.unused === ''
+  return { verdict: 'sure', readings: isExact ? [explanation, change] : [explanation] }
 }

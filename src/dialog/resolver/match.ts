@@ -1,29 +1,16 @@
-/**
- * Scores how well a sentence fits one phrase of a command, and fills that command's arguments.
- *
- * A phrase such as `restart {guest}` has terms (meanings of words) and places for values. The score is the weight of
- * the words that the phrase and its arguments use, divided by that plus the weight of the words left over. It is then
- * reduced for what the sentence lacks, such as an empty place.
- *
- * So "restart web" scores 1, and "restart the backup of web" scores less, because "backup" is left over. The phrase's
- * terms may stand in any order.
- */
-
-import { UserError } from '../../core/errors.ts'
-import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
-import { assignArguments, listMissingArguments, tokenize } from '../../syntax/parse.ts'
+import type { Entry } from '../../syntax/catalogue.ts'
+import { listMissingArguments } from '../../syntax/parse.ts'
 import { isPastDay } from './days.ts'
 import { ArgumentFiller, type FillContext } from './fill-arguments.ts'
-import { hasTerm, isGrammar, type Term } from './lexicon.ts'
+import { hasTerm, isGrammar, isWordOf, type Term } from './lexicon.ts'
 import { isOptional, type Pattern, type PhraseIndex } from './phrase-index.ts'
-import { chooseEntry } from './reading.ts'
+import { chooseEntry, isChange } from './reading.ts'
 import type { Sentence } from './sentence.ts'
 import { isVague, weightWhenLeft, weightWhenUsed } from './weights.ts'
 import { WordPool } from './word-pool.ts'
 import { isUnknown, type Word } from './words.ts'
 
 export interface MatchContext extends FillContext {
-  catalogue: Catalogue
   index: PhraseIndex
   /** If the cluster could not be read, no names are known, and any unknown word may be one. */
   areNamesKnown: boolean
@@ -88,8 +75,10 @@ const kindTerms: Readonly<Record<string, readonly Term[]>> = {
 /** Fills a phrase from the sentence and scores it. There is no match if the sentence lacks a word that the phrase needs. */
 export function matchPattern(pattern: Pattern, context: MatchContext): Match | undefined {
   const { sentence } = context
-  const keywords = pattern.terms.flatMap((term) => sentence.words.find((word) => standsFor(word, term, pattern)) ?? [])
-  const missingTerms = pattern.terms.filter((term) => !keywords.some((word) => standsFor(word, term, pattern)))
+  const candidates = pattern.terms.map((term) => sentence.words.filter((word) => standsFor(word, term, pattern)))
+  const isInWholePhrase = ({ clause }: Word) => candidates.every((words) => words.some((one) => one.clause === clause))
+  const keywords = candidates.flatMap((words) => words.find(isInWholePhrase) ?? words[0] ?? [])
+  const missingTerms = pattern.terms.filter((_, index) => candidates[index]!.length === 0)
   if (!missingTerms.every((term) => isOptional(term, pattern))) return undefined
 
   const used = new Set(keywords)
@@ -101,16 +90,11 @@ export function matchPattern(pattern: Pattern, context: MatchContext): Match | u
 
   const pool = new WordPool(available, used, pattern.places)
   const filler = new ArgumentFiller(pattern, context, pool)
-  fillPairs(pattern.entry, filler, pool, context)
   filler.fill()
   filler.fillNewName()
   // Such a phrase is everyday language without the name: "I need ana".
-  if (
-    pool.emptyPlaces.has('colleague') ||
-    pool.emptyPlaces.has('host') ||
-    (pool.emptyPlaces.has('group') && !pattern.terms.includes('group'))
-  )
-    return undefined
+  const needed = pattern.terms.includes('group') ? ['colleague', 'host'] : ['colleague', 'host', 'group']
+  if (needed.some((place) => pool.emptyPlaces.has(place))) return undefined
 
   const hasGuessedName = keywords.length > 0 && guessName(filler, pool, context)
 
@@ -134,13 +118,13 @@ export function matchPattern(pattern: Pattern, context: MatchContext): Match | u
 export function fillArguments(entry: Entry, context: MatchContext): { values: Record<string, string>; left: Word[] } {
   const pool = new WordPool(context.sentence.words, new Set(), [])
   const filler = new ArgumentFiller({ entry, language: 'en', text: '', args: '', terms: [], places: [] }, context, pool)
-  fillPairs(entry, filler, pool, context)
   filler.fill()
   return { values: filler.values, left: pool.listUnused(({ term }) => !(term in filler.values)) }
 }
 
 function standsFor(word: Word, term: Term, { entry }: Pattern): boolean {
   if (word.term === term) return true
+  if (term === 'new') return word.term === 'need' && entry.path.endsWith(' create')
   if (term === 'past') return word.form === 'past'
   return term === 'vm' && word.term === 'container' && entry.command.also !== undefined
 }
@@ -151,55 +135,24 @@ const isTarget = ({ thing, term }: Word): boolean => term === 'value' && (thing?
 function findAsides({ words, requested }: Sentence, keywords: readonly Word[], { path }: Entry): Set<Word> {
   const makesSomething = / (?:create|clone|add)$/.test(path)
   const isAside = (clause: number): boolean => {
+    if (keywords.some((word) => word.clause === clause)) return false
     const clauseWords = words.filter((word) => word.clause === clause)
     const [first] = clauseWords.filter((word) => !hasTerm(word, 'filler', 'please', 'and'))
     const isAboutOtherThings = clauseWords.some(isUnknown) && !clauseWords.some(({ thing }) => thing)
     if (first?.form === 'imperative' && requested.has(first) && !isAboutOtherThings) return false
 
     // "New vm, wiki, ubuntu iso" and ", call it wiki" go on with the request.
-    const hasLabel = clauseWords.some(
-      ({ term, thing }) => hasTerm({ term }, 'name', 'iso', 'template', 'all') || thing?.kind === 'system',
-    )
+    const isLabel = (word: Word) => hasTerm(word, 'name', 'iso', 'template', 'all') || word.thing?.kind === 'system'
     const isDetail =
-      (hasLabel || clauseWords.length === 1) &&
+      (clauseWords.some(isLabel) || clauseWords.length === 1) &&
       clause > keywords[0]!.clause &&
       !clauseWords.some((word) => hasTerm(word, 'be', 'because', 'subject'))
     if (clauseWords.some(({ isNewName, term }) => isNewName || term === 'nogroup') || (isDetail && makesSomething))
       return false
-    return (
-      clauseWords.some(({ term }) => term !== 'value' && !isGrammar(term)) &&
-      !clauseWords.some((word) => keywords.includes(word))
-    )
+    return clauseWords.some(({ term }) => term !== 'value' && !isGrammar(term))
   }
 
   return new Set(keywords.length === 0 ? [] : words.filter(({ clause }) => isAside(clause)))
-}
-
-/** Arguments that were typed as in an exact line are read by the parser. */
-function fillPairs(
-  { path }: Entry,
-  filler: ArgumentFiller,
-  pool: WordPool,
-  { sentence, catalogue }: MatchContext,
-): void {
-  for (const word of sentence.words) {
-    if (word.thing?.kind !== 'pair') continue
-
-    try {
-      const found = catalogue.findExact(tokenize(`${path} ${word.thing.value}`))
-      if (!found) continue
-
-      const { values } = assignArguments(found.rest, found.entry.command)
-      const [name, value] = Object.entries(values)[0] ?? []
-      // The parser takes a pair with an unknown key for a positional value.
-      if (name === undefined || value === undefined || value === word.thing.value) continue
-
-      filler.values[name] = value
-      pool.takeText(word, name)
-    } catch (error) {
-      if (!(error instanceof UserError)) throw error
-    }
-  }
 }
 
 /**
@@ -211,24 +164,36 @@ function guessName(filler: ArgumentFiller, { words, used, emptyPlaces }: WordPoo
   const mayBeName = (word: Word): boolean => (word.thing ? word.thing.kind === 'number' : isUnknown(word))
   const [only, second] = words.filter((word) => !used.has(word) && mayBeName(word))
   if (place === undefined || !only || second || !/^[\w.-]+$/.test(only.text)) return false
+  if (only.isNewName && words.some((word) => isWordOf('indefinite', word))) return false
 
   const before = words[words.indexOf(only) - 1]
   const followsKindWord = before !== undefined && kindTerms[place]!.includes(before.term) && before.term !== 'server'
   const isDestination = before?.term === 'to' && /^\D+\d/.test(only.text)
   const looksLikeName = place === 'guest' ? /\d/.test(only.text) || !context.areNamesKnown : isDestination
-  if (!followsKindWord && !looksLikeName) return false
+  const location =
+    (before?.form || isWordOf('definite', before)) && place === 'guest' ? findLocation(only, words) : undefined
+  if (!followsKindWord && !looksLikeName && !location) return false
 
   if (followsKindWord) used.add(before)
+  if (location) used.add(location)
   filler.fillPlace(place, only)
   return true
+}
+
+/** The node in "db on pve3", which is not what a change is about. */
+export function findLocation(guest: Word, words: readonly Word[]): Word | undefined {
+  const after = words.slice(words.indexOf(guest) + 1)
+  const node = after.find((word) => !hasTerm(word, 'filler', 'node', 'vm', 'server'))
+  return node !== after[0] && node?.thing?.kind === 'node' ? node : undefined
 }
 
 type UnscoredMatch = Omit<Match, 'score'>
 
 /** The words that neither the phrase nor its arguments account for. */
-export function listUnmatchedWords({ keywords, used }: UnscoredMatch, { words }: Sentence): Word[] {
+export function listUnmatchedWords({ keywords, used, values: { name } }: UnscoredMatch, { words }: Sentence): Word[] {
   const kinds = [...used].flatMap((word) => (keywords.includes(word) ? [] : (kindTerms[word.thing?.kind ?? ''] ?? [])))
   const accounted = new Set([...kinds, ...keywords.map(({ term }) => term)])
+  if (name !== undefined) accounted.add('name')
   const values = [...used].map(({ thing }) => thing?.value)
 
   const isRepeated = (word: Word): boolean =>
@@ -262,7 +227,7 @@ function scoreCompleteness(match: UnscoredMatch, { isHowTo }: Sentence): number 
     factor *= isHowTo ? placeFactor ** 0.1 : placeFactor
   }
 
-  const isRead = entry.command.risk === 'reads' && !entry.command.phrases?.isChange
+  const isRead = !isChange(match)
   if (isRead && isHowTo) factor *= factors.readAsHowTo
   const isIncomplete = emptyPlaces.length > 0 || listMissingArguments({ values }, entry.command).length > 0
   if (isRead && isIncomplete) factor *= factors.incompleteRead

@@ -9,7 +9,7 @@ import type { Word } from './words.ts'
 /** In "move web from prod to office", the first group only says where the guest is. */
 export function takeGroup(pool: WordPool): string | undefined {
   const groups = pool.listEntities(['group'])
-  const content = pool.words.filter(({ term, text }) => !hasTerm({ term }, 'group', 'ha') && text !== 'the')
+  const content = pool.words.filter((word) => !hasTerm(word, 'group', 'ha') && word.text !== 'the')
   const isOrigin = (word: Word): boolean => isWordOf('origin', content[content.indexOf(word) - 1])
   if (groups.length > 1) for (const word of groups.filter(isOrigin)) pool.used.add(word)
 
@@ -26,6 +26,11 @@ export function takeNodesOfGroup({ entry, text }: Pattern, pool: WordPool, inven
   const nodes = pool.listEntities(['node'])
   if (nodes.length === 0) return takeAllNodes(pool, inventory)
 
+  const isRanked = pool.words.some((word) => hasTerm(word, 'prefer', 'first') || isWordOf('sequence', word))
+  const isDifference = pool.words.some((word) => hasTerm(word, 'add', 'join', 'delete', 'takeout', 'replace', 'swap'))
+  if (isRanked && !isDifference) return takeRankedNodes(pool)
+  if (pool.words.some(({ term }) => term === 'prefer')) return undefined
+
   const says = (wordClass: 'only' | 'also'): boolean => pool.words.some((word) => isWordOf(wordClass, word))
   const isFollowUp = text === ''
   const isWhole = (entry.path.endsWith(' create') && !isFollowUp) || says('only')
@@ -41,6 +46,24 @@ export function takeNodesOfGroup({ entry, text }: Pattern, pool: WordPool, inven
     return !isWhole && (isAdded || (nodes.length === 1 && verb?.term !== 'set' && !isFollowUp)) ? '+' : ''
   }
   return nodes.map((node, index) => findSign(node, index) + pool.take(node)).join()
+}
+
+/** "pve3, then pve2 and pve1" is `pve3:2,pve2:1,pve1:1`. A node that is preferred or "first" leads, wherever it stands. */
+function takeRankedNodes(pool: WordPool): string {
+  const { words } = pool
+  const nodes = words.filter(({ thing }) => thing?.kind === 'node')
+  const isPreferred = (node: Word): boolean =>
+    hasTerm(pool.wordBefore(node), 'prefer', 'first') || hasTerm(words[words.indexOf(node) + 1], 'first')
+  for (const word of words) if (word.term === 'prefer' || isWordOf('sequence', word)) pool.used.add(word)
+
+  const priorities = new Map<string, number>()
+  let priority = 1
+  for (const node of nodes.sort((a, b) => Number(isPreferred(b)) - Number(isPreferred(a))).reverse()) {
+    priorities.set(pool.take(node), priority)
+    if (pool.wordBefore(node)?.term !== 'and') priority += 1
+  }
+  const ranked = [...priorities].sort(([, a], [, b]) => b - a)
+  return ranked.map((pair) => pair.join(':')).join()
 }
 
 /** "All three" and "the missing one" both leave no node out. */

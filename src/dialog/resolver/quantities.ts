@@ -100,7 +100,7 @@ function isAddition(words: readonly Word[], quantity: Word): boolean {
   if (before?.term === 'to') return false
 
   const isGivenTo = words[words.indexOf(quantity) + 1]?.term === 'to'
-  return words.some((word) => hasTerm(word, 'add', 'more', 'another') || (term === 'resize' && isGivenTo))
+  return words.some((word) => hasTerm(word, 'add', 'more', 'another') || (word.term === 'resize' && isGivenTo))
 }
 
 const isReduction = (words: readonly Word[]): boolean =>

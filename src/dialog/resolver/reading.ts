@@ -24,14 +24,18 @@ export interface Reading {
   isChange: boolean
   /** The sentence has no value for a place of the phrase, or for an argument that the command requires. */
   isIncomplete: boolean
-  /** The words that were taken as the reason for a change, and so have no effect on it. */
-  reason: string
+  /** The words of the line that have no effect on it, such as a reason. Its card names them. */
+  unused: string
   /** From 0 to 1. */
   score: number
 }
 
 export const isChange = ({ entry: { command } }: { entry: Entry }): boolean =>
   command.risk !== 'reads' || command.phrases?.isChange === true
+
+/** A command without arguments has no form, and a guess never opens one that destroys. */
+export const hasSafeForm = ({ entry: { command } }: Reading): boolean =>
+  command.risk !== 'destroys' && Object.keys(command.args.shape).length > 0
 
 /** People ask for such a command in long sentences. Their remarks are quoted or asked about, and do not end the request. */
 export const takesRemarks = ({ command }: Entry): boolean => command.phrases?.fillers !== undefined
@@ -53,7 +57,7 @@ export function readRequest(request: Request, catalogue: Catalogue, inventory: I
   const at = request.at === undefined ? '' : ` at:${quote(request.at)}`
   const [line = '', ...next] = [values, ...(settled.next ?? [])].map((each) => writeLine(entry, each) + at)
   const isIncomplete = listMissingArguments({ values }, entry.command).length > 0
-  return { request, entry, line, values, next, isChange: isChange({ entry }), isIncomplete, reason: '', score: 1 }
+  return { request, entry, line, values, next, isChange: isChange({ entry }), isIncomplete, unused: '', score: 1 }
 }
 
 /** `vm start` and `ct start` are one command, which has the name of its guest's kind. */

@@ -5,8 +5,9 @@
  * must stand in a request, and there must be no negation or condition. unaccounted.ts checks the rest of the sentence.
  */
 
-import { hasTerm } from './lexicon.ts'
+import { hasTerm, isWordOf, type Term } from './lexicon.ts'
 import type { Match, MatchContext } from './match.ts'
+import { listUnmatchedWords } from './match.ts'
 import { takesRemarks } from './reading.ts'
 import type { Sentence } from './sentence.ts'
 import { isPlural, isQuestion } from './unaccounted.ts'
@@ -23,15 +24,43 @@ export function isRequested(match: Match, { sentence }: MatchContext): boolean {
   if (hasMistypedName(match) && entry.command.risk === 'destroys') return false
 
   // "Create web from the template" has the words of "turn web into a template".
-  if (
-    entry.file === 'vm template' &&
-    /\b(?:from|using|with|desde|con|de) (?:\w+ ){0,2}(?:template|plantilla)/i.test(sentence.text)
-  )
-    return false
+  const namesSource = /\b(?:from|using|with|desde|con|de) (?:\w+ ){0,2}(?:template|plantilla)/i.test(sentence.text)
+  if (entry.file === 'vm template' && namesSource) return false
 
   // "vm shutdown pve1" has the wrong word for the node, and does not mean all guests on it.
   const isOnAllGuestsOfNode = 'vmids' in entry.command.args.shape && values.node !== undefined
   return !(isOnAllGuestsOfNode && keywords.some((word) => word.term === 'vm' && !isPlural(word)))
+}
+
+const otherKinds: Term[] = ['cluster', 'node', 'group', 'rule', 'pool', 'storage', 'network', 'team', 'container']
+
+/** `vm create` takes any unknown word for a name, so the line must ask for something new, and name no other kind of thing. */
+export function asksForNewVm(match: Match, sentence: Sentence): boolean {
+  // In "start db on another node" and "a share for the vms", what follows the preposition is not what is asked for.
+  const isPreposition = (word: Word): boolean =>
+    (word.term === 'filler' && isWordOf('beforeName', word)) || isWordOf('purpose', word)
+  const words = sentence.words.filter(({ clause }, index, all) => {
+    const lead = all.slice(0, index + 1).findLast((one) => isPreposition(one) || one.form || one.term === 'need')
+    return lead?.clause !== clause || !isPreposition(lead)
+  })
+
+  const says = (...terms: Term[]): boolean => words.some((word) => hasTerm(word, ...terms))
+  const isIndefinite = words.some((word) => isWordOf('indefinite', word))
+  const hasSource = sentence.words.some(({ term, thing }) =>
+    ['iso', 'template', 'system'].includes(thing?.kind ?? term),
+  )
+  const isDescribed = hasSource || (!says('start') && ['cores', 'memory'].some((name) => name in match.values))
+  const isVm = isDescribed || says('vm', 'server')
+  // "Create app1" needs no noun, but "create a dashboard" has another one.
+  const isNew = isIndefinite ? isVm : isDescribed || says('create', 'new', 'setup') || (isVm && says('add', 'make'))
+
+  // "A storage server" and "the cluster needs a vm" only describe the VM.
+  const isOtherKind = (word: Word): boolean =>
+    words.includes(word) &&
+    hasTerm(word, ...otherKinds) &&
+    !hasTerm(words[words.indexOf(word) + 1], 'vm', 'server', 'need') &&
+    !(isVm && match.asides.has(word))
+  return isNew && !listUnmatchedWords(match, sentence).some(isOtherKind)
 }
 
 /** The "not" in "put db in HA, it has no protection" belongs to the reason, which the offer quotes. */

@@ -35,13 +35,17 @@ import {
   unaccountedCard,
   withButtons,
   withExactLine,
+  withUnused,
 } from './cards.ts'
 import { type Interpretation, interpret } from './interpret.ts'
 import { hasTerm } from './lexicon.ts'
+import { hasLimit } from './limits.ts'
 import { type InexactLine, orderOf, type Preview, preview } from './preview.ts'
 import type { Reading } from './reading.ts'
+import { hasSafeForm } from './reading.ts'
 import { resolverTexts } from './texts.ts'
 import { speaksOfTime } from './time-of-change.ts'
+import { quoteWords } from './words.ts'
 
 export type Resolution =
   | { kind: 'answered' }
@@ -101,33 +105,30 @@ export async function resolveLine(line: InterpretedLine, inexactLine: InexactLin
   const [first] = readings
   const texts = resolverTexts[inexactLine.locale.language]
   const unread = typedCommand ? undefined : findUnreadList(line, first)
-  if (unread)
-    return {
-      kind: 'card',
-      message: questionCard(interpolate(texts.unread, { list: texts[unread] }), texts.unchanged, texts.askAgain),
-    }
+  const title = unread && interpolate(texts.unread, { list: texts[unread] })
+  if (title) return { kind: 'card', message: questionCard(title, texts.unchanged, texts.askAgain) }
   if (!first) return typedCommand ? { kind: 'unresolved' } : explainUnresolved(interpretation, inexactLine)
 
   try {
     if (interpretation.verdict === 'partial') return await askAboutWords(first, line, inexactLine)
     if (interpretation.verdict === 'ambiguous') {
-      const toOffer = async (reading: Reading): Promise<Offer> => ({
-        reading,
-        kind: 'ready',
-        order: await orderOf(reading.line, inexactLine),
-        title: '',
-      })
-      return await offer(await Promise.all(readings.map(toOffer)), interpretation, inexactLine)
+      const orders = await Promise.all(readings.map((reading) => orderOf(reading.line, inexactLine)))
+      const offers = orders.map((order, at): Offer => ({ reading: readings[at]!, kind: 'ready', order, title: '' }))
+      return await offer(offers, interpretation, inexactLine)
     }
 
     const isSure = interpretation.verdict === 'sure'
     // Explaining changes nothing, except for the commands that do their work while they plan.
     const isExplained = line.isExplained && !first.entry.command.phrases?.isChange
-    if (isSure && first.isChange && isExplained) return await execute(`${first.line} --explain`, inexactLine)
+    if (isSure && first.isChange && isExplained)
+      return await execute({ ...first, line: `${first.line} --explain` }, inexactLine)
     if (isSure && line.isAcknowledgement && first.entry.path === 'incident ack')
-      return await execute(first.line, inexactLine)
-    if (isSure && !first.isChange) return await answerRead(first, readings.slice(1), inexactLine)
+      return await execute(first, inexactLine)
+    const isAnswered = isSure || (interpretation.verdict === 'nearest' && !first.isIncomplete)
+    if (isAnswered && !first.isChange) return await answerRead(first, readings.slice(1), inexactLine)
 
+    // "I'm on it. Note: …" asks for two things, and the alerts go on without the first.
+    if (line.isAcknowledgement && first.isChange) first.next = [...first.next, 'incident ack']
     const previews = await Promise.all(readings.map((reading) => preview(reading, inexactLine)))
     return await offer(previews, interpretation, inexactLine)
   } catch (error) {
@@ -135,20 +136,16 @@ export async function resolveLine(line: InterpretedLine, inexactLine: InexactLin
     if (first.entry === typedCommand && mayBeSentence(error)) return { kind: 'unresolved' }
     const isAboutValue = first.isChange && error instanceof UserError && /^(?:unknown|bad|no|ha-no)-/.test(error.code)
     const right = Object.entries(first.values).filter(([, value]) => isAboutValue && value !== error.values.given)
-    const withoutWrong = {
-      ...first,
-      line: first.line.replace(writeLine(first.entry, first.values), () =>
-        writeLine(first.entry, Object.fromEntries(right)),
-      ),
-    }
-    const buttons = isAboutValue ? editButtons(withoutWrong, inexactLine.locale.language) : []
+    const rightLine = writeLine(first.entry, Object.fromEntries(right))
+    const editLine = first.line.replace(writeLine(first.entry, first.values), () => rightLine)
+    const buttons = isAboutValue ? editButtons({ ...first, line: editLine }, inexactLine.locale.language) : []
     return { kind: 'failed', line: first.line + inexactLine.clusterArgument, error, buttons }
   }
 }
 
 /** The readings that may be shown in place of the refusal. */
 function selectReadings(
-  { verdict, readings, blocked, hasUnknownWords }: Interpretation,
+  { verdict, readings, blocked, unaccounted, hasUnknownWords }: Interpretation,
   typedCommand: Entry | undefined,
   refusal: UserError,
 ): Reading[] {
@@ -156,7 +153,7 @@ function selectReadings(
   const harmless = (blocked ? [blocked] : readings).filter(({ line }) => redact(line) === line)
   const [first] = harmless
   if (verdict === 'refrain' || !first) return []
-  if (!typedCommand) return harmless
+  if (!typedCommand || hasLimit(unaccounted)) return harmless
 
   // `vm start wbe` is an exact command with a wrong name, and its refusal names the closest ones. `vm start pve1` is not.
   const isAboutName = /^unknown-(?:guest|node)/.test(refusal.code) && refusal.others.length === 0
@@ -193,19 +190,27 @@ async function askAboutWords(
 ): Promise<Resolution> {
   // Somebody who may not make the change learns that first.
   const order = await orderOf(reading.line, inexactLine)
-  const question = unaccountedCard(interpretation, inventory, inexactLine)
-  const isAboutTime = interpretation.unaccounted!.some((word) => speaksOfTime(word) || hasTerm(word, 'because', 'when'))
-  const hasForm =
-    !isAboutTime && reading.entry.command.risk !== 'destroys' && editButtons(reading, order.language).length > 0
-  return {
-    kind: 'card',
-    message: hasForm ? await withForm(question, order, inexactLine.services) : question,
-    cluster: order.cluster || undefined,
-  }
+  // No form helps with a guest that does not exist, or whose node is down.
+  const tried = reading.values.guest === undefined ? undefined : await preview(reading, inexactLine)
+  if (tried?.kind === 'refused' && /^(?:node-offline|unknown-guest)/.test(tried.error.code)) throw tried.error
+
+  const words = interpretation.unaccounted!
+  const remarks = quoteWords(words).includes(reading.unused) ? '' : reading.unused
+  const question = withUnused(unaccountedCard(interpretation, inventory, inexactLine), remarks, order.language)
+  const isAboutTime = words.some((word) => speaksOfTime(word) || hasTerm(word, 'because', 'when'))
+  const hasForm = hasSafeForm(reading) && (!isAboutTime || hasLimit(words))
+  const message = hasForm ? await withForm(question, order, inexactLine.services) : question
+  return { kind: 'card', message, cluster: order.cluster || undefined }
 }
 
-async function execute(line: string, inexactLine: InexactLine): Promise<Resolution> {
-  await executeOrder(await orderOf(line, inexactLine), inexactLine.services)
+/** No offer has named the unused words, so the result does. */
+async function execute({ line, unused }: Reading, inexactLine: InexactLine): Promise<Resolution> {
+  const { services } = inexactLine
+  const order = await orderOf(line, inexactLine)
+  await executeOrder(order, services)
+
+  const card = unused === '' ? undefined : await services.outbox.find(order.card)
+  if (card) await services.outbox.put({ ...card, message: withUnused(card.message, unused, order.language) })
   return { kind: 'answered' }
 }
 
@@ -217,19 +222,12 @@ async function answerRead(reading: Reading, others: readonly Reading[], inexactL
     Promise.all([planOrder(order, services), previewOthers(others, inexactLine)]),
   )
 
-  // `language` stores the person's own choice.
-  if (plan.kind !== 'answer') {
+  // `language` stores the person's own choice, and nobody needs to learn the command for a greeting.
+  if (plan.kind !== 'answer' || reading.entry.path === 'hello') {
     await followPlan({ order, plan }, services)
     return { kind: 'answered' }
   }
-
-  // Nobody needs to learn the command for a greeting.
-  const isSmallTalk = reading.entry.path === 'hello'
-  return show(
-    order,
-    isSmallTalk ? plan.answer : withExactLine(plan.answer, order.line, offers, order.language),
-    inexactLine,
-  )
+  return show(order, withExactLine(plan.answer, reading, order), offers, inexactLine)
 }
 
 /** The answer is shown also if the other readings cannot be checked. */
@@ -242,8 +240,8 @@ async function previewOthers(readings: readonly Reading[], inexactLine: InexactL
 
 const isOffer = (one: Preview | undefined): one is Offer => one !== undefined && one.kind !== 'refused'
 
-async function show(order: Order, answer: Answer, { services }: InexactLine): Promise<Resolution> {
-  await followPlan({ order, plan: { kind: 'answer', answer } }, services)
+async function show(order: Order, answer: Answer, others: Offer[], { services }: InexactLine): Promise<Resolution> {
+  await followPlan({ order, plan: { kind: 'answer', answer: withButtons(answer, others) } }, services)
   return { kind: 'answered' }
 }
 
@@ -260,21 +258,14 @@ async function offer(
   const hasEqual = offers.some(({ reading }) => reading.isChange && reading.score === first?.reading.score)
   if (isSure && first?.kind === 'refused' && !hasEqual) throw first.error
   // Some commands that can change something only list it when they get no arguments.
-  if (isSure && first?.kind === 'answer') {
-    return show(
-      first.order,
-      withExactLine(first.answer, first.order.line, offers.slice(1), first.order.language),
-      inexactLine,
-    )
-  }
+  if (isSure && first?.kind === 'answer')
+    return show(first.order, withExactLine(first.answer, first.reading, first.order), offers.slice(1), inexactLine)
 
   if (offers.length === 0) return explainUnresolved(interpretation, inexactLine)
   const cluster = offers.find(({ order }) => order.cluster !== '')?.order.cluster
-  const card = offerCard(offers, inexactLine)
+  const card = withUnused(offerCard(offers, inexactLine), offers[0]!.reading.unused, inexactLine.locale.language)
   const lacksValue =
-    offers[0]!.kind === 'form' &&
-    card.actions?.[0]?.style === 'primary' &&
-    offers[0]!.reading.entry.command.risk !== 'destroys'
+    offers[0]!.kind === 'form' && card.actions?.[0]?.style === 'primary' && hasSafeForm(offers[0]!.reading)
   const message = lacksValue ? await withForm(card, offers[0]!.order, inexactLine.services) : card
   return { kind: 'card', message, cluster, offer: findTerms(offers[0]!, inexactLine) }
 }
@@ -294,19 +285,14 @@ function findTerms(first: Offer, { services }: InexactLine): OfferTerms | undefi
 }
 
 /** An unknown line during an outage is most likely about it. */
-async function explainUnresolved(
-  { verdict, readings, unaccounted = [] }: Interpretation,
-  inexactLine: InexactLine,
-): Promise<Resolution> {
+async function explainUnresolved({ verdict, readings }: Interpretation, inexactLine: InexactLine): Promise<Resolution> {
   const texts = resolverTexts[inexactLine.locale.language]
   const buttons = verdict === 'refrain' ? (await previewOthers(readings.slice(0, 1), inexactLine)).map(buttonOf) : []
   const resolution: Unresolved = { kind: 'unresolved', buttons }
 
   // "Unknown command: dont" would be no answer to a sentence.
   const wordCount = unwrapLine(inexactLine.said.text).split(/\s+/).length
-  const word = unaccounted[0]?.text
-  if (verdict === 'refrain')
-    resolution.says = word === undefined ? texts.noRequest : interpolate(texts.noRequestBecause, { word })
+  if (verdict === 'refrain') resolution.says = texts.noRequest
   else if (wordCount > maxWordsOfCommand) resolution.says = texts.noCommand
 
   const [id, title] = await readOpenIncident(inexactLine)
@@ -315,7 +301,9 @@ async function explainUnresolved(
     buttons.push(commandButton(`incident show ${id}`, texts.showIncident))
   }
 
-  return resolution
+  if (verdict !== 'nearest') return resolution
+  const actions = [...buttons, ...['job list', 'help'].map((line) => commandButton(line, line))]
+  return { kind: 'card', message: { title: texts.noRequest, text: resolution.remark ?? '', state: 'info', actions } }
 }
 
 /** The first row of `incident list`, which begins with the ID and the title. Empty if the person may see none. */
@@ -335,5 +323,5 @@ export async function answerGroup(order: Order, said: TypedLine, services: Dispa
   const others = readings.filter(({ entry, isChange }) => entry.path !== 'help' && !isChange)
 
   const [plan, offers] = await Promise.all([planOrder(order, services), previewOthers(others, inexactLine)])
-  if (plan.kind === 'answer') await show(order, withButtons(plan.answer, offers), inexactLine)
+  if (plan.kind === 'answer') await show(order, plan.answer, offers, inexactLine)
 }

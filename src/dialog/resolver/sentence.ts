@@ -12,14 +12,16 @@ import { normalizeWord } from '../../core/normalize-word.ts'
 import { findNamed, isSameName } from './entities.ts'
 import { hasTerm, isGrammar, isWordOf, type Lexicon, type Term } from './lexicon.ts'
 import { labelQuantities } from './quantities.ts'
-import { isName, isUnknown, readWords, type Word } from './words.ts'
+import { isName, isTooLong, isUnknown, readWords, type Word } from './words.ts'
 
 export interface Sentence {
   text: string
   words: readonly Word[]
   /** It asks how something is done. */
   isHowTo: boolean
-  /** Its negations and conditions. Their reach is hard to tell, so they count for the whole sentence. */
+  /** A part of it asks for an answer, as a polite request does not. */
+  isQuestion: boolean
+  /** The words that begin a negation, a condition or an exception. */
   doubts: readonly Word[]
   /** The words that stand where a request can be: in no statement, and in no question. */
   requested: ReadonlySet<Word>
@@ -27,7 +29,7 @@ export interface Sentence {
 
 export const questionTerms: Term[] = ['what', 'whatis', 'howmany', 'where', 'when', 'who', 'why']
 
-const kindsOfThing: Term[] = ['vm', 'container', 'server', 'cluster', 'node', 'disk', 'storage']
+const nouns: Term[] = ['vm', 'container', 'server', 'cluster', 'node', 'disk', 'storage']
 
 export function readSentence(
   text: string,
@@ -35,7 +37,7 @@ export function readSentence(
   inventory: Inventory,
   teamNames: readonly string[] = [],
 ): Sentence {
-  const words = readWords(text, lexicon, inventory)
+  const words = isTooLong(text) ? [] : readWords(text, lexicon, inventory)
   labelNodeNumbers(words, inventory)
   labelByNeighbors(words, inventory)
   labelQuantities(words)
@@ -54,7 +56,7 @@ export function readSentence(
   if (asksForHelpWith) opening.term = 'howto'
   if (opening?.term === 'howto' && !words.some(isTopic)) opening.term = 'help'
 
-  const requested = findRequested(words)
+  const { requested, isQuestion } = findRequested(words, text)
   labelStates(words, requested)
   // The condition in "so it restarts if pve1 dies" is none of the request's.
   const isInPurpose = (clause: number): boolean =>
@@ -64,24 +66,16 @@ export function readSentence(
       words.find((word) => word.clause === clause),
     )
 
-  return {
-    text,
-    words,
-    isHowTo: words.some(({ term }) => term === 'howto'),
-    doubts: words.filter(({ term, clause }) => term === 'not' || (term === 'if' && !isInPurpose(clause))),
-    requested,
-  }
+  const doubts = words.filter(({ term, clause }) => term === 'not' || (term === 'if' && !isInPurpose(clause)))
+  return { text, words, isHowTo: words.some(({ term }) => term === 'howto'), doubts, requested, isQuestion }
 }
 
 /** "node 2" is the only node whose name ends with that number. */
 function labelNodeNumbers(words: readonly Word[], inventory: Inventory): void {
   const names = [...inventory.nodes.map(({ name }) => name), ...(inventory.listed?.host ?? [])]
   for (const [index, word] of words.entries()) {
-    if (
-      word.thing?.kind !== 'number' ||
-      (words[index - 1]?.term !== 'node' && !names.includes(words[index - 1]?.text + word.text))
-    )
-      continue
+    const isOfNode = words[index - 1]?.term === 'node' || names.includes(words[index - 1]?.text + word.text)
+    if (word.thing?.kind !== 'number' || !isOfNode) continue
 
     const [only, second] = names.filter((name) => Number(/\d{1,9}$/.exec(name)?.[0]) === Number(word.thing?.value))
     if (only && !second) word.thing = findNamed(only, inventory)!
@@ -106,8 +100,7 @@ function labelByNeighbors(words: readonly Word[], { listed, groups = [] }: Inven
     if (word.term === 'emptygroup' && empty && !otherEmpty)
       Object.assign(word, { term: 'value', thing: { kind: 'group', value: empty.name } })
     if (word.term !== 'adjective') continue
-    const describes =
-      next?.clause === word.clause && hasTerm(next, 'value', 'unknown', 'adjective', 'test', ...kindsOfThing)
+    const describes = next?.clause === word.clause && hasTerm(next, 'value', 'unknown', 'adjective', 'test', ...nouns)
     word.term = word.thing ? 'value' : 'unknown'
     if (describes && !isLabeled('group') && next.thing?.kind !== 'node') word.term = 'filler'
   }
@@ -165,24 +158,37 @@ function labelStates(words: readonly Word[], requested: ReadonlySet<Word>): void
 
 type Stance = 'opening' | 'order' | 'request' | 'statement' | 'question'
 
-function findRequested(words: readonly Word[]): Set<Word> {
+/** A question plans no change, so none of its words is requested. */
+function findRequested(words: readonly Word[], text: string): Pick<Sentence, 'requested' | 'isQuestion'> {
   const requested = new Set<Word>()
   let stance: Stance = 'opening'
+  let isQuestion = false
 
   for (const [index, word] of words.entries()) {
     const continuesQuestion: boolean = stance === 'question' && word.term === 'because'
-    if (word.clause !== words[index - 1]?.clause && !continuesQuestion) stance = 'opening'
-    stance =
-      stance === 'opening' && (beginsWish(word, words[index + 1]) || isPoliteOrder(word, words[index - 1]))
-        ? 'request'
-        : nextStance(stance, word)
+    const isOrderAfterIf = words[0]?.term === 'if' && word.form === 'imperative'
+    if ((word.clause !== words[index - 1]?.clause && !continuesQuestion) || isOrderAfterIf) stance = 'opening'
+    const isWish = beginsWish(word, words[index + 1]) || isPoliteOrder(word, words[index - 1])
+    stance = stance === 'opening' && isWish ? 'request' : nextStance(stance, word)
+    if (isAsked(word, words, text)) stance = 'question'
+    isQuestion ||= stance === 'question' && (index === 0 || text.includes('?'))
 
     // "web needs restarting" and "quiero que reinicie web" are requests, although their verbs are no imperatives.
     const hasFormOfOrder = word.form !== 'past' && (word.form !== 'present' || stance === 'request')
     if (hasFormOfOrder && stance !== 'statement' && stance !== 'question') requested.add(word)
   }
 
-  return requested
+  return { requested, isQuestion }
+}
+
+/** Whether the next punctuation is a question mark, other than that of "can you restart web?" or "¿me reinicias web?". */
+function isAsked({ endIndex, clause }: Word, words: readonly Word[], text: string): boolean {
+  const isPolite = (word: Word, index: number): boolean =>
+    hasTerm(word, 'please', 'need') ? !isWordOf('duty', word) : word.key === 'me' && !!words[index + 1]?.form
+  const [punctuation = ''] = /[,.;:!?]{1,3}(?= |$)/.exec(text.slice(Math.max(0, endIndex - '?!'.length))) ?? []
+  const said = words.filter((word) => word.clause <= clause)
+  const asksToBeTold = said.some((word) => hasTerm(word, 'what', 'check', 'show') && word.key !== 'que')
+  return punctuation.includes('?') && (asksToBeTold || !said.some(isPolite))
 }
 
 /** "Que web arranque sola" is a wish, and no question. */

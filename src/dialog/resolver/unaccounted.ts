@@ -1,28 +1,37 @@
 /**
- * Finds the words of a sentence that a change would drop.
+ * Finds the words of a sentence that a command does not use. They are always named, and never dropped.
  *
- * "Move web to pve4" fits the phrase `move {guest}`, but a move to any other node is not what was asked. So every word must be
- * used by the phrase or an argument, be a known filler, or belong to a reason that the offer quotes. This holds for all commands,
- * whatever their phrases say. Any other word is asked about, and nothing is planned.
+ * "Move web to pve4" fits the phrase `move {guest}`, but a move to any other node is not what was asked. So a change is planned
+ * only if its unused words are a reason or small talk. Any other is "unaccounted", and gets the command's form instead.
  */
 
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
 import { isPastDay } from './days.ts'
-import { isGrammar, isWordOf, type Term } from './lexicon.ts'
+import { hasTerm, isGrammar, isWordOf } from './lexicon.ts'
 import { listUnmatchedWords, type Match, type MatchContext } from './match.ts'
 import { listReasonWords, symptomTerms } from './reasons.ts'
 import { isLooseTimeWord, postpones } from './time-of-change.ts'
-import { isVague } from './weights.ts'
-import { isUnknown, looksLikeName, type Word } from './words.ts'
-
-/** Words that ask to see something. */
-const viewingTerms: Term[] = ['list', 'show', 'status', 'check']
+import { isVague, viewingTerms } from './weights.ts'
+import { isName, isUnknown, looksLikeName, type Word } from './words.ts'
 
 export const isPlural = ({ text }: Word): boolean => /s$/i.test(text)
 
 /** Such a phrase is a question itself, and its command answers it: "any updates?" */
 export const isQuestion = ({ pattern }: Match): boolean => pattern.text.endsWith('?')
+
+/** The words that the card of an answer or an offer names. A clause of which nothing is used is named whole. */
+export function listUnusedWords(match: Match, { sentence, index }: MatchContext): Word[] {
+  const isOwn = (word: Word): boolean =>
+    index.isFillerOf(match.entry, word) || (index.termsOf(match.pattern.entry).has(word.term) && !word.isCorrected)
+  const isIdle = (word: Word): boolean =>
+    !hasTerm(word, 'not', 'later') && !isPastDay(word) && (isGrammar(word.term) || isVague(word.term) || isOwn(word))
+  const unused = listUnmatchedWords(match, sentence).filter((word) => !isIdle(word))
+
+  const reaches = (words: Word[], { clause }: Word): boolean => words.some((word) => word.clause === clause)
+  const used = [...match.used]
+  return sentence.words.filter((word) => (reaches(used, word) ? unused.includes(word) : reaches(unused, word)))
+}
 
 export function listUnaccountedWords(match: Match, context: MatchContext): Word[] {
   const reason = new Set(listReasonWords(match, context))
@@ -44,15 +53,12 @@ export function listUnaccountedWords(match: Match, context: MatchContext): Word[
   const swallowed = match.keywords.filter(
     (word) => isPastDay(word) && !match.pattern.text.includes(word.text.toLowerCase()),
   )
-  return [
-    ...dropped,
-    ...swallowed,
-    ...[...match.used].filter((word) => isTakenName(word) || isUnnamedGroup(word) || isRounded(word, match)),
-  ]
+  const misused = [...match.used].filter((word) => isTakenName(word) || isUnnamedGroup(word) || isRounded(word, match))
+  return [...dropped, ...swallowed, ...misused]
 }
 
 /** The command allows only some durations, and would take another one than this. */
-export const isRounded = ({ thing }: Word, { values }: Match): boolean =>
+const isRounded = ({ thing }: Word, { values }: Match): boolean =>
   thing?.kind === 'duration' && values.for !== undefined && parseDurationMs(values.for) !== parseDurationMs(thing.value)
 
 function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContext): boolean {
@@ -70,19 +76,12 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
   const isPurpose = before === 'for' || (word === sentence.words[0] && sentence.words[1]?.term === 'need')
   if (isPurpose && match.entry.path.endsWith(' create') && !thing && !isPastDay(word) && term !== 'later') return true
   // A VM "from that" must not be created from nothing.
-  if (
-    match.entry.path === 'vm create' &&
-    /^(?:from|with|using|use|con|de) (?:it|that|this|es[aeo]|ella)$/.test(`${before} ${normalizeWord(word.text)}`)
-  )
-    return ['iso', 'template', 'image'].some((name) => name in match.values)
+  const source = match.values.template ?? match.values.iso ?? match.values.source
+  const pointsAtSource = /^(?:from|with|using|use|con|de) (?:it|that|this|es[aeo]|ella)$/.test(`${before} ${word.key}`)
+  if (match.entry.path === 'vm create' && pointsAtSource) return source !== undefined || 'image' in match.values
   if (thing?.kind === 'person') return isBeneficiary && !('person' in command.args.shape)
-  if (thing?.kind === 'system')
-    return (
-      !('template' in command.args.shape || 'source' in command.args.shape) ||
-      (match.values.template ?? match.values.iso ?? match.values.source ?? '')
-        .toLowerCase()
-        .includes(word.text.slice(0, 3).toLowerCase())
-    )
+  const takesSource = 'template' in command.args.shape || 'source' in command.args.shape
+  if (thing?.kind === 'system') return !takesSource || !!source?.toLowerCase().includes(word.key.slice(0, 3))
   if (term === 'value' || isUnknown(word) || isPastDay(word)) return false
 
   if (term === 'later' || term === 'when' || isLooseTimeWord(word)) return isRelated
@@ -104,11 +103,13 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
   return isGrammar(term) || isVague(term) || symptomTerms.includes(term) || isRelated
 }
 
-/** Whether a word may well be small talk. One that stands where a name or the verb's object would is none: "restart nginx on web". */
+/** Whether a word may well be small talk. A name or the verb's object is none: "restart nginx on web", "reset db password". */
 export function mayBeSmallTalk(word: Word, words: readonly Word[]): boolean {
   const earlier = words.slice(0, words.indexOf(word)).filter(({ clause }) => clause === word.clause)
   const before = earlier.findLast((one) => !isWordOf('definite', one))
-  const isNamePlace = before?.form === 'imperative' || isWordOf('beforeName', before)
-  const followsTarget = before?.thing?.guest !== undefined || before?.thing?.kind === 'node'
-  return isUnknown(word) && !word.thing && !looksLikeName(word) && !isNamePlace && !followsTarget
+  const isCompound = before && before === earlier.find(isName) && earlier.every(({ language }) => language !== 'es')
+  const isNamePlace = before?.form === 'imperative' || isWordOf('beforeName', before) || isCompound
+  const next = words[words.indexOf(word) + 1]
+  const describes = /(?:ly|mente)$/.test(word.key) || (before !== earlier.at(-1) && next && isName(next))
+  return isUnknown(word) && !word.thing && !looksLikeName(word) && (describes || !isNamePlace)
 }

@@ -72,6 +72,10 @@ export const english = {
     why: 'why, whys, how come, root cause, cause of, reason for, what caused',
   },
   classes: {
+    /** In a question, these ask whether a change is needed, and not for the change. */
+    duty: 'should, must, have to, has to, gotta, time to, time for, need, needs, want, wants, try, try to',
+    sequence: 'then, next, over, before, finally, last',
+    indefinite: 'a, an, one, another, can i get a, can i get an, can i have a, could i get a',
     definite: 'the, my, our',
     /** These may stand before an order. */
     opening: 'ok',
@@ -81,6 +85,7 @@ export const english = {
     beforeName: 'to, into, onto, on, in, from, of, and, &, as, with',
     /** What follows says when the change is wanted. */
     condition: 'after, until, while',
+    premise: 'if, unless, once, in case',
     objection: 'but',
     exception: 'but',
     goal: 'so that, so i, so we, so it, so they, to check, to make sure, to verify, to confirm',

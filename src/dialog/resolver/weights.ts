@@ -9,36 +9,13 @@ import type { Word } from './words.ts'
 
 const silentTerms = new Set<Term>(['filler', 'please', 'be', 'subject', 'because', 'called', 'to', 'and', 'howto'])
 
+/** Words that ask to see something. */
+export const viewingTerms: Term[] = ['list', 'show', 'status', 'check']
+const vagueVerbs: Term[] = [...viewingTerms, 'get', 'make', 'put', 'run', 'need']
+const vagueOpenings: Term[] = ['what', 'whatis', 'howmany', 'where', 'when', 'hello', 'thanks']
+const vagueQualities: Term[] = ['fine', 'pending', 'all', 'more', 'another', 'new', 'gracefully', 'first']
 /** These fit many commands. */
-const vagueTerms = new Set<Term>([
-  'list',
-  'show',
-  'status',
-  'get',
-  'check',
-  'what',
-  'whatis',
-  'howmany',
-  'where',
-  'when',
-  'fine',
-  'pending',
-  'make',
-  'put',
-  'run',
-  'need',
-  'all',
-  'more',
-  'another',
-  'new',
-  'tool',
-  'cluster',
-  'server',
-  'gracefully',
-  'first',
-  'hello',
-  'thanks',
-])
+const vagueTerms = new Set<Term>([...vagueVerbs, ...vagueOpenings, ...vagueQualities, 'tool', 'cluster', 'server'])
 
 export const isSilent = (term: Term): boolean => silentTerms.has(term)
 

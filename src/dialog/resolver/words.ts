@@ -10,6 +10,7 @@ import { editDistance } from '../../core/closest-matches.ts'
 import type { Inventory } from '../../core/conversation.ts'
 import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
+import { redact } from '../../core/redact.ts'
 import { cleanName } from '../../syntax/pasted.ts'
 import {
   type Entity,
@@ -51,6 +52,12 @@ export const looksLikeName = (word: Word): boolean => isUnknown(word) && !word.t
 
 export const isName = ({ thing }: Word): boolean =>
   thing?.guest !== undefined || thing?.kind === 'node' || thing?.kind === 'host'
+
+/** The words as they were typed, with a comma where others stood between them. */
+export function quoteWords(words: readonly Word[]): string {
+  const hasGap = (word: Word, next = word): boolean => next.endIndex - next.text.length - word.endIndex > ', '.length
+  return redact(words.map((word, index) => (hasGap(word, words[index + 1]) ? `${word.text},` : word.text)).join(' '))
+}
 
 type Piece = Pick<Word, 'text' | 'key' | 'endIndex'> & { endsClause: boolean }
 

@@ -204,7 +204,7 @@ test.each([
   ['reboot web', /web1 or web2\?/],
   ['which vms are on pve1? / delete it', /web1 or web2\?/],
   ['reboot web1 after the backup', /“after, backup”/],
-  ['shut down the vms on pve1 except web1', /“except”/],
+  ['shut down the vms on pve1 except web1', /“except web1”/],
   ['vm shutdown db1 / blargh', /Still waiting for your answer: Shut down VM 101/],
   ['apaga web2 / no', /Cancelado: Apagar VM 103/],
 ])('%s says %s', async (conversation, words) => {

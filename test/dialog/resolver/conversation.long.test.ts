@@ -70,11 +70,11 @@ test('two commands that fit equally are both offered', async () => {
   expect(linesOf(await harness.say('stop web'))).toEqual(['vm shutdown web', 'vm stop web'])
 })
 
-test('a negation says that nothing was changed', async () => {
+test('a negation is answered with the state of its guest', async () => {
   const card = await harness.say('dont stop db')
 
-  expect(card.error?.says).toContain('Nothing was changed')
-  expect(linesOf(card)).toEqual(['vm show db', 'help'])
+  expect(card.text).toContain('Not used: “dont stop”\nCommand: `/pve vm show db`')
+  expect(harness.enqueued).toEqual([])
 })
 
 test('a group alone shows its help, with a button for its list', async () => {

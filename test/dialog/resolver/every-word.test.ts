@@ -11,7 +11,7 @@ function listOffers(typed: string): string[] {
   const { verdict, readings } = interpret(typed, catalogue, inventory, ['ana'])
   const [first] = readings
   if (verdict !== 'sure' || !first?.isChange) return []
-  return readings.filter(({ isChange }) => isChange).map(({ line, reason }) => `${line} ${reason}`)
+  return readings.filter(({ isChange }) => isChange).map(({ line, unused }) => `${line} ${unused}`)
 }
 
 const tunedLines = readFileSync('test/dialog/resolver/tuned.tsv', 'utf8')
