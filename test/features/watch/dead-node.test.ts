@@ -41,7 +41,7 @@ test('its template does not count as a guest', async () => {
   expect(countGuests(guests, new Set(['pve1']))).toEqual({ count: 2, running: 0, unknownCount: 2 })
 })
 
-test.each(['vm start db1', 'start db1 on pve1', 'enciende archive', 'move db1 to pve2'])(
+test.each(['vm start db1', 'start db1 on pve1', 'start db1 on pve3', 'enciende archive', 'move db1 to pve2'])(
   '"%s" leads to the steps for a dead node',
   async (line) => {
     const card = await harness.say(line)
