@@ -63,6 +63,9 @@ function readOnPage(page: Page, chat: Chat): Reader {
 
 const tourButton = (page: Page) => page.locator('.tour .actions button:enabled')
 
+/** The command that a button of the tour sends, or the label of any other. */
+const nameButton = (button: Element) => (button.parentElement!.querySelector('code') ?? button).textContent!
+
 function isOnScreen(element: Element): boolean {
   const { x, y, width, height } = element.getBoundingClientRect()
   return document.elementFromPoint(x + width / 2, y + height / 2) === element
@@ -76,14 +79,14 @@ async function followTour(page: Page, language: Language, lastLabel: string): Pr
   const button = tourButton(page).or(cardButton)
 
   const labels: string[] = []
-  for (let label = await button.innerText(); label !== lastLabel; label = await button.innerText()) {
+  for (let label = await button.evaluate(nameButton); label !== lastLabel; label = await button.evaluate(nameButton)) {
     if (!decision.test(label)) expect(labels, 'a step that failed is offered again').not.toContain(label)
     labels.push(label)
     await expect.poll(() => button.evaluate(isOnScreen), { message: `${label} needs no scrolling` }).toBe(true)
     if (process.env.TOUR_PICTURES)
       await page.screenshot({ path: `${process.env.TOUR_PICTURES}/${language}-${labels.length}.png` })
     await button.click()
-    await button.filter({ hasText: label }).waitFor({ state: 'detached' })
+    await button.locator('..').filter({ hasText: label }).waitFor({ state: 'detached' })
   }
   return labels
 }
@@ -120,7 +123,8 @@ describe.skipIf(!hasBrowser)('the tour', () => {
       await pasteReadme(readOnPage(page, chat), language, scenario)
 
       if (scenario === 'empty') {
-        await tourButton(page)
+        await page
+          .locator('.tour code')
           .filter({ hasText: /cluster (?:join|unir) pve3/ })
           .waitFor()
         if (!isWholeRun) return
@@ -165,6 +169,7 @@ describe.skipIf(!hasBrowser)('the tour', () => {
     await page.locator('.tour').waitFor({ state: 'detached' })
 
     await chat.post('/api/lab/reset', { scenario: 'empty' })
-    expect(await tourButton(page).innerText()).toBe('/pve cluster create office')
+    expect(await tourButton(page).innerText()).toBe('Send this command')
+    expect(await tourButton(page).evaluate(nameButton)).toBe('/pve cluster create office')
   })
 })

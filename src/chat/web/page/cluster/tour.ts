@@ -29,6 +29,7 @@ const en = {
   title: 'Tour',
   end: 'End the tour',
   introduction: `This tour shows how to create VMs and an HA group, test failover and answer an alert. It speeds the lab's clock up to ${tourSpeed}×.`,
+  send: 'Send this command',
   running: 'The card above shows the progress.',
   confirmation: 'Read the plan on the card above. Confirm with its first button.',
   approval: `Another person must approve. To be your colleague, choose ${colleague} under “Speak as” in the menu, or press:`,
@@ -46,6 +47,7 @@ const es: typeof en = {
   title: 'Recorrido',
   end: 'Terminar el recorrido',
   introduction: `Este recorrido muestra cómo crear VM y un grupo de HA, probar el failover y atender una alerta. Acelera el reloj del laboratorio a ${tourSpeed}×.`,
+  send: 'Enviar este comando',
   running: 'La tarjeta de arriba muestra el avance.',
   confirmation: 'Lee el plan en la tarjeta de arriba. Confirma con su primer botón.',
   approval: `Otra persona debe aprobar. Para ser tu colega, elige ${colleague} en «Hablar como», en el menú, o presiona:`,
@@ -105,7 +107,9 @@ export function Tour({ lab, threads, settings, change }: TourProps): VNode | nul
   }
 
   function describeStep({ state, step }: OpenStep): Prompt {
-    const button = { label: step[language].button, act: () => takeStep(step) }
+    const shown = step[language].button
+    const wording = step.kind === 'power-cut' ? { label: shown } : { label: strings.send, command: shown }
+    const button = { ...wording, act: () => takeStep(step) }
     if (state === 'ready') return { text: step[language].text, button }
     if (state === 'failed') return { text: strings.failed, button }
     if (state !== 'approval') return { text: strings[state] }
@@ -131,17 +135,19 @@ export function Tour({ lab, threads, settings, change }: TourProps): VNode | nul
     </header>
     ${isOffer && html`<p class="introduction">${strings.introduction}</p>`}
     <p aria-live="polite">${text}</p>
-    ${button && html`<${TourButton} key=${`${button.label} ${messages.length}`} ...${button} />`}
+    ${button && html`<${TourButton} key=${`${button.command ?? button.label} ${messages.length}`} ...${button} />`}
   </section>`
 }
 
 interface TourButtonProps {
   label: string
+  /** It stands above the button, so that people learn what to type. */
+  command?: string
   act(): Promise<unknown>
 }
 
 /** A second tap must not create a second VM, so the button stays disabled until a new message changes its key, or the request fails. */
-function TourButton({ label, act }: TourButtonProps): VNode {
+function TourButton({ label, command, act }: TourButtonProps): VNode {
   const [isSent, setSent] = useState(false)
   const [fault, setFault] = useState<ApiError>()
 
@@ -151,6 +157,6 @@ function TourButton({ label, act }: TourButtonProps): VNode {
     setFault(error)
     if (error) setSent(false)
   }
-  return html`<div class="actions"><button type="button" class="button primary" disabled=${isSent} onClick=${click}>${label}</button></div>
+  return html`<div class="actions">${command && html`<code>${command}</code>`}<button type="button" class="button primary" disabled=${isSent} onClick=${click}>${label}</button></div>
     ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}`
 }
