@@ -24,7 +24,7 @@ export default defineCommand({
   aliases: { es: ['recuperar'] },
   role: 'viewer',
   risk: 'reads',
-  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
   args: z.object({ node: arg.node() }),
   positionals: ['node'],
   text: {

@@ -21,7 +21,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   subjects: { changes: ['group:{name}'], uses: ['ha', anyNode] },
-  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     name: arg.text(),
     nodes: arg.text({ lists: 'rankedNodes' }),

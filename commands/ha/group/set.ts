@@ -20,7 +20,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   subjects: { changes: ['group:{name}', 'ha'], uses: [anyNode] },
-  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     name: arg.text({ names: 'group' }),
     nodes: arg.text({ lists: 'rankedNodes' }).optional(),

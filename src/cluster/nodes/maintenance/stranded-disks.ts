@@ -61,10 +61,12 @@ export async function readDiskKinds(
     volumes.filter(({ volume }) => isDiskContent(volume.content)).map(({ volume }) => volume.vmid),
   )
 
+  const areStoragesRead = unread.size === 0 && !resources.hidden?.some(({ list }) => list === 'storages')
+
   function findKind({ vmid }: Guest): DiskKind {
     if (jobs.isKnown && jobs.value.some(({ guest }) => guest === vmid)) return 'replicated'
     if (sharedVmids.has(vmid)) return 'shared'
-    return jobs.isKnown && unread.size === 0 ? 'local' : 'unknown'
+    return jobs.isKnown && areStoragesRead ? 'local' : 'unknown'
   }
 
   for (const guest of guests) {
