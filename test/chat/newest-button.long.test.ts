@@ -3,7 +3,7 @@
  * main button of the newest card and fills only required fields. `LAB_CARDS=1` prints the cards and the clicks.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { test } from 'vitest'
+import { expect, test } from 'vitest'
 import type { Language } from '../../src/core/language.ts'
 import { cutPower, powerOn } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import type { SimCluster, SimNode } from '../../src/simulator/model/model.ts'
@@ -50,7 +50,7 @@ const stepTimeoutMs = 120_000
 const readingPauseMs = 250
 
 test.for(walks)('$chat in $language, $team: $clicks clicks', { timeout: 900_000 }, async (walk, context) => {
-  const { expect, onTestFinished, skip } = context
+  const { onTestFinished, skip } = context
   const { chat, language, team } = walk
   skip(chat === 'web' && !hasBrowser)
   skip(process.platform === 'darwin', 'The hosts need loopback addresses of their own.')
@@ -231,6 +231,9 @@ class Newcomer {
   }
 
   async #enterPassword(handle: string, node: SimNode): Promise<void> {
+    const colleaguesCards = (await this.#surroundings.colleague?.listCards()) ?? []
+    expect(colleaguesCards.map(({ text }) => text).join(), 'only the requester is asked').not.toContain(handle)
+
     this.passwordsOf.push(node.name)
     await this.#surroundings.site.runQuorum(['secret', 'set', handle], `${node.shadow.get('root@pam')}\n`)
   }
