@@ -25,8 +25,7 @@ import { hintField, maxHintLength } from '../syntax/labels/field-hints.ts'
 import { labelField } from '../syntax/labels/field-labels.ts'
 import { labelOption } from '../syntax/labels/option-labels.ts'
 import { argumentFaults, listMissingArguments } from '../syntax/parse.ts'
-import { readSpanishValue, spellKey } from '../syntax/spanish-arguments.ts'
-import { spellLine } from '../syntax/spell-line.ts'
+import { readSpanishValue } from '../syntax/spanish-arguments.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { withListOptions } from './list-fields.ts'
 import { askOnCard, createPendingOrder, savePending } from './order-card.ts'
@@ -100,17 +99,14 @@ export function introduceForm(order: Order, services: DispatchServices): string 
   return summary === formTitle(order, services) ? texts[order.language].fillIn : summary
 }
 
-/** Names the missing arguments. If there are none, it says what the command does. */
+/** Names the missing arguments as their fields do. */
 export function describeMissing(
   { path, language }: Order,
   names: readonly string[],
   services: DispatchServices,
 ): string {
-  if (names.length === 0) return services.catalogue.commandAt(path).text[language].summary
-
-  const command = spellLine(path, language, services.catalogue)
-  const missing = names.map((name) => spellKey(name, language)).join(', ')
-  return interpolate(services.strings[language].common.formText, { command, missing })
+  const missing = names.map((name) => labelField(services.catalogue.get(path)!, name, language)).join(', ')
+  return interpolate(services.strings[language].common.formText, { missing })
 }
 
 /** The card with the form of an order's command; each fault is shown at its field. */

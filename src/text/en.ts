@@ -159,7 +159,7 @@ export const en = {
     mayBeHidden: "That covers only what Quorum's token may see: it lacks {privilege}.",
     viewpointWithoutQuorum:
       '{node}, which has no quorum. A node that it shows as offline may be on and only cut off from it.',
-    formText: '`{command}` still needs: {missing}',
+    formText: 'Still missing: {missing}.',
     nameInUse:
       'The name {name} is already in use by VMID {vmids}. Two guests with one name can only be told apart by VMID.',
     confirmText: 'Nothing has been done yet. {asker} must confirm within {minutes} minutes.',

@@ -156,7 +156,7 @@ export const es = defineTranslation(en, {
     mayBeHidden: 'Eso solo abarca lo que puede ver el token de Quorum: le falta {privilege}.',
     viewpointWithoutQuorum:
       '{node}, que no tiene quórum. Un nodo que muestra fuera de línea puede estar encendido y solo sin conexión con él.',
-    formText: 'A `{command}` todavía le falta: {missing}',
+    formText: 'Todavía falta: {missing}.',
     nameInUse:
       'El nombre {name} ya lo usa el VMID {vmids}. Dos guests con el mismo nombre solo se distinguen por su VMID.',
     confirmText: 'Todavía no se hizo nada. {asker} tiene {minutes} minutos para confirmar.',

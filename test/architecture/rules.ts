@@ -72,7 +72,7 @@ const topicOrder: Readonly<Record<string, readonly string[]>> = {
   orders: [looseFiles],
   proxmox: ['tasks', looseFiles, 'calls', 'http', 'replies', 'errors'],
   config: [looseFiles],
-  syntax: [looseFiles],
+  syntax: ['labels', looseFiles],
   core: ['work', 'cards', 'guests', 'evidence', 'values', looseFiles],
   simulator: [
     looseFiles,

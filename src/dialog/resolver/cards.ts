@@ -125,7 +125,8 @@ function withPlan(
   const shown = summary ? { ...summary, fields: [...summary.fields, ...notes] } : { fields }
   return {
     ...card,
-    fields,
+    // People read the unused words in the text. Programs of earlier releases look for this field.
+    fields: [...fields, ...optionalField(texts.reason, reading.unused)],
     actions: [...(card.actions ?? []), ...actions],
     abridged: { ...shown, actions: [...actions, ...(card.actions?.slice(1) ?? [])] },
   }

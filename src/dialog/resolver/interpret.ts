@@ -179,7 +179,10 @@ function decideInParts(context: MatchContext): Decision {
 
   // "Which vms are not on pve1" must not be answered with those that are.
   const isInverted = wish && wish.entry === meant?.entry && meant.unused !== '' && doubts[0]?.term === 'not'
-  return isInverted ? { verdict: 'nearest', readings: [{ ...wish, unused: quoteWords(unaccounted) }] } : whole
+  if (!isInverted) return whole
+
+  const unused = [wish.unused, quoteWords(unaccounted)].filter(Boolean).join(', ')
+  return { verdict: 'nearest', readings: [{ ...wish, unused }] }
 }
 
 function decide(context: MatchContext): Decision {

@@ -52,7 +52,10 @@ export function asksForNewVm(match: Match, sentence: Sentence): boolean {
   const isDescribed = hasSource || (!says('start') && ['cores', 'memory'].some((name) => name in match.values))
   const isVm = isDescribed || says('vm', 'server')
   // "Create app1" needs no noun, but "create a dashboard" has another one.
-  const isNew = isIndefinite ? isVm : isDescribed || says('create', 'new', 'setup') || (isVm && says('add', 'make'))
+  const hasVerb = says('create', 'new', 'setup') || (isVm && says('add', 'make'))
+  // "Launch db7" and "spin db7 back up" may well mean a guest that exists.
+  const mayExist = !says('new') && sentence.words.some((word) => isWordOf('revival', word))
+  const isNew = isIndefinite ? isVm : isDescribed || (hasVerb && !mayExist)
 
   // "A storage server" and "the cluster needs a vm" only describe the VM.
   const isOtherKind = (word: Word): boolean =>

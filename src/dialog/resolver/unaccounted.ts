@@ -111,5 +111,8 @@ export function mayBeSmallTalk(word: Word, words: readonly Word[]): boolean {
   const isNamePlace = before?.form === 'imperative' || isWordOf('beforeName', before) || isCompound
   const next = words[words.indexOf(word) + 1]
   const describes = /(?:ly|mente)$/.test(word.key) || (before !== earlier.at(-1) && next && isName(next))
-  return isUnknown(word) && !word.thing && !looksLikeName(word) && (describes || !isNamePlace)
+  // Before a name it may be a preposition that reverses the wish: "the vms barring mail".
+  const object = words.slice(words.indexOf(word) + 1).find((one) => one.term !== 'filler')
+  const mayGovernName = earlier.length > 0 && object?.clause === word.clause && isName(object)
+  return isUnknown(word) && !word.thing && !looksLikeName(word) && (describes || !(isNamePlace || mayGovernName))
 }

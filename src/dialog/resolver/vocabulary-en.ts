@@ -27,9 +27,9 @@ export const english = {
     /** A negation. */
     not: `not, dont, do not, never, nobody, no one, noone, shouldnt, mustnt, cant, cannot, wont, didnt, doesnt, isnt, arent,
       wasnt, havent, hasnt, hold off, avoid, refrain, no need, dont need to, nevermind, never mind, forget, except, instead, rather than,
-      leave, wait, nope, neither, nor, prevent, forbid, without, wouldnt, couldnt`,
+      leave, wait, nope, neither, nor, prevent, forbid, without, wouldnt, couldnt, other than, aside from, excluding`,
     /** A condition or a doubt. */
-    if: `if, would, might, maybe, perhaps, suppose, supposing, imagine, assuming, in case, unless, whether, what happens,
+    if: `if, would, might, maybe, perhaps, suppose, supposing, imagine, assuming, in case, unless, provided, as long as, whether, what happens,
       what would happen, what will happen, should i, should we, shall i, can i, could i, may i, safe, safely, safe to, ok to,
       okay to, thinking, considering, wonder, wondering, hypothetically, probably, once, do i need to, do we need to, risky, dangerous`,
     /** A time in the future. */
@@ -86,8 +86,9 @@ export const english = {
     /** What follows says when the change is wanted. */
     condition: 'after, until, while',
     premise: 'if, unless, once, in case',
+    revival: 'back, back up, again, launch',
     objection: 'but',
-    exception: 'but',
+    exception: 'but, besides, minus',
     goal: 'so that, so i, so we, so it, so they, to check, to make sure, to verify, to confirm',
     /** What follows may be a purpose as well as a value: "para el proveedor", "para pve4". */
     purpose: 'for my, for our, for the, for class, for testing, before',

@@ -12,7 +12,7 @@ export function titleAct({ path, file, command }: Entry, language: Language, sub
   const title =
     readWording(titles, path, language) ?? readWording(titles, file, language) ?? command.text[language].summary
   if (subject === undefined) return title.replace(/[[\]]/g, '')
-  return title.includes('[') ? title.replace(/\[.*\]/, () => subject) : `${title}: ${subject}`
+  return title.includes('[') ? title.replace(/\[[^[\]]*\]/, () => subject) : `${title}: ${subject}`
 }
 
 const titles: Wordings = {

@@ -32,6 +32,8 @@ async function talk(conversation: string, { harness, place } = office) {
 
 test.each([
   'start db7 on pve3',
+  'launch db7 on pve3',
+  'spin db7 back up',
   'arranca erp2 en pve3',
   'start vm db7 on a different node',
   'I need the vm erp2 running on pve3',
@@ -73,6 +75,9 @@ test.each([
   ['crea una vm dns2 pero no la inicies', 'form: vm create dns2 start:false', 'no la inicies'],
   ['create vm app3, not on pve1 / 8gb of ram', 'form: vm create app3 memory:8G', 'not on pve1'],
   ['move db1 but not to pve3', 'form: vm migrate db1', 'not to pve3'],
+  ['move db1 to a node other than pve3', 'form: vm migrate db1', 'other than pve3'],
+  ['reboot the vms besides mail', 'form: vm reboot', 'besides mail'],
+  ['reboot the vms barring mail', 'form: vm reboot mail', 'barring'],
   ['si hay espacio mueve db1 a pve3', 'form: vm migrate db1 pve3', 'si hay espacio'],
   ['reboot pve2 unless a backup is running', 'form: node reboot pve2', 'unless a backup is running'],
   ['drain pve2 but leave mail there', 'form: node drain pve2', 'leave mail there'],

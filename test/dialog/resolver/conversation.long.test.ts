@@ -56,7 +56,9 @@ test.each([
   const card = await harness.say(typed, who)
 
   expect(card.error?.code).toBe(code)
-  expect(linesOf(card)).not.toContain(card.title)
+  // The button that asks a colleague carries the line, but does not run it.
+  const runners = card.actions?.filter(({ id }) => !id.startsWith('run.ask.')) ?? []
+  expect(runners.map(({ line }) => line)).not.toContain(card.title)
 })
 
 test('somebody without a role learns no name of the cluster', async () => {
