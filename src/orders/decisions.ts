@@ -108,24 +108,18 @@ export async function dropOrder(click: Decider, pending: PendingOrder, services:
 /** Goes on with the values of a form. Wrong ones are shown at their fields, and the form can be sent again. */
 async function submitForm(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
   const filled = fillForm(pending.order, click.values, services)
-  const planned = await planForm(filled, pending, services).catch(async (error) => {
+  try {
+    refuseAll(argumentFaults(filled, services.catalogue.commandAt(filled.path)))
+    const planned = await planOrWait({ ...filled, formLine: formatFormLine(filled) }, services, pending)
+    if (planned !== 'waits') await followPlan(planned, services, pending)
+  } catch (error) {
     if (error instanceof UserError) await showFormRefusal(error, click, pending, services)
     throw error
-  })
-  if (planned !== 'waits') await followPlan(planned, services, pending)
+  }
 
   // The form is removed last, so that a click that is delivered again after a crash finds it. If a confirmation
   // has replaced it by now, this does nothing.
   await services.pendingOrders.remove(pending, toDecision(click, services))
-}
-
-async function planForm(
-  filled: Order,
-  pending: PendingOrder,
-  services: DispatchServices,
-): ReturnType<typeof planOrWait> {
-  refuseAll(argumentFaults(filled, services.catalogue.commandAt(filled.path)))
-  return planOrWait({ ...filled, formLine: formatFormLine(filled) }, services, pending)
 }
 
 async function confirmOrApprove(click: Click, asked: PendingOrder, services: DispatchServices): Promise<void> {
