@@ -154,7 +154,7 @@ export const withNote = (message: Message, note: string): Message => ({
   text: [note, message.text].filter(Boolean).join('\n'),
 })
 
-/** A dialog can mark only a field that was just sent. In one that is drawn anew, the fault takes the place of the hint. */
+/** A dialog can mark only a field that was just sent. In one that is drawn again, the fault takes the place of the hint. */
 export function withFaultAsHint(field: FormField, faults: Readonly<Record<string, string>>): FormField {
   const fault = faults[field.name]
   return fault === undefined ? field : { ...field, hint: `⚠️ ${fault}` }

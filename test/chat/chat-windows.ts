@@ -9,6 +9,7 @@ import { fields, list, string } from '../stand-ins/slack/fields.ts'
 import { elementsOf } from '../stand-ins/slack/index.ts'
 import { read, workspace } from './slack/installation.ts'
 import { startBrowser } from './web/browser.ts'
+import { listBrokenValues } from './web/measure.ts'
 
 export interface ShownButton {
   label: string
@@ -154,7 +155,10 @@ export async function startWebChat(_names: string[], language: Language): Promis
         await page.locator('.entry').fill(line)
         await page.locator('.entry').press('Enter')
       },
-      listCards: () => listWebCards(page),
+      async listCards() {
+        for (const value of await listBrokenValues(page)) violations.push(`three lines: ${value}`)
+        return listWebCards(page)
+      },
       findForm: () => findWebForm(page),
     }
   }

@@ -459,7 +459,7 @@ const nowhere = ({ channel, root }: Pick<MessageLocation, 'channel' | 'root'>): 
   isPrivate: true,
 })
 
-/** Whoever acts on a reply has its thread open, which on a phone hides the channel. */
+/** A person who acts on a reply has its thread open, which on a phone hides the channel. */
 function inThreadOfReply(card: ShownCard, rootPosted: string | undefined): ShownCard {
   const { channel, ts, root } = parsePlace(rootPosted ?? '')
   const answersReply = root !== undefined && ts !== '' && channel === getChannelId(card)

@@ -259,7 +259,7 @@ const isRead = (report: TokenReport): report is TokenRights => typeof report !==
 /** Some calls are allowed only to root@pam, which needs a worker that was started with `--root`. */
 export function rootCheck({ hasRoot }: { hasRoot: boolean }, translate: Translate): CheckResult {
   if (hasRoot) return result('pass', 'root@pam', translate('rootPass'))
-  return result('unknown', 'root@pam', translate('rootUnknown'), 'quorum worker --root')
+  return result('unknown', 'root@pam', `${translate('rootUnknown')}. ${translate('rootAsked')}`, 'quorum worker --root')
 }
 
 type EndpointResult = CheckResult & { isSilent?: true }
