@@ -82,10 +82,13 @@ test('a VM is cloned, started, rebooted, shut down, paused, reset, stopped and d
   expect(volumes.filter((volume) => volume.vmid === vmid)).toEqual([])
 })
 
-test('the card of a new VM has a button that starts it, and runs no other command', async () => {
+test('the card of a new VM has buttons for HA and its start, and runs no other command', async () => {
   const created = await done('vm create button node:pve1 storage:Storage disk:1G')
   const { vmid } = (await guestNamed('button'))!
-  expect(created.actions).toEqual([{ id: `run.vm.start.${vmid}`, label: 'Start', line: `vm start ${vmid}` }])
+  expect(created.actions).toEqual([
+    { id: `run.plan.ha.add.${vmid}`, label: 'Start button with HA', line: `ha add ${vmid}`, style: 'primary' },
+    { id: `run.vm.start.${vmid}`, label: 'Start', line: `vm start ${vmid}` },
+  ])
   const card = (await chat.messages()).find(({ message }) => message.job === created.job)!
   await chat.click('operator', card.id, `run.vm.delete.${vmid}`)
   await chat.click('operator', card.id, `run.vm.start.${vmid}`)

@@ -139,12 +139,13 @@ function useQuestionAbove(threads: readonly ThreadOf[], box: RefObject<HTMLEleme
   return question
 }
 
-/** Scrolls no further than needed. If not all fit, the newest answer with buttons wins, from its beginning. */
+/** Scrolls no further than needed. If not all fit, the newest answer that has buttons or waits for the person wins, from its beginning. */
 function scrollToAnswers(box: HTMLElement, answers: readonly ChatMessage[]): void {
   // A phone's keyboard makes the list smaller, and the browser then keeps the field in view.
   if (box.querySelector(':is(input, select):enabled:focus')) return
 
-  for (const answer of [answers.at(-1), answers.findLast(({ message }) => message.actions?.length)]) {
+  const asking = answers.findLast(({ message }) => message.actions?.length || message.state === 'waiting')
+  for (const answer of [answers.at(-1), asking]) {
     const card = answer && box.querySelector<HTMLElement>(`[data-id="${answer.id}"]`)
     card?.scrollIntoView({ block: card.offsetHeight > box.clientHeight ? 'start' : 'nearest' })
   }
