@@ -40,13 +40,13 @@ function textsIn(path: string, source: string): Text[] {
   const lineStarts = [0, ...Array.from(source.matchAll(/\n/g), ({ index }) => index + 1)]
   const found: Text[] = []
   const hints = new Set<number>()
-  const examples = new Set<number>()
+  const skipped = new Set<number>()
   const scopes: (Span & { name: string })[] = []
   const enter = ({ start, end }: Span, id: Span | null) => {
     if (id) scopes.push({ start, end, name: source.slice(id.start, id.end).replaceAll("'", '') })
   }
   const put = (start: number, text: string) => {
-    if (examples.has(start)) return
+    if (skipped.has(start)) return
     const line = lineStarts.findLastIndex((lineStart) => lineStart <= start) + 1
     const names = scopes.filter((scope) => scope.start <= start && start < scope.end).map(({ name }) => name)
     found.push({ at: `${path}:${line}`, text, isHint: hints.has(start), names })
@@ -65,7 +65,9 @@ function textsIn(path: string, source: string): Text[] {
       const name = key.type === 'Identifier' ? key.name : ''
       if (name === 'hint') hints.add(value.start)
       // An example is run as a test of its own.
-      if (name === 'input') examples.add(value.start)
+      if (name === 'input') skipped.add(value.start)
+      // A key such as `learn cut:what` names the argument of a label, and is never shown.
+      if (path.startsWith('src/syntax/labels/')) skipped.add(key.start)
     },
     Literal(node) {
       if (typeof node.value === 'string') put(node.start, node.value)
