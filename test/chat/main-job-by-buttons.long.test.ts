@@ -41,14 +41,21 @@ async function doMainJob(phone: Phone, { expect, onTestFinished }: TestContext):
       throw new Error(`${error.message}; the chat says:\n${(await phone.read()).slice(-3000)}`)
     })
 
-  /** Types a line, presses these buttons one after the other, and sends the form that the last one opens. */
-  async function follow(labels: string[], values: Record<string, string>, line = 'help'): Promise<void> {
+  /** Types a line, and presses these buttons, each on the card that the one before has opened. */
+  async function press(labels: string[], line = 'help'): Promise<void> {
     const earlier = new Set((await phone.buttons()).map(({ card }) => card))
     await phone.type(line)
     for (const wanted of labels) {
       const isNext = ({ card, label }: Button): boolean => label.replace('…', '') === wanted && !earlier.has(card)
-      await (await waitFor(wanted, async () => (await phone.buttons()).find(isNext))).press('admin')
+      const button = await waitFor(wanted, async () => (await phone.buttons()).find(isNext))
+      earlier.add(button.card)
+      await button.press('admin')
     }
+  }
+
+  /** Also sends the form that the last button opens. */
+  async function follow(labels: string[], values: Record<string, string>, line?: string): Promise<void> {
+    await press(labels, line)
     await phone.submit(values)
   }
 
@@ -63,7 +70,7 @@ async function doMainJob(phone: Phone, { expect, onTestFinished }: TestContext):
     await waitFor(`the job of ${what}`, async () => (await phone.buttons()).every(({ id }) => id !== 'cancel'))
   }
 
-  await follow(['Join a host', 'Join pve3'], {})
+  await press(['Join a host', 'Join pve3'])
   await decide('admin', 'confirm')
   await finish('the join', () => pve1.config.corosync?.nodes.some(({ name }) => name === 'pve3'))
 
