@@ -9,6 +9,7 @@ import type { ChatAccount } from '../cluster/access/find-colleague.ts'
 import type { Team, TeamStore } from '../cluster/access/team.ts'
 import type { TeamRecord } from '../cluster/access/team-record.ts'
 import type { Config } from '../config.ts'
+import type { Log } from '../core/log.ts'
 import type { Services } from '../core/services.ts'
 import type { RecordCrypto } from '../engine/store/record-crypto.ts'
 import type { Redis } from '../engine/store/redis.ts'
@@ -46,10 +47,7 @@ export function withTeam(config: Config, team: Team): Config {
 }
 
 /** Asks Slack or Discord for accounts. Only the bot has their tokens. */
-export function createAccountSearch(
-  { chat }: Config,
-  log: { warn(about: object, text: string): void },
-): Services['searchAccounts'] {
+export function createAccountSearch({ chat }: Config, log: Pick<Log, 'warn'>): Services['searchAccounts'] {
   return (platform, nameOrId) =>
     withTimeLimit(searchTimeoutMs, searchAccounts(chat, platform, nameOrId)).catch((error: Error) => {
       log.warn({ platform, error: error.message }, 'an account could not be looked up')

@@ -6,6 +6,8 @@
  * lines, and keep values such as MAC addresses from turning into emoji. The types are the contract with the delivery of
  * cards, which retries a failed post unless the error is `gone`.
  */
+
+import { isAnswer } from '../core/cards/card-keys.ts'
 import type { Card } from '../core/cards/outbox.ts'
 import { defineTexts, type Language } from '../core/language.ts'
 import type { AttachedFile, Field, FormField, Message, Progress, State } from '../core/message.ts'
@@ -14,12 +16,6 @@ import { en } from '../text/en.ts'
 import { es } from '../text/es.ts'
 
 const progressBarLength = 20
-
-export interface Log {
-  info(about: object, text: string): void
-  warn(about: object, text: string): void
-  error(about: object, text: string): void
-}
 
 /** A card as the chat platforms get it. */
 export interface ShownCard extends Omit<Card, 'order'> {
@@ -110,12 +106,6 @@ export const protectFromEmoji = (text: string): string =>
   text.replace(/`[^`\n]+`|https?:\/\/\S+|[\w:](?:[\w:.@!=/+-]*[\w:])?/g, (word) =>
     hasEmojiCode(word) && !/^(?:`|https?:)/.test(word) ? `\`${word}\`` : word,
   )
-
-/**
- * Whether a card answers what somebody has just typed or clicked, which shows in the prefix of its key. Copies for
- * approvers have a `~` in their key.
- */
-export const isAnswer = ({ key }: Pick<ShownCard, 'key'>): boolean => /^[cr]-[^~]*$/.test(key)
 
 /**
  * The key under which a chat keeps the URL or token of a click on this card, which can change the card's own message.

@@ -10,6 +10,7 @@
  * id, so a repeat edits the same card, and a click that is not safe to repeat goes through `once`.
  */
 
+import { answerCardKey, originalCard, replyCardKey } from '../core/cards/card-keys.ts'
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import { Unavailable, UserError } from '../core/errors.ts'
 import { readButtonTimestamp } from '../core/guests/guest-identity.ts'
@@ -20,7 +21,6 @@ import type { Order } from '../core/order.ts'
 import { redact } from '../core/redact.ts'
 import type { Identity } from '../core/roles.ts'
 import { timestampMarkup } from '../core/time.ts'
-import { originalCard } from '../orders/approvals.ts'
 import { askClicks, withAskButton } from '../orders/ask-for-role.ts'
 import { decide } from '../orders/decisions.ts'
 import { findCreatingJob } from '../orders/dependencies.ts'
@@ -31,7 +31,7 @@ import { withLeadsOnError } from '../orders/lead.ts'
 import { notifyAfterWait } from '../orders/notify.ts'
 import { shortTitle } from '../orders/order-card.ts'
 import { readingOnce } from '../orders/read-once.ts'
-import { answerCardKey, readLocale, readOrder, tryReadLine } from '../orders/read-order.ts'
+import { readLocale, readOrder, tryReadLine } from '../orders/read-order.ts'
 import { explainPresentRefusal } from '../orders/schedule.ts'
 import { expandShortcut } from '../orders/shortcuts.ts'
 import { type NotePlace, startWaitingNote } from '../orders/waiting-note.ts'
@@ -209,7 +209,7 @@ export class Dispatch {
 
     const locale = await readLocale(clicked, this.#services)
     const { identity, target, card: thread, action } = clicked
-    const card = `r-${this.#services.hash(clicked.event)}`
+    const card = replyCardKey(this.#services.hash(clicked.event))
     const attempt: Attempt = { identity, target, thread, card, line: action, action, locale }
 
     const endNote = startWaitingNote(() => this.#placeNote(clicked, locale), this.#services)

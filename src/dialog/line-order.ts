@@ -5,6 +5,8 @@
  * question yet, so orders/dependencies.ts cannot see it. A later line therefore stays here until the earlier one has its
  * card, which takes as long as one plan. A line keeps its place if it is delivered again after a crash.
  */
+
+import { answerCardKey } from '../core/cards/card-keys.ts'
 import { CardStage } from '../core/cards/outbox.ts'
 import { UserError } from '../core/errors.ts'
 import { pause } from '../core/pause.ts'
@@ -22,7 +24,7 @@ import {
 } from '../core/work/subjects.ts'
 import type { DispatchServices, TypedLine } from '../orders/events.ts'
 import { shortTitle } from '../orders/order-card.ts'
-import { answerCardKey, readLocale, tryReadLine } from '../orders/read-order.ts'
+import { readLocale, tryReadLine } from '../orders/read-order.ts'
 import { type NotePlace, startWaitingNote } from '../orders/waiting-note.ts'
 import { errorMessage } from '../syntax/error-message.ts'
 import { readArguments } from '../syntax/parse.ts'

@@ -9,6 +9,8 @@
  *
  * The buttons Confirm and Approve carry the hash of the plan on their card. decisions.ts takes the clicks.
  */
+
+import { copyCardKey } from '../core/cards/card-keys.ts'
 import { CardStage } from '../core/cards/outbox.ts'
 import { type AbridgedPlan, abridgePlan, type Summarized } from '../core/cards/plan-summary.ts'
 import { approvalClasses, type ChangePlan } from '../core/command.ts'
@@ -30,12 +32,6 @@ import { toRoleScope } from './rights.ts'
 import { dueFields } from './schedule.ts'
 import { closeWaitNote, scheduleWaitEnd } from './solo-wait.ts'
 import { findTargetName, nameField } from './typed-name.ts'
-
-/**
- * An order that needs an approval is shown in all channels of its cluster. The key of such a copy is the key of the
- * requester's card, `~`, and a hash.
- */
-export const originalCard = (card: string): string => card.split('~')[0]!
 
 const minutesToDecide = ({ decisionTimeoutMs }: DispatchServices): number => Math.round(decisionTimeoutMs / 60_000)
 
@@ -264,7 +260,7 @@ export function listCopies({ order, plan }: PendingOrder, services: DispatchServ
   const { thread: _thread, ...withoutThread } = order
   return otherChannels(order, services).map((target) => ({
     ...withoutThread,
-    card: `${order.card}~${services.hash([target, plan])}`,
+    card: copyCardKey(order.card, services.hash([target, plan])),
     target,
     language: services.channels.languageOf(target) ?? order.language,
   }))

@@ -8,6 +8,7 @@
  * A `page` would not do: it wakes people, which a viewer may not, and cannot reach a group that holds a role.
  */
 
+import { answerCardKey, originalCard, replyCardKey } from '../core/cards/card-keys.ts'
 import { joinFirstNames } from '../core/cards/name-list.ts'
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import { isDirectMessage, type Speaker } from '../core/direct-messages.ts'
@@ -22,12 +23,11 @@ import { isComplete } from '../syntax/error-message.ts'
 import { assignArguments } from '../syntax/parse.ts'
 import { unwrapLine } from '../syntax/pasted.ts'
 import type { Conversation } from './alerts.ts'
-import { originalCard } from './approvals.ts'
 import { chooseCluster, takesCommands } from './choose-cluster.ts'
 import type { CardClicks, Click, DispatchServices } from './events.ts'
 import { executeLine } from './execute.ts'
 import { canMention } from './notify.ts'
-import { answerCardKey, readLine, readOrder } from './read-order.ts'
+import { readLine, readOrder } from './read-order.ts'
 import { toRoleScope } from './rights.ts'
 
 const texts = defineTexts({
@@ -258,7 +258,7 @@ async function reserveRequest(identity: Identity, line: string, services: Dispat
   const period = Math.floor(now() / (requestLimit.minutes * 60_000))
 
   for (let slot = 0; slot < requestLimit.count; slot++) {
-    const key = `r-${hash(['ask', person, period, slot])}`
+    const key = replyCardKey(hash(['ask', person, period, slot]))
     if (await conversations.claim(`${key}.line`, line)) return key
   }
   throw new UserError('asked-too-often', requestLimit)

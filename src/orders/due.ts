@@ -8,6 +8,8 @@
  * The key of that card follows from the job's own. So a job that is started again after a crash finds its question, and
  * neither asks twice nor runs without an answer.
  */
+
+import { orderCardKey } from '../core/cards/card-keys.ts'
 import { CardStage } from '../core/cards/outbox.ts'
 import type { RunPlan } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
@@ -72,7 +74,7 @@ export async function planOnAgreedNode(job: DueJob, services: DispatchServices):
 }
 
 /** The question gets a card of its own, because nobody looks at one from days ago. */
-const getQuestionCardKey = ({ card }: Order, { hash }: DispatchServices): string => `c-${hash([card, 'due'])}`
+const getQuestionCardKey = ({ card }: Order, { hash }: DispatchServices): string => orderCardKey(hash([card, 'due']))
 
 /** Whether the job has asked before a crash. Then only the answer may run it, whatever the plan is by now. */
 export const hasAsked = async (job: DueJob, services: DispatchServices): Promise<boolean> =>

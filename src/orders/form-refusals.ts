@@ -4,6 +4,8 @@
  *
  * The caller throws the refusal afterwards, so that the dispatcher audits it and answers the click.
  */
+
+import { replyCardKey } from '../core/cards/card-keys.ts'
 import { CardStage } from '../core/cards/outbox.ts'
 import { UserError } from '../core/errors.ts'
 import { defineTexts } from '../core/language.ts'
@@ -113,6 +115,6 @@ async function answerProgramsOnly(
     actions,
     replacedBy: order.card,
   }
-  const place = { card: `r-${services.hash(event)}`, thread: order.card, target, onlyTo: identity }
+  const place = { card: replyCardKey(services.hash(event)), thread: order.card, target, onlyTo: identity }
   await showOnCard({ ...order, ...place }, answer, CardStage.decided, services)
 }

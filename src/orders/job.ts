@@ -5,6 +5,8 @@
  * Roles are given per cluster and resource pool, and one list holds the jobs of all clusters. So each job is checked by
  * itself, and `findJob` reports one that a person may not see as unknown.
  */
+
+import { replyCardKey } from '../core/cards/card-keys.ts'
 import { CardStage } from '../core/cards/outbox.ts'
 import type { Caller } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
@@ -143,5 +145,5 @@ async function showLog(
   if (log.length > 0) message.log = log
   else message.text = common.logEmpty
 
-  await outbox.put({ key: `r-${hash(event)}`, target, thread, message, language, order: CardStage.final })
+  await outbox.put({ key: replyCardKey(hash(event)), target, thread, message, language, order: CardStage.final })
 }

@@ -5,7 +5,8 @@
  * Proxmox is not asked whether they exist; that happens when the order is planned. Only an exact command is accepted
  * here.
  */
-import { nameAnswerCard } from '../core/cards/block-cards.ts'
+
+import { answerCardKey } from '../core/cards/card-keys.ts'
 import { UserError } from '../core/errors.ts'
 import { type Language, type Locale, pickLanguage } from '../core/language.ts'
 import type { Target } from '../core/message.ts'
@@ -77,10 +78,6 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
   if (at !== undefined) order.dueAtMs = readDueAtMs(at, order, services)
   return order
 }
-
-/** The key of the card that answers an event; the same when the event is delivered again. */
-export const answerCardKey = ({ event }: Pick<TypedLine, 'event'>, { hash }: Pick<DispatchServices, 'hash'>): string =>
-  nameAnswerCard(event, hash)
 
 /** Language and time zone of a person: what they set, then the configuration, then the platform, then the channel. */
 export async function readLocale(

@@ -4,6 +4,8 @@
  * The end of the wait is an event that waits in the inbox, so it survives a restart. It is answered by a note below the
  * order's card, which has the same buttons as that card.
  */
+
+import { copyCardKey } from '../core/cards/card-keys.ts'
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import { interpolate } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
@@ -14,7 +16,7 @@ import { canMention } from './notify.ts'
 
 /** As for the copy of a card, a click on a key with `~` goes to the order before it. */
 const getNoteKey = ({ order, solo }: PendingOrder, { hash }: DispatchServices): string =>
-  `${order.card}~${hash(['solo', solo?.from])}`
+  copyCardKey(order.card, hash(['solo', solo?.from]))
 
 /** A confirmation that is delivered again schedules the same event, which the inbox stores once. */
 export async function scheduleWaitEnd(

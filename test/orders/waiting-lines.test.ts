@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { nameAnswerCard } from '../../src/core/cards/block-cards.ts'
+import { answerCardKey } from '../../src/core/cards/card-keys.ts'
 import type { Message } from '../../src/core/message.ts'
 import { RedisPendingOrders } from '../../src/engine/jobs/pending-orders.ts'
 import { Runs } from '../../src/engine/jobs/runs.ts'
@@ -29,7 +29,7 @@ async function type(line: string, user = 'operator', language?: string) {
 async function paste(lines: string[], user = 'operator') {
   const event = await bot.say(user, lines.map((line) => `/pve ${line}`).join('\n'))
   const events = lines.map((_, i) => (i === 0 ? event : `${event}#${i + 1}`))
-  return events.map((one) => nameAnswerCard(one, (value) => installation.recordCrypto.name(value)))
+  return events.map((one) => answerCardKey({ event: one }, { hash: (value) => installation.recordCrypto.name(value) }))
 }
 
 async function withWorker(work: () => Promise<unknown>) {

@@ -9,6 +9,7 @@ import { argumentHelp } from '../../chat/discord/argument-help.ts'
 import type { DiscordConnection } from '../../chat/discord/discord.ts'
 import { getShortPicker } from '../../chat/discord/layout.ts'
 import type { Config } from '../../config.ts'
+import { createCardKeys } from '../../core/cards/card-keys.ts'
 import { pickLanguage } from '../../core/language.ts'
 import { pause } from '../../core/pause.ts'
 import { steadyNow } from '../../core/time.ts'
@@ -136,7 +137,7 @@ async function connect(parts: Parts): Promise<DiscordConnection> {
     findRequester: async (job) => (await runtime.runs.record(job))?.requester,
     note,
     prepareForm: (click) => parts.forms.prepare(click),
-    cardOf: { said: (event) => `c-${recordCrypto.name(event)}`, clicked: (event) => `r-${recordCrypto.name(event)}` },
+    cardKeys: createCardKeys((event) => recordCrypto.name(event)),
     now: steadyNow,
     log,
   })

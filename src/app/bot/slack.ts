@@ -5,6 +5,7 @@
  * soon as the inbox starts. The connection that receives events is opened later, once there is an inbox to put them in.
  */
 import type { Config } from '../../config.ts'
+import { createCardKeys } from '../../core/cards/card-keys.ts'
 import { steadyNow } from '../../core/time.ts'
 import { type ChatSender, deliveryErrors } from '../../engine/messaging/delivery.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
@@ -53,10 +54,6 @@ export async function openSlack(parts: {
 
   const { log, recordCrypto } = runtime
   const { botToken, ...access } = config.chat.slack!
-  const cardOf = {
-    said: (event: string) => `c-${recordCrypto.name(event)}`,
-    clicked: (event: string) => `r-${recordCrypto.name(event)}`,
-  }
   const lookOf = createCardStyleGetter(config, lab)
   const readHome = new HomeReader(parts.services, runtime, lookOf).read
 
@@ -67,7 +64,7 @@ export async function openSlack(parts: {
     inbox,
     forms,
     note,
-    cardOf,
+    cardKeys: createCardKeys((event) => recordCrypto.name(event)),
     readHome,
     log,
   })

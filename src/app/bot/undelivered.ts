@@ -4,7 +4,8 @@
  * If the bot was never invited to `#ops`, for example, every alert for that channel is refused, and its readers take
  * the silence for good news. So admins get a direct message with the remedy, and the other channels get a warning.
  */
-import { isAnswer } from '../../chat/cards.ts'
+
+import { isAnswer } from '../../core/cards/card-keys.ts'
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { Message, Target } from '../../core/message.ts'

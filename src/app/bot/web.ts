@@ -12,6 +12,7 @@ import { type WebPorts, webChat } from '../../chat/web/server.ts'
 import { WebSignIn } from '../../cluster/access/web-sign-in.ts'
 import type { WindowSource } from '../../cluster/hosts/spare-nodes.ts'
 import type { Config, Environment } from '../../config.ts'
+import { orderCardKey } from '../../core/cards/card-keys.ts'
 import { pickLanguage } from '../../core/language.ts'
 import { isRoleAtLeast, roleToRequest } from '../../core/roles.ts'
 import { steadyNow } from '../../core/time.ts'
@@ -127,7 +128,7 @@ function createPorts({
       const role = await access.roleOf(identity, place)
       return role !== undefined || (await access.poolsOf(identity, place, 'viewer')).length > 0
     },
-    cardOf: (message) => `c-${recordCrypto.name(message)}`,
+    cardOf: (message) => orderCardKey(recordCrypto.name(message)),
     nameOf: (identity) => access.person(identity)?.name,
     insertPicture: (message) => runtime.pictures.insertInto(message),
     channelOf: async (card) => {

@@ -1,11 +1,13 @@
 /** Answers and refusals that the class gives by itself, without starting a student's lab. */
+
+import { answerCardKey, replyCardKey } from '../../core/cards/card-keys.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import type { Language } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import { guessCommand, readLocaleForLine } from '../../dialog/resolver/guess-line.ts'
 import { type NoticeArguments, type NoticeCode, refusal } from '../../features/course/classroom/notices.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
-import { answerCardKey, readLocale } from '../../orders/read-order.ts'
+import { readLocale } from '../../orders/read-order.ts'
 
 /** The first word of the command that a line orders, in English. Empty if it orders none. */
 export const findCommandGroup = (line: string, { catalogue }: DispatchServices): string =>
@@ -30,6 +32,6 @@ export async function refuse<Code extends NoticeCode>(
 ): Promise<void> {
   if ('text' in event) return answerLine(event, services, (language) => refusal(code, language, ...values))
   const { language } = await readLocale(event, services)
-  const card = { key: `r-${services.hash(event.event)}`, target: event.target, onlyTo: event.identity, language }
+  const card = { key: replyCardKey(services.hash(event.event)), target: event.target, onlyTo: event.identity, language }
   await services.outbox.put({ ...card, message: refusal(code, language, ...values), order: CardStage.waiting })
 }

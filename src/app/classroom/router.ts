@@ -5,6 +5,8 @@
  * course channel and the direct messages of an enrolled student are practice, except in the thread of a real alert. For
  * a click, the card decides. What belongs to the class goes to its own inbox, and everything else to the commands.
  */
+
+import { originalCard } from '../../core/cards/card-keys.ts'
 import type { Identity, Membership } from '../../core/roles.ts'
 import { findTypedAnswer } from '../../dialog/conversation/open-question.ts'
 import { Dispatch } from '../../dialog/dispatch.ts'
@@ -18,7 +20,6 @@ import {
 } from '../../features/course/classroom/conversation.ts'
 import type { Student } from '../../features/course/classroom/student.ts'
 import type { Teaching } from '../../features/course/classroom/teaching.ts'
-import { originalCard } from '../../orders/approvals.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { findCommandGroup, refuse } from './answers.ts'
 import { classPrefixOf, hostClass } from './hosting.ts'

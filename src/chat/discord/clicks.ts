@@ -129,7 +129,7 @@ export async function handleModalSubmit(interaction: ModalSubmitInteraction, por
 
   const event = eventOf(interaction)
   const text = completedLine(customId.slice(lineForm.length), values)
-  await acknowledgeAndStore(interaction, [ports.cardOf.said(event)], ports, () =>
+  await acknowledgeAndStore(interaction, [ports.cardKeys.forLine(event)], ports, () =>
     ports.inbox.said(typedLineOf(interaction, text)),
   )
 }
@@ -141,7 +141,7 @@ async function storeClick(
 ): Promise<void> {
   const event = eventOf(interaction)
   // A button that runs a command is answered as if the command had been typed.
-  const cards = [ports.cardOf.clicked(event), ports.cardOf.said(event), clickOn(click.card)]
+  const cards = [ports.cardKeys.forClick(event), ports.cardKeys.forLine(event), clickOn(click.card)]
   await acknowledgeAndStore(interaction, cards, ports, () =>
     ports.inbox.clicked({ event, ...callerOf(interaction), ...click }),
   )

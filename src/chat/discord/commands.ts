@@ -60,7 +60,7 @@ export async function handleSlashCommand(interaction: ChatInputCommandInteractio
 
   const event = eventOf(interaction)
   const text = path === freeText.command ? (values[freeText.option] ?? 'help') : formatLine(path, values)
-  await acknowledgeAndStore(interaction, [ports.cardOf.said(event)], ports, () =>
+  await acknowledgeAndStore(interaction, [ports.cardKeys.forLine(event)], ports, () =>
     ports.inbox.said(typedLineOf(interaction, text)),
   )
 }

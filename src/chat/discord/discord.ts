@@ -6,9 +6,10 @@
  * message twice, and the delivery of cards has its own schedule for retries.
  */
 import { Client, Events, GatewayIntentBits, Options, type RESTOptions, Status } from 'discord.js'
+import type { Log } from '../../core/log.ts'
 import type { Secret } from '../../core/secret.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
-import type { DeliveryErrors, FindRequester, GetCardStyle, Log } from '../cards.ts'
+import type { DeliveryErrors, FindRequester, GetCardStyle } from '../cards.ts'
 import { buildSlashDefinitions, freeTextDefinition } from './definitions.ts'
 import { InteractionTokens } from './interaction-tokens.ts'
 import type { ShortPicker } from './layout.ts'

@@ -5,7 +5,7 @@
  * called a card, whose key follows from the interaction's id. The sender looks the token up by that key. After a
  * restart the tokens are gone, and it falls back to a direct message or the channel.
  */
-import { firstCardOfBlock } from '../../core/cards/block-cards.ts'
+import { firstCardOfBlock } from '../../core/cards/card-keys.ts'
 
 /** An interaction that was acknowledged: its token can show messages to this one person for 15 minutes. */
 export interface OpenInteraction {

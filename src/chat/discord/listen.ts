@@ -4,11 +4,12 @@
  * channel in which the bot cannot answer, and otherwise passed to the handler of its kind.
  */
 import { GuildMemberFlags, type Interaction, MessageFlags } from 'discord.js'
+import type { CardKeys } from '../../core/cards/card-keys.ts'
+import type { Log } from '../../core/log.ts'
 import type { Message } from '../../core/message.ts'
 import type { OpenForm } from '../../dialog/forms.ts'
 import type { Click, TypedLine } from '../../orders/events.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
-import type { Log } from '../cards.ts'
 import { translate } from '../texts.ts'
 import type { ArgumentHelp } from './argument-help.ts'
 import { findObstacle } from './channel-access.ts'
@@ -28,8 +29,7 @@ export interface ListenPorts {
   note(click: Pick<Click, 'card' | 'identity' | 'target' | 'locales'>): Promise<OpenForm | undefined>
   /** The form that a `formButton` opens. */
   prepareForm(click: Click): Promise<OpenForm | undefined>
-  /** The cards that will answer an event. */
-  cardOf: { said(event: string): string; clicked(event: string): string }
+  cardKeys: CardKeys
   tokens: InteractionTokens
   membership: DiscordMembership
   /** The servers that are served. With an empty list, any server is. */

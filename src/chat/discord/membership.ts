@@ -6,6 +6,7 @@
  * for a minute, and each interaction refreshes the entry of its author.
  */
 import { type REST, Routes } from 'discord.js'
+import type { Log } from '../../core/log.ts'
 import type { Identity, Membership } from '../../core/roles.ts'
 import { AnswerCache } from '../answer-cache.ts'
 import { Code, isCode } from './errors.ts'
@@ -27,7 +28,7 @@ export interface MembershipOptions {
   rest: Pick<REST, 'get'>
   guilds: readonly string[]
   now: () => number
-  log: { warn(about: object, text: string): void }
+  log: Pick<Log, 'warn'>
 }
 
 /**

@@ -5,6 +5,7 @@
  * and without empty or false values, so both sides are reduced to the same keys before the comparison.
  */
 import { InteractionContextType, type REST, Routes } from 'discord.js'
+import type { Log } from '../../core/log.ts'
 import type { Definition } from './definitions.ts'
 
 /** Discord's integration type for an app that is installed in a server, not in a person's account. */
@@ -15,7 +16,7 @@ export interface Registration {
   /** Empty: all servers that the bot is in. */
   guilds: readonly string[]
   commands: readonly Definition[]
-  log: { info(about: object, text: string): void; error(about: object, text: string): void }
+  log: Pick<Log, 'info' | 'error'>
 }
 
 /** A server, or the application as a whole, with the commands that it should have. */

@@ -14,13 +14,13 @@
  */
 import { createHash } from 'node:crypto'
 import { ChannelType, Routes } from 'discord.js'
+import { isAnswer } from '../../core/cards/card-keys.ts'
 import { pushTitleOf } from '../../core/cards/push.ts'
 import {
   type DeliveryErrors,
   type FindRequester,
   findWaitingPerson,
   type GetCardStyle,
-  isAnswer,
   isTransientState,
   type ShownCard,
   toStub,

@@ -8,6 +8,7 @@
 import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { acceptLanguage, defineTexts, interpolate, type Language, pickLanguage } from '../../core/language.ts'
+import type { Log } from '../../core/log.ts'
 import { en } from '../../text/en.ts'
 import { es } from '../../text/es.ts'
 import { isOurHost, isOurOrigin } from './origin.ts'
@@ -32,7 +33,7 @@ interface SecretPorts {
   publicUrl: string
   /** The greatest length of a secret, which the error message names. */
   longest: number
-  log: { error(about: object, asText: string): void }
+  log: Pick<Log, 'error'>
 }
 
 /**

@@ -65,8 +65,8 @@ export function listenToButtons(app: App, ports: ListenPorts): void {
 }
 
 /** The URL lets the bot answer this click also in a channel where it may not post. */
-function keepResponseUrl(click: Click, body: BlockAction, { cardOf, responses }: ListenPorts): void {
-  const cards = [cardOf.said(click.event), cardOf.clicked(click.event)]
+function keepResponseUrl(click: Click, body: BlockAction, { cardKeys, responses }: ListenPorts): void {
+  const cards = [cardKeys.forLine(click.event), cardKeys.forClick(click.event)]
   // A card that only this person sees cannot be edited, so its next state needs a URL too.
   if (body.container.is_ephemeral) cards.push(click.card, clickOn(click.card))
 

@@ -6,9 +6,9 @@
  * retries and rate limiting, so the SDK's are switched off.
  */
 import { type Logger, LogLevel, webApi } from '@slack/bolt'
+import type { Log } from '../../core/log.ts'
 import type { Secret } from '../../core/secret.ts'
 import { steadyNow } from '../../core/time.ts'
-import type { Log } from '../cards.ts'
 import { SlackHealth } from './health.ts'
 import { SlackMembership } from './membership.ts'
 import { ResponseUrls } from './response-urls.ts'

@@ -5,7 +5,8 @@
  * unable to report that in Slack. So it is logged once with its remedy, and listed until the same call succeeds in that
  * channel.
  */
-import type { Log } from '../cards.ts'
+
+import type { Log } from '../../core/log.ts'
 import { classifyFailure, type Failure } from './failure.ts'
 
 /** Refusals that concern one message or one dialog, so there is nothing to repair. */

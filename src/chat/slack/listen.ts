@@ -6,9 +6,10 @@
  * that Quorum has no use for.
  */
 import type { App, webApi } from '@slack/bolt'
+import type { CardKeys } from '../../core/cards/card-keys.ts'
+import type { Log } from '../../core/log.ts'
 import type { Forms, OpenForm } from '../../dialog/forms.ts'
 import type { Click, TypedLine } from '../../orders/events.ts'
-import type { Log } from '../cards.ts'
 import { translate } from '../texts.ts'
 import { listenToButtons } from './buttons.ts'
 import { listenToDialogs, openDialog } from './dialogs.ts'
@@ -28,8 +29,7 @@ export interface ListenPorts {
   membership: SlackMembership
   health: SlackHealth
   responses: ResponseUrls
-  /** The cards that will answer an event. */
-  cardOf: { said(event: string): string; clicked(event: string): string }
+  cardKeys: CardKeys
   log: Log
 }
 
@@ -85,7 +85,7 @@ function listenToCommands(app: App, ports: ListenPorts): void {
       text: readTyped(command.text) || 'help',
       locales,
     }
-    responses.keep(ports.cardOf.said(typedLine.event), command.response_url, command.user_id)
+    responses.keep(ports.cardKeys.forLine(typedLine.event), command.response_url, command.user_id)
 
     try {
       await inbox.said(typedLine)

@@ -6,6 +6,7 @@
  * first. Groups are cached for two minutes, and the language for an hour.
  */
 import type { webApi } from '@slack/bolt'
+import type { Log } from '../../core/log.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Identity, Membership } from '../../core/roles.ts'
 import { AnswerCache } from '../answer-cache.ts'
@@ -30,7 +31,7 @@ interface Options {
   /** Which groups the configuration names. */
   names: { members: boolean; groups: boolean }
   now: () => number
-  log: { warn(about: object, text: string): void }
+  log: Pick<Log, 'warn'>
 }
 
 /**

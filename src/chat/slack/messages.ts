@@ -75,7 +75,7 @@ async function storeMessage(message: PersonMessage, id: string, command: string,
   }
   if (thread_ts !== undefined) typedLine.thread = threadKey(channel, thread_ts)
 
-  responses.keep(ports.cardOf.said(typedLine.event), undefined, user)
+  responses.keep(ports.cardKeys.forLine(typedLine.event), undefined, user)
   await inbox.said(typedLine).catch((error: Error) => {
     log.error({ error: error.message }, 'a message from Slack could not be stored')
     // Bolt has acknowledged the event already, so Slack does not deliver it again.

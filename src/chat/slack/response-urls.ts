@@ -4,7 +4,7 @@
  * Quorum answers asynchronously, with a message called a card, so the URL is remembered under the key of that card.
  * After a restart the URLs are gone, and `send` returns false.
  */
-import { firstCardOfBlock } from '../../core/cards/block-cards.ts'
+import { firstCardOfBlock } from '../../core/cards/card-keys.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { clickOn } from '../cards.ts'
 import type { Rendered } from './render.ts'

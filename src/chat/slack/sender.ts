@@ -9,6 +9,8 @@
  * People can type `/pve` where the bot may not post, such as in a private channel. A short answer then goes through the
  * command's `response_url`, and a job's card to the person's direct messages, whose channel ids begin with `D`.
  */
+
+import { isAnswer } from '../../core/cards/card-keys.ts'
 import { pushTitleOf } from '../../core/cards/push.ts'
 import { asksBack, iconOf, type Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -17,7 +19,6 @@ import {
   type FindRequester,
   findWaitingPerson,
   type GetCardStyle,
-  isAnswer,
   isTransientState,
   type ShownCard,
   toStub,

@@ -26,7 +26,7 @@ export interface SlackConnection {
   close(): Promise<void>
 }
 
-interface SlackOptions extends SlackAccess, Pick<ListenPorts, 'inbox' | 'forms' | 'note' | 'cardOf'> {
+interface SlackOptions extends SlackAccess, Pick<ListenPorts, 'inbox' | 'forms' | 'note' | 'cardKeys'> {
   appToken?: Secret | undefined
   signingSecret?: Secret | undefined
   clients: SlackClients

@@ -4,8 +4,8 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Logger, SocketModeReceiver } from '@slack/bolt'
+import type { Log } from '../../core/log.ts'
 import type { Secret } from '../../core/secret.ts'
-import type { Log } from '../cards.ts'
 import { callTimeoutMs, clientOptions } from './clients.ts'
 
 const firstRetryDelayMs = 500

@@ -3,7 +3,7 @@
  * a message with `onlyTo` is for that person alone, and the others need a role in the channel, except a person's own
  * lines and their answers. Without sign-in, all are visible.
  */
-import { firstCardOfBlock } from '../../core/cards/block-cards.ts'
+import { firstCardOfBlock } from '../../core/cards/card-keys.ts'
 import type { ListedMessage, Message } from '../../core/message.ts'
 import { ApiFault } from './api-fault.ts'
 import type { ChatMessage } from './page/wire.ts'

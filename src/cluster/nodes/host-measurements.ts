@@ -5,6 +5,8 @@
  * process has. The bot sends its question through a queue in Redis, and that worker answers. Both ends are in this
  * file.
  */
+
+import type { Log } from '../../core/log.ts'
 import type { HostMeasurements } from '../../core/services.ts'
 import { answerQuestions, type Installation, RemoteAnswers, type Topic } from '../../engine/messaging/remote-answers.ts'
 import type { Clusters } from '../../proxmox/port.ts'
@@ -18,7 +20,7 @@ interface Question {
 
 type MeasuringWorker = Installation & {
   look(cluster: string, names: readonly string[]): Promise<HostMeasurements>
-  log: { warn(about: object, text: string): void }
+  log: Pick<Log, 'warn'>
 }
 
 /** Runs in a worker that may log in on hosts, and measures them for the processes that may not. */

@@ -5,13 +5,13 @@
  * not reach past a correction that is still being understood. Its details follow before its answer is shown.
  */
 
+import { answerCardKey } from '../../core/cards/card-keys.ts'
 import { conversationLifetimeMs, type Turn } from '../../core/conversation.ts'
 import type { Locale } from '../../core/language.ts'
 import { offerCode } from '../../core/message.ts'
 import type { Order } from '../../core/order.ts'
 import { redact } from '../../core/redact.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
-import { answerCardKey } from '../../orders/read-order.ts'
 import { writeLine } from '../../syntax/write-line.ts'
 import { threadOfAnswer } from '../buttons/command-buttons.ts'
 import { splitOptions } from '../resolver/resolve-line.ts'

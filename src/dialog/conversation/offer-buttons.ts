@@ -7,6 +7,7 @@
  * An offer is answered once. A second tap must not add another 10 GB, also when two bot processes get the taps at once.
  */
 
+import { answerCardKey } from '../../core/cards/card-keys.ts'
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
@@ -14,7 +15,6 @@ import { type Action, asksBack, type Message, opensForm } from '../../core/messa
 import type { CardClicks, Click, DispatchServices } from '../../orders/events.ts'
 import { executeOrder } from '../../orders/execute.ts'
 import { showForm } from '../../orders/form.ts'
-import { answerCardKey } from '../../orders/read-order.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
 import { readButtonOrder, withClusterOf } from '../buttons/command-buttons.ts'
 import { nextCard } from '../resolver/cards.ts'

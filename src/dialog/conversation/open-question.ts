@@ -5,6 +5,7 @@
  * that comes from here is checked like any other.
  */
 
+import { answerCardKey } from '../../core/cards/card-keys.ts'
 import type { Card } from '../../core/cards/outbox.ts'
 import type { Turn } from '../../core/conversation.ts'
 import { UserError } from '../../core/errors.ts'
@@ -13,7 +14,7 @@ import { type Action, asksBack, offerCode, questionCode } from '../../core/messa
 import type { PendingOrder } from '../../core/order.ts'
 import { decide } from '../../orders/decisions.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
-import { answerCardKey, tryReadLine } from '../../orders/read-order.ts'
+import { tryReadLine } from '../../orders/read-order.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { emptyInventory } from '../resolver/entities.ts'

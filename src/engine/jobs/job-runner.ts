@@ -11,6 +11,7 @@
  */
 import { type Job, UnrecoverableError, WaitingError, type Worker } from 'bullmq'
 import { Cancelled, LostJob, Unavailable, UserError } from '../../core/errors.ts'
+import type { Log } from '../../core/log.ts'
 import { isForRoot } from '../../core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
 import type { Identity } from '../../core/roles.ts'
@@ -55,7 +56,7 @@ export interface JobRunnerOptions extends Planning {
   whyNotAllowed(record: JobRecord): Promise<UserError | undefined>
   /** Logs a bug and returns the id under which the log has it. */
   report(error: unknown, about: Record<string, unknown>): string
-  log: { info(about: object, text: string): void; error(about: object, text: string): void }
+  log: Pick<Log, 'info' | 'error'>
   /** Ended jobs according to the audit trail (all hosts). Without it only jobs that ended on this host are known. */
   auditedEnds?: Pick<AuditedJobEnds, 'of' | 'catchUp'>
   /** Jobs that have ended on this host. Without it, anyone who can write to Redis can run a job twice. */

@@ -11,6 +11,7 @@
 
 import { DelayedError } from 'bullmq'
 import { backoffMs } from '../../core/backoff.ts'
+import type { Log } from '../../core/log.ts'
 import type { Message } from '../../core/message.ts'
 import type { Loops } from '../loops/loops.ts'
 import { watchReconnect } from '../store/data-loss.ts'
@@ -74,7 +75,7 @@ export interface DeliveryOptions {
   present?(card: StoredCard): Promise<Message>
   /** Waits are so many times shorter, for tests that play hours. @default 1 */
   tempo?: number
-  log: { warn(about: object, text: string): void; error(about: object, text: string): void }
+  log: Pick<Log, 'warn' | 'error'>
 }
 
 const sweepIntervalMs = 5_000

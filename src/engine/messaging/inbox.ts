@@ -9,6 +9,7 @@
  * an old one.
  */
 import type { WriteAudit } from '../../core/audit.ts'
+import type { Log } from '../../core/log.ts'
 import { replaceTimestampMarks } from '../../core/time.ts'
 import type { Click, TypedLine } from '../../orders/events.ts'
 import { openQueue, type Queue, repeatAfterReconnect, startQueueWorker, type Worker } from '../store/queues.ts'
@@ -87,7 +88,7 @@ export function startInbox(options: {
   audit: WriteAudit
   now?: () => number
   dispatch: { handleLine(said: TypedLine): Promise<void>; click(clicked: Click): Promise<void> }
-  log: { error(about: object, text: string): void }
+  log: Pick<Log, 'error'>
 }): Worker<{ sealed: string }> {
   const worker = startQueueWorker<{ sealed: string }>(
     queueName,

@@ -9,7 +9,7 @@
  * whether people see the newest. Cards that wait are in a lane, a sorted set for each thread, so that they appear in
  * order. The Lua scripts keep a state that is stored during a delivery from being lost.
  */
-import { firstCardOfBlock } from '../../core/cards/block-cards.ts'
+import { firstCardOfBlock } from '../../core/cards/card-keys.ts'
 import type { Card, Outbox } from '../../core/cards/outbox.ts'
 import type { State } from '../../core/message.ts'
 import { openQueue, type Queue } from '../store/queues.ts'

@@ -6,6 +6,8 @@
  * must happen only once, or anybody who can write to Redis could have forged data signed. So the adoption is recorded
  * in the format mark, in a file on the host and in the audit trail.
  */
+
+import type { Log } from '../../core/log.ts'
 import { currentFormat, type FormatMark, formatKey, formatMark, refuseNewerFormat, StoreRefused } from './format.ts'
 import { findUnsignedRecords } from './format-1/adopt.ts'
 import { findSignedRecords } from './format-1/migrate.ts'
@@ -20,7 +22,7 @@ interface StoreOptions extends Migration {
   dataDir: string
   /** The audit trail tells a host that has never seen this store about an earlier migration. */
   audit: { hasMigration(): Promise<boolean>; addMigration(): Promise<void> }
-  log: { info(about: object, text: string): void; warn(about: object, text: string): void }
+  log: Pick<Log, 'info' | 'warn'>
 }
 
 /**

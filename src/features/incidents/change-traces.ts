@@ -6,6 +6,8 @@
  * says who asked for what and is edited as the job goes on. A trace's key is made from the order's card and the
  * channel, so repeating `begin` after a crash posts no second one.
  */
+
+import { isOrderCardKey } from '../../core/cards/card-keys.ts'
 import { isDirectMessage } from '../../core/direct-messages.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import type { Message, State, Target } from '../../core/message.ts'
@@ -83,7 +85,7 @@ export class ChangeTraces {
   async follow({ key, target, message, version }: StoredCard): Promise<void> {
     const { channels, outbox } = this.#options
     const allChannels = channels.taken() ?? []
-    const mayBeOrderInDirectMessage = key.startsWith('c-') && !allChannels.includes(target)
+    const mayBeOrderInDirectMessage = isOrderCardKey(key) && !allChannels.includes(target)
     if (!mayBeOrderInDirectMessage) return
 
     for (const channel of new Set(allChannels)) {

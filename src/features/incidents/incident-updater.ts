@@ -15,6 +15,7 @@ import type { WriteAudit } from '../../core/audit.ts'
 import type { Outbox } from '../../core/cards/outbox.ts'
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { type Expectation, findWholeClusterChange } from '../../core/expected.ts'
+import type { Log } from '../../core/log.ts'
 import { pause } from '../../core/pause.ts'
 import { steadyNow } from '../../core/time.ts'
 import { type Loops, type RunningLoop, stopAll } from '../../engine/loops/loops.ts'
@@ -71,7 +72,7 @@ interface Options {
   incidentNow(): number
   /** The simulator's clock, in milliseconds. Without it, Proxmox's clock is ours plus the skew that the watcher measures. */
   clusterTime?: (() => number) | undefined
-  log: { error(about: object, text: string): void }
+  log: Pick<Log, 'error'>
 }
 
 const maxEventsPerBatch = 500

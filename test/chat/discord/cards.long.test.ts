@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { deliveryErrors, Gone, Throttled } from '../../../src/engine/messaging/delivery.ts'
 import { buttonsIn, textOf } from '../../stand-ins/discord/index.ts'
-import { adapter, cardOf, isClean } from './fixture.ts'
+import { adapter, cardKeys, isClean } from './fixture.ts'
 
 const inGeneral = { user: 'ana', channel: 'general' }
 const running: Message = { title: 'Start web1', state: 'running', actions: [{ id: 'cancel', label: 'Cancel' }] }
@@ -24,7 +24,7 @@ describe('what people see', () => {
     await discord.slash('vm start', { guest: 'web1' }, inGeneral)
     await discord.until(() => said.length === 1)
     expect(discord.ephemerals('ana')).toHaveLength(1)
-    const shown = card(running, { key: cardOf.said(said[0]!.event) })
+    const shown = card(running, { key: cardKeys.forLine(said[0]!.event) })
     const posted = await sender.post(shown, false, undefined)
     await discord.until(() => discord.ephemerals('ana').length === 0)
     const [message] = discord.messages('general')
@@ -66,7 +66,7 @@ describe('what people see', () => {
     await discord.slash('vm start', { guest: 'web1' }, inGeneral)
     await discord.until(() => said.length === 1)
     const onlyTo = `discord:${discord.users.ana}`
-    const alone = { ...card(refused, { key: cardOf.said(said[0]!.event), onlyTo }), language: 'es' as const }
+    const alone = { ...card(refused, { key: cardKeys.forLine(said[0]!.event), onlyTo }), language: 'es' as const }
     await sender.post(alone, false, undefined)
     expect(discord.ephemerals('ana').map(textOf)[0]).toContain('SIMULADO')
     await sender.post({ ...alone, key: 'c-older' }, false, undefined)
@@ -79,7 +79,7 @@ describe('what people see', () => {
     await discord.slash('vm start', { guest: 'web1' }, inGeneral)
     await discord.until(() => said.length === 1)
     const onlyTo = `discord:${discord.users.ana}`
-    const first = card(refused, { key: cardOf.said(said[0]!.event), onlyTo })
+    const first = card(refused, { key: cardKeys.forLine(said[0]!.event), onlyTo })
     const posted = await sender.post(first, false, undefined)
     expect(discord.ephemerals('ana').map(textOf)).toEqual(['**⛔ /vm stop**\nYou may not.\n→ Ask ana'])
     expect(await sender.edit({ ...first, message: done }, posted, undefined)).toBe(posted)
@@ -88,7 +88,7 @@ describe('what people see', () => {
     const root = await sender.post(card(running), false, undefined)
     await discord.click({ user: 'ana', message: discord.messages('general')[0]!, button: 'Cancel' })
     await discord.until(() => clicked.length === 1)
-    const key = cardOf.clicked(clicked[0]!.event)
+    const key = cardKeys.forClick(clicked[0]!.event)
     await sender.post({ ...first, key, thread: 'c-1' }, false, root)
     expect(discord.ephemerals('ana')).toHaveLength(2)
     expect(discord.messages('general')).toHaveLength(1)
@@ -99,7 +99,7 @@ describe('what people see', () => {
     const { discord, sender, said, card } = await adapter()
     await discord.slash('vm start', { guest: 'web1' }, inGeneral)
     await discord.until(() => said.length === 1)
-    const reading = card(running, { key: cardOf.said(said[0]!.event) })
+    const reading = card(running, { key: cardKeys.forLine(said[0]!.event) })
     const posted = await sender.post(reading, false, undefined)
     await discord.until(() => discord.ephemerals('ana').length === 0)
     const onlyTo = `discord:${discord.users.ana}`
@@ -118,7 +118,7 @@ describe('what people see', () => {
     await discord.slash('vm start', { guest: 'web1' }, inGeneral)
     await discord.until(() => said.length === 1)
     advance(16 * 60_000)
-    const shown = card(refused, { key: cardOf.said(said[0]!.event), onlyTo })
+    const shown = card(refused, { key: cardKeys.forLine(said[0]!.event), onlyTo })
     await sender.post(shown, false, undefined)
     const restarted = card(refused, { key: 'c-older', onlyTo })
     await sender.post(restarted, false, undefined)
@@ -131,7 +131,7 @@ describe('what people see', () => {
     const { discord, sender, said, advance, card } = await adapter()
     await discord.slash('vm start', { guest: 'web1' }, inGeneral)
     await discord.until(() => said.length === 1)
-    const shown = card(running, { key: cardOf.said(said[0]!.event) })
+    const shown = card(running, { key: cardKeys.forLine(said[0]!.event) })
     const posted = await sender.post(shown, false, undefined)
     advance(5 * 3_600_000)
     await sender.edit({ ...shown, message: done }, posted, undefined)
@@ -248,7 +248,7 @@ test('a person who waits for an answer that Discord refuses in every form is tol
   discord.error('create_message', 200000, 2)
   discord.error('update_original_webhook_message', 200000, 2)
 
-  const answer = card(done, { key: cardOf.said(said[0]!.event) })
+  const answer = card(done, { key: cardKeys.forLine(said[0]!.event) })
   await expect(sender.post(answer, false, undefined)).rejects.toBeInstanceOf(Gone)
   expect(discord.ephemerals('ana').map(textOf)).toEqual([expect.stringContaining('automatic moderation')])
 })
@@ -340,7 +340,7 @@ describe.each(['at once', 'after an interim card'])('a private answer %s, whose 
     await discord.until(() => said.length === 1 && discord.ephemerals('ana').length === 1)
     advance(16 * 60_000)
 
-    const interim = card(running, { key: cardOf.said(said[0]!.event) })
+    const interim = card(running, { key: cardKeys.forLine(said[0]!.event) })
     const answer = { ...interim, message: grades, onlyTo: `discord:${discord.users.ana}` }
     const posted = await (when === 'at once'
       ? sender.post(answer, false, undefined)

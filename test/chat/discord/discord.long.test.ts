@@ -6,7 +6,7 @@ import type { FormField, Message } from '../../../src/core/message.ts'
 import { Catalogue } from '../../../src/syntax/catalogue.ts'
 import { titleAct } from '../../../src/syntax/labels/act-titles.ts'
 import { buttonsIn, type DiscordStandIn, textOf } from '../../stand-ins/discord/index.ts'
-import { adapter, cardOf, catalogue, isClean } from './fixture.ts'
+import { adapter, cardKeys, catalogue, isClean } from './fixture.ts'
 
 const inGeneral = { user: 'ana', channel: 'general' }
 /** Which storage is only asked for in this kind of drill. */
@@ -241,7 +241,7 @@ describe('what people do', () => {
     discord.error('create_interaction_response', 10062)
     await discord.slash('status', {}, inGeneral)
     await discord.until(() => said.length === 1)
-    await sender.post(card(done, { key: cardOf.said(said[0]!.event) }), false, undefined)
+    await sender.post(card(done, { key: cardKeys.forLine(said[0]!.event) }), false, undefined)
     expect(discord.messages('general').map(textOf)).toEqual(['**✅ Start web1**'])
     expect(discord.violations.splice(0)).toEqual(['interaction status: no response within 200 ms'])
     expect(logged).toEqual([])

@@ -2,6 +2,7 @@ import { expect, onTestFinished } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { argumentHelp } from '../../../src/chat/discord/argument-help.ts'
 import { connectDiscord, type DiscordConnection, discordMembership } from '../../../src/chat/discord/discord.ts'
+import { createCardKeys } from '../../../src/core/cards/card-keys.ts'
 import type { Message } from '../../../src/core/message.ts'
 import type { ProxmoxPort } from '../../../src/core/ports.ts'
 import { Access } from '../../../src/core/roles.ts'
@@ -61,7 +62,7 @@ export interface Adapter {
   advance(ms: number): void
 }
 
-export const cardOf = { said: (event: string) => `c-${event}`, clicked: (event: string) => `r-${event}` }
+export const cardKeys = createCardKeys((event) => event)
 
 /** The adapter on the real discord.js, connected to a stand-in; ana is an operator by her role, eva has none. */
 export async function adapter(
@@ -115,7 +116,7 @@ export async function connect(
     findRequester: async () => requester && `discord:${discord.users[requester]}`,
     prepareForm: async () => undefined,
     note: async () => undefined,
-    cardOf,
+    cardKeys,
     now,
     log,
     argumentHelp: argumentHelp({

@@ -11,6 +11,7 @@
 
 import { createScope } from '../../../cluster/nodes/ownership.ts'
 import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
+import { copyCardKey } from '../../../core/cards/card-keys.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { wholeJobId } from '../../../core/worker.ts'
 import { draw } from '../../../features/charts/draw.ts'
@@ -139,7 +140,7 @@ export function openDrills(
       for (const other of posts(cluster).filter((post) => post.target !== target)) {
         const { language } = other.renderContext
         const card = eventCard(event, other.renderContext)
-        const key = `${drill}~${recordCrypto.name(other.target).slice(0, 8)}`
+        const key = copyCardKey(drill, recordCrypto.name(other.target).slice(0, 8))
         await outbox.put({ key, target: other.target, language, message: card, order })
       }
     },

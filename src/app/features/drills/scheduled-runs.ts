@@ -10,6 +10,7 @@
  */
 
 import type { Config } from '../../../config.ts'
+import { orderCardKey } from '../../../core/cards/card-keys.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import type { OrderedJob } from '../../../core/order.ts'
 import type { JobService } from '../../../engine/jobs/job-service.ts'
@@ -114,7 +115,7 @@ export function openScheduledRuns<S extends Schedule>(
       tz,
       line,
       id: `j-${id}`,
-      card: `c-${id}`,
+      card: orderCardKey(id),
       path: `${kind.group} schedule`,
       values: {},
       askedAt: at,

@@ -5,6 +5,7 @@
  * once however many workers look. After the last attempt the copy remains a finding of `health`.
  */
 
+import { orderCardKey } from '../../../core/cards/card-keys.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { OrderedJob } from '../../../core/order.ts'
@@ -44,7 +45,7 @@ async function orderDeletion(context: WorkerContext, cluster: string, { order, .
     ...order,
     cluster,
     id: `j-${id}`,
-    card: `c-${id}`,
+    card: orderCardKey(id),
     worker: 'restore-test-cleanup',
     payload: copy,
     path: 'backup verify',

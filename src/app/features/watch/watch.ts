@@ -6,6 +6,7 @@
  * comparison after a crash.
  */
 import type { Config } from '../../../config.ts'
+import type { Log } from '../../../core/log.ts'
 import { steadyNow } from '../../../core/time.ts'
 import type { OwnWork } from '../../../core/work/own-work.ts'
 import { openCounterStore, withCounterReadings } from '../../../features/usage/counters.ts'
@@ -51,7 +52,7 @@ export function createWatcher(parts: {
   clock: { now(): number; steady(): number }
   /** The simulator's clock, in milliseconds. Without it, the clock skew is measured with the HA manager's timestamps. */
   clusterTime?: (() => number) | undefined
-  warn(about: object, text: string): void
+  warn: Log['warn']
   onUnwatched?: ((period: UnwatchedPeriod) => Promise<void>) | undefined
   /** The id of the client's token, for the advice when Proxmox refuses it. */
   token?: string | undefined

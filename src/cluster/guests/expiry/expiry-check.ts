@@ -9,6 +9,8 @@
  * it, so the two are compared first. A reminder is updated only after its message or job is stored. A crash in between
  * repeats that, but with the same key, so no second message or job results.
  */
+
+import { orderCardKey } from '../../../core/cards/card-keys.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { UserError } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
@@ -151,7 +153,7 @@ async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: D
   const strings = services.strings[order.language]
   const shutdown: Order = {
     ...order,
-    card: `c-${services.hash(['expired', order.card, vmid])}`,
+    card: orderCardKey(services.hash(['expired', order.card, vmid])),
     path: 'vm shutdown',
     values: { guest: String(vmid), timeout: '180', force: 'true' },
     line: `vm shutdown ${vmid} timeout:180 force:true`,

@@ -9,6 +9,7 @@
 import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { z } from 'zod'
+import type { Log } from '../../../core/log.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import type { Release } from './answer-file.ts'
 
@@ -28,7 +29,7 @@ export interface InstallPorts {
   ask(token: string, machine: Machine, from: string): Promise<{ answer: string } | { refused: Refusal }>
   /** The installation has ended. False when none was expected. */
   installed(token: string, machine: Machine, address: string | undefined): Promise<boolean>
-  log: { error(about: object, text: string): void }
+  log: Pick<Log, 'error'>
 }
 
 const maxBodyBytes = 256 * 1024

@@ -6,6 +6,8 @@
  * the bot process has the chat tokens. So the worker asks through a queue in Redis and the bot answers; both ends are
  * in this file.
  */
+
+import type { Log } from '../../../core/log.ts'
 import type { Identity, Membership } from '../../../core/roles.ts'
 import {
   answerQuestions,
@@ -19,7 +21,7 @@ const topic: Topic = { queue: 'membership', freshMs: 5 * 60_000, waitMs: 15_000,
 
 type AnsweringBot = Installation & {
   membership: Membership
-  log: { warn(about: object, text: string): void }
+  log: Pick<Log, 'warn'>
 }
 
 /** Runs in the bot, which holds the chat tokens, and tells the other processes who is in which chat group. */

@@ -5,6 +5,7 @@
  * `runs`, with other names for the outcomes and for the reasons to skip a run.
  */
 import { z } from 'zod'
+import { orderCardKey } from '../../../core/cards/card-keys.ts'
 import type { Fields } from './fields.ts'
 import { upgradeApprovedEffects } from './jobs.ts'
 
@@ -57,7 +58,7 @@ function upgradeOutcome(stored: unknown, schedule: Fields, dueAt: number): Field
   const { how: _how, job: id, ...plan } = outcome
   const { cluster, requester, approvedBy, approvedIn, target, language, tz, line, order: payload } = schedule
   const order = {
-    card: `c-${id.slice(2)}`,
+    card: orderCardKey(id.slice(2)),
     path: 'drill schedule',
     values: {},
     line,

@@ -8,6 +8,7 @@
  */
 import { readBootProgress } from '../../../cluster/nodes/boot.ts'
 import { bootLimitMs } from '../../../core/evidence/node-boot.ts'
+import type { Log } from '../../../core/log.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { pause } from '../../../core/pause.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
@@ -72,7 +73,7 @@ interface Options {
   about: object
   /** Called repeatedly, so doing it twice must do no harm. */
   restore: DirectRestore
-  log: { warn(about: object, text: string): void }
+  log: Pick<Log, 'warn'>
 }
 
 /**

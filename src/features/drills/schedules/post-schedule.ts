@@ -6,6 +6,8 @@
  * made of the schedule, the time of the run and the channel, so a call that is repeated after a crash posts nothing
  * new. `order` keeps an earlier stage from overwriting a later one.
  */
+
+import { copyCardKey } from '../../../core/cards/card-keys.ts'
 import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import type { Message, Target } from '../../../core/message.ts'
 import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
@@ -40,7 +42,7 @@ export function postSchedules({
   }
 
   const toCardKey = (schedule: DrillSchedule, at: number, target: Target) =>
-    `${announcementId(schedule, at)}~${makeId(target).slice(0, 8)}`
+    copyCardKey(announcementId(schedule, at), makeId(target).slice(0, 8))
 
   const putCards = async (
     schedule: DrillSchedule,

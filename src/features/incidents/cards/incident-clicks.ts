@@ -6,6 +6,8 @@
  * still suggests it, and a double click on Acknowledge does not press the button that takes its place. Each change
  * carries the id of the chat event, so a click that is delivered again after a crash is applied once.
  */
+
+import { isOrderCardKey } from '../../../core/cards/card-keys.ts'
 import { UserError } from '../../../core/errors.ts'
 import { interpolate, type Locale } from '../../../core/language.ts'
 import { lineOfAction, type Target } from '../../../core/message.ts'
@@ -172,7 +174,7 @@ function isDoubleClickOnNextButton({ timeline }: Incident, { identity, action, e
   if (lastOwnEntry?.act?.kind !== 'ack' || action === 'ack' || lastOwnEntry.act.once === event) return false
 
   // A typed acknowledgement has the key of the card that answered it.
-  const wasTyped = lastOwnEntry.act.once?.startsWith('c-') === true
+  const wasTyped = isOrderCardKey(lastOwnEntry.act.once ?? '')
   return !wasTyped && Math.abs(now - Date.parse(lastOwnEntry.at)) < doubleClickMs
 }
 

@@ -10,6 +10,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto'
 import type { Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { z } from 'zod'
+import type { Log } from '../../../core/log.ts'
 import type { Secret } from '../../../core/secret.ts'
 
 const maxAgentIdLength = 64
@@ -109,7 +110,7 @@ export function pagerHook(
   app: Hono,
   secret: Secret,
   onAction: (action: PagerUserAction) => Promise<void>,
-  log: { info(text: string): void },
+  log: Pick<Log, 'info'>,
 ): void {
   app.post('/hooks/pager', bodyLimit({ maxSize: maxWebhookBytes }), async (c) => {
     const body = await c.req.text()
@@ -117,7 +118,7 @@ export function pagerHook(
 
     const action = readAction(body)
     if (action) await onAction(action)
-    else log.info('a webhook of the pager was ignored: it is no action of a person on an alert of Quorum')
+    else log.info({}, 'a webhook of the pager was ignored: it is no action of a person on an alert of Quorum')
     return c.body(null, 202)
   })
 }

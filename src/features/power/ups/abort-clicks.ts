@@ -6,6 +6,8 @@
  * abort the present one. The person needs the role `operator`; for an incident, having it in one of the incident's
  * channels is enough.
  */
+
+import { replyCardKey } from '../../../core/cards/card-keys.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { isRoleAtLeast } from '../../../core/roles.ts'
 import type { CardClicks, Click, DispatchServices } from '../../../orders/events.ts'
@@ -34,7 +36,7 @@ export const abortClicks: CardClicks = async (clicked, { language }, services) =
     const answer = await services.upsCountdowns.abort({ cluster, beganAtMs, who: identity, target, card }, language)
 
     const message = { ...answer, thread: card }
-    const key = `r-${services.hash(event)}`
+    const key = replyCardKey(services.hash(event))
     await services.outbox.put({ key, target, thread: card, cluster, language, message, order: CardStage.final })
   }
   return { line: 'cancel', isRepeatable: true, take }

@@ -7,6 +7,7 @@
  * audit entry.
  */
 import type { AuditTrail, WriteAudit } from '../../../core/audit.ts'
+import { orderCardKey } from '../../../core/cards/card-keys.ts'
 import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import { interpolate, type Locale } from '../../../core/language.ts'
 import type { Target } from '../../../core/message.ts'
@@ -108,7 +109,7 @@ export class RuleJobs {
       ...place,
       id,
       cluster,
-      card: id.replace(/^j-/, 'c-'),
+      card: orderCardKey(id.replace(/^j-/, '')),
       worker: `cluster-${order.kind}`,
       payload: { orderedBy: 'ups' },
       path: `cluster ${order.kind}`,

@@ -10,6 +10,8 @@
  * A crash after the server has accepted a message sends it again with the same id. ntfy then replaces the first copy,
  * and Pushover's copies are cancelled together by that id. Each result is recorded only once.
  */
+
+import type { Log } from '../../../../core/log.ts'
 import type { Secret } from '../../../../core/secret.ts'
 import type { RecordCrypto } from '../../../../engine/store/record-crypto.ts'
 import type { Notification } from '../../incidents.ts'
@@ -59,7 +61,7 @@ export interface StepOptions {
   contactsOf(person: string): PushContacts
   pushover: Pushover | undefined
   now(): number
-  log: { warn(about: object, text: string): void }
+  log: Pick<Log, 'warn'>
 }
 
 /** Pushover allows a receipt to be polled, and a failed request to be repeated, no sooner than this. */

@@ -1,0 +1,6 @@
+/** The log of a process, in the shape of pino's logger: `log.warn({ node, error }, 'The node was not measured')`. */
+export interface Log {
+  info(fields: object, message: string): void
+  warn(fields: object, message: string): void
+  error(fields: object, message: string): void
+}
