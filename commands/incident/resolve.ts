@@ -1,8 +1,8 @@
 /**
  * Resolves an incident. Its problems send no more alerts; a new problem opens another incident.
  *
- * An incident groups the problems that Quorum has seen in a cluster, and normally resolves itself when they are over.
- * Resolving it by hand while something is still broken silences a real problem, so that needs a confirmation.
+ * An incident normally resolves itself when its problems are over. Resolving it by hand while something is still broken
+ * silences a real problem, so that needs a confirmation.
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'

@@ -1,9 +1,9 @@
 /**
  * Removes a job from the queue, or keeps a running one from making further changes.
  *
- * A job is Quorum's unit of work, and may start several Proxmox tasks, each identified by a UPID. For a job that has
- * begun, this command only asks for the cancellation, so its answer claims no stop. The worker process stops the task
- * or follows it to its end, and the job's own card shows the result.
+ * A job may start several Proxmox tasks, each identified by a UPID. For a job that has begun, this command only asks
+ * for the cancellation, so its answer claims no stop. The worker process stops the task or follows it to its end, and
+ * the job's own card shows the result.
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'

@@ -1,9 +1,8 @@
 /**
  * Builds the `Runtime`: the connections, stores and settings that every bot and worker needs.
  *
- * The processes share no memory. They exchange lines, jobs and cards (the chat messages that Quorum edits as work goes
- * on) through Redis, and sign what they store with the installation's key, so that write access to Redis is not enough
- * to forge a job.
+ * The processes share no memory. They exchange lines, jobs and cards through Redis, and sign what they store with the
+ * installation's key, so that write access to Redis is not enough to forge a job.
  *
  * A start has two steps. `connectRuntime` does not wait for Redis, so that the process can raise an alarm if Redis is
  * down. `loadStore` then waits for it and migrates its data. Each student of a class gets a runtime too, from

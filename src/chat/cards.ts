@@ -1,6 +1,6 @@
 /**
- * What Slack and Discord share in showing a card, which is a message that Quorum edits whenever its state changes. For
- * example, `vm start web1` has one card that goes from queued through running to done.
+ * What Slack and Discord share in showing a card. For example, `vm start web1` has one card that goes from queued
+ * through running to done.
  *
  * Both platforms limit the length of a message and read markup in its text. The helpers here shorten logs by whole
  * lines, and keep values such as MAC addresses from turning into emoji. The types are the contract with the delivery of

@@ -3,7 +3,7 @@
  *
  * A value can have a "mark": a tone (good, bad, …), which becomes a coloured dot, and a percentage, which becomes a
  * bar. For example, memory at 60 % gets the bar `▰▰▰▱▱` before its text. There are also helpers for tables where there
- * is no room for columns, and for when a platform refuses the layout of a card (a message of Quorum).
+ * is no room for columns, and for when a platform refuses the layout of a card.
  */
 import type { Language } from '../core/language.ts'
 import { type Field, type Mark, type Message, toneIcons } from '../core/message.ts'

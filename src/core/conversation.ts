@@ -1,8 +1,8 @@
 /**
  * What is remembered of a person's last lines in a channel, so that "reboot it" or "no, web2" can be understood.
  *
- * A turn holds a command, its words and the key of the card (chat message) that answered them. It holds no rights and no decision: names are
- * looked up again with the person's role, and whether a question is still open is read from its card.
+ * A turn holds a command, its words and the key of the card that answered them. It holds no rights and no decision:
+ * names are looked up again with the person's role, and whether a question is still open is read from its card.
  */
 import type { Speaker } from './direct-messages.ts'
 import type { Language } from './language.ts'

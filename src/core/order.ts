@@ -1,9 +1,9 @@
 /**
  * The data that a command becomes on its way from the chat to a worker.
  *
- * A typed line is read into an `Order`. While it waits for other work, a form, a confirmation or an approval, it is part of a
- * `PendingOrder`. Once agreed, it is queued as an `OrderedJob`, which adds what the command's plan has decided. Its
- * card is the one chat message that shows all of this.
+ * A typed line is read into an `Order`. While it waits for other work, a form, a confirmation or an approval, it is
+ * part of a `PendingOrder`. Once agreed, it is queued as an `OrderedJob`, which adds what the command's plan has
+ * decided.
  *
  * Pending orders and jobs are stored in Redis, so renaming a key needs a migration.
  */

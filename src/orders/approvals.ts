@@ -2,10 +2,10 @@
  * Asks people to agree to a risky plan: the requester confirms it, and then others approve it if the configuration says
  * so.
  *
- * The question is shown on the card (chat message) of the order, which is the command that the requester typed. A
- * request for approval is also copied to the cluster's other channels, each in its language. If nobody else could
- * approve, the configuration may let the requester decide alone ("solo"): by typing the name of the target
- * (typed-name.ts), or by confirming again after an announced wait (solo-wait.ts).
+ * The question is shown on the card of the order. A request for approval is also copied to the cluster's other
+ * channels, each in its language. If nobody else could approve, the configuration may let the requester decide alone
+ * ("solo"): by typing the name of the target (typed-name.ts), or by confirming again after an announced wait
+ * (solo-wait.ts).
  *
  * The buttons Confirm and Approve carry the hash of the plan on their card. decisions.ts takes the clicks.
  */

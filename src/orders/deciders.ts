@@ -1,6 +1,5 @@
 /**
- * Checks who may press the buttons of an order (a typed command) that waits for its form, a confirmation or an
- * approval.
+ * Checks who may press the buttons of an order that waits for its form, a confirmation or an approval.
  *
  * Everybody in the channel sees the same buttons, so each click is checked here, with the role that the person holds
  * now. An approval must come from a second human: two accounts on different chat platforms count as two people only if

@@ -1,5 +1,5 @@
 /**
- * Takes the clicks on an order (a typed command) that waits: for its form, a confirmation or approvals.
+ * Takes the clicks on an order that waits: for its form, a confirmation or approvals.
  *
  * The cluster can change while people decide. So each confirmation or approval plans the order again, and counts only
  * if the plan is still the one on the card. Otherwise the card shows the new plan and asks again.

@@ -1,6 +1,5 @@
 /**
- * Finds the work that an order (a typed command) must wait for, because its plan would otherwise see a cluster that is
- * about to change.
+ * Finds the work that an order must wait for, because its plan would otherwise see a cluster that is about to change.
  *
  * That is anybody's unfinished job on the same subjects (core/work/subjects.ts), the requester's own earlier orders that
  * still wait, and the lines before it in a pasted block. A question that somebody else has left open holds nobody back.

@@ -1,5 +1,5 @@
 /**
- * Reads the `at:` of an order (a typed command), as in `vm stop web1 at:22:00`, and refuses orders that cannot wait.
+ * Reads the `at:` of an order, as in `vm stop web1 at:22:00`, and refuses orders that cannot wait.
  *
  * Only a job can be scheduled, and only if it will need nobody: at its time, no one may be there to type a password or
  * paste a command.

@@ -2,8 +2,8 @@
  * Decides whether a scheduled job, such as `vm stop web1 at:22:00`, still runs when its time has come.
  *
  * People agreed to its plan hours or days ago. It runs unless it is late, its plan has changed, or it needs more
- * approvals by now. In those cases the job ends without a change, and a new card (chat message) asks the requester
- * whether to run it now.
+ * approvals by now. In those cases the job ends without a change, and a new card asks the requester whether to run it
+ * now.
  *
  * The key of that card follows from the job's own. So a job that is started again after a crash finds its question, and
  * neither asks twice nor runs without an answer.

@@ -1,6 +1,5 @@
 /**
- * Finds jobs for the people who may see them, and takes the clicks on a job's card (its chat message): Cancel, Retry,
- * Log.
+ * Finds jobs for the people who may see them, and takes the clicks on a job's card: Cancel, Retry, Log.
  *
  * Roles are given per cluster and resource pool, and one list holds the jobs of all clusters. So each job is checked by
  * itself, and `findJob` reports one that a person may not see as unknown.

@@ -1,6 +1,5 @@
 /**
- * Puts a lead at the top of a command's card (its chat message): something that matters more than the answer itself,
- * such as a power cut.
+ * Puts a lead at the top of a command's card: something that matters more than the answer itself, such as a power cut.
  *
  * A lead does not come from Proxmox. So it is also on the card that waits for a slow cluster, on the one that says that
  * the cluster does not answer, and on the question which of several clusters is meant.

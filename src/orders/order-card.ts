@@ -1,6 +1,5 @@
 /**
- * Shows an order (a command that a person has typed) on its card: the one chat message that is edited as the order goes
- * on.
+ * Shows an order on its card.
  *
  * A line can be handled again after a crash, when people have already answered its question. So every state has a
  * stage, and an earlier stage never replaces a later one. The result `outdated` tells the caller that this has

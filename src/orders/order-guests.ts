@@ -1,5 +1,5 @@
 /**
- * Keeps an order (a typed command) on the guests and the snapshot that people meant when they saw it.
+ * Keeps an order on the guests and the snapshot that people meant when they saw it.
  *
  * Proxmox reuses VMIDs and allows renames. So `vm delete web1` may wait for an approval while VM 100 is deleted and
  * another guest gets its number or name. The order therefore records its VMIDs and a time (`seen`), which are checked

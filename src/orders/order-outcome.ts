@@ -1,5 +1,5 @@
 /**
- * Tells how far an order (a typed command) has come, for the orders that wait for it. It sends nothing to Proxmox.
+ * Tells how far an order has come, for the orders that wait for it. It sends nothing to Proxmox.
  *
  * An order is known by its card, because it may pass through several questions and jobs, or end without any.
  */

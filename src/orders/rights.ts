@@ -1,5 +1,5 @@
 /**
- * Checks people's roles (viewer, operator, admin) for an order, which is a command that somebody has typed.
+ * Checks people's roles (viewer, operator, admin) for an order.
  *
  * A role may be limited to clusters, channels and resource pools, which are Proxmox's groups of guests. A limit to
  * pools can be checked only once the order's guests are known, so `locateOrder` finds them and stores them as `within`.

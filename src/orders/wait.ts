@@ -1,5 +1,5 @@
 /**
- * Lets an order (a typed command) wait for the work that it depends on, as `vm start a1` does for `vm create a1`.
+ * Lets an order wait for the work that it depends on, as `vm start a1` does for `vm create a1`.
  *
  * It waits as a pending order of the kind `wait`, so it is stored and cancelled like one that waits for a confirmation.
  * A loop finds those whose wait is over, and puts an event for each into the inbox. The order is then planned with the

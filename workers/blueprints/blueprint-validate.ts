@@ -1,8 +1,8 @@
 /**
  * Runs the drills of a blueprint (a file that describes a cluster) and compares their results with its expectations.
  *
- * A drill breaks a node on purpose and measures how HA recovers its guests. An expectation is, for example, "web1 runs
- * on pve2 within 180 s". The job stops after the first failed drill, so that a faulty cluster is not disturbed further.
+ * An expectation is, for example, "web1 runs on pve2 within 180 s". The job stops after the first failed drill, so that
+ * a faulty cluster is not disturbed further.
  *
  * Each drill is a child job with stored steps of its own. After a crash, finished drills break nothing again and keep
  * their stored verdict, and the interrupted one continues.

@@ -2,8 +2,8 @@
  * Connects the bot to Discord: its gateway, a WebSocket, for commands and clicks, and its REST API for everything else.
  *
  * There are two kinds of REST client. Roles and the registration of commands use one that retries and waits for rate
- * limits. Cards, the messages that Quorum posts and edits, use one that does neither: a blind retry could post a
- * message twice, and the delivery of cards has its own schedule for retries.
+ * limits. Cards use one that does neither: a blind retry could post a message twice, and the delivery of cards has its
+ * own schedule for retries.
  */
 import { Client, Events, GatewayIntentBits, Options, type RESTOptions, Status } from 'discord.js'
 import type { Log } from '../../core/log.ts'

@@ -1,5 +1,5 @@
 /**
- * Sends a card (one of Quorum's messages) in the richest form that Discord accepts.
+ * Sends a card in the richest form that Discord accepts.
  *
  * A "drawing" is one rendering of the card as a request body. Discord may refuse one because it is invalid or too
  * large, or because the server forbids its files or words, and the same body would be refused again. So there is a list of them:

@@ -1,6 +1,6 @@
 /**
- * The text in which Quorum stores where a card (a message that it edits later) was posted in Discord, such as `123/456`
- * for message 456 in channel 123. It stays in Redis across upgrades, so the format must not change.
+ * The text in which Quorum stores where a card was posted in Discord, such as `123/456` for message 456 in channel 123.
+ * It stays in Redis across upgrades, so the format must not change.
  */
 
 /** Where a card is in Discord. It is stored with the card as `CHANNEL/MESSAGE`. */

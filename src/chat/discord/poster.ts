@@ -1,6 +1,6 @@
 /**
  * Posts one message in a channel, a thread or a person's direct messages, and opens the last two when needed. sender.ts
- * decides who may see a card (a message that Quorum edits later), and where it goes after a refusal.
+ * decides who may see a card, and where it goes after a refusal.
  *
  * A post can succeed although its answer is lost, and the retry must not show the card twice. So each post has a nonce,
  * by which Discord recognises a repeat, and a retry first searches the last 50 messages for the card's marker id.

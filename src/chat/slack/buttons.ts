@@ -1,5 +1,5 @@
 /**
- * Handles clicks on the buttons of cards, the messages that Quorum posts and edits in Slack.
+ * Handles clicks on the buttons of cards.
  *
  * A click is stored in Quorum's inbox and handled from there. Slack wants an acknowledgement within 3 s and does not
  * deliver a click again, so a person is told privately if theirs could not be stored. The event id is made of the

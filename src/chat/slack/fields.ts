@@ -1,5 +1,5 @@
 /**
- * Lays out the fields of a card (the name and value pairs of one of Quorum's messages) as Slack blocks.
+ * Lays out the fields of a card (pairs of name and value) as Slack blocks.
  *
  * Slack shows up to ten `fields` of a section in two columns, which suits `Node: pve1` but squeezes a sentence on a
  * phone. So consecutive short fields share a section, and a long one ends it and gets a section of its own.

@@ -2,8 +2,8 @@
  * Quorum's Home tab in Slack: the state of each cluster, what waits for this person, and the open incidents.
  *
  * The tab is a snapshot for one person, published when they open or refresh it. It changes nothing itself: each entry
- * links to its card, the message on which the whole plan or incident is shown with its buttons. A view has at most 100
- * blocks, so the summaries come first, and a cluster's details are added only if they still fit.
+ * links to its card, on which the whole plan or incident is shown with its buttons. A view has at most 100 blocks, so
+ * the summaries come first, and a cluster's details are added only if they still fit.
  */
 import type { App, BlockAction } from '@slack/bolt'
 import type { HomeView, KnownBlock, SectionBlock } from '@slack/types'

@@ -2,9 +2,9 @@
  * Draws one of Quorum's forms as a modal dialog of Slack, and reads the submitted values. dialogs.ts handles the
  * events.
  *
- * A form asks for the arguments of a command, and belongs to a card, the message that shows that command. The dialog
- * first has only the main fields and a button for the advanced ones. It carries the card's key in `private_metadata`,
- * and each input has the name of its field as `block_id`, so any bot process can handle the submission.
+ * A form asks for the arguments of a command, and belongs to a card. The dialog first has only the main fields and a
+ * button for the advanced ones. It carries the card's key in `private_metadata`, and each input has the name of its
+ * field as `block_id`, so any bot process can handle the submission.
  */
 import type { ViewOutput } from '@slack/bolt'
 import type {

@@ -1,5 +1,5 @@
 /**
- * Keeps the posts and edits of cards (the messages that Quorum updates as a job advances) within Slack's rate limits.
+ * Keeps the posts and edits of cards within Slack's rate limits.
  *
  * Posts are limited for each channel, but edits for the whole workspace, so twenty running jobs share about 50 edits a
  * minute. Their results must not queue behind their progress. So a final state reserves the next free time, and a

@@ -1,6 +1,6 @@
 /**
- * The text in which Quorum stores where a card (a message that it edits later) was posted in Slack. Slack identifies a
- * message by its channel and its timestamp, `ts`, and a thread by the `ts` of its first message.
+ * The text in which Quorum stores where a card was posted in Slack. Slack identifies a message by its channel and its
+ * timestamp, `ts`, and a thread by the `ts` of its first message.
  */
 
 export const identityOf = (user: string): string => `slack:${user}`

@@ -2,8 +2,8 @@
  * The routes of the web chat for messages and clicks.
  *
  * A posted line is written to its channel and stored in the bot's inbox, like a message from Slack or Discord, and the
- * request ends with 202. The answer arrives later as a card, a message that the bot edits as its job advances. Clients
- * get it from the event stream, or by asking for what has changed `after` a sequence number.
+ * request ends with 202. The answer arrives later as a card. Clients get it from the event stream, or by asking for
+ * what has changed `after` a sequence number.
  */
 import type { Hono } from 'hono'
 import type { Message } from '../../core/message.ts'

@@ -1,5 +1,5 @@
 /**
- * Finds storages that serve no data, for the cards (chat messages) that sum up a cluster.
+ * Finds storages that serve no data, for the cards that sum up a cluster.
  *
  * Guests with disks on such a storage hang, while Proxmox and its high availability go on calling them running. The
  * cluster's list does not say which guests those are, so the card names the storage.

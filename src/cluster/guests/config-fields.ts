@@ -1,6 +1,6 @@
 /**
- * Shows a guest's configuration as the fields of the card (chat message) of `vm show`. Terse values
- * such as `virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=20` become a model, a MAC address, a bridge and a VLAN.
+ * Shows a guest's configuration as the fields of the card of `vm show`. Terse values such as
+ * `virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=20` become a model, a MAC address, a bridge and a VLAN.
  */
 import type { CommonPlanContext } from '../../core/command.ts'
 import { createTranslate, defineTexts, type Translate } from '../../core/language.ts'

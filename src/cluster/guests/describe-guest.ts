@@ -1,5 +1,5 @@
 /**
- * Describes the state and the load of a guest for tables and cards (chat messages). A tone is the colour of a value.
+ * Describes the state and the load of a guest for tables and cards. A tone is the colour of a value.
  *
  * Proxmox calls every guest with a process `running`, even one whose start has failed or that hangs on its storage. So
  * the colour follows the guest's "condition", our own verdict on whether it works, and not that status.

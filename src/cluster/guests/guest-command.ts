@@ -2,8 +2,8 @@
  * Building blocks for the chat commands that change one guest, such as `vm set` or `vm snapshot`.
  *
  * A command does not change anything itself. It reads the guest and returns a plan: the job to queue, the texts of its
- * card (chat message), and the equivalent shell line and clicks for `--explain`. The plan also records the guest's
- * state, so that the person is asked again if the guest changes between their confirmation and the job.
+ * card, and the equivalent shell line and clicks for `--explain`. The plan also records the guest's state, so that the
+ * person is asked again if the guest changes between their confirmation and the job.
  */
 import { type CommonPlanContext, type Plan, planJob, type Risk, type RunPlan } from '../../core/command.ts'
 import { interpolate, type TranslateWith } from '../../core/language.ts'

@@ -1,8 +1,8 @@
 /**
  * Plans changes of a guest's network cards: the bridge (a virtual switch of the node), the VLAN and the IP address.
  *
- * A card is one value of the configuration, such as `net0: virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=20`. Proxmox
- * replaces that value as a whole, so the options that a person has not named are copied from the present one.
+ * A network card is one value of the configuration, such as `net0: virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=20`.
+ * Proxmox replaces that value as a whole, so the options that a person has not named are copied from the present one.
  */
 import type { z } from 'zod'
 import { UserError } from '../../core/errors.ts'

@@ -1,7 +1,7 @@
 /**
- * Finds the guests that Proxmox may call running although they do not work, in the same way for every card (chat
- * message). For example, a VM on a full storage has a process, and only the state that QEMU reports for it, `io-error`,
- * shows that it is frozen.
+ * Finds the guests that Proxmox may call running although they do not work, in the same way for every card. For
+ * example, a VM on a full storage has a process, and only the state that QEMU reports for it, `io-error`, shows that it
+ * is frozen.
  */
 import { type GuestCondition, type GuestFacts, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import type { Guest } from '../../proxmox/port.ts'

@@ -1,5 +1,5 @@
 /**
- * Takes the clicks on buttons that run a command, such as Start on the card (chat message) of a stopped VM.
+ * Takes the clicks on buttons that run a command, such as Start on the card of a stopped VM.
  *
  * The command runs as if the person who clicked had typed it, so their own role is checked. Its line comes from the
  * stored, signed card, never from the click.

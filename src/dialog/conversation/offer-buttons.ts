@@ -1,5 +1,5 @@
 /**
- * Takes the clicks on an offer: the card (chat message) that shows what a sentence would change.
+ * Takes the clicks on an offer: the card that shows what a sentence would change.
  *
  * Its action `confirm` agrees to the plan on the card, so the command does not ask again unless the plan has changed or is old.
  * Its `run.` action is for programs and for commands that were not planned: it only runs the line, which then asks as if it had been typed.

@@ -1,5 +1,5 @@
 /**
- * Finds the card (chat message) that is asking this person something, and takes a typed answer as a click on it.
+ * Finds the card that is asking this person something, and takes a typed answer as a click on it.
  *
  * Such a card is an offer, a form or the confirmation of the person's own change. An approval is never among them, and a click
  * that comes from here is checked like any other.

@@ -1,5 +1,5 @@
 /**
- * Builds the cards (chat messages) that answer a line which is no exact command.
+ * Builds the cards that answer a line which is no exact command.
  *
  * A question is answered at once, with the exact command below the answer so that people learn it. A change is only
  * offered: the card shows its plan and its command, and nothing runs until the person agrees.

@@ -1,9 +1,8 @@
 /**
  * Builds what people see of a job that waits or has ended: its card, and its entry in lists of jobs.
  *
- * A card is one chat message that is edited as the job goes on. Each version has a `CardStage`, and a lower stage never
- * replaces a higher one, so a late update cannot hide the result. The texts come from the job's worker and command, in
- * the requester's language.
+ * Each version has a `CardStage`, and a lower stage never replaces a higher one, so a late update cannot hide the
+ * result. The texts come from the job's worker and command, in the requester's language.
  */
 
 import { asDetail } from '../../core/cards/marks.ts'

@@ -2,8 +2,8 @@
  * Ends a job: stops and cleans up what a failed or cancelled job has left, reports the result, and releases its locks.
  *
  * The order of the writes matters, because the process can die between any two. The job is marked as ended only after
- * its card (its chat message) is in the outbox. A crash before that makes the next process run the job again from its
- * stored steps and show the card, so no job ends without a result in the chat.
+ * its card is in the outbox. A crash before that makes the next process run the job again from its stored steps and
+ * show the card, so no job ends without a result in the chat.
  */
 import { LostJob } from '../../core/errors.ts'
 import type { MessageError } from '../../core/message.ts'

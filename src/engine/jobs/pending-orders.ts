@@ -1,8 +1,8 @@
 /**
  * Stores orders (commands that a person has typed) while they wait for people or for other work.
  *
- * An order is stored under the key of its card, the chat message with the buttons. Two people can click at once, so
- * each write names the version that it replaces, and only the first succeeds.
+ * An order is stored under the key of its card. Two people can click at once, so each write names the version that it
+ * replaces, and only the first succeeds.
  *
  * Entries are signed, but somebody with access to Redis could still delete one or put an old one back. So the record
  * monitor watches each open question, and a regular removal leaves a signed tombstone by which the monitor tells the

@@ -1,6 +1,6 @@
 /**
- * The parts of cards (chat messages) that the lessons of the Proxmox course share: buttons, the multiple-choice
- * question, and the result of a check.
+ * The parts of cards that the lessons of the Proxmox course share: buttons, the multiple-choice question, and the
+ * result of a check.
  *
  * A check returns findings, each with a sentence about what is missing and the commands that would supply it. The card
  * after a failed check shows only the sentences. The commands are kept for the last hint, so that students try by

@@ -1,6 +1,6 @@
 /**
- * The check of `doctor` that Slack accepts Quorum's messages ("cards"). It has one of each kind validated, so that a
- * layout which Slack refuses is noticed before a real message needs it.
+ * The check of `doctor` that Slack accepts Quorum's cards. It has one of each kind validated, so that a layout which
+ * Slack refuses is noticed before a real message needs it.
  */
 import { type CheckResult, result, summarizeError, type Translate } from './say.ts'
 import type { Word } from './texts.ts'

@@ -1,9 +1,8 @@
 /**
  * The arguments that all commands share which plan a drill, and their conversion into a checked plan.
  *
- * A drill breaks one node on purpose, to measure whether Proxmox HA recovers its guests. Guests outside HA simply go
- * down, so each must be named in `accept:`. For example, `pve1 kind:power accept:db` cuts the power of pve1 and accepts
- * that `db` is down meanwhile.
+ * Guests outside HA simply go down, so each must be named in `accept:`. For example, `pve1 kind:power accept:db` cuts
+ * the power of pve1 and accepts that `db` is down meanwhile.
  */
 
 import { readPlacementAhead } from '../../cluster/guests/prediction.ts'

@@ -1,6 +1,5 @@
 /**
- * Works out for how long each guest was down during a drill (a node failure on purpose), and whether that matches the
- * prediction.
+ * Works out for how long each guest was down during a drill, and whether that matches the prediction.
  *
  * Proxmox records no downtime, so it is derived from tasks: from the end of the guest's shutdown or stop to the end of
  * its start on another node. Where a task is missing, the time of the fault or the guest's uptime stands in, and the

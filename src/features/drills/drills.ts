@@ -1,6 +1,4 @@
-/**
- * The services of drills. A drill breaks a node on purpose, measures how its guests recover, and puts everything back.
- */
+/** The services of drills. */
 import type { PowerControl, PowerReader } from '../../cluster/nodes/power-device.ts'
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import type { Identity } from '../../core/roles.ts'

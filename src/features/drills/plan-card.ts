@@ -1,6 +1,6 @@
 /**
- * Puts the plan of a drill (a node failure on purpose) into words for the card, the chat message that people confirm:
- * what the drill tests, what is predicted for each guest, and which safety checks warn or fail.
+ * Puts the plan of a drill into words for the card that people confirm: what the drill tests, what is predicted for
+ * each guest, and which safety checks warn or fail.
  */
 
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'

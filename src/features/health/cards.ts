@@ -1,6 +1,6 @@
 /**
- * Renders the report of a cluster's health checks: as a chat message ("card") for all checks, as the card of one check,
- * and as one line in the `status` command.
+ * Renders the report of a cluster's health checks: as a card for all checks, as the card of one check, and as one line
+ * in the `status` command.
  *
  * A finding is something that is wrong, such as an old backup; people can snooze it for a time. An "unknown" is
  * something that could not be checked. A card is green only without active findings and without a failed read. What

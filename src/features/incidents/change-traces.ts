@@ -2,9 +2,9 @@
  * Shows colleagues what somebody changes from a direct message during an incident.
  *
  * A person who is paged may type `vm start web1` in their private chat with the bot, where nobody else sees it. Each
- * such command (an "order") gets a trace: a message in the incident's thread, in every channel of the cluster, that
- * says who asked for what and is edited as the job goes on. A trace's key is made from the order's card and the
- * channel, so repeating `begin` after a crash posts no second one.
+ * such order gets a trace: a message in the incident's thread, in every channel of the cluster, that says who asked for
+ * what and is edited as the job goes on. A trace's key is made from the order's card and the channel, so repeating
+ * `begin` after a crash posts no second one.
  */
 
 import { isOrderCardKey } from '../../core/cards/card-keys.ts'

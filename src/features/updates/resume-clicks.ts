@@ -1,5 +1,5 @@
 /**
- * Handles the button Retry on the card (chat message) of a `node update` that has failed.
+ * Handles the button Retry on the card of a `node update` that has failed.
  *
  * An update stops at the first surprise, such as a node that does not come back healthy. Its approval was given before
  * that, so the button does not simply run the job again. The original command is planned, confirmed and approved again

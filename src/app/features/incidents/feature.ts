@@ -1,6 +1,5 @@
 /**
- * Connects incidents to the processes. An incident groups the events of one failure, such as a node that went down and the
- * guests that HA moved, on one card that people acknowledge and resolve.
+ * Connects incidents to the processes.
  *
  * Workers open and update incidents. The bot takes the clicks on their cards, and follows the conversations below them.
  */

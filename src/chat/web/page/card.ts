@@ -1,9 +1,8 @@
 /**
  * Draws the messages of the web chat with Preact: the lines that people type, and Quorum's cards.
  *
- * A card is one message that Quorum edits as its state changes, for example from queued to running to done. It has a
- * title and a state, and any of these parts: text, fields, progress, a table, a log, a picture, files, an error, and
- * buttons or a form. The same data is rendered for Slack and Discord elsewhere.
+ * It has a title and a state, and any of these parts: text, fields, progress, a table, a log, a picture, files, an
+ * error, and buttons or a form. The same data is rendered for Slack and Discord elsewhere.
  */
 import type { VNode } from 'preact'
 import { shortJobId } from '../../../core/job-id.ts'

@@ -1,7 +1,7 @@
 /**
  * The bar above the web chat that lists the channel's open incidents, which would otherwise scroll out of view. It is
- * derived from their cards, the messages that Quorum keeps editing. During a power cut it also shows the countdown to
- * the cluster's shutdown, with the button that aborts it.
+ * derived from their cards. During a power cut it also shows the countdown to the cluster's shutdown, with the button
+ * that aborts it.
  */
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'

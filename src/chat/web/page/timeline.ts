@@ -1,9 +1,9 @@
 /**
  * The page's model of a channel: its messages by id, and their grouping into threads.
  *
- * Quorum edits its messages ("cards"), so one id arrives many times, from both the event stream and the list, and not
- * always in order. `revision` counts the edits of one message and `seq` all changes in the channel; `merge` uses them
- * to keep the newest copy.
+ * Quorum edits its cards, so one id arrives many times, from both the event stream and the list, and not always in
+ * order. `revision` counts the edits of one message and `seq` all changes in the channel; `merge` uses them to keep the
+ * newest copy.
  */
 import { foldReplies } from '../../../core/cards/replies.ts'
 import type { ChatMessage } from './wire.ts'

@@ -2,8 +2,8 @@
  * Stores in Redis the reminders for temporary guests and snapshots, so that no process has to search all descriptions
  * on Proxmox for dates.
  *
- * A reminder is keyed by the card (chat message) of the command that set the date, and by the VMID. So a job that
- * repeats `add` after a crash overwrites its own reminder instead of adding a second one.
+ * A reminder is keyed by the card of the command that set the date, and by the VMID. So a job that repeats `add` after
+ * a crash overwrites its own reminder instead of adding a second one.
  */
 import { LostJob } from '../../../core/errors.ts'
 import type { Order } from '../../../core/order.ts'

@@ -1,5 +1,5 @@
 /**
- * Builds the card (chat message) with which `capacity` answers whether new VMs of a given size fit, and where.
+ * Builds the card with which `capacity` answers whether new VMs of a given size fit, and where.
  *
  * There are two questions: whether the VMs fit today (new-guests.ts), and whether the cluster could then still lose its
  * largest node (node-loss.ts). The card is green only if neither gives a warning.

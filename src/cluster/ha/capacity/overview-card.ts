@@ -1,6 +1,6 @@
 /**
- * Builds the card (chat message) of `capacity` without arguments: how full the cluster's memory, CPUs and storages are,
- * and whether it could lose its largest node.
+ * Builds the card of `capacity` without arguments: how full the cluster's memory, CPUs and storages are, and whether it
+ * could lose its largest node.
  *
  * Totals include only the nodes that report figures. The others are named, and make the card a warning, so that a
  * partial sum is not taken for the whole. For a large cluster there is also an abridged form with only the fullest

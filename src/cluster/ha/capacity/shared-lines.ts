@@ -1,6 +1,6 @@
 /**
- * The sentences and notes that both cards (chat messages) of the command `capacity` show: the overview, and the answer
- * to whether new VMs fit.
+ * The sentences and notes that both cards of the command `capacity` show: the overview, and the answer to whether new
+ * VMs fit.
  *
  * They word what would happen if the largest node failed, and why "free memory" can mislead: running guests may grow to
  * their configured size, stopped guests may be started, and Proxmox counts the cache of ZFS as used.

@@ -1,6 +1,6 @@
 /**
- * Builds the card (chat message) that answers "will we survive losing a node?". It has one line for each node with what
- * its loss would do, the worst first, and buttons for the details of the worst ones.
+ * Builds the card that answers "will we survive losing a node?". It has one line for each node with what its loss would
+ * do, the worst first, and buttons for the details of the worst ones.
  *
  * Nodes with the same rating are ordered by the number of guests that they harm. A loss that costs the cluster its
  * quorum (the majority of votes) or endangers Ceph, its shared storage, counts as harming all guests.

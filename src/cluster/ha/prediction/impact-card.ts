@@ -1,6 +1,6 @@
 /**
- * Builds the cards (chat messages) with which the command `impact` answers what the loss of a node or a storage would
- * do. The predictions are made elsewhere; this file rates and words them.
+ * Builds the cards with which the command `impact` answers what the loss of a node or a storage would do. The
+ * predictions are made elsewhere; this file rates and words them.
  *
  * The title names the worst consequences. Programs get a table with a row for each affected guest, and people a line
  * for each reason (summary.ts). Two consequences outrank the outcome for single guests: the loss of quorum (the

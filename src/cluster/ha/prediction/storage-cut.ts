@@ -1,6 +1,6 @@
 /**
  * Predicts which guests hang when a storage becomes unreachable, for one node or for all. The command `impact` shows
- * this, and a drill (a rehearsed failure) that cuts a node off from a storage expects it.
+ * this, and a drill that cuts a node off from a storage expects it.
  */
 
 import { hasSecondNode } from '../../../core/evidence/second-node.ts'

@@ -1,6 +1,6 @@
 /**
- * Signs what format 1 (the first layout of Quorum's data in Redis) stored without a signature: cards, which are the
- * chat messages that Quorum edits, messages of the web chat, and the state that lists show of a job.
+ * Signs what format 1 (the first layout of Quorum's data in Redis) stored without a signature: cards, messages of the
+ * web chat, and the state that lists show of a job.
  *
  * Anybody with access to Redis could have written these, so nothing that orders or allows something is taken from them.
  * For example, a card with a button that is not in the list below stays unsigned, and is therefore ignored.

@@ -1,6 +1,5 @@
 /**
- * Delivers the cards (chat messages) of one student's lab, the private installation of Quorum with their simulated
- * cluster.
+ * Delivers the cards of one student's lab, the private installation of Quorum with their simulated cluster.
  *
  * Its commands, jobs and incidents are the ordinary ones, and address their cards to channels and people as usual. This
  * outbox readdresses every card to that student, so nothing simulated is posted to anybody else. Teachers can still

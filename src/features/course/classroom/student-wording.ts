@@ -1,5 +1,5 @@
 /**
- * Rewords Quorum's cards (chat messages) for a student who practises on a simulated cluster.
+ * Rewords Quorum's cards for a student who practises on a simulated cluster.
  *
  * Cards are written for those who run Quorum, and send them to quorum.yaml, to the command `doctor` or to a shell. A
  * student has none of these, so such advice is replaced here, for all cards at once: by the code of an error, or else

@@ -1,5 +1,5 @@
 /**
- * The cards (chat messages) of a running exam: the task, and the sheet with the student's reports so far.
+ * The cards of a running exam: the task, and the sheet with the student's reports so far.
  *
  * In the exam the student is on call for a shop whose simulated cluster has hidden faults. These cards say what the
  * shop expects, how to report a cause and how points are given. They must not reveal any fault.

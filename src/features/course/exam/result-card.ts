@@ -1,5 +1,5 @@
 /**
- * The card (chat message) with the result of an exam that is handed in.
+ * The card with the result of an exam that is handed in.
  *
  * It reveals each hidden fault with its cause and its repair, and lists every point that was added or deducted, so that
  * student and teacher can follow the grade. It needs only the stored attempt; the cluster is not read.

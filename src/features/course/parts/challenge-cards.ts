@@ -1,6 +1,5 @@
 /**
- * The cards (chat messages) of a lesson's graded challenge: its goal, the question that follows when the goal is met,
- * and the grade.
+ * The cards of a lesson's graded challenge: its goal, the question that follows when the goal is met, and the grade.
  */
 import { interpolate, type Language } from '../../../core/language.ts'
 import type { Field, Message } from '../../../core/message.ts'

@@ -1,5 +1,5 @@
 /**
- * The first phase of a drill (a node failure on purpose), and the types that all later phases share.
+ * The first phase of a drill, and the types that all later phases share.
  *
  * It repeats the safety checks and records the baseline: which nodes are online, where each guest runs, and what is
  * predicted for it. If Ceph would lose copies, it sets the flag `noout`, so that Ceph does not rebuild them. It then

@@ -1,6 +1,5 @@
 /**
- * Tells people what a drill (a node failure on purpose) has left different from before, and what they have to do about
- * it.
+ * Tells people what a drill has left different from before, and what they have to do about it.
  *
  * `listRemains` is for a drill that reached its report, and works from the results of its phases. `listLeftovers` is
  * for a job that has failed, and reads the cluster instead. Both suggest a command such as `vm start 101` for each

@@ -1,5 +1,5 @@
 /**
- * Writes the report of a drill (a node failure on purpose) whose job has failed after the fault.
+ * Writes the report of a drill whose job has failed after the fault.
  *
  * The failover may have been measured in full by then, and without a report the newest one would still be that of the
  * previous drill. So the report is made from the stored steps and one reading of the guests. It is saved before anything is

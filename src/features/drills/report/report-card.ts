@@ -1,6 +1,5 @@
 /**
- * Renders the report of a drill (a node failure on purpose): as a card in the chat, as Markdown for a ticket, and as
- * JSON.
+ * Renders the report of a drill: as a card in the chat, as Markdown for a ticket, and as JSON.
  *
  * The report compares the prediction for each guest with what happened. Its headline is the longest downtime among the
  * guests that HA recovered, as in "Drill passed: node pve1 shut down, web1 started in 73 s". Guests outside HA count

@@ -1,5 +1,5 @@
 /**
- * The last phase of a drill (a node failure on purpose): judges it, stores its report and posts that in the chat.
+ * The last phase of a drill: judges it, stores its report and posts that in the chat.
  *
  * A drill has `passed` if every guest did what was predicted and the cluster is as before. It is `stopped` if it ended
  * early or its end could not be read, unless the node is still down. Otherwise it has `failed`.

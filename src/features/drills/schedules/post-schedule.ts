@@ -2,9 +2,9 @@
  * Posts what happens to the runs of recurring drills: in the channels of the cluster, and where the drill was
  * scheduled.
  *
- * Each run has one card (chat message) per channel, which is edited from its announcement to its outcome. Its key is
- * made of the schedule, the time of the run and the channel, so a call that is repeated after a crash posts nothing
- * new. `order` keeps an earlier stage from overwriting a later one.
+ * Each run has one card per channel, which is edited from its announcement to its outcome. Its key is made of the
+ * schedule, the time of the run and the channel, so a call that is repeated after a crash posts nothing new. `order`
+ * keeps an earlier stage from overwriting a later one.
  */
 
 import { copyCardKey } from '../../../core/cards/card-keys.ts'

@@ -1,5 +1,5 @@
 /**
- * Builds the cards (chat messages) of recurring drills, and handles the button that cancels a run.
+ * Builds the cards of recurring drills, and handles the button that cancels a run.
  *
  * A drill breaks a node on purpose, so each run is announced in advance. The same card later shows that the run waits,
  * has started, or was cancelled or skipped. Its key, `drill-<schedule>.<time>~<channel>`, tells the button which run it

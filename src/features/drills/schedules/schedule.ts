@@ -1,6 +1,6 @@
 /**
- * The schedule of a recurring job, and the pure rules for what is due at a given time. Drills (a node failure on
- * purpose) and restore tests have such schedules.
+ * The schedule of a recurring job, and the pure rules for what is due at a given time. Drills and restore tests have
+ * such schedules.
  *
  * Nobody should be surprised by a drill. So a run starts only if it was announced in time for people to cancel it, and
  * a run that was missed, for example because no worker was running, is not made up for.

@@ -1,8 +1,8 @@
 /**
  * Finds the incident that a conversation is about, so that people need not type its id.
  *
- * An incident is shown as a chat message (its "card") in each channel of its cluster, and in direct messages to the
- * people who were paged. A reply below any of these belongs to that incident.
+ * An incident is shown as a card in each channel of its cluster, and in direct messages to the people who were paged. A
+ * reply below any of these belongs to that incident.
  */
 
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'

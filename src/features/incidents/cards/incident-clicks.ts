@@ -1,6 +1,6 @@
 /**
- * Handles the buttons on an incident's chat message (its "card"): Acknowledge, Note, Resolve, Take over, and suggested
- * commands such as starting a guest.
+ * Handles the buttons on an incident's card: Acknowledge, Note, Resolve, Take over, and suggested commands such as
+ * starting a guest.
  *
  * The card changes while people look at it, so a click may be outdated. A suggested command runs only if the incident
  * still suggests it, and a double click on Acknowledge does not press the button that takes its place. Each change

@@ -1,5 +1,5 @@
 /**
- * Builds the last card (chat message) of `cluster shutdown`: after a full run, an early end, a failure or a cancel.
+ * Builds the last card of `cluster shutdown`: after a full run, an early end, a failure or a cancel.
  *
  * When all nodes are down, none is left to confirm it. So the card says for each node only what was observed: its
  * management controller reports it off, it has stopped answering, or it still runs. The title names the nodes that

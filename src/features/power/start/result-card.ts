@@ -1,6 +1,5 @@
 /**
- * Builds the last card (chat message) of `cluster start`: the verdict, what is still wrong, and the downtime of each
- * guest.
+ * Builds the last card of `cluster start`: the verdict, what is still wrong, and the downtime of each guest.
  *
  * A cluster can have hundreds of guests, so the table lists only the 20 longest downtimes, and guests that do not run
  * are grouped by reason. If work is left, a button runs `cluster start` again, which does only that work.

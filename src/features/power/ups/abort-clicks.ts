@@ -1,10 +1,10 @@
 /**
  * Handles the button Abort, which stops the countdown to an automatic shutdown during a power cut.
  *
- * The button is on the card (chat message) of the incident, on its pages to the people on call, and on the notice about
- * the countdown. Each of them names its outage by the time at which that began, so a button of an earlier outage cannot
- * abort the present one. The person needs the role `operator`; for an incident, having it in one of the incident's
- * channels is enough.
+ * The button is on the card of the incident, on its pages to the people on call, and on the notice about the countdown.
+ * Each of them names its outage by the time at which that began, so a button of an earlier outage cannot abort the
+ * present one. The person needs the role `operator`; for an incident, having it in one of the incident's channels is
+ * enough.
  */
 
 import { replyCardKey } from '../../../core/cards/card-keys.ts'

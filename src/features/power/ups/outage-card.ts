@@ -1,5 +1,5 @@
 /**
- * Builds the card (chat message) of a power cut: its stage, what Quorum does next, and what a person can do.
+ * Builds the card of a power cut: its stage, what Quorum does next, and what a person can do.
  *
  * The card is edited as the outage goes through its stages, such as `watching`, `counting` (the countdown to the
  * shutdown), `down` and `starting`. Each stage has a title, a state and buttons in the table below. A second table

@@ -2,8 +2,8 @@
  * Works out how far the lab's tour has come, from the channel's messages and the simulated cluster.
  *
  * No progress is stored. So the tour survives a reload, counts a command that was typed instead of clicked, and begins
- * again after a reset of the lab. For example, the line `/pve ha add web1 group:web` followed by a finished card (the
- * message that Quorum edits while a job runs) completes that step.
+ * again after a reset of the lab. For example, the line `/pve ha add web1 group:web` followed by a finished card
+ * completes that step.
  */
 import type { Message } from '../../../../core/message.ts'
 import type { ChatMessage, Lab } from '../wire.ts'
