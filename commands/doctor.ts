@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { verdictTones } from '../src/core/cards/marks.ts'
 import { joinFirstNames } from '../src/core/cards/name-list.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
+import type { Language } from '../src/core/language.ts'
 import type { State } from '../src/core/message.ts'
 import { tableOf } from '../src/core/table.ts'
 import { arg } from '../src/core/values/args.ts'
@@ -71,7 +72,7 @@ export default defineCommand({
     const clusters = cluster === '' ? {} : { clusters: [cluster] }
     const all = problemsFirst(await services.doctor.examine({ language: caller.language, ...clusters, signal }))
     const labelsOfGroups = { name: (count: number) => translate('commands', { count }), allowed: translate('allowed') }
-    const checks: Row[] = args.show === 'all' ? all : groupQuietCommands(all, labelsOfGroups)
+    const checks: Row[] = args.show === 'all' ? all : groupQuietCommands(all, labelsOfGroups, caller.language)
 
     const count = (verdict: Verdict) => all.filter((check) => check.verdict === verdict).length
     const worst = findWorstVerdict(all)
@@ -105,6 +106,7 @@ const states: Record<Verdict, State> = { pass: 'ok', unknown: 'info', warn: 'war
 function groupQuietCommands(
   checks: readonly Check[],
   { name, allowed }: { name(count: number): string; allowed: string },
+  language: Language,
 ): Row[] {
   const groups = new Map<string, Check[]>()
   for (const check of checks) {
@@ -119,7 +121,9 @@ function groupQuietCommands(
 
     const commands = group.map(({ what }) => what)
     const short =
-      first.verdict === 'pass' ? allowed : `${listCauses(group)}: ${joinFirstNames(commands, maxNamedCommands)}`
+      first.verdict === 'pass'
+        ? allowed
+        : `${listCauses(group)}: ${joinFirstNames(commands, language, maxNamedCommands)}`
     return { ...first, what: name(group.length), found: commands.join(', '), short }
   })
 }

@@ -13,9 +13,9 @@ import { vmidOfSid } from '../src/cluster/guests/ha-state.ts'
 import { describeUnread } from '../src/cluster/guests/prediction.ts'
 import { listSpareFields, readSpareNodes, withoutSpares } from '../src/cluster/hosts/spare-nodes.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
+import { shortenList } from '../src/core/cards/name-list.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import type { SignalledCondition } from '../src/core/evidence/guest-condition.ts'
-import { interpolate } from '../src/core/language.ts'
 import { commandButton, type Field, optionalField, type Tone } from '../src/core/message.ts'
 import { observe } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
@@ -204,12 +204,8 @@ export default defineCommand({
       `${locate(guest)}: ${guest.condition === 'start-failed' ? context.strings.ha.outlook.startFailed : guest.listedStatus}`
     const locateWithJob = (guest: ObservedGuest) =>
       `${locate(guest)}: ${describeJob(acts.bySid.get(guest.guest)!, caller.language)}`
-    const listGuests = (group: readonly ObservedGuest[], describe = locate): string => {
-      const lines = group.slice(0, maxGuests).map(describe)
-      const restCount = group.length - lines.length
-      if (restCount > 0) lines.push(interpolate(context.strings.incidents.moreGuests, { count: restCount }))
-      return lines.join('\n')
-    }
+    const listGuests = (group: readonly ObservedGuest[], describe = locate): string =>
+      shortenList(group.map(describe), caller.language, maxGuests).join('\n')
     const incidentLines = incidents.map((incident) =>
       `${titleWithAck(incident, context)} (\`incident show ${incident.id}\`) ${describeUnseenBeginning(incident, context)}`.trim(),
     )

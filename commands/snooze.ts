@@ -104,7 +104,10 @@ export default defineCommand({
     const ids = new Set(findings.map(({ id }) => id))
     const values = {
       check: first.check.title[caller.language],
-      subjects: listSubjects(findings.map(({ finding }) => finding.subject)),
+      subjects: listSubjects(
+        findings.map(({ finding }) => finding.subject),
+        caller.language,
+      ),
     }
     const plan = { fields: [], explain: { shell: [], clicks: [] } }
 

@@ -6,7 +6,7 @@
  * shows whether the trail still contains what it contained then.
  */
 import { z } from 'zod'
-import { describeAuditVerdict } from '../../src/core/audit.ts'
+import { describeAuditVerdict } from '../../src/core/cards/audit-verdict.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
 

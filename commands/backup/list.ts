@@ -12,7 +12,7 @@ import { type OwnedBackups, readAllBackups, readGuestBackups } from '../../src/c
 import { isTestCopy } from '../../src/cluster/backups/test-copy.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
-import { listNames } from '../../src/cluster/guests/selection.ts'
+import { joinGuestNames } from '../../src/cluster/guests/selection.ts'
 import { areOnSpares, readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { answer, defineCommand, type Plan, type PlanContext } from '../../src/core/command.ts'
@@ -193,8 +193,8 @@ function answerWith(context: Context, overview: Overview, { isIncomplete }: { is
 
   const fields = [
     ...overview.testFields,
-    ...optionalField(translate('without'), listNames(overview.withoutBackup, strings)),
-    ...optionalField(translate('unchecked'), listNames(overview.unchecked, strings)),
+    ...optionalField(translate('without'), joinGuestNames(overview.withoutBackup, strings)),
+    ...optionalField(translate('unchecked'), joinGuestNames(overview.unchecked, strings)),
     ...optionalField(translate('damaged'), listIds(list.backups.filter(({ isDamaged }) => isDamaged))),
     ...optionalField(translate('earlier'), listIds(list.ofEarlierGuests)),
   ]

@@ -15,7 +15,7 @@ import { findLoneMinute, looksLikeCalendarEvent } from '../../src/cluster/backup
 import { readAllBackups } from '../../src/cluster/backups/ownership.ts'
 import type { PlanDetails } from '../../src/cluster/guests/guest-command.ts'
 import { findNamedGuests } from '../../src/cluster/guests/ha-state.ts'
-import { filterText, listNames, refuseHiddenPool } from '../../src/cluster/guests/selection.ts'
+import { filterText, joinGuestNames, refuseHiddenPool } from '../../src/cluster/guests/selection.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { type Answer, answer, defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -179,7 +179,7 @@ export default defineCommand({
     }
     const job = backupSchedule.job(params)
 
-    const guestsText = coversAll ? translate('all') : filterText({ pool }) || listNames(namedGuests, strings)
+    const guestsText = coversAll ? translate('all') : filterText({ pool }) || joinGuestNames(namedGuests, strings)
     const minute = findLoneMinute(at)
     const plan: PlanDetails = {
       title: translate('title', { storage, at }),

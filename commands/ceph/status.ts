@@ -6,7 +6,7 @@
  * majority of them Ceph does not answer at all. The card then shows only that problem.
  */
 import { z } from 'zod'
-import { joinNames, listProblems, stateOfProblems } from '../../src/cluster/ceph/problems.ts'
+import { listProblems, maxCephNames, stateOfProblems } from '../../src/cluster/ceph/problems.ts'
 import { readCeph } from '../../src/cluster/ceph/read.ts'
 import { describeRedundancy, judgeRedundancy } from '../../src/cluster/ceph/redundancy.ts'
 import { copyCount } from '../../src/cluster/ceph/setup/layout.ts'
@@ -14,6 +14,7 @@ import { findSlowOsds, readDetails } from '../../src/cluster/ceph/status/status-
 import { statusTexts } from '../../src/cluster/ceph/status/texts.ts'
 import { describeForecast } from '../../src/cluster/storage/forecast.ts'
 import { asDetail, percentOf } from '../../src/core/cards/marks.ts'
+import { joinFirstNames } from '../../src/core/cards/name-list.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { commandButton, type Field, optionalField } from '../../src/core/message.ts'
@@ -128,13 +129,21 @@ export default defineCommand({
 
     const nameOsd = ({ id, node = unknown }: CephOsd): string => `osd.${id} (${node})`
     const downOsds = osds.filter(({ isUp }) => !isUp)
-    const downLines = [joinNames(downOsds.map(nameOsd))]
+    const downLines = [joinFirstNames(downOsds.map(nameOsd), caller.language, maxCephNames)]
     const replaceable = downOsds.find(({ node }) => onlineNodes.some((name) => name === node))
     // While data is unavailable, a disk that is down may hold its last copy.
     if (replaceable && state !== 'failed') downLines.push(translate('replace', { id: replaceable.id }))
 
-    const outOsdNames = joinNames(osds.filter(({ isUp, isIn }) => isUp && !isIn).map(nameOsd))
-    const slowOsdNames = joinNames(findSlowOsds(osds).map((osd) => `${nameOsd(osd)} ${osd.latencyMs} ms`))
+    const outOsdNames = joinFirstNames(
+      osds.filter(({ isUp, isIn }) => isUp && !isIn).map(nameOsd),
+      caller.language,
+      maxCephNames,
+    )
+    const slowOsdNames = joinFirstNames(
+      findSlowOsds(osds).map((osd) => `${nameOsd(osd)} ${osd.latencyMs} ms`),
+      caller.language,
+      maxCephNames,
+    )
 
     const osdSummary = interpolate(texts.osdsUp, { up: status.upOsdCount, count: status.osdCount })
     const monitorsInQuorum = status.monitors.filter(({ isInQuorum }) => isInQuorum)

@@ -11,7 +11,7 @@
 import { z } from 'zod'
 import { readCeph } from '../../src/cluster/ceph/read.ts'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
-import { listNames } from '../../src/cluster/guests/selection.ts'
+import { joinGuestNames } from '../../src/cluster/guests/selection.ts'
 import { locateBot } from '../../src/cluster/hosts/own-place.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { defineCommand, type Explanation, planJob } from '../../src/core/command.ts'
@@ -136,7 +136,7 @@ export default defineCommand({
     const warnings = [...ownShutdown.warnings, ...duration.warnings]
     if (!canPowerOn) warnings.push(translate('noRemotePower'))
     if (offline.length > 0) warnings.push(translate('offline', { nodes: offline.join(', ') }))
-    if (locked.length > 0) warnings.push(translate('locked', { guests: listNames(locked, strings) }))
+    if (locked.length > 0) warnings.push(translate('locked', { guests: joinGuestNames(locked, strings) }))
     if (record && isStillOwed(record)) warnings.push(translate('continues'))
     if (lacksQuorum) warnings.unshift(translate('noQuorum'))
 

@@ -10,7 +10,7 @@
  */
 import { z } from 'zod'
 import { groupByStartOrder } from '../../src/cluster/guests/config/startup.ts'
-import { listNames } from '../../src/cluster/guests/selection.ts'
+import { joinGuestNames } from '../../src/cluster/guests/selection.ts'
 import { hasPowerDevice, refuseAmbiguousDevice } from '../../src/cluster/nodes/power-device.ts'
 import {
   answer,
@@ -180,7 +180,7 @@ function describeRecord({ nodes, guests }: ShutdownRecord, { translate, services
   const nodeLabels = shutDown.map(
     ({ name }) => `${name} (${translate(`by-${services.drills.powerControl(name).restore}`)})`,
   )
-  const guestNames = listNames(groupByStartOrder(guests).flat(), services.strings[caller.language])
+  const guestNames = joinGuestNames(groupByStartOrder(guests).flat(), services.strings[caller.language])
 
   return [
     ...optionalField(translate('nodes'), nodeLabels.join(', ')),

@@ -132,7 +132,7 @@ export default defineCommand({
     if (recoverableNames.length > 0)
       steps.push({
         name: translate('ha'),
-        value: translate('haText', { node, guests: joinFirstNames(recoverableNames) }),
+        value: translate('haText', { node, guests: joinFirstNames(recoverableNames, caller.language) }),
       })
     steps.push(...describeHeldGuests(heldGuests, node, caller.language))
     if (stranded.length > 0) {

@@ -21,6 +21,7 @@ import { readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { requireRootAccess } from '../../src/cluster/nodes/root-access.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
+import { joinFirstNames } from '../../src/core/cards/name-list.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
@@ -33,7 +34,7 @@ import { byWorker } from '../../src/core/work/own-work.ts'
 import { requireHealthy } from '../../src/features/updates/cluster-checks.ts'
 import { listStays, readRunningFacts } from '../../src/features/updates/node-guests.ts'
 import { updateError, updateTexts } from '../../src/features/updates/texts.ts'
-import { listBriefly, listGuests } from '../../src/features/updates/update-job.ts'
+import { listGuests, maxListedCount } from '../../src/features/updates/update-job.ts'
 import nodeUpdate from '../../workers/nodes/node-update.ts'
 
 const updateArgs = z.object({
@@ -182,9 +183,10 @@ export default defineCommand({
     if (qdeviceNote) warnings.push(qdeviceNote.text)
     const missed = absentNodes.filter((name) => args.node === undefined || !spares.includes(name))
     if (missed.length > 0) warnings.push(translate('absent', { nodes: missed.join(', ') }))
-    if (restarting.length > 0) warnings.push(translate('restarts', { guests: listGuests(restarting) }))
-    if (copied.length > 0) warnings.push(translate('copies', { guests: listGuests(copied) }))
-    if (stays.length > 0 && args.reboot) warnings.push(translate('shutDown', { guests: listGuests(stays) }))
+    if (restarting.length > 0) warnings.push(translate('restarts', { guests: listGuests(restarting, caller.language) }))
+    if (copied.length > 0) warnings.push(translate('copies', { guests: listGuests(copied, caller.language) }))
+    if (stays.length > 0 && args.reboot)
+      warnings.push(translate('shutDown', { guests: listGuests(stays, caller.language) }))
     if (ownNodes.some((node) => nodes.includes(node))) warnings.push(translate('ownNode'))
     warnings.push(...warnOfOwnGuest(own, { moves: restarting, stays: args.reboot ? stays : [] }, facts.model, strings))
 
@@ -210,7 +212,7 @@ export default defineCommand({
       retryLine: formatUpdateCommand(args),
     })
     return planJob(job, {
-      title: translate('title', { nodes: listBriefly(nodes) }),
+      title: translate('title', { nodes: joinFirstNames(nodes, caller.language, maxListedCount) }),
       node: nodes[0]!,
       role: 'admin',
       fields: [

@@ -18,7 +18,7 @@ import { type GuestFacts, guestTitle, hasAgent, readGuest } from '../../src/clus
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
-import { listNames } from '../../src/cluster/guests/selection.ts'
+import { joinGuestNames } from '../../src/cluster/guests/selection.ts'
 import { isTroubled } from '../../src/cluster/guests/troubles.ts'
 import { findUnreachableDisks } from '../../src/cluster/ha/why/why-facts.ts'
 import { describeFormerType } from '../../src/cluster/hosts/former-fields.ts'
@@ -304,7 +304,7 @@ function describeState(context: Context, facts: GuestFacts, details: Details): F
 
   const status = guestStateCell(toCurrentGuest(facts), strings)
   const statusText = isRunning ? `${status.text}, ${formatDuration(state.uptime)}` : status.text
-  const snapshotNames = snapshots ? listNames(snapshots.toReversed(), strings) || none : unknown
+  const snapshotNames = snapshots ? joinGuestNames(snapshots.toReversed(), strings) || none : unknown
   const pendingLines = pending?.map(({ key, next }) => `${key}: ${next ?? none}`)
   const expiresAt = parseExpiry(config.description)
 

@@ -8,6 +8,7 @@
  */
 
 import { isAnswer } from '../core/cards/card-keys.ts'
+import { andMore } from '../core/cards/name-list.ts'
 import type { Card } from '../core/cards/outbox.ts'
 import { defineTexts, type Language } from '../core/language.ts'
 import type { AttachedFile, Field, FormField, Message, Progress, State } from '../core/message.ts'
@@ -48,12 +49,9 @@ const transientStates: readonly State[] = ['queued', 'running', 'stale']
 export const isTransientState = ({ message }: { message: Message }): boolean => transientStates.includes(message.state)
 
 const strings = defineTexts({
-  en: { more: (count: number) => `and ${count} more`, earlier: (count: number) => `(${count} earlier lines)` },
-  es: { more: (count: number) => `y ${count} más`, earlier: (count: number) => `(${count} líneas anteriores)` },
+  en: { earlier: (count: number) => `(${count} earlier lines)` },
+  es: { earlier: (count: number) => `(${count} líneas anteriores)` },
 })
-
-/** Stands for the rows or fields that a platform has no room for. */
-export const andMore = (count: number, language: Language): string => strings[language].more(count)
 
 /** The last lines that fit into `maxLength` characters, and how many came before them. */
 function takeNewestLines(lines: readonly string[], maxLength: number, language: Language): string {

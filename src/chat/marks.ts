@@ -5,10 +5,12 @@
  * bar. For example, memory at 60 % gets the bar `▰▰▰▱▱` before its text. There are also helpers for tables where there
  * is no room for columns, and for when a platform refuses the layout of a card.
  */
+
+import { andMore } from '../core/cards/name-list.ts'
 import type { Language } from '../core/language.ts'
 import { type Field, type Mark, type Message, toneIcons } from '../core/message.ts'
 import { arrangeTable, type Cell } from '../core/table.ts'
-import { andMore, isShellField } from './cards.ts'
+import { isShellField } from './cards.ts'
 
 const barLength = 5
 

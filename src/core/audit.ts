@@ -7,9 +7,7 @@
  */
 import type { Caller } from './command.ts'
 import { isJobId } from './job-id.ts'
-import { interpolate } from './language.ts'
 import type { Field, Target } from './message.ts'
-import type { Strings } from './ports.ts'
 import { type Identity, isRoleAtLeast } from './roles.ts'
 import type { Services } from './services.ts'
 
@@ -197,26 +195,4 @@ export function matchesEntry({ who, approvals = [], job }: AuditRecord, filter: 
   const people = who ? [who, ...approvals] : approvals
   const names = people.flatMap(({ identity, person }) => [identity, person])
   return names.some((name) => name?.toLowerCase() === wantedName)
-}
-
-const maxFaults = 20
-
-/** The result of a check of the whole trail, as sentences. */
-export function describeAuditVerdict(
-  { entries, heads, absent = [], faults }: AuditVerdict,
-  strings: Strings,
-): { title: string; lines: string[] } {
-  const { audit } = strings
-  const notes = [
-    ...absent.map(({ from, to }) => interpolate(audit.absent, { from, to })),
-    heads > 0 ? interpolate(audit.held, { heads }) : audit.unheld,
-  ]
-  const lines = faults.slice(0, maxFaults).map(({ code, from, to, file }) => {
-    const line = interpolate(audit.faults[code], { from, to })
-    return file === undefined ? line : `${file}: ${line}`
-  })
-  if (faults.length > maxFaults) lines.push(`… +${faults.length - maxFaults}`)
-  if (faults.length > 0) return { title: audit.broken, lines: [...lines, ...notes] }
-  if (entries === 0) return { title: audit.empty, lines: notes }
-  return { title: interpolate(audit.whole, { entries }), lines: notes }
 }

@@ -74,6 +74,9 @@ export function createTranslate<Table extends Readonly<Record<string, string>> |
   return (key, ...[values]) => interpolateUnchecked(table?.[key] ?? `{${key}}`, values as Values | undefined)
 }
 
+/** The language of a table of texts that names it. */
+export const getLanguage = (table: { language: string }): Language => pickLanguage(table.language) ?? 'en'
+
 /** Finds the first supported language among BCP 47 tags, such as `es-419`, `es_EC` or `en-US`. */
 export function pickLanguage(...tags: (string | undefined)[]): Language | undefined {
   for (const tag of tags) {

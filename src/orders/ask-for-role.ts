@@ -228,6 +228,7 @@ async function ask(
   const asker = access.nameOf(identity)
   const who = joinFirstNames(
     accounts.map((account) => access.nameOf(account)),
+    language,
     maxNamedCount,
   )
   const { summary } = readLine(line, catalogue).entry.command.text[language]

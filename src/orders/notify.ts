@@ -1,7 +1,7 @@
 /**
  * Mentions the people who must notice something: approvers of a request, and the requester of a job that has ended.
  *
- * An order has one card. Chat platforms notify nobody of an edit, so each notification is a new message in the card's
+ * Chat platforms notify nobody when a card is edited, so each notification is a new message in the card's
  * thread. Its key is made of the card and the reason, so repeating a call after a crash notifies nobody twice.
  */
 import { type Card, CardStage, type Outbox } from '../core/cards/outbox.ts'

@@ -2,7 +2,7 @@
 
 import type { ErrorText } from '../core/errors.ts'
 import { type Unavailable, UserError } from '../core/errors.ts'
-import { interpolate, interpolateUnchecked, type Language, pickLanguage } from '../core/language.ts'
+import { getLanguage, interpolate, interpolateUnchecked } from '../core/language.ts'
 import { type Action, commandButton, type Message, type MessageError } from '../core/message.ts'
 import type { Values } from '../core/placeholders.ts'
 import type { Strings } from '../core/ports.ts'
@@ -22,12 +22,10 @@ const findErrorText = (strings: Strings, ownErrors: OwnErrors, code: string): Er
 /** What a kind of argument wants, with its bounds. */
 export function describeExpectedValue(strings: Strings, values: Values): string {
   const kind = (strings.kinds as Record<string, string>)[String(values.kind)] ?? strings.kinds.text
-  const options = spellList(values.options, (option) => spellOption(option, readLanguage(strings)))
+  const options = spellList(values.options, (option) => spellOption(option, getLanguage(strings)))
   const max = values.kind === 'name' ? (values.max ?? maxNameLength) : values.max
   return interpolateUnchecked(kind, { ...values, max, options })
 }
-
-const readLanguage = (strings: Strings): Language => pickLanguage(strings.language) ?? 'en'
 
 const spellList = (list: Values[string], spellItem: (item: string) => string): string | undefined =>
   list?.toString().split(', ').map(spellItem).join(', ')
@@ -38,7 +36,7 @@ const keyValues: Readonly<Record<string, string>> = { 'unknown-argument': 'known
 function spellKeys(strings: Strings, { code, values }: UserError): Values {
   const spelled = { ...values }
   for (const name of ['arg', keyValues[code] ?? 'arg']) {
-    if (name in values) spelled[name] = spellList(values[name], (key) => spellKey(key, readLanguage(strings)))
+    if (name in values) spelled[name] = spellList(values[name], (key) => spellKey(key, getLanguage(strings)))
   }
   return spelled
 }

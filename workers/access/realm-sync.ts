@@ -30,7 +30,6 @@ import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Longer lists are shortened. */
-const maxNameCount = 20
 /** Active Directory alone has some 30 groups with a space, which must not hide the site's own. */
 const maxSkippedCount = 60
 
@@ -76,7 +75,6 @@ export default defineWorker({
         goes: 'Removed',
         rights: 'Lose their permissions',
         overwritten: 'Overwritten',
-        more: '{names} and {count} more',
         next: 'To synchronize',
         disabled: 'New users cannot log in until somebody enables them.',
       },
@@ -118,7 +116,6 @@ export default defineWorker({
         goes: 'Eliminados',
         rights: 'Pierden sus permisos',
         overwritten: 'Sobrescritos',
-        more: '{names} y {count} más',
         next: 'Para sincronizar',
         disabled: 'Los usuarios nuevos no pueden iniciar sesión hasta que alguien los habilite.',
       },
@@ -224,11 +221,7 @@ export default defineWorker({
     }
 
     function listChanges({ adds, removes, purges, overwrites, skipped }: TestResult): Field[] {
-      const joinNames = (names: readonly string[]) => {
-        const first = names.slice(0, maxNameCount).join(', ')
-        if (names.length > maxNameCount) return translate('more', { names: first, count: names.length - maxNameCount })
-        return first || strings.common.none
-      }
+      const joinNames = (names: readonly string[]) => joinFirstNames(names, job.language) || strings.common.none
 
       const fields = [
         { name: translate('comes'), value: joinNames(adds) },
@@ -246,7 +239,10 @@ export default defineWorker({
     function listSkipped(label: 'skippedGroups' | 'skippedUsers', names: readonly string[] = []): Field[] {
       if (names.length === 0) return []
       return [
-        { name: translate(label), value: translate('skippedWhy', { names: joinFirstNames(names, maxSkippedCount) }) },
+        {
+          name: translate(label),
+          value: translate('skippedWhy', { names: joinFirstNames(names, job.language, maxSkippedCount) }),
+        },
       ]
     }
   },

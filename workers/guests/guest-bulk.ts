@@ -10,7 +10,7 @@
 
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
-import { BulkOrder, listNames } from '../../src/cluster/guests/selection.ts'
+import { BulkOrder, joinGuestNames } from '../../src/cluster/guests/selection.ts'
 import type { UserError } from '../../src/core/errors.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { type MessageError, optionalField } from '../../src/core/message.ts'
@@ -113,7 +113,7 @@ export default defineWorker({
     const outcome: OutcomeWith<'title' | 'result'> = {
       verified: known(results),
       values: { title, result },
-      fields: optionalField(translate('skipped'), listNames(skipped, strings)),
+      fields: optionalField(translate('skipped'), joinGuestNames(skipped, strings)),
     }
     if (rows.length > 0) {
       outcome.table = { columns: ['Guest', translate('problem'), strings.guests.nextStep], rows }
@@ -130,7 +130,7 @@ export default defineWorker({
 
     return (['leftDone', 'leftFailed', 'leftBegun', 'leftWaiting'] as const).flatMap((state) => {
       const guests = payload.guests.filter((_, i) => findPartState(i + 1) === state)
-      return guests.length === 0 ? [] : translate(state, { names: listNames(guests, strings) })
+      return guests.length === 0 ? [] : translate(state, { names: joinGuestNames(guests, strings) })
     })
   },
 })
@@ -144,7 +144,7 @@ function explainTotalFailure(
   const reasons = errors.map(({ says, raw = '' }) => `${says} ${raw}`.trim())
   const lines = [...new Set(reasons)].map((reason) => {
     const affected = guests.filter((_, i) => reasons[i] === reason)
-    return `${listNames(affected, strings)}: ${reason}`
+    return `${joinGuestNames(affected, strings)}: ${reason}`
   })
   if (lines.length > maxListedReasons) lines.splice(maxListedReasons, lines.length, '…')
   return userError('all-failed', { count: guests.length, reasons: lines.join('\n'), nextStep: errors[0]!.hint })

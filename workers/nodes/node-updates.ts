@@ -8,6 +8,8 @@
  * After a crash each node's refresh task is found again, and its log is read again for errors of apt.
  */
 import { z } from 'zod'
+import { joinFirstNames } from '../../src/core/cards/name-list.ts'
+import type { Language } from '../../src/core/language.ts'
 import { defineTexts, type Translate } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -25,7 +27,6 @@ const text = defineTexts({
       skipped: '{node} is not online and was not checked.',
       none: 'up to date',
       some: '{count}: {names}',
-      more: 'and {count} more',
       kernel: '{node} has a new kernel and needs a reboot after the update. This does both: node update {node}',
       failed: '{node} could not refresh its package lists ({reason}). Check its repositories: node check {node}',
       unequal: 'After these updates the nodes would have different versions. Update all of them.',
@@ -40,7 +41,6 @@ const text = defineTexts({
       skipped: '{node} no está en línea y no se revisó.',
       none: 'al día',
       some: '{count}: {names}',
-      more: 'y {count} más',
       kernel:
         '{node} recibe un kernel nuevo y hay que reiniciarlo después de actualizar. Para hacer ambas cosas: node update {node}',
       failed: '{node} no pudo actualizar sus listas de paquetes ({reason}). Revisa sus repositorios: node check {node}',
@@ -58,7 +58,7 @@ export default defineWorker({
   permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ nodes }) => nodes.map((node) => `apt:${node}`),
   text,
-  async run({ payload: { nodes, skipped = [] }, proxmox, runStep, startTaskOnce, waitForTask, translate }) {
+  async run({ payload: { nodes, skipped = [] }, job, proxmox, runStep, startTaskOnce, waitForTask, translate }) {
     const failures = new Map<string, string>()
     for (const [i, node] of nodes.entries()) {
       const aptError = await refreshPackageLists({ proxmox, startTaskOnce, waitForTask }, node, i + 1)
@@ -69,13 +69,13 @@ export default defineWorker({
       const lists = await Promise.all(nodes.map((node) => proxmox.updates(node)))
       const fields = nodes.map((name, i) => {
         const list = lists[i] ?? []
-        if (!failures.has(name)) return { name, value: describeUpdates(list, translate) }
+        if (!failures.has(name)) return { name, value: describeUpdates(list, translate, job.language) }
         return {
           name,
           value:
             list.length === 0
               ? translate('unknown')
-              : translate('atLeast', { updates: describeUpdates(list, translate) }),
+              : translate('atLeast', { updates: describeUpdates(list, translate, job.language) }),
         }
       })
 
@@ -106,12 +106,10 @@ export default defineWorker({
 function describeUpdates(
   list: readonly { name: string; from?: string; to: string; origin?: string }[],
   translate: Translate<typeof text.en.strings>,
+  language: Language,
 ): string {
   if (list.length === 0) return translate('none')
   const sorted = [...list].sort((a, b) => Number(b.origin === 'Proxmox') - Number(a.origin === 'Proxmox'))
-  const names = sorted.slice(0, maxListedPackages).map(({ name, from, to }) => `${name} ${from ?? ''} → ${to}`)
-
-  const hiddenCount = list.length - names.length
-  if (hiddenCount > 0) names.push(translate('more', { count: hiddenCount }))
-  return translate('some', { count: list.length, names: names.join(', ') })
+  const names = sorted.map(({ name, from, to }) => `${name} ${from ?? ''} → ${to}`)
+  return translate('some', { count: list.length, names: joinFirstNames(names, language, maxListedPackages) })
 }

@@ -146,7 +146,7 @@ function listUnreadLosses({ health, losses }: ClusterReading, locale: Locale): s
   const uncertainNodes = losses.value.filter(isUncertain).map(({ stop }) => stop.impact.node)
   if (uncertainNodes.length === 0) return []
 
-  const values = { subjects: listSubjects(uncertainNodes), reason: strings.unreadPrediction }
+  const values = { subjects: listSubjects(uncertainNodes, locale.language), reason: strings.unreadPrediction }
   return [interpolate(strings.unreadImpact, values)]
 }
 

@@ -5,7 +5,8 @@
  */
 
 import type { Command } from 'commander'
-import { describeAuditVerdict, type EntryFilter, matchesEntry, type ReadEntry } from '../../core/audit.ts'
+import { type EntryFilter, matchesEntry, type ReadEntry } from '../../core/audit.ts'
+import { describeAuditVerdict } from '../../core/cards/audit-verdict.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolateUnchecked } from '../../core/language.ts'
 import { describeEntry, toJson } from '../../engine/audit/entry-text.ts'

@@ -18,6 +18,7 @@ import {
   MessageFlags,
   type RawFile,
 } from 'discord.js'
+import { andMore } from '../../core/cards/name-list.ts'
 import type { Language } from '../../core/language.ts'
 import {
   type Action,
@@ -32,7 +33,6 @@ import {
   stateIcons,
 } from '../../core/message.ts'
 import {
-  andMore,
   type CardStyle,
   chooseLogExcerpt,
   firstLines,

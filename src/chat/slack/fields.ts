@@ -5,10 +5,11 @@
  * phone. So consecutive short fields share a section, and a long one ends it and gets a section of its own.
  */
 import type { KnownBlock, MrkdwnElement } from '@slack/types'
+import { andMore } from '../../core/cards/name-list.ts'
 import type { Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import { timestampsAsText } from '../../core/time.ts'
-import { andMore, firstLines, isLinkable } from '../cards.ts'
+import { firstLines, isLinkable } from '../cards.ts'
 import { fieldText, markPrefix } from '../marks.ts'
 import { mrkdwn, section, smallText, type TextBudget } from './budget.ts'
 

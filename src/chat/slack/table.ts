@@ -3,11 +3,11 @@
  * that do not fit are replaced by a last row such as "and 12 more", and extra columns are named below the table.
  */
 import type { KnownBlock, TableBlock } from '@slack/types'
+import { andMore } from '../../core/cards/name-list.ts'
 import type { Language } from '../../core/language.ts'
 import type { Table } from '../../core/message.ts'
 import { arrangeTable } from '../../core/table.ts'
 import { splitTimestamps } from '../../core/time.ts'
-import { andMore } from '../cards.ts'
 import { cellText } from '../marks.ts'
 import { translate } from '../texts.ts'
 import { smallText } from './budget.ts'

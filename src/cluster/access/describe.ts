@@ -84,7 +84,7 @@ export function changeFields(
 
   if (type === 'group') {
     const members = groups.find(({ group }) => group === who)?.members ?? []
-    fields.push({ name: strings.members, value: joinFirstNames(members.toSorted()) || strings.none })
+    fields.push({ name: strings.members, value: joinFirstNames(members.toSorted(), language) || strings.none })
   }
   if (gains.length > 0) fields.push({ name: strings.gains, value: gains.join(', ') })
   if (loses.length > 0) fields.push({ name: strings.loses, value: loses.join(', ') })

@@ -45,7 +45,11 @@ export function selectSyncedGroups(groups: readonly GroupMembers[], realm: strin
   return groups.filter(({ group }) => group.endsWith(`-${realm}`)).sort((a, b) => a.group.localeCompare(b.group))
 }
 
-const nameGroups = (groups: readonly GroupMembers[]): string => joinFirstNames(groups.map(({ group }) => group))
+const nameGroups = (groups: readonly GroupMembers[], language: Language): string =>
+  joinFirstNames(
+    groups.map(({ group }) => group),
+    language,
+  )
 
 export function describeSyncedGroups(
   groups: readonly GroupMembers[],
@@ -61,13 +65,16 @@ export function describeSyncedGroups(
   const withoutRights = described.filter(({ roles }) => roles.length === 0)
 
   const fields = withRights.slice(0, maxGroupFields).map(({ group, members, roles }) => {
-    const values = { roles: joinFirstNames(roles), members: joinFirstNames(members.toSorted()) || strings.nobody }
+    const values = {
+      roles: joinFirstNames(roles, language),
+      members: joinFirstNames(members.toSorted(), language) || strings.nobody,
+    }
     return { name: interpolate(strings.group, { group }), value: interpolate(strings.rights, values) }
   })
   return [
     ...fields,
-    ...optionalField(strings.moreGroups, nameGroups(withRights.slice(maxGroupFields))),
-    ...optionalField(strings.withoutRights, nameGroups(withoutRights)),
+    ...optionalField(strings.moreGroups, nameGroups(withRights.slice(maxGroupFields), language)),
+    ...optionalField(strings.withoutRights, nameGroups(withoutRights, language)),
   ]
 }
 
@@ -82,7 +89,10 @@ export function compareMembers(
   const left = subtractMembers(before, after)
   return {
     userCount: new Set([...joined, ...left].flatMap(({ members }) => members)).size,
-    fields: [...optionalField(strings.joined, listMembers(joined)), ...optionalField(strings.left, listMembers(left))],
+    fields: [
+      ...optionalField(strings.joined, listMembers(joined, language)),
+      ...optionalField(strings.left, listMembers(left, language)),
+    ],
   }
 }
 
@@ -93,10 +103,10 @@ function subtractMembers(groups: readonly GroupMembers[], others: readonly Group
     .filter(({ members }) => members.length > 0)
 }
 
-function listMembers(groups: readonly GroupMembers[]): string {
+function listMembers(groups: readonly GroupMembers[], language: Language): string {
   const lines = groups
     .slice(0, maxGroupLines)
-    .map(({ group, members }) => `${group}: ${joinFirstNames(members.toSorted())}`)
-  if (groups.length > maxGroupLines) lines.push(nameGroups(groups.slice(maxGroupLines)))
+    .map(({ group, members }) => `${group}: ${joinFirstNames(members.toSorted(), language)}`)
+  if (groups.length > maxGroupLines) lines.push(nameGroups(groups.slice(maxGroupLines), language))
   return lines.join('\n')
 }

@@ -6,6 +6,8 @@
  * So some checks are raised to critical, some mutes are ignored, and some problems are inferred from the counts of
  * daemons and the states of the placement groups (PGs), the units in which Ceph replicates data.
  */
+
+import { joinFirstNames } from '../../core/cards/name-list.ts'
 import { interpolate, type Language } from '../../core/language.ts'
 import type { Field, State } from '../../core/message.ts'
 import { quote } from '../../core/observed.ts'
@@ -26,7 +28,7 @@ export interface CephProblem {
 const criticalCodes = ['PG_AVAILABILITY', 'POOL_FULL']
 /** These decide whether a node or an OSD may stop, so a mute hides them neither from cards nor from incidents. */
 const unmutableCodes = ['MON_DOWN', 'MGR_DOWN', 'OSD_DOWN', 'OSD_FULL', 'PG_AVAILABILITY', 'PG_DEGRADED']
-const maxNameCount = 8
+export const maxCephNames = 8
 
 /** The health checks that count for cards and incidents: those that nobody has muted, and those too serious for a mute. */
 export const listCountedChecks = ({ checks }: CephStatus): CephCheck[] =>
@@ -91,7 +93,7 @@ function describeCheck(check: CephCheck, language: Language): CephProblem {
   const texts = checkTexts[language]
   const text = texts[code as keyof typeof texts] ?? texts.other
 
-  const names = joinNames(extractNames(check)) || statusTexts[language].unnamed
+  const names = joinFirstNames(extractNames(check), language, maxCephNames) || statusTexts[language].unnamed
   let cause = interpolate(text.cause, { names, summary: message })
   if (check.isMuted) cause += ` ${statusTexts[language].mutedButShown}`
 
@@ -113,11 +115,6 @@ function extractNames({ message, details }: CephCheck): string[] {
     }
   }
   return [...names]
-}
-
-export function joinNames(names: readonly string[]): string {
-  const shown = names.slice(0, maxNameCount).join(', ')
-  return names.length > maxNameCount ? `${shown} (+${names.length - maxNameCount})` : shown
 }
 
 /** The state of a card that shows these problems. */

@@ -8,12 +8,13 @@
  */
 
 import { z } from 'zod'
+import { joinFirstNames } from '../../core/cards/name-list.ts'
 import { type CommonPlanContext, type DependentArguments, type Plan, planJob } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { requireWholeLists } from '../../core/evidence/hidden-lists.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
 import { findAnyNode, readResources, spellNodeName } from '../../core/guests/find.ts'
-import { interpolate } from '../../core/language.ts'
+import { getLanguage, interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
@@ -161,7 +162,7 @@ export function planBulkJob<Name extends string = never>(
     running: translate('running', values),
     node: pickClockNode(selected),
     fields: [
-      { name: strings.labels.guests, value: listNames(guests, strings) },
+      { name: strings.labels.guests, value: joinGuestNames(guests, strings) },
       { name: strings.guests.atOnce, value: String(parallelCount) },
       ...fields,
     ],
@@ -178,12 +179,7 @@ export function planBulkJob<Name extends string = never>(
 const maxNamedGuests = 30
 
 /** `web1, web2 and 12 more` */
-export function listNames(guests: readonly { name: string }[], strings: Strings): string {
-  const names = guests
-    .slice(0, maxNamedGuests)
-    .map(({ name }) => name)
-    .join(', ')
-  return guests.length > maxNamedGuests
-    ? interpolate(strings.guests.andMore, { names, count: guests.length - maxNamedGuests })
-    : names
+export function joinGuestNames(guests: readonly { name: string }[], strings: Strings): string {
+  const names = guests.map(({ name }) => name)
+  return joinFirstNames(names, getLanguage(strings), maxNamedGuests)
 }

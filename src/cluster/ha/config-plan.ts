@@ -10,7 +10,7 @@ import { joinFirstNames } from '../../core/cards/name-list.ts'
 import type { RunPlan } from '../../core/command.ts'
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
-import { interpolate } from '../../core/language.ts'
+import { getLanguage, interpolate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { getConfirmedHaState, type HaSnapshot, refuseFirst, sidOf } from '../guests/ha-state.ts'
@@ -70,7 +70,7 @@ export function isInError({ entries }: HaSnapshot, sid: string): boolean {
 }
 
 /** Says which guests HA migrates for a group as soon as these changes are made. Those with the same way share a sentence. */
-function announceMoves(snapshot: HaSnapshot, changes: readonly HaChange[], { ha }: Strings): string[] {
+function announceMoves(snapshot: HaSnapshot, changes: readonly HaChange[], strings: Strings): string[] {
   // Of two guests that must be apart or together both are due, and HA decides which one leaves.
   if (changes.some((change) => change.what === 'rule' && change.to && change.to.kind !== 'prefer')) return []
 
@@ -81,12 +81,12 @@ function announceMoves(snapshot: HaSnapshot, changes: readonly HaChange[], { ha 
     if (rule === undefined) continue
 
     const key = [node, rule, ...targets].join()
-    const way = ways.get(key) ?? { node, target: targets.join(` ${ha.warnings.or} `), rule, names: [] }
+    const way = ways.get(key) ?? { node, target: targets.join(` ${strings.ha.warnings.or} `), rule, names: [] }
     way.names.push(nameOf(sid))
     ways.set(key, way)
   }
   return [...ways.values()].map(({ names, ...way }) =>
-    interpolate(ha.warnings.moves, { ...way, guests: joinFirstNames(names) }),
+    interpolate(strings.ha.warnings.moves, { ...way, guests: joinFirstNames(names, getLanguage(strings)) }),
   )
 }
 

@@ -3,6 +3,7 @@
  *
  * Only a plain recovery by HA gets a sentence. A guest with a doubt or an obstacle keeps its field, which has the reason.
  */
+
 import { joinFirstNames } from '../../core/cards/name-list.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -67,7 +68,13 @@ export function summarizeRecoveries(
   return [...groups.values()].map((group) => {
     const first = group[0]!
     const { restart, migrate, failback } = texts[language][group.length === 1 ? 'one' : 'many']
-    const values = { guests: joinFirstNames(group.map(({ name }) => name)), to: describeTarget(first, strings) }
+    const values = {
+      guests: joinFirstNames(
+        group.map(({ name }) => name),
+        language,
+      ),
+      to: describeTarget(first, strings),
+    }
     const sentence = interpolate(first.outcome === 'migrates' ? migrate : restart, values)
     return first.home === undefined ? sentence : `${sentence} ${interpolate(failback, { home: first.home })}`
   })

@@ -40,5 +40,5 @@ export async function warnOfBackupJobs(
     .filter((job) => job.enabled && job.storage === storage)
     .filter(({ node }) => isLostEverywhere || node === undefined || !nodes?.includes(node))
     .map(({ id }) => id)
-  return ids.length === 0 ? [] : [interpolate(texts[language].jobs, { storage, jobs: joinFirstNames(ids) })]
+  return ids.length === 0 ? [] : [interpolate(texts[language].jobs, { storage, jobs: joinFirstNames(ids, language) })]
 }

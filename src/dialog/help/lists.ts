@@ -4,6 +4,8 @@
  * There are more commands than fit a phone's screen, so each list begins with the most used ones that its reader may
  * run, and the short ones have a button for the rest.
  */
+
+import { andMore } from '../../core/cards/name-list.ts'
 import type { Answer } from '../../core/command.ts'
 import { commandButton, type Field, formButton } from '../../core/message.ts'
 import { isRoleAtLeast, roles, roleToRequest } from '../../core/roles.ts'
@@ -158,5 +160,5 @@ function listFirstVerbs(entries: readonly Entry[], context: HelpContext): string
   const restCount = entries.length - verbsPerGroupInDiscord
   if (!isDiscord(context) || restCount < 2) return listVerbs(entries, context)
 
-  return `${listVerbs(entries.slice(0, verbsPerGroupInDiscord), context)}, +${restCount}`
+  return `${listVerbs(entries.slice(0, verbsPerGroupInDiscord), context)} ${andMore(restCount, context.language)}`
 }

@@ -1,7 +1,7 @@
 /**
  * Builds what people see of a job that waits or has ended: its card, and its entry in lists of jobs.
  *
- * Each version has a `CardStage`, and a lower stage never replaces a higher one, so a late update cannot hide the
+ * Each edit has a `CardStage`, and a lower stage never replaces a higher one, so a late update cannot hide the
  * result. The texts come from the job's worker and command, in the requester's language.
  */
 

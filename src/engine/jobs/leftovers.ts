@@ -7,6 +7,7 @@
  *     Perhaps done, result unknown: Apply it (pve2)
  */
 
+import { joinFirstNames } from '../../core/cards/name-list.ts'
 import { Unavailable } from '../../core/errors.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { interpolate, type Language } from '../../core/language.ts'
@@ -140,7 +141,7 @@ function describeWrites(writes: readonly Write[], run: EndedRun, { common }: Str
 }
 
 /** Names each step once: `Shut down the guests (100, 101); Set the flag (noout)`. */
-function listSteps(writes: readonly Write[], { labelOf }: EndedRun): string {
+function listSteps(writes: readonly Write[], { labelOf, job }: EndedRun): string {
   const subjectsByLabel = new Map<string, Set<string>>()
   for (const { step, label = labelOf(step), subject } of writes) {
     const subjects = subjectsByLabel.get(label) ?? new Set()
@@ -149,9 +150,8 @@ function listSteps(writes: readonly Write[], { labelOf }: EndedRun): string {
   }
 
   const steps = [...subjectsByLabel].map(([label, subjects]) => {
-    const listed = [...subjects].slice(0, maxListedSubjects)
-    if (subjects.size > listed.length) listed.push(`+${subjects.size - listed.length}`)
-    return listed.length === 0 ? label : `${label} (${listed.join(', ')})`
+    const listed = joinFirstNames([...subjects], job.language, maxListedSubjects)
+    return subjects.size === 0 ? label : `${label} (${listed})`
   })
   return steps.join('; ')
 }

@@ -50,7 +50,10 @@ export function summarizePlan(
 
   const sentences = summarizeRecoveries(running, strings, language)
   if (withoutHa.length > 0) {
-    const guests = joinFirstNames(withoutHa.map(({ name }) => name))
+    const guests = joinFirstNames(
+      withoutHa.map(({ name }) => name),
+      language,
+    )
     sentences.push(interpolate(plural(question.withoutHa, withoutHa.length), { guests }))
     if (withoutHa.length === running.length) sentences.push(question.noFailover)
   }

@@ -13,7 +13,8 @@
 import { describeTokenFault, tokenTexts } from '../../cluster/access/token-faults.ts'
 import { asDetail } from '../../core/cards/marks.ts'
 import { joinFirstNames } from '../../core/cards/name-list.ts'
-import { interpolate, type Language, type Locale } from '../../core/language.ts'
+import type { Language } from '../../core/language.ts'
+import { interpolate, type Locale } from '../../core/language.ts'
 import { type Action, commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
 import type { Template } from '../../core/placeholders.ts'
 import type { Services } from '../../core/services.ts'
@@ -303,12 +304,12 @@ const isEveryGuestWatched = (signals: ClusterSignals | undefined): boolean =>
 function buildGapFields({ fileSystemReadings }: Summary, locale: Locale): Field[] {
   return listGaps(fileSystemReadings, locale).map(({ guests, explained }) => ({
     name: `❔ ${texts[locale.language].unknown}`,
-    value: `${listSubjects(guests.map(formatGuestName))}: ${explained}`,
+    value: `${listSubjects(guests.map(formatGuestName), locale.language)}: ${explained}`,
   }))
 }
 
-export function listSubjects(subjects: readonly string[]): string {
-  return joinFirstNames([...new Set(subjects)], maxNamedSubjects)
+export function listSubjects(subjects: readonly string[], language: Language): string {
+  return joinFirstNames([...new Set(subjects)], language, maxNamedSubjects)
 }
 
 /** One line for each reason, missing privileges first. */
@@ -332,7 +333,10 @@ export function describeUnknowns(
   return [...byReason].map(([reason, group]) => {
     const affectedChecks = checks.filter(({ id }) => group.some(({ check }) => check === id))
     const titles = affectedChecks.map(({ title }) => title[language])
-    const subjects = listSubjects(group.map(({ subject }) => subject))
+    const subjects = listSubjects(
+      group.map(({ subject }) => subject),
+      language,
+    )
     return `${titles.join(', ')} (${subjects}): ${reason}`
   })
 }
@@ -342,7 +346,10 @@ function describeSnoozed({ snoozed, snoozes }: Summary, locale: Locale): string 
   const isForGood = ({ id }: ListedFinding): boolean => snoozes[id] === foreverMs
   function describe(group: ListedFinding[]): string {
     const check = group[0]!.check.title[locale.language]
-    const subjects = listSubjects(group.map(({ finding }) => finding.subject))
+    const subjects = listSubjects(
+      group.map(({ finding }) => finding.subject),
+      locale.language,
+    )
     if (group.every(isForGood)) return interpolate(strings.hiddenForGood, { check, subjects })
 
     const untilMs = Math.min(...new Set(group.map(({ id }) => snoozes[id]!)))

@@ -5,7 +5,9 @@
  * failed with the same error have one cause, and two that failed with different errors have two. This follows from the
  * placeholders of a kind's texts, so a new kind needs no rule of its own.
  */
-import { interpolate, type Language } from '../../core/language.ts'
+
+import { joinInSentence } from '../../core/cards/name-list.ts'
+import { interpolate } from '../../core/language.ts'
 import { daySeconds } from './check.ts'
 import { describeFinding, type LineContext } from './finding-lines.ts'
 import type { ListedFinding } from './report.ts'
@@ -60,13 +62,6 @@ function nameSubject({ finding: { subject, values } }: ListedFinding): string {
   return String(values.label ?? (values.key === undefined ? name : `${name} (${values.key})`))
 }
 
-/** Lists names like this: `web1, db1, and 3 more`. */
-export function joinNames(names: readonly string[], language: Language): string {
-  const items = names.slice(0, maxNamesPerCause)
-  if (names.length > items.length) items.push(interpolate(texts[language].more, { count: names.length - items.length }))
-  return new Intl.ListFormat(language).format(items)
-}
-
 /** What is wrong, and the advice if no command fixes it. */
 export function describeCause(findings: readonly ListedFinding[], context: LineContext): string {
   const { language } = context
@@ -78,8 +73,10 @@ export function describeCause(findings: readonly ListedFinding[], context: LineC
   // Where a kind has a button, its text for many does not say why these have none.
   const lacksFix = button !== undefined && first.finding.fix === undefined
   if (saysOfCause && !lacksFix)
-    return interpolate(saysOfCause, { count: names.length, names: joinNames(names, language) })
+    return interpolate(saysOfCause, { count: names.length, names: joinInSentence(names, language, maxNamesPerCause) })
 
-  const addition = interpolate(texts[language].alsoAffected, { names: joinNames(names.slice(1), language) })
+  const addition = interpolate(texts[language].alsoAffected, {
+    names: joinInSentence(names.slice(1), language, maxNamesPerCause),
+  })
   return describeFinding(first, context, { omitsFix: true, addition })
 }

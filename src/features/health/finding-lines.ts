@@ -5,6 +5,8 @@
  * A cluster can have thousands of findings, and a message has room for 2,400 characters of them. So findings with one
  * fix or the same advice share a line, as in "12 guests have no backup", and the kinds take turns for the remaining room.
  */
+
+import { andMore } from '../../core/cards/name-list.ts'
 import { interpolate, interpolateUnchecked, type Locale } from '../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../core/message.ts'
 import { formatDay, timestampMarkup } from '../../core/time.ts'
@@ -42,6 +44,8 @@ export function describeFinding(
   // Formatting a date is slow, and a list can have thousands of findings.
   if (says.includes('{day}')) values.day = formatDay(Number(values.atSeconds) * 1000, context)
   if (says.includes('{time}')) values.time = timestampMarkup(Number(values.atSeconds) * 1000, context)
+  // A stored finding has no language, so its list gets its ending here.
+  if (values.omittedDiskCount) values.disks += ` ${andMore(Number(values.omittedDiskCount), context.language)}`
 
   // The values are those of a stored finding. `finding` has checked them.
   const sentences = [interpolateUnchecked(says, values)]

@@ -4,12 +4,14 @@
  *
  * Every line that warns or is unknown stays. Programs go on reading all lines and the table of nodes.
  */
+
+import { joinInSentence } from '../../core/cards/name-list.ts'
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import { type Action, commandButton, type Field, type Message, optionalField } from '../../core/message.ts'
 import type { Guest, Node } from '../../proxmox/port.ts'
 import { guestsStillDown } from '../incidents/affected.ts'
-import { getGuestName, listNames } from '../incidents/cards/guest-sentences.ts'
+import { getGuestName } from '../incidents/cards/guest-sentences.ts'
 import { incidentCard } from '../incidents/cards/incident-card.ts'
 import type { RenderContext } from '../incidents/cards/incident-lines.ts'
 import type { Incident } from '../incidents/incidents.ts'
@@ -69,7 +71,7 @@ function nameAffected(
   if (incident.kind !== 'node.lost' || incident.node !== node.name || names.length === 0) return undefined
 
   const state = describeAbsences([node], cutOffNodes, texts).join()
-  const values = { cluster: incident.cluster, state, guests: listNames(names, context) }
+  const values = { cluster: incident.cluster, state, guests: joinInSentence(names, context.language) }
   return texts.translate(names.length === 1 ? 'affectsOne' : 'affectsMany', values)
 }
 
@@ -84,7 +86,9 @@ function describeDownNodes(
     const state = describeAbsences([node], cutOffNodes, texts).join()
     const hosted = guests.filter((guest) => guest.node === node.name && !guest.template && !isSwitchedOff(guest))
     const names = hosted.map(({ name, vmid }) => name || String(vmid))
-    return names.length === 0 ? state : translate('withGuests', { state, guests: listNames(names, context) })
+    return names.length === 0
+      ? state
+      : translate('withGuests', { state, guests: joinInSentence(names, context.language) })
   })
   return optionalField(strings.labels.node, lines.join('\n'))
 }

@@ -16,11 +16,13 @@ import { describeQdevice } from '../../cluster/hosts/describe-qdevice.ts'
 import { computeQuorum, type Voters } from '../../cluster/hosts/quorum.ts'
 import { isUsable } from '../../cluster/storage/lost-storages.ts'
 import { nearlyFullPercent } from '../../core/cards/marks.ts'
+import { joinFirstNames, shortenList } from '../../core/cards/name-list.ts'
 import { isSilence, isWorking, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { judgeHa } from '../../core/evidence/ha-protection.ts'
 import { hasLeftCluster, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../core/evidence/second-node.ts'
-import { interpolate, type Language, type Locale, type Translate } from '../../core/language.ts'
+import type { Language, Locale, Translate } from '../../core/language.ts'
+import { getLanguage } from '../../core/language.ts'
 import type { Field, State, Tone } from '../../core/message.ts'
 import { describeReason, type Observed, type Unobserved } from '../../core/observed.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -121,15 +123,13 @@ export function troubleLines(
     if (group.length === 0) return []
 
     const showsCondition = trouble === 'broken' || trouble === 'unfamiliar'
-    const names = group.slice(0, maxNamedGuests).map((guest) => {
+    const names = group.map((guest) => {
       const label = showsCondition ? `${guest.name}: ${describeCondition(guest, strings)}` : guest.name
       return `${label} (\`why ${guest.vmid}\`)`
     })
-    if (group.length > names.length)
-      names.push(interpolate(strings.incidents.moreGuests, { count: group.length - names.length }))
     return {
       name: translate(trouble),
-      value: names.join(', '),
+      value: joinFirstNames(names, getLanguage(strings), maxNamedGuests),
       state,
       problem: translate(inTitle, { count: group.length }),
     }
@@ -297,9 +297,8 @@ export function tasksLine(tasks: Observed<Task[]>, guests: readonly Guest[], tex
 
   const running = tasks.value.filter(({ endtime }) => endtime === undefined)
   const list = (describe: (task: Task) => string): string[] => {
-    const lines = running.slice(0, maxTasks).map((task) => translate('task', { task: describe(task), node: task.node }))
-    if (running.length > lines.length) lines.push(`+${running.length - lines.length}`)
-    return lines
+    const lines = running.map((task) => translate('task', { task: describe(task), node: task.node }))
+    return shortenList(lines, getLanguage(strings), maxTasks)
   }
 
   const line = buildListLine(translate('tasks'), list(taskTitle), translate('noTasks'))

@@ -6,6 +6,8 @@
  * there; while Ceph serves no data at all, Ceph's does. An "outlook" is the card's summary: what is broken, what
  * happens next, and what to do.
  */
+
+import { shortenList } from '../../core/cards/name-list.ts'
 import { interpolate, interpolateUnchecked } from '../../core/language.ts'
 import { formatDay, formatDuration } from '../../core/time.ts'
 import { endKinds, type ProblemKind } from '../watch/ceph/findings.ts'
@@ -92,8 +94,8 @@ export function cephOutlook(incident: Incident, context: RenderContext): Inciden
   const [worst, ...others] = listOpenEvents(incident)
   if (!worst) return { broken: '', next: '', action: '', commands }
 
-  const sentences = others.slice(0, maxSentences).map((event) => `${eventText(event, incident, context)}.`)
-  if (others.length > maxSentences) sentences.push(`(+${others.length - maxSentences})`)
+  const otherEvents = others.map((event) => `${eventText(event, incident, context)}.`)
+  const sentences = shortenList(otherEvents, context.language, maxSentences)
 
   const degradedTime = describeDegradedTime(incident, context)
   if (degradedTime && worst.kind !== 'ceph.unavailable') {

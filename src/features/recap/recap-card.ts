@@ -6,10 +6,11 @@
  * always named.
  */
 import { asDetail } from '../../core/cards/marks.ts'
+import { joinInSentence } from '../../core/cards/name-list.ts'
 import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
 import { timestampMarkup, timestampsAsText } from '../../core/time.ts'
-import { joinSentences, listNames } from '../incidents/cards/guest-sentences.ts'
+import { joinSentences } from '../incidents/cards/guest-sentences.ts'
 import { plural, type RenderContext } from '../incidents/cards/incident-lines.ts'
 import { isOnlyAboutNodes } from '../incidents/maintenance.ts'
 import type { Change, Recap } from './recap.ts'
@@ -56,7 +57,7 @@ export function recapCard(recap: Recap, context: RenderContext, options: CardOpt
   if (sections.length === 0) paragraphs.push(gaps.length === 0 ? strings.quiet : strings.nothingFound)
   else if (recap.openIncidents.length === 0) paragraphs.unshift(strings.nothingOpen)
   if (silentGuests.length > 0)
-    paragraphs.unshift(interpolate(strings.silent, { guests: listNames(silentGuests, context) }))
+    paragraphs.unshift(interpolate(strings.silent, { guests: joinInSentence(silentGuests, context.language) }))
   if (options.opening !== undefined) paragraphs.unshift(options.opening)
 
   const fullRecapCommand = `${writeRecapLine(recap, writeSince(sinceMs))} all:true`

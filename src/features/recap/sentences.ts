@@ -9,12 +9,13 @@ import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { summarizeVerdict } from '../../cluster/nodes/logs/describe-verdict.ts'
 import { hasRebooted } from '../../cluster/nodes/logs/verdict.ts'
 import type { Who } from '../../core/audit.ts'
+import { joinInSentence } from '../../core/cards/name-list.ts'
 import { interpolate } from '../../core/language.ts'
 import { redact } from '../../core/redact.ts'
 import { formatDuration, timestampMarkup } from '../../core/time.ts'
 import { toWallClock } from '../../core/values/wall-clock.ts'
 import { shownTaskId } from '../../proxmox/tasks/task-history.ts'
-import { joinSentences, listNames } from '../incidents/cards/guest-sentences.ts'
+import { joinSentences } from '../incidents/cards/guest-sentences.ts'
 import { formatProblemDuration, incidentTitle } from '../incidents/cards/incident-card.ts'
 import { causeText, eventText, plural, type RenderContext } from '../incidents/cards/incident-lines.ts'
 import { faultTitle } from '../incidents/faults/fault-card.ts'
@@ -89,7 +90,7 @@ export function describeChanges(group: Group<Change>, recap: Recap, context: Ren
   if (approvers.length === 0) return sentence
 
   const names = approvers.map((who) => getPersonName(who, context))
-  return `${sentence} ${interpolate(strings.approved, { people: listNames(names, context) })}`
+  return `${sentence} ${interpolate(strings.approved, { people: joinInSentence(names, context.language) })}`
 }
 
 /** The guest that the recap is about comes first, so that it is never among the "12 more". */
@@ -98,7 +99,7 @@ function nameGuests(guests: readonly { vmid: number; atMs: number }[], recap: Re
   const namesByVmid = new Map<number, string>()
   if (subject.kind === 'guest') namesByVmid.set(subject.vmid, subject.name)
   for (const { vmid, atMs } of guests) namesByVmid.set(vmid, recap.nameGuest(vmid, atMs))
-  return listNames([...namesByVmid.values()], context)
+  return joinInSentence([...namesByVmid.values()], context.language)
 }
 
 function describeObject({ deed, actor, nodes, order }: Change, guests: string, context: RenderContext): string {
@@ -238,10 +239,11 @@ export function describeGap(gap: Gap, context: RenderContext): string {
 
   const { gaps } = texts[context.language]
   if (gap.kind === 'nodes')
-    return interpolate(gap.areSpares ? gaps.spares : gaps.nodes, { nodes: listNames(gap.nodes, context) })
+    return interpolate(gap.areSpares ? gaps.spares : gaps.nodes, { nodes: joinInSentence(gap.nodes, context.language) })
   if (!('beforeMs' in gap)) return gaps[gap.kind]
 
   const before = timestampMarkup(gap.beforeMs, context)
-  if (gap.kind === 'oldTasks') return interpolate(gaps.oldTasks, { nodes: listNames(gap.nodes, context), before })
+  if (gap.kind === 'oldTasks')
+    return interpolate(gaps.oldTasks, { nodes: joinInSentence(gap.nodes, context.language), before })
   return interpolate(gaps[gap.kind], { before })
 }

@@ -23,14 +23,16 @@ import {
   findFailbacksToDisable,
 } from '../../cluster/nodes/maintenance/failback.ts'
 import { describeStay, moveTimeoutMs } from '../../cluster/nodes/maintenance/move-guests.ts'
+import { shortenList } from '../../core/cards/name-list.ts'
 import { withCurrentGuests } from '../../core/guests/current-guests.ts'
 import { readFromNodes } from '../../core/guests/find.ts'
+import { getLanguage } from '../../core/language.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { Guest, Proxmox } from '../../proxmox/port.ts'
 import { waitToPass } from './cluster-checks.ts'
 import { updateError } from './texts.ts'
-import { listBriefly, listGuests, type NamedGuest, type UpdateContext } from './update-job.ts'
+import { listGuests, maxListedCount, type NamedGuest, type UpdateContext } from './update-job.ts'
 
 const startTimeoutMs = 5 * 60_000
 
@@ -72,7 +74,7 @@ export async function readRunningFacts(
 
 export function listStays(stays: readonly StayingGuest[], node: string, strings: Strings): string {
   const lines = stays.map((stay) => describeStay(stay, node, strings)).map(({ name, value }) => `${name} ${value}`)
-  return listBriefly(lines, '\n')
+  return shortenList(lines, getLanguage(strings), maxListedCount).join('\n')
 }
 
 /** @throws UserError if a guest cannot migrate and nobody has agreed to shut it down */
@@ -101,7 +103,7 @@ export async function planDeparture(
  * @throws UserError if a reboot would stop a guest that nobody has agreed to shut down
  */
 export async function requireDrained(
-  { proxmox, payload }: UpdateContext,
+  { proxmox, payload, job }: UpdateContext,
   node: string,
   drainWarnings: readonly string[] = [],
 ): Promise<void> {
@@ -115,8 +117,8 @@ export async function requireDrained(
   const reasons = drainWarnings.filter((warning) => remaining.some(({ sid }) => warning.includes(`(${sid})`)))
   throw updateError(
     'update-guests-left',
-    { node, guests: listGuests(remaining), guest: first.vmid },
-    { raw: listBriefly(reasons, '\n') },
+    { node, guests: listGuests(remaining, job.language), guest: first.vmid },
+    { raw: shortenList(reasons, job.language, maxListedCount).join('\n') },
   )
 }
 
@@ -190,7 +192,11 @@ async function findNotWorking(
 export function waitUntilRunning(context: UpdateContext, guests: readonly NamedGuest[]): Promise<void> {
   return waitToPass(context, startTimeoutMs, async () => {
     const down = await findNotWorking(context.proxmox, guests, isOnAnyNode)
-    if (down[0]) throw updateError('update-guests-down', { guests: listGuests(down), guest: vmidOfSid(down[0].sid) })
+    if (down[0])
+      throw updateError('update-guests-down', {
+        guests: listGuests(down, context.job.language),
+        guest: vmidOfSid(down[0].sid),
+      })
   })
 }
 
@@ -206,7 +212,11 @@ export function waitUntilBack(context: UpdateContext, node: string, guests: read
     await pollUntil(hasHaFinished, { intervalMs: 3000, timeoutMs: moveTimeoutMs })
     const away = await findNotWorking(proxmox, guests, (guest) => guest.node === node)
     if (away[0])
-      throw updateError('update-guests-away', { node, guests: listGuests(away), guest: vmidOfSid(away[0].sid) })
+      throw updateError('update-guests-away', {
+        node,
+        guests: listGuests(away, context.job.language),
+        guest: vmidOfSid(away[0].sid),
+      })
   })
 }
 

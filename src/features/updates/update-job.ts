@@ -1,4 +1,6 @@
 import { z } from 'zod'
+import { joinFirstNames } from '../../core/cards/name-list.ts'
+import type { Language } from '../../core/language.ts'
 import type { RunContext } from '../../core/worker.ts'
 import type { updateTexts } from './texts.ts'
 
@@ -24,12 +26,11 @@ export interface NamedGuest {
   name: string
 }
 
-const maxListedCount = 12
+export const maxListedCount = 12
 
-export function listBriefly(items: readonly string[], separator = ', '): string {
-  const listed = items.slice(0, maxListedCount).join(separator)
-  return items.length > maxListedCount ? `${listed} (+${items.length - maxListedCount})` : listed
-}
-
-export const listGuests = (guests: readonly NamedGuest[]): string =>
-  listBriefly(guests.map(({ name, sid }) => `${name} (${sid})`))
+export const listGuests = (guests: readonly NamedGuest[], language: Language): string =>
+  joinFirstNames(
+    guests.map(({ name, sid }) => `${name} (${sid})`),
+    language,
+    maxListedCount,
+  )

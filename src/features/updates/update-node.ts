@@ -14,7 +14,9 @@ import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../cluster/guests/read-condition.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
 import { describeStay } from '../../cluster/nodes/maintenance/move-guests.ts'
+import { joinFirstNames } from '../../core/cards/name-list.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
+import { getLanguage } from '../../core/language.ts'
 import type { Tone } from '../../core/message.ts'
 import { known } from '../../core/observed.ts'
 import type { JobRequest, Outcome, Worker } from '../../core/worker.ts'
@@ -38,7 +40,7 @@ import {
   upgradeLine,
 } from './node-packages.ts'
 import { updateError } from './texts.ts'
-import { listBriefly, type NamedGuest, type UpdateContext } from './update-job.ts'
+import { maxListedCount, type NamedGuest, type UpdateContext } from './update-job.ts'
 
 /** The workers of `node update`, `node drain`, `node reboot` and `node undrain`. */
 export type UpdateWorkers = Record<'update' | 'drain' | 'power' | 'undrain', Pick<Worker, 'job'>>
@@ -136,7 +138,10 @@ export class NodeUpdate {
           return translate('notReturned', { node, name, value })
         })
         if (newKernel && !isRebooted) warnings.push(translate('rebootPending', { node, newKernel }))
-        if (keptBack.length > 0) warnings.push(translate('keptBack', { node, packages: listBriefly(keptBack) }))
+        if (keptBack.length > 0)
+          warnings.push(
+            translate('keptBack', { node, packages: joinFirstNames(keptBack, getLanguage(strings), maxListedCount) }),
+          )
 
         const count = this.#work.packages.length - keptBack.length
         const summary = translate(isRebooted ? 'rebooted' : 'notRebooted', { count, version, kernel })

@@ -6,6 +6,7 @@
  * is the share of time in which a node's CPUs were idle while waiting for disks.
  */
 import { asDetail, percentOf } from '../../core/cards/marks.ts'
+import { andMore } from '../../core/cards/name-list.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -92,7 +93,8 @@ export function listTasks(tasks: readonly Task[], allTasks: readonly Task[], con
     if (task.endtime === undefined) return interpolate(texts.taskSince, values)
     return interpolate(texts.taskBetween, { ...values, to: formatTime(task.endtime) })
   })
-  return tasks.length > named.length ? `${named.join('; ')} (+${tasks.length - named.length})` : named.join('; ')
+  if (tasks.length > named.length) named.push(andMore(tasks.length - named.length, context.language))
+  return named.join('; ')
 }
 
 /** A field with a bar. `percent` is absent if it is unknown. */

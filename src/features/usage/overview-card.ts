@@ -7,7 +7,7 @@
  * some pools of guests (`own-pools`) gets no figures of nodes.
  */
 import { guestTitle } from '../../cluster/guests/guest.ts'
-import { listNames } from '../../cluster/guests/selection.ts'
+import { joinGuestNames } from '../../cluster/guests/selection.ts'
 import { cellToField, percentOf, usageCell } from '../../core/cards/marks.ts'
 import type { Answer } from '../../core/command.ts'
 import { interpolate } from '../../core/language.ts'
@@ -155,7 +155,7 @@ function judgeCpuLimits(guests: readonly GuestUsage[], context: RenderContext): 
   if (!first) return []
   if (atLimit.length === 1) return [judgeOneGuest(first, findCpuLimit(first)[0]!, 'warning', context)]
 
-  const names = listNames(
+  const names = joinGuestNames(
     atLimit.map(({ guest }) => guest),
     context.strings,
   )
@@ -241,7 +241,7 @@ function describeGaps({ nodes, unmeasuredCount }: Usage, context: RenderContext)
   const withoutHistory = askedNodes.filter(
     ({ statistics, history }) => statistics === 'current' && !findLatest(history),
   )
-  const names = listNames(
+  const names = joinGuestNames(
     withoutHistory.map(({ node }) => node),
     context.strings,
   )

@@ -4,6 +4,8 @@
  * Events of that period were missed, so the text says what the uptimes reveal: which nodes and guests have restarted
  * since. It says that nothing has restarted only about what could be read.
  */
+
+import { andMore } from '../../core/cards/name-list.ts'
 import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import { commandButton, type Message } from '../../core/message.ts'
 import type { Template } from '../../core/placeholders.ts'
@@ -22,7 +24,6 @@ const en = {
   started: 'Guests that have restarted, or were started or migrated: {names}.',
   noneStarted: 'None of the guests that were seen running has restarted.',
   stopped: 'Ran before, and found stopped: {names}.',
-  more: '{names} and {count} more',
   recap: 'What happened',
 } as const
 
@@ -40,7 +41,6 @@ const texts = defineTexts({
     started: 'Guests que se reiniciaron, se iniciaron o se migraron: {names}.',
     noneStarted: 'Ninguno de los guests vistos en ejecución se reinició.',
     stopped: 'Estaban en ejecución y se encontraron detenidos: {names}.',
-    more: '{names} y {count} más',
     recap: 'Qué pasó',
   },
 })
@@ -58,7 +58,7 @@ export function describeUnwatched({ fromMs, untilMs, restarts }: UnwatchedPeriod
     { names, count = names.length }: Pick<NameSample, 'names'> & Partial<NameSample>,
   ) => {
     let nameList = names.join(', ')
-    if (count > names.length) nameList = interpolate(strings.more, { names: nameList, count: count - names.length })
+    if (count > names.length) nameList += ` ${andMore(count - names.length, locale.language)}`
     if (count > 0) sentences.push(interpolate(template, { names: nameList }))
   }
 

@@ -169,9 +169,7 @@ test('the same in Spanish', () => {
 
 test('a node with many guests is summed up', () => {
   const guests = Array.from({ length: 40 }, (_, i): OutlookGuest => ({ guest: `vm:${200 + i}`, haState: 'started' }))
-  expect(english({ guests }).broken).toBe(
-    'vm:200, vm:201, vm:202, vm:203, vm:204, vm:205, and 34 more are not running.',
-  )
+  expect(english({ guests }).broken).toBe('vm:200, vm:201, vm:202, vm:203, vm:204, vm:205 and 34 more are not running.')
 })
 
 describe('why NODE', () => {

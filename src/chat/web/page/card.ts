@@ -1,7 +1,7 @@
 /**
  * Draws the messages of the web chat with Preact: the lines that people type, and Quorum's cards.
  *
- * It has a title and a state, and any of these parts: text, fields, progress, a table, a log, a picture, files, an
+ * A card has a title and a state, and any of these parts: text, fields, progress, a table, a log, a picture, files, an
  * error, and buttons or a form. The same data is rendered for Slack and Discord elsewhere.
  */
 import type { VNode } from 'preact'

@@ -29,7 +29,7 @@ import { toMessageError } from '../../../syntax/error-message.ts'
 import { isOwnGuest } from '../../hosts/own-place.ts'
 import { guestTitle } from '../guest.ts'
 import { guestButton } from '../guest-job.ts'
-import { filterText, listNames } from '../selection.ts'
+import { filterText, joinGuestNames } from '../selection.ts'
 import { readGuestSnapshot } from '../snapshots/snapshots.ts'
 import { parseExpiry } from './expiry.ts'
 import { type ExpiryStore, noticeSeconds, type ScheduledExpiry } from './expiry-store.ts'
@@ -118,7 +118,7 @@ async function askWhetherToKeep(
   const selector = filterText({ pool: first.pool, vmids: expiries.map(({ vmid }) => vmid).join() })
   const isSingle = expiries.length === 1
   const subject = isSingle ? first.vmid : selector
-  const guest = isSingle ? guestTitle(first) : listNames(expiries, strings)
+  const guest = isSingle ? guestTitle(first) : joinGuestNames(expiries, strings)
 
   const keepCommand = `vm keep ${subject}${snapshot === undefined ? '' : ` snapshot:${snapshot}`}`
   const actions = [

@@ -22,7 +22,7 @@ import {
   isLossAWarning,
   isLossUnknown,
   listMemoryNotes,
-  listNames,
+  nameFew,
   offerImpact,
 } from './shared-lines.ts'
 import { type CapacityTexts, capacityTexts } from './texts.ts'
@@ -114,7 +114,7 @@ function describeShortage({ shortage, unmeasured }: Fit, texts: CapacityTexts): 
   if (!shortage) return []
 
   const sentences = [nameShortage(shortage, texts)]
-  if (unmeasured.length > 0) sentences.push(interpolate(texts.fit.unmeasured, { names: listNames(unmeasured, texts) }))
+  if (unmeasured.length > 0) sentences.push(interpolate(texts.fit.unmeasured, { names: nameFew(unmeasured, texts) }))
   return sentences
 }
 
@@ -144,7 +144,7 @@ function listPlaceFields({ places, verdict }: Fit, wanted: WantedGuests, texts: 
 
   const template = wanted.count === 1 ? texts.fit.placeIs : texts.fit.placeOfMany
   const lines = [...groups.values()].map((group) => interpolate(template, group))
-  return [...fields, { name: texts.fit.place, value: listNames(lines, texts) }]
+  return [...fields, { name: texts.fit.place, value: nameFew(lines, texts) }]
 }
 
 function listPlacementWarnings(

@@ -5,8 +5,10 @@
  * They word what would happen if the largest node failed, and why "free memory" can mislead: running guests may grow to
  * their configured size, stopped guests may be started, and Proxmox counts the cache of ZFS as used.
  */
+
+import { joinFirstNames } from '../../../core/cards/name-list.ts'
 import { hasStatistics, listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
-import { interpolate } from '../../../core/language.ts'
+import { getLanguage, interpolate } from '../../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../../core/message.ts'
 import { formatSize, GiB } from '../../../core/values/args.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
@@ -18,10 +20,8 @@ import type { NodeUsage } from './usage.ts'
 
 const maxNames = 4
 
-export function listNames(names: readonly string[], texts: CapacityTexts): string {
-  const shown = names.slice(0, maxNames).join(', ')
-  return names.length > maxNames ? interpolate(texts.andMore, { names: shown, count: names.length - maxNames }) : shown
-}
+export const nameFew = (names: readonly string[], texts: CapacityTexts): string =>
+  joinFirstNames(names, getLanguage(texts), maxNames)
 
 export const toNote = (name: string, value: string): Field => ({ name, value, weight: 'detail' })
 
@@ -35,7 +35,7 @@ export function describeLoss(loss: NodeLoss, texts: CapacityTexts): string {
   if (loss.verdict === 'unknown') return texts.loss.unknown
 
   const { node } = loss
-  if ('names' in loss) return interpolate(texts.loss[loss.verdict], { node, names: listNames(loss.names, texts) })
+  if ('names' in loss) return interpolate(texts.loss[loss.verdict], { node, names: nameFew(loss.names, texts) })
   if (loss.verdict === 'overfills') {
     return interpolate(texts.loss.overfills, { node, target: loss.target, missing: formatSize(loss.missingBytes) })
   }
@@ -64,7 +64,7 @@ export function describeLeftOutNodes({ nodes, closed, spares = [] }: CapacityFac
 
   return (['offline', 'unmeasured', 'closed'] as const)
     .filter((reason) => namesByReason[reason].length > 0)
-    .map((reason) => interpolate(texts.leftOut[reason], { nodes: listNames(namesByReason[reason], texts) }))
+    .map((reason) => interpolate(texts.leftOut[reason], { nodes: nameFew(namesByReason[reason], texts) }))
 }
 
 /** What may take the free memory of these nodes later, or give some back. */
@@ -77,7 +77,7 @@ export function listMemoryNotes(allUsages: readonly NodeUsage[], facts: Capacity
 
   const overcommitted = listShortNodes(({ growthBytes }) => growthBytes)
   if (overcommitted.length > 0) {
-    fields.push({ name: notes.growth, value: interpolate(notes.growthIs, { nodes: listNames(overcommitted, texts) }) })
+    fields.push({ name: notes.growth, value: interpolate(notes.growthIs, { nodes: nameFew(overcommitted, texts) }) })
   }
 
   const stoppedCount = usages.reduce((sum, usage) => sum + usage.stoppedCount, 0)
@@ -85,7 +85,7 @@ export function listMemoryNotes(allUsages: readonly NodeUsage[], facts: Capacity
     const memory = formatSize(usages.reduce((sum, usage) => sum + usage.stoppedBytes, 0))
     const sentences = [interpolate(notes.stoppedIs, { count: stoppedCount, memory })]
     const shortNodes = listShortNodes(({ stoppedBytes }) => stoppedBytes)
-    if (shortNodes.length > 0) sentences.push(interpolate(notes.stoppedShort, { nodes: listNames(shortNodes, texts) }))
+    if (shortNodes.length > 0) sentences.push(interpolate(notes.stoppedShort, { nodes: nameFew(shortNodes, texts) }))
     fields.push(toNote(notes.stopped, sentences.join(' ')))
   }
 
@@ -106,8 +106,8 @@ function noteZfsCaches(usages: readonly NodeUsage[], { zfsCaches }: CapacityFact
       sizes.push(interpolate(notes.zfsSize, { node: node.name, memory: formatSize(cache) }))
   }
 
-  if (unknownNodes.length > 0) sizes.unshift(interpolate(notes.zfsUnknown, { nodes: listNames(unknownNodes, texts) }))
+  if (unknownNodes.length > 0) sizes.unshift(interpolate(notes.zfsUnknown, { nodes: nameFew(unknownNodes, texts) }))
   return sizes.length === 0
     ? []
-    : [{ name: notes.zfs, value: interpolate(notes.zfsIs, { sizes: listNames(sizes, texts) }) }]
+    : [{ name: notes.zfs, value: interpolate(notes.zfsIs, { sizes: nameFew(sizes, texts) }) }]
 }

@@ -1,6 +1,7 @@
 import { type Bilingual, defineTexts } from '../../../core/language.ts'
 
 const en = {
+  language: 'en',
   title: '{cluster} uses {percent} % of its memory',
   titleUnknown: 'No node of {cluster} reports statistics, so its capacity is unknown',
   titleLoss: {
@@ -28,7 +29,6 @@ const en = {
     unmeasured: 'Without statistics, so not counted: {nodes}.',
     closed: 'In maintenance or not ready, so closed to guests: {nodes}.',
   },
-  andMore: '{names} and {count} more',
   loss: {
     unknown: 'Whether the guests would fit without the largest node is unknown while a node reports no statistics.',
     'only-node': '{node} is the only node that is online: if it fails, nothing takes over.',
@@ -105,6 +105,7 @@ export type CapacityTexts = Bilingual<typeof en>['es']
 export const capacityTexts = defineTexts({
   en,
   es: {
+    language: 'es',
     title: '{cluster} usa el {percent} % de su memoria',
     titleUnknown: 'Se desconoce qué tan lleno está {cluster}: ningún nodo envía estadísticas',
     titleLoss: {
@@ -132,7 +133,6 @@ export const capacityTexts = defineTexts({
       unmeasured: 'Sin estadísticas, así que no se cuenta: {nodes}.',
       closed: 'En mantenimiento o no listo, así que no recibe guests: {nodes}.',
     },
-    andMore: '{names} y {count} más',
     loss: {
       unknown: 'Mientras un nodo no envíe estadísticas, se desconoce si los guests cabrían sin el nodo más grande.',
       'only-node': '{node} es el único nodo en línea: si falla, nada lo reemplaza.',

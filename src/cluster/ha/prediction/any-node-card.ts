@@ -13,7 +13,7 @@ import { describeQdevice } from '../../hosts/describe-qdevice.ts'
 import { listSpareFields, withoutSpares } from '../../hosts/spare-nodes.ts'
 import type { NodeStop } from '../node-stop.ts'
 import { addResults, listVerdicts, type NodeFacts, rateSurvival } from './impact-card.ts'
-import { listNames, type RenderContext } from './outlook.ts'
+import { nameOutlookGuests, type RenderContext } from './outlook.ts'
 import { listStoppedParts } from './own-loss.ts'
 import { listNodeResults } from './summary.ts'
 
@@ -118,7 +118,7 @@ function rateLoss({ stop, facts }: NodeLoss, context: RenderContext) {
     .filter(({ outcome }) => outcome === 'down' || outcome === 'waits')
     .map(({ sid, name }) => ({ guest: sid, name }))
   const field: Field = { name: node, value: verdicts, tone: toneByState[state] }
-  if (down.length > 0) field.value += `\n${interpolate(strings.down, { guests: listNames(down, context) })}`
+  if (down.length > 0) field.value += `\n${interpolate(strings.down, { guests: nameOutlookGuests(down, context) })}`
 
   const harmsAll = stop.objections.includes('quorum-lost') || stop.objections.includes('ceph-unsafe')
   return { node, state, results, warnings, field, harmedCount: down.length + (harmsAll ? guests.length : 0) }

@@ -11,6 +11,7 @@
  */
 
 import { percentOf } from '../../../core/cards/marks.ts'
+import { maxNamesInSentence } from '../../../core/cards/name-list.ts'
 import type { Answer } from '../../../core/command.ts'
 import { hasSecondNode } from '../../../core/evidence/second-node.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -39,7 +40,7 @@ import { listStoragesLostWith } from '../../storage/storage-cut.ts'
 import { modelCluster } from '../cluster-model.ts'
 import type { NodeStop } from '../node-stop.ts'
 import { type Impact, type Prediction, toOutlookGuests } from './impact.ts'
-import { describeOutlook, describeQuorum, maxNameCount, type RenderContext } from './outlook.ts'
+import { describeOutlook, describeQuorum, type RenderContext } from './outlook.ts'
 import { findOwnPrediction, listStoppedParts, markOwnGuest } from './own-loss.ts'
 import { hasLoweredVotes } from './quorum-outcome.ts'
 import { warnOfSelfFencing } from './self-fencing.ts'
@@ -139,7 +140,7 @@ function abridge(
   if (text !== '') abridged.text = text
   if (table && !guests) abridged.table = table
   // A sentence names only its first guests.
-  else if (table && table.rows.length > maxNameCount) abridged.table = withoutReasons(table)
+  else if (table && table.rows.length > maxNamesInSentence) abridged.table = withoutReasons(table)
   return abridged
 }
 

@@ -8,6 +8,8 @@
  *
  * "Nothing to do" is said only if everything could be read.
  */
+
+import { joinInSentence } from '../../../core/cards/name-list.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import { conclude, known } from '../../../core/observed.ts'
@@ -104,7 +106,7 @@ function describeDownGuests({ node, guests }: OutlookFacts, context: RenderConte
   if (downGuests.length === 0) return ''
 
   const texts = context.strings.ha.outlook
-  const values = { guests: listNames(downGuests, context) }
+  const values = { guests: nameOutlookGuests(downGuests, context) }
   const isSingle = downGuests.length === 1
   if (node.isCutOff) return interpolate(texts.mayStillRun, values)
   if (mayStillRun(node)) return interpolate(isSingle ? texts.unknown : texts.unknownMany, values)
@@ -115,7 +117,7 @@ function describeGroup({ forecast, target, guests }: ForecastGroup, facts: Outlo
   const { node, deadLrmNodes = [] } = facts
   const texts = context.strings.ha.outlook
   const values = {
-    guests: listNames(guests, context),
+    guests: nameOutlookGuests(guests, context),
     node: node.name,
     target: target ?? texts.anotherNode,
     dead: deadLrmNodes.filter((name) => name !== node.name).join(', '),
@@ -244,14 +246,7 @@ export function describeQuorum(
   return assumedNodes ? interpolate(quorum.assumed, { sentence, nodes: assumedNodes.join(', ') }) : sentence
 }
 
-export const maxNameCount = 6
-
-/** Lists guests like this: `web1, db1 and 3 more`. */
-export function listNames(guests: readonly OutlookGuest[], { strings, language }: RenderContext): string {
-  const items = guests.slice(0, maxNameCount).map(({ guest, name }) => name ?? guest)
-
-  const hiddenCount = guests.length - maxNameCount
-  if (hiddenCount > 0) items.push(interpolate(strings.ha.outlook.more, { count: hiddenCount }))
-
-  return new Intl.ListFormat(language, { type: 'conjunction' }).format(items)
+export function nameOutlookGuests(guests: readonly OutlookGuest[], { language }: RenderContext): string {
+  const names = guests.map(({ guest, name }) => name ?? guest)
+  return joinInSentence(names, language)
 }

@@ -7,7 +7,7 @@ import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { disarmedState, type HaSnapshot } from '../../guests/ha-state.ts'
-import { listNames } from '../../guests/selection.ts'
+import { joinGuestNames } from '../../guests/selection.ts'
 import { listOwnParts, type OwnLocation } from '../../hosts/own-place.ts'
 import type { NodeStop } from '../node-stop.ts'
 
@@ -26,6 +26,6 @@ export function warnOfSelfFencing(
   if (guests.length === 0) return []
 
   const { selfFencing, livesBot } = strings.ha.impact.card
-  const warning = interpolate(selfFencing, { nodes: nodes.join(', '), guests: listNames(guests, strings) })
+  const warning = interpolate(selfFencing, { nodes: nodes.join(', '), guests: joinGuestNames(guests, strings) })
   return nodes.some((node) => listOwnParts(own, node).length > 0) ? [warning, livesBot] : [warning]
 }

@@ -10,7 +10,7 @@ import { describePrediction, describeTarget } from '../../guests/prediction.ts'
 import type { NodeStop } from '../node-stop.ts'
 import type { RecoveryTime } from './forecast.ts'
 import type { Prediction } from './impact.ts'
-import { listNames, type RenderContext } from './outlook.ts'
+import { nameOutlookGuests, type RenderContext } from './outlook.ts'
 
 export const summaryTexts = defineTexts({
   en: {
@@ -131,7 +131,7 @@ function groupGuests(predictions: readonly Prediction[], keyOf: (prediction: Pre
 
 function nameGuests({ predictions }: Group, context: RenderContext): string {
   const guests = predictions.map(({ sid, name }) => ({ guest: sid, name }))
-  return listNames(guests, context)
+  return nameOutlookGuests(guests, context)
 }
 
 function describeResult({ result, predictions }: Group, guests: string, loss: Loss, context: RenderContext): string {

@@ -4,6 +4,7 @@
  * Proxmox cannot read their configurations while their node is down. So the evidence is the volumes on the shared
  * storages, and the replication jobs. A guest with a shared disk may have a local one too, which `node rescue` finds.
  */
+
 import { joinFirstNames } from '../../../core/cards/name-list.ts'
 import { markOfflineStorages } from '../../../core/guests/find.ts'
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
@@ -80,6 +81,6 @@ export async function readDiskKinds(
 export function describeDiskKinds(guestsByDisk: GuestsByDisk, language: Language): string[] {
   return [...guestsByDisk].map(([kind, guests]) => {
     const names = guests.map(({ name }) => name)
-    return interpolate(texts[language][kind], { guests: joinFirstNames(names, maxNamesOfKind) })
+    return interpolate(texts[language][kind], { guests: joinFirstNames(names, language, maxNamesOfKind) })
   })
 }

@@ -64,9 +64,9 @@ export async function readGuestBridges(
   return result
 }
 
-function nameGuests(entries: readonly { guest: Guest }[]): string {
+function nameGuests(entries: readonly { guest: Guest }[], language: Language): string {
   const guests = entries.map(({ guest }) => guest).sort((a, b) => a.vmid - b.vmid)
-  return joinFirstNames(guests.map(guestTitle))
+  return joinFirstNames(guests.map(guestTitle), language)
 }
 
 /** @throws UserError `network-bridge-used`, or `network-guests-unread` if nothing shows that the bridge is unused */
@@ -76,13 +76,13 @@ export function refuseUsedBridge(
   language: Language,
 ): void {
   const users = read.filter(({ guest, bridges }) => guest.node === node && bridges.includes(iface))
-  if (users.length > 0) throw new UserError('network-bridge-used', { node, iface, guests: nameGuests(users) })
+  if (users.length > 0) throw new UserError('network-bridge-used', { node, iface, guests: nameGuests(users, language) })
 
   const unreadHere = unread.filter(({ guest }) => guest.node === node)
   const reason = unreadHere[0]?.reason ?? hiddenReason
   if (!reason) return
 
-  const subjects = unreadHere.length > 0 ? nameGuests(unreadHere) : node
+  const subjects = unreadHere.length > 0 ? nameGuests(unreadHere, language) : node
   throw new UserError('network-guests-unread', { node, iface, subjects, reason: describeReason(reason, language) })
 }
 
@@ -105,13 +105,13 @@ export function describeAffectedGuests(
     }
     for (const key of ['users', 'sdn', 'elsewhere'] as const) {
       if (groups[key].length === 0) continue
-      warnings.push(interpolate(strings[key], { node, iface, guests: nameGuests(groups[key]) }))
+      warnings.push(interpolate(strings[key], { node, iface, guests: nameGuests(groups[key], language) }))
     }
   }
 
   if (unread[0]) {
     const reason = describeReason(unread[0].reason, language)
-    warnings.push(interpolate(strings.unread, { iface, guests: nameGuests(unread), reason }))
+    warnings.push(interpolate(strings.unread, { iface, guests: nameGuests(unread, language), reason }))
   }
   return warnings
 }

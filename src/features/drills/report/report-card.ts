@@ -12,7 +12,7 @@ import { asDetail } from '../../../core/cards/marks.ts'
 import { joinFirstNames } from '../../../core/cards/name-list.ts'
 import { isSilence } from '../../../core/evidence/guest-condition.ts'
 import { shortJobId } from '../../../core/job-id.ts'
-import { interpolate } from '../../../core/language.ts'
+import { getLanguage, interpolate } from '../../../core/language.ts'
 import { type AttachedFile, type Field, type Message, optionalField } from '../../../core/message.ts'
 import { known } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
@@ -186,7 +186,11 @@ function isUneventful({ verdict, downSeconds, probeSeconds = 0, probeSilent, sig
 export function summarizeReport(report: DrillReport, strings: Strings): NonNullable<Outcome['summary']> {
   const texts = strings.ha.drill.result
   const { node, kind, guests } = report
-  const nameAll = (group: readonly DrillGuest[]): string => joinFirstNames(group.map(({ name }) => name))
+  const nameAll = (group: readonly DrillGuest[]): string =>
+    joinFirstNames(
+      group.map(({ name }) => name),
+      getLanguage(strings),
+    )
   const uneventful = guests.filter(isUneventful)
   const moved = uneventful.filter(({ to }) => to !== undefined && to !== node)
   const waited = uneventful.filter((guest) => !moved.includes(guest))

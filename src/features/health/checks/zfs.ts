@@ -86,9 +86,9 @@ function judgeDetails(node: string, pool: string, { status, errors, rows }: ZfsD
 
   const faults = rows.flatMap(describeFaults)
   if (faults.length > 0) {
-    const named = faults.slice(0, maxNamedDisks)
-    if (faults.length > named.length) named.push(`+${faults.length - named.length}`)
-    return [finding(diskFaults, subject, { node, pool, disks: named.join(', ') })]
+    const values = { node, pool, disks: faults.slice(0, maxNamedDisks).join(', ') }
+    if (faults.length > maxNamedDisks) Object.assign(values, { omittedDiskCount: faults.length - maxNamedDisks })
+    return [finding(diskFaults, subject, values)]
   }
 
   if (status === '' || harmlessStatus.test(status)) return []

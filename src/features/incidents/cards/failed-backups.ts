@@ -1,8 +1,4 @@
-/**
- * Lists the guests whose backups have failed on an incident's card. A guest leaves the list when a later backup of it
- * succeeds.
- */
-import { interpolate } from '../../../core/language.ts'
+import { shortenList } from '../../../core/cards/name-list.ts'
 import type { Incident } from '../incidents.ts'
 import { hasProblem } from '../outage.ts'
 import { guestTitle, type RenderContext } from './incident-lines.ts'
@@ -33,12 +29,8 @@ const maxLines = 8
 const maxReasonLength = 200
 
 /** A line for each guest with its reason; empty if no backup has failed. */
-export function describeFailedBackups(incident: Incident, { strings }: RenderContext): string {
+export function describeFailedBackups(incident: Incident, { language }: RenderContext): string {
   const failed = failedBackupsOf(incident)
-  const lines = failed
-    .slice(0, maxLines)
-    .map((backup) => `${guestTitle(backup)}: ${backup.reason.slice(0, maxReasonLength)}`)
-  if (failed.length > maxLines)
-    lines.push(interpolate(strings.incidents.moreGuests, { count: failed.length - maxLines }))
-  return lines.join('\n')
+  const lines = failed.map((backup) => `${guestTitle(backup)}: ${backup.reason.slice(0, maxReasonLength)}`)
+  return shortenList(lines, language, maxLines).join('\n')
 }

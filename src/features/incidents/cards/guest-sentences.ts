@@ -4,6 +4,8 @@
  * They claim only what was seen. A guest is called stopped only if its node has said so; a guest on a node that does
  * not answer is called unreachable, since it may still be running. Guests in the same situation share a sentence.
  */
+
+import { joinInSentence } from '../../../core/cards/name-list.ts'
 import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import type { Placeholders, Template, Unchecked, ValueArguments, Values } from '../../../core/placeholders.ts'
 import { guestsStillDown } from '../affected.ts'
@@ -12,16 +14,7 @@ import type { AffectedGuest, Incident } from '../incidents.ts'
 import { cephOutageOf } from '../outage.ts'
 import { guestTitle, plural, type RenderContext } from './incident-lines.ts'
 
-const maxNames = 6
-
 export const getGuestName = (guest: Pick<AffectedGuest, 'guest' | 'name'>): string => guest.name ?? guestTitle(guest)
-
-/** `web1, db1 and 3 more`. */
-export function listNames(names: readonly string[], { strings, language }: RenderContext): string {
-  const restCount = names.length - maxNames
-  if (restCount <= 0) return new Intl.ListFormat(language, { type: 'conjunction' }).format(names)
-  return `${names.slice(0, maxNames).join(', ')} ${interpolate(strings.incidents.moreGuests, { count: restCount })}`
-}
 
 /** A text whose `{guests}` is filled in already. */
 type WithoutGuests<Text> = Template<Exclude<Placeholders<Text>, 'guests'>> | Unchecked<Text>
@@ -37,7 +30,7 @@ export function formatGuestSentence<Text extends string>(
   ...[values]: ValueArguments<WithoutGuests<NoInfer<Text>>>
 ): string {
   if (guests.length === 0) return ''
-  const names = listNames(guests.map(getGuestName), context)
+  const names = joinInSentence(guests.map(getGuestName), context.language)
   return interpolateUnchecked(plural(texts, guests.length), { ...(values as Values | undefined), guests: names })
 }
 
@@ -115,7 +108,10 @@ function describeRunning(incident: Incident, context: RenderContext): string[] {
 
     const names = guests.map((guest) => (second ? addDowntime(getGuestName(guest), guest) : getGuestName(guest)))
     const place = second ? node : addDowntime(node, first)
-    return interpolate(plural(runningNow[sighting], guests.length), { guests: listNames(names, context), place })
+    return interpolate(plural(runningNow[sighting], guests.length), {
+      guests: joinInSentence(names, context.language),
+      place,
+    })
   }
 
   const nodes = [...new Set(running.map(({ node }) => node!))].sort()

@@ -7,6 +7,7 @@
  * Rendering depends only on the stored incident and the reader's language and time zone, so any process can do it.
  */
 import { asDetail } from '../../../core/cards/marks.ts'
+import { joinFirstNames, joinInSentence } from '../../../core/cards/name-list.ts'
 import { interpolate } from '../../../core/language.ts'
 import { type Action, type Field, type Message, runAction, type State } from '../../../core/message.ts'
 import { describeReason } from '../../../core/observed.ts'
@@ -23,7 +24,7 @@ import { isOpenEnded } from '../oncall/oncall.ts'
 import { cephOutageOf, followsGuests, hasProblem, isOutage, newestEvent } from '../outage.ts'
 import { addPowerCut, buildOncallField, isPowerCut } from '../power-cut.ts'
 import { describeFailedBackups, failedBackupsOf } from './failed-backups.ts'
-import { findSighting, formatGuestSentence, getGuestName, joinSentences, listNames } from './guest-sentences.ts'
+import { findSighting, formatGuestSentence, getGuestName, joinSentences } from './guest-sentences.ts'
 import {
   causeText,
   eventText,
@@ -135,7 +136,7 @@ function buildTitle(incident: Incident, recoveredText: string, context: RenderCo
   const backups = incident.kind === 'backup.failed' ? failedBackupsOf(incident) : []
   if (backups.length > 0) {
     const node = event?.node ?? context.strings.common.unknown
-    return interpolate(more.backups, { guests: listNames(backups.map(guestTitle), context), node })
+    return interpolate(more.backups, { guests: joinInSentence(backups.map(guestTitle), context.language), node })
   }
   return incident.affected.length > 1 ? `${line}: ${countGuests(incident.affected, context)}` : line
 }
@@ -269,18 +270,14 @@ function buildResolvedText(incident: Incident, context: RenderContext): string {
   return sentences.filter(Boolean).join(' ')
 }
 
-function describeDowntimes(incident: Incident, { strings }: RenderContext): string {
+function describeDowntimes(incident: Incident, { strings, language }: RenderContext): string {
   const longestFirst = incident.affected
     .filter(({ state, downSeconds }) => state === 'running' && downSeconds !== undefined)
     .toSorted((a, b) => b.downSeconds! - a.downSeconds!)
   if (longestFirst.length === 0) return ''
 
-  const parts = longestFirst
-    .slice(0, maxDowntimes)
-    .map((guest) => `${getGuestName(guest)} ${formatDowntime(guest, incident)}`)
-  const omittedCount = longestFirst.length - parts.length
-  if (omittedCount > 0) parts.push(interpolate(strings.incidents.moreGuests, { count: omittedCount }))
-  return interpolate(strings.incidents.downtimes, { guests: parts.join(', ') })
+  const parts = longestFirst.map((guest) => `${getGuestName(guest)} ${formatDowntime(guest, incident)}`)
+  return interpolate(strings.incidents.downtimes, { guests: joinFirstNames(parts, language, maxDowntimes) })
 }
 
 /** The time is that of the first acknowledgement, so its person is named and not one who took over later. */
@@ -296,7 +293,8 @@ function describeOutcome(incident: Incident, context: RenderContext): string {
   const { outcome, leftDown } = context.strings.incidents
   const { affected } = incident
   const down = guestsStillDown(incident)
-  if (down.length > 0) return interpolate(leftDown, { guests: listNames(down.map(getGuestName), context) })
+  if (down.length > 0)
+    return interpolate(leftDown, { guests: joinInSentence(down.map(getGuestName), context.language) })
   if (!followsGuests(incident)) return ''
 
   const listSighted = (...sightings: ReturnType<typeof findSighting>[]): AffectedGuest[] =>

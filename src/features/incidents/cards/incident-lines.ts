@@ -6,6 +6,7 @@
  * similar events share one reply, which then shows their count and lists them as a log.
  */
 import { summarizeVerdict, verdictMessage } from '../../../cluster/nodes/logs/describe-verdict.ts'
+import { andMore } from '../../../core/cards/name-list.ts'
 import { interpolate, interpolateUnchecked, type Language, type Locale } from '../../../core/language.ts'
 import type { Message, State } from '../../../core/message.ts'
 import type { Values } from '../../../core/placeholders.ts'
@@ -80,7 +81,7 @@ export function threadLines(
 }
 
 function buildLineMessage(incident: Incident, entries: readonly TimelineEntry[], context: RenderContext): Message {
-  const { beyond, moreGuests } = context.strings.incidents
+  const { beyond } = context.strings.incidents
   const first = entries[0]!
   const { event } = first
 
@@ -100,7 +101,7 @@ function buildLineMessage(incident: Incident, entries: readonly TimelineEntry[],
     message.title = describeSharedLine(event, count, incident, context)
     if (message.event) message.event.guests = entries.flatMap((entry) => entry.event?.guest ?? [])
     message.log = entries.slice(0, maxLogLines).map((entry) => entryText(entry, incident, context))
-    if (count > maxLogLines) message.log.push(interpolate(moreGuests, { count: count - maxLogLines }))
+    if (count > maxLogLines) message.log.push(andMore(count - maxLogLines, context.language))
     return message
   }
 

@@ -10,6 +10,7 @@ import { describeTokenRepair } from '../../../cluster/access/token-faults.ts'
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { isManagedState, type OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
 import { describeOutlook } from '../../../cluster/ha/prediction/outlook.ts'
+import { joinInSentence } from '../../../core/cards/name-list.ts'
 import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import type { Template } from '../../../core/placeholders.ts'
 import { guestsStillDown } from '../affected.ts'
@@ -26,7 +27,6 @@ import {
   getGuestName,
   isKnownStopped,
   joinSentences,
-  listNames,
 } from './guest-sentences.ts'
 import { getEventTemplateValues, plural, type RenderContext } from './incident-lines.ts'
 import { listScreenCommands } from './screen-buttons.ts'
@@ -272,7 +272,8 @@ const formatNodeSentence = (
   texts: readonly Template<'nodes'>[],
   nodes: readonly string[],
   context: RenderContext,
-): string => (nodes.length === 0 ? '' : interpolate(plural(texts, nodes.length), { nodes: listNames(nodes, context) }))
+): string =>
+  nodes.length === 0 ? '' : interpolate(plural(texts, nodes.length), { nodes: joinInSentence(nodes, context.language) })
 
 /** Only commands that do no harm get a button; the text shows the others. */
 function createButton(line: string, { affected }: Incident, { strings }: RenderContext): IncidentOutlook['commands'] {

@@ -2,10 +2,12 @@
  * Words the incident of a lost NAS or array. It has a problem for each storage on each node, and the card names them all:
  * those that are still lost, or once none is, all that were.
  */
+
+import { joinInSentence } from '../../../core/cards/name-list.ts'
 import { defineTexts, interpolate } from '../../../core/language.ts'
 import { getLostStorage } from '../effects.ts'
 import { type Incident, isActive, type Problem } from '../incidents.ts'
-import { joinSentences, listNames } from './guest-sentences.ts'
+import { joinSentences } from './guest-sentences.ts'
 import type { RenderContext } from './incident-lines.ts'
 
 const texts = defineTexts({
@@ -56,7 +58,7 @@ export function describeStorageLoss(
   )
 
   const { oneStorage, manyStorages, counted, oneGuest, manyGuests, assumed, unread } = texts[context.language]
-  const names = { storages: listNames(storages, context), nodes: listNames(nodes, context) }
+  const names = { storages: joinInSentence(storages, context.language), nodes: joinInSentence(nodes, context.language) }
   const headline = interpolate(storages.length === 1 ? oneStorage : manyStorages, names)
   const isTooLong = headline.length > maxTitleLength
   return {
@@ -64,8 +66,8 @@ export function describeStorageLoss(
     text: joinSentences([
       isTooLong && `${headline}.`,
       guests.length > 0 &&
-        interpolate(guests.length === 1 ? oneGuest : manyGuests, { guests: listNames(guests, context) }),
-      groups.length > 0 && interpolate(assumed, { storages: listNames(groups, context) }),
+        interpolate(guests.length === 1 ? oneGuest : manyGuests, { guests: joinInSentence(guests, context.language) }),
+      groups.length > 0 && interpolate(assumed, { storages: joinInSentence(groups, context.language) }),
       unreadStorage && interpolate(unread, { storage: unreadStorage }),
     ]),
   }

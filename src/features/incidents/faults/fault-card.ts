@@ -8,11 +8,12 @@
  * a full storage that freezes twenty VMs is named once.
  */
 import { percentOf } from '../../../core/cards/marks.ts'
+import { joinFirstNames, joinInSentence } from '../../../core/cards/name-list.ts'
 import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import { commandButton, lineOfAction } from '../../../core/message.ts'
 import type { Template, Values } from '../../../core/placeholders.ts'
 import { formatSize } from '../../../core/values/args.ts'
-import { formatGuestSentence, getGuestName, joinSentences, listNames } from '../cards/guest-sentences.ts'
+import { formatGuestSentence, getGuestName, joinSentences } from '../cards/guest-sentences.ts'
 import { guestTitle, plural, type RenderContext } from '../cards/incident-lines.ts'
 import type { IncidentOutlook } from '../cards/incident-outlook.ts'
 import { listScreenCommands } from '../cards/screen-buttons.ts'
@@ -137,7 +138,10 @@ export function describeNamedCauses(faults: readonly FaultProblem[], context: Re
   const sentences = groupFaults(faults, (problem) => describeCause(problem, context))
     .slice(0, maxCauses)
     .map(([cause, group]) =>
-      interpolate(texts.causeOf, { cause, guests: listNames(listGuests(group).map(getGuestName), context) }),
+      interpolate(texts.causeOf, {
+        cause,
+        guests: joinInSentence(listGuests(group).map(getGuestName), context.language),
+      }),
     )
   return sentences.join('\n')
 }
@@ -202,7 +206,7 @@ function describeSince(
 ): string {
   if (faults.length === 0) return ''
 
-  const nodes = listNames([...new Set(faults.map(({ node }) => node!))].sort(), context)
+  const nodes = joinInSentence([...new Set(faults.map(({ node }) => node!))].sort(), context.language)
   return formatGuestSentence(texts, listGuests(faults), context, {
     nodes,
     since: describeMoment(faults[0]!.at, incident, context),
@@ -259,7 +263,7 @@ function describeActions(faults: readonly FaultProblem[], context: RenderContext
   const sentences = groups
     .slice(0, maxCauses)
     .map(([text, group]) =>
-      interpolateUnchecked(text, { guests: listNames(listGuests(group).map(getGuestName), context) }),
+      interpolateUnchecked(text, { guests: joinInSentence(listGuests(group).map(getGuestName), context.language) }),
     )
   return joinSentences(sentences)
 }
@@ -313,7 +317,7 @@ function findDowntimeStart({ fault: { guest }, at }: FaultProblem, incident: Inc
 
 /** For a resolved incident: which guests were left as they were, and how long the others were down. */
 export function describeFaultOutcome(incident: Incident, context: RenderContext): string {
-  const { leftDown, moreGuests, outcome } = context.strings.incidents
+  const { leftDown, outcome } = context.strings.incidents
   const { stopped, downtimes } = faultTexts[context.language]
   const lastKinds = new Map(incident.timeline.map(({ event }) => [event?.guest, event?.kind]))
   const ended = keepNewestPerGuest(faultsOf(incident)).filter(({ over }) => over !== undefined)
@@ -324,13 +328,11 @@ export function describeFaultOutcome(incident: Incident, context: RenderContext)
   // A guest whose agent was silent may have worked all the time.
   const wereDown = [...running, ...answering.filter((problem) => !isAgentSilent(problem))]
   const times = wereDown
-    .slice(0, maxDowntimes)
     .map((problem) => ({ ...problem, at: findDowntimeStart(problem, incident) }))
     .map(
       ({ fault, at, over }) =>
         `${getGuestName(fault)} ${formatSpan(msBetween(at, over!) / 1000, { at, over }, incident)}`,
     )
-  if (wereDown.length > times.length) times.push(interpolate(moreGuests, { count: wereDown.length - times.length }))
 
   return joinSentences([
     formatGuestSentence([leftDown, leftDown], listGuests(activeFaultsOf(incident)), context),
@@ -338,6 +340,6 @@ export function describeFaultOutcome(incident: Incident, context: RenderContext)
     formatGuestSentence(outcome.answers, listGuests(answering), context),
     formatGuestSentence(stopped, listGuests(listEndedBy('guest.off')), context),
     formatGuestSentence(outcome.deleted, listGuests(listEndedBy('guest.deleted')), context),
-    times.length > 0 && interpolate(downtimes, { guests: times.join(', ') }),
+    times.length > 0 && interpolate(downtimes, { guests: joinFirstNames(times, context.language, maxDowntimes) }),
   ])
 }

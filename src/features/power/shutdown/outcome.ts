@@ -6,7 +6,7 @@
  * somebody should check, because they may still be on when the power is cut.
  */
 
-import { listNames } from '../../../cluster/guests/selection.ts'
+import { joinGuestNames } from '../../../cluster/guests/selection.ts'
 import { findArming } from '../../../cluster/ha/arming.ts'
 import { asDetail } from '../../../core/cards/marks.ts'
 import { withCurrentGuests } from '../../../core/guests/current-guests.ts'
@@ -82,7 +82,7 @@ export function describeShutdown(
     fields.push({ name: translate('duration'), value: formatDuration(result.durationMs / 1000) })
 
   const warnings = [...result.warnings]
-  if (forced.length > 0) warnings.push(translate('forced', { guests: listNames(forced, strings) }))
+  if (forced.length > 0) warnings.push(translate('forced', { guests: joinGuestNames(forced, strings) }))
 
   const running = listNodes('still-on', 'not-commanded', 'booted', 'has-power', 'absent-on')
   const unknown = listNodes('unknown', 'unseen', 'absent')
@@ -190,7 +190,7 @@ export async function listLeftovers(
   const lines: string[] = []
   const ignored = entries.isKnown ? entries.value.filter(({ requestState }) => requestState === 'ignored') : []
   if (!resources.isKnown || !entries.isKnown) lines.push(translate('leftUnknown'))
-  if (off.length > 0) lines.push(translate('leftOff', { guests: listNames(off, strings) }))
+  if (off.length > 0) lines.push(translate('leftOff', { guests: joinGuestNames(off, strings) }))
   if (results.has('ha') && !results.has('guests')) lines.push(translate('leftStopping'))
   if (entries.isKnown && findArming(entries.value).mode !== undefined) lines.push(translate('leftDisarmed'))
   if (ignored.length > 0) lines.push(translate('leftIgnored', { count: ignored.length }))

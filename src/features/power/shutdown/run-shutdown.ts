@@ -9,7 +9,7 @@
  *
  * A shutdown by the UPS rule also ends early if the mains return before the first node is told to shut down.
  */
-import { listNames } from '../../../cluster/guests/selection.ts'
+import { joinGuestNames } from '../../../cluster/guests/selection.ts'
 import { UserError } from '../../../core/errors.ts'
 import { listAbsentNodes, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -223,7 +223,7 @@ async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: Ha
     )
     if (due.length === 0 || pass > maxPasses) {
       if (running.length > 0)
-        result.warnings.push(context.translate('leftToNodes', { guests: listNames(running, context.strings) }))
+        result.warnings.push(context.translate('leftToNodes', { guests: joinGuestNames(running, context.strings) }))
       if (context.job.mayHaveActed) await closeEarlierQuestion(context)
       return { ...result, leftVmids: running.map(({ vmid }) => vmid) }
     }

@@ -13,7 +13,7 @@
  */
 import { groupByStartOrder } from '../../../cluster/guests/config/startup.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
-import { listNames } from '../../../cluster/guests/selection.ts'
+import { joinGuestNames } from '../../../cluster/guests/selection.ts'
 import { LostJob } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
@@ -299,7 +299,7 @@ export class GuestStopper {
 
     await this.#question.ask(late)
     if (this.#question.openMs < answerTimeoutMs) return
-    const names = listNames(
+    const names = joinGuestNames(
       late.map(({ guest }) => guest),
       context.strings,
     )

@@ -4,7 +4,7 @@
  * A cluster can have hundreds of guests, so the table lists only the 20 longest downtimes, and guests that do not run
  * are grouped by reason. If work is left, a button runs `cluster start` again, which does only that work.
  */
-import { listNames } from '../../../cluster/guests/selection.ts'
+import { joinGuestNames } from '../../../cluster/guests/selection.ts'
 import { commandButton, type Field, optionalField, type Table } from '../../../core/message.ts'
 import { known } from '../../../core/observed.ts'
 import { tableOf } from '../../../core/table.ts'
@@ -29,10 +29,10 @@ export function describeReport(report: StartReport, context: TextContext): Outco
     title: describeVerdict(report, context),
     fields: [
       ...describeRestored(report, context),
-      ...optionalField(translate('stoppedAgain'), listNames(report.stoppedAgain, strings)),
-      ...optionalField(translate('keptOff'), listNames(report.keptOff, strings)),
-      ...optionalField(translate('moved'), listNames(moved, strings)),
-      ...optionalField(translate('forced'), listNames(forced, strings)),
+      ...optionalField(translate('stoppedAgain'), joinGuestNames(report.stoppedAgain, strings)),
+      ...optionalField(translate('keptOff'), joinGuestNames(report.keptOff, strings)),
+      ...optionalField(translate('moved'), joinGuestNames(moved, strings)),
+      ...optionalField(translate('forced'), joinGuestNames(forced, strings)),
       ...describeDowntimes(report.running, context),
     ],
     warnings: [...listGuestWarnings(report, context), ...listClusterWarnings(report, context)],
@@ -94,12 +94,13 @@ function listGuestWarnings(
   const reasons = [...guestsByReason]
   const warnings = reasons
     .slice(0, maxReasonCount)
-    .map(([reason, guests]) => translate('notRunning', { names: listNames(guests, strings), reason }))
+    .map(([reason, guests]) => translate('notRunning', { names: joinGuestNames(guests, strings), reason }))
   const others = reasons.slice(maxReasonCount).flatMap(([, guests]) => guests)
-  if (others.length > 0) warnings.push(translate('othersNotRunning', { names: listNames(others, strings) }))
-  if (unread.length > 0) warnings.push(translate('unread', { names: listNames(unread, strings) }))
-  if (gone.length > 0) warnings.push(translate('gone', { names: listNames(gone, strings) }))
-  if (stillRunning.length > 0) warnings.push(translate('stillRunning', { names: listNames(stillRunning, strings) }))
+  if (others.length > 0) warnings.push(translate('othersNotRunning', { names: joinGuestNames(others, strings) }))
+  if (unread.length > 0) warnings.push(translate('unread', { names: joinGuestNames(unread, strings) }))
+  if (gone.length > 0) warnings.push(translate('gone', { names: joinGuestNames(gone, strings) }))
+  if (stillRunning.length > 0)
+    warnings.push(translate('stillRunning', { names: joinGuestNames(stillRunning, strings) }))
   return warnings
 }
 
@@ -119,7 +120,7 @@ function listClusterWarnings(
   else if (flags !== '') warnings.push(translate('flagsKept', { flags }))
 
   const unmanaged = unmanagedSids.map((name) => ({ name }))
-  if (unmanaged.length > 0) warnings.push(translate('haUnmanaged', { names: listNames(unmanaged, strings) }))
+  if (unmanaged.length > 0) warnings.push(translate('haUnmanaged', { names: joinGuestNames(unmanaged, strings) }))
   if (ha === 'held') warnings.push(translate('haHeld'))
   if (ha === 'not-armed-yet') warnings.push(translate('haNotArmed'))
   return warnings
