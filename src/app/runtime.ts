@@ -17,6 +17,7 @@ import type { UnneededSecret } from '../config/unneeded-secrets.ts'
 import type { Config, Environment } from '../config.ts'
 import type { Command, Group } from '../core/command.ts'
 import { defineTexts } from '../core/language.ts'
+import { logUnexpectedErrorsTo } from '../core/observed.ts'
 import { Access, type Membership } from '../core/roles.ts'
 import type { OwnWork } from '../core/work/own-work.ts'
 import type { Worker } from '../core/worker.ts'
@@ -155,6 +156,7 @@ export async function openRuntime(options: RuntimeOptions & { name: string }): P
 export async function connectRuntime(options: RuntimeOptions & { name: string }): Promise<Runtime> {
   const { environment } = options
   const log = openLog(environment, options.name)
+  logUnexpectedErrorsTo(log)
   if (!environment.redis) throw new Error('REDIS_URL is not set')
 
   const onError = logRedisError(log)

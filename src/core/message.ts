@@ -41,7 +41,10 @@ export interface Message {
   lesson?: number
   event?: { kind: string; cluster: string } & Record<string, unknown>
   error?: MessageError
-  /** The id of the card that goes on with this one's act. People see only that one. Programs still find an answer to each line. */
+  /**
+   * The id of the card that replaces this one, as a job's card replaces the offer after a typed "yes". People see only
+   * the new card. This one is kept because programs expect an answer to each line.
+   */
   replacedBy?: string
   /** On the card of a change: who asked for it. */
   request?: Requested

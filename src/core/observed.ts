@@ -9,6 +9,7 @@
  */
 import { Cancelled, LostJob, Unavailable, UserError } from './errors.ts'
 import { defineTexts, interpolate, type Language } from './language.ts'
+import type { Log } from './log.ts'
 import { redact } from './redact.ts'
 
 export interface Reason {
@@ -63,14 +64,40 @@ export function unobservedAfter(error: unknown): Unobserved {
 export const mapObserved = <T, U>(observed: Observed<T>, map: (value: T) => U): Observed<U> =>
   observed.isKnown ? known(map(observed.value)) : observed
 
+/** One log for the whole process, since most callers of `bestEffort` are given none. */
+let log: Pick<Log, 'warn'> = { warn: (fields, message) => console.warn(message, fields) }
+
+export function logUnexpectedErrorsTo(processLog: Pick<Log, 'warn'>): void {
+  log = processLog
+}
+
 /**
- * Ignores the failure of work on which no claim rests, such as a list for completion.
- * @param why tells the reader of the call why nothing false can follow
+ * Goes on after the failure of work on which no claim rests, such as a list for completion. An unexpected error is logged.
+ * @param why says why nothing false can follow, to the reader of the call and of the log
  */
 export function bestEffort<T>(work: Promise<T>, why: string): Promise<T | undefined>
 export function bestEffort<T>(work: Promise<T>, why: string, fallback: NoInfer<T>): Promise<T>
-export function bestEffort<T>(work: Promise<T>, _why: string, fallback?: T): Promise<T | undefined> {
-  return work.catch(() => fallback)
+export function bestEffort<T>(work: Promise<T>, why: string, fallback?: T): Promise<T | undefined> {
+  return work.catch((error: unknown) => {
+    if (isExpected(error)) return fallback
+
+    // Only the stack is logged, because other properties can hold a request with its secrets.
+    const stack = error instanceof Error ? error.stack : error
+    log.warn({ why, error: redact(String(stack)) }, 'an unexpected error was ignored')
+    return fallback
+  })
+}
+
+const builtInErrors: unknown[] = [Error, TypeError, ReferenceError, RangeError, SyntaxError, URIError]
+
+/** A failure that somebody has foreseen has a class of its own, such as `Unavailable`, or a code, such as `ENOENT`. */
+function isExpected(error: unknown): boolean {
+  if (!(error instanceof Error) || error.name === 'ZodError') return false
+  if (!builtInErrors.includes(error.constructor)) return true
+
+  // `fetch` wraps a network's error in a TypeError. Node's own TypeErrors have a code too, but are mistakes.
+  if (error instanceof TypeError) return isExpected(error.cause)
+  return 'code' in error && !(error instanceof RangeError)
 }
 
 export type Conclusion<Problem> =

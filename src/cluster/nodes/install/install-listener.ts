@@ -10,7 +10,6 @@ import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { z } from 'zod'
 import type { Log } from '../../../core/log.ts'
-import { bestEffort } from '../../../core/observed.ts'
 import type { Release } from './answer-file.ts'
 
 /** What an installer reports about its host. */
@@ -45,7 +44,7 @@ export function installListener({ ask, installed, log }: InstallPorts): Hono {
   app.use('*', bodyLimit({ maxSize: maxBodyBytes, onError: (c) => c.body(null, 413) }))
 
   app.post('/answer/:token', async (c) => {
-    const machine = parseMachine(await bestEffort(c.req.json(), 'a bad body is refused below'))
+    const machine = parseMachine(await readJson(c.req))
     if (!machine) return c.body(null, 400)
 
     const result = await ask(c.req.param('token'), machine, clientAddress(c))
@@ -56,7 +55,7 @@ export function installListener({ ask, installed, log }: InstallPorts): Hono {
   })
 
   app.post('/installed/:token', async (c) => {
-    const machine = parseMachine(await bestEffort(c.req.json(), 'a bad body is refused below'))
+    const machine = parseMachine(await readJson(c.req))
     if (!machine) return c.body(null, 400)
 
     const wasExpected = await installed(c.req.param('token'), machine, machine.address)
@@ -109,5 +108,14 @@ function parseMachine(json: unknown): (Machine & { address: string | undefined }
     macs: interfaces.slice(0, maxInterfaceCount).map(({ mac }) => mac),
     release: major === undefined ? undefined : { major: Number(major), minor: Number(minor) },
     address: interfaces.find((card) => card['is-management'])?.address,
+  }
+}
+
+async function readJson(request: { json(): Promise<unknown> }): Promise<unknown> {
+  try {
+    return await request.json()
+  } catch {
+    // Anybody on the network can send a bad body, so it is refused without a line in the log.
+    return undefined
   }
 }
