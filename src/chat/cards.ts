@@ -3,15 +3,14 @@
  * through running to done.
  *
  * Both platforms limit the length of a message and read markup in its text. The helpers here shorten logs by whole
- * lines, and keep values such as MAC addresses from turning into emoji. The types are the contract with the delivery of
- * cards, which retries a failed post unless the error is `gone`.
+ * lines, and keep values such as MAC addresses from turning into emoji.
  */
 
 import { isAnswer } from '../core/cards/card-keys.ts'
 import { andMore } from '../core/cards/name-list.ts'
 import type { Card } from '../core/cards/outbox.ts'
 import { defineTexts, type Language } from '../core/language.ts'
-import type { AttachedFile, Field, FormField, Message, Progress, State } from '../core/message.ts'
+import type { AttachedFile, Field, FormField, Message, Progress } from '../core/message.ts'
 import { isShellLine } from '../core/shell.ts'
 import { en } from '../text/en.ts'
 import { es } from '../text/es.ts'
@@ -27,13 +26,6 @@ export interface ShownCard extends Omit<Card, 'order'> {
 /** Finds the identity of the person who ordered a job, as long as the job is stored. */
 export type FindRequester = (job: string) => Promise<string | undefined>
 
-/** The errors of a platform that the delivery of cards knows. After any other one it tries again. */
-export interface DeliveryErrors {
-  throttled(retryAfterMs: number): Error
-  /** Nobody can see the card, however often it is sent. */
-  gone(reason: string): Error
-}
-
 export interface CardStyle {
   /** The language of the few words that the platform adds. */
   language: Language
@@ -42,11 +34,6 @@ export interface CardStyle {
 }
 
 export type GetCardStyle = (card: Pick<ShownCard, 'target' | 'language' | 'student'>) => CardStyle
-
-const transientStates: readonly State[] = ['queued', 'running', 'stale']
-
-/** Whether another state follows soon: its edit may wait while final states are sent. */
-export const isTransientState = ({ message }: { message: Message }): boolean => transientStates.includes(message.state)
 
 const strings = defineTexts({
   en: { earlier: (count: number) => `(${count} earlier lines)` },

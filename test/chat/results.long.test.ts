@@ -7,7 +7,7 @@ import { threadKey } from '../../src/chat/slack/place.ts'
 import { SlackSender } from '../../src/chat/slack/sender.ts'
 import { CardStage } from '../../src/core/cards/outbox.ts'
 import { Secret } from '../../src/core/secret.ts'
-import { type ChatSender, deliveryErrors, startDelivery } from '../../src/engine/messaging/delivery.ts'
+import { type ChatSender, startDelivery } from '../../src/engine/messaging/delivery.ts'
 import { BullOutbox, CardStore } from '../../src/engine/messaging/outbox.ts'
 import { createLoops } from '../fixtures/loops.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
@@ -131,8 +131,7 @@ describe('in Slack', () => {
     const sender = new SlackSender({
       clients: openClients({ botToken: new Secret(slack.botToken), apiUrl: slack.apiUrl, log, names }),
       pace: new Pace(() => Date.now() * tempo),
-      errors: deliveryErrors,
-      lookOf: () => ({ language: 'en' }),
+      getStyle: () => ({ language: 'en' }),
       findRequester: async () => `slack:${slack.users.luis}`,
     })
     const target = `slack:${slack.channels.ops}`

@@ -13,7 +13,7 @@ import { createCardKeys } from '../../core/cards/card-keys.ts'
 import { pickLanguage } from '../../core/language.ts'
 import { pause } from '../../core/pause.ts'
 import { steadyNow } from '../../core/time.ts'
-import { type ChatSender, deliveryErrors } from '../../engine/messaging/delivery.ts'
+import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import type { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { DispatchServices } from '../../orders/events.ts'
@@ -85,9 +85,7 @@ export async function openDiscord(
         discord = await connect(parts)
         if (closing.signal.aborted) return discord.close()
 
-        parts.deliver(
-          withUndeliveredReports(discord.sender(deliveryErrors, createCardStyleGetter(config, lab)), runtime),
-        )
+        parts.deliver(withUndeliveredReports(discord.sender(createCardStyleGetter(config, lab)), runtime))
         // Registration comes second, since Discord can refuse or delay it for hours and alerts must not wait.
         return await keepRegistering(discord, onFirstTry)
       } catch (error) {

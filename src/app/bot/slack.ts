@@ -7,7 +7,7 @@
 import type { Config } from '../../config.ts'
 import { createCardKeys } from '../../core/cards/card-keys.ts'
 import { steadyNow } from '../../core/time.ts'
-import { type ChatSender, deliveryErrors } from '../../engine/messaging/delivery.ts'
+import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { refuseUnseenApproval } from '../../orders/unseen-approval.ts'
@@ -54,8 +54,8 @@ export async function openSlack(parts: {
 
   const { log, recordCrypto } = runtime
   const { botToken, ...access } = config.chat.slack!
-  const lookOf = createCardStyleGetter(config, lab)
-  const readHome = new HomeReader(parts.services, runtime, lookOf).read
+  const getStyle = createCardStyleGetter(config, lab)
+  const readHome = new HomeReader(parts.services, runtime, getStyle).read
 
   const slack = await connectSlack({
     ...access,
@@ -73,8 +73,7 @@ export async function openSlack(parts: {
   const sender = new SlackSender({
     clients,
     pace,
-    errors: deliveryErrors,
-    lookOf,
+    getStyle,
     findRequester: async (job) => (await runtime.runs.record(job))?.requester,
     refuseUnseenApproval: (card) => refuseUnseenApproval(card, parts.services),
   })

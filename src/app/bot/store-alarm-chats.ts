@@ -7,10 +7,10 @@
 
 import type { ShownCard } from '../../chat/cards.ts'
 import { getShortPicker } from '../../chat/discord/layout.ts'
+import { Gone } from '../../core/cards/sending.ts'
 import type { Language } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'
 import { steadyNow } from '../../core/time.ts'
-import { deliveryErrors, Gone } from '../../engine/messaging/delivery.ts'
 import type { HeldMessages } from '../../engine/messaging/held-messages.ts'
 import { platformOf } from '../../engine/messaging/outbox.ts'
 import { createCardStyleGetter, describeChannels } from '../channels.ts'
@@ -69,12 +69,12 @@ function listRecipients({ config }: Runtime, { cluster, contacts }: Announcement
 /** The SDKs take long to load, so each is imported only where its platform is configured. */
 async function openPoster(platform: string, runtime: Runtime): Promise<Poster> {
   const { config, catalogue, labTime } = runtime
-  const shared = { errors: deliveryErrors, lookOf: createCardStyleGetter(config, labTime !== undefined) }
+  const getStyle = createCardStyleGetter(config, labTime !== undefined)
 
   const { token, apiUrl } = config.chat.discord ?? {}
   if (platform === 'discord' && token) {
     const { openSenderWithoutGateway } = await import('../../chat/discord/discord.ts')
-    return openSenderWithoutGateway({ ...shared, token, apiUrl, catalogue, shortPicker: getShortPicker(config) })
+    return openSenderWithoutGateway({ getStyle, token, apiUrl, catalogue, shortPicker: getShortPicker(config) })
   }
 
   const clients = platform === 'slack' ? await openSlackClients(config, runtime) : undefined
@@ -82,5 +82,5 @@ async function openPoster(platform: string, runtime: Runtime): Promise<Poster> {
 
   const { SlackSender } = await import('../../chat/slack/sender.ts')
   const { Pace } = await import('../../chat/slack/pace.ts')
-  return new SlackSender({ ...shared, clients, pace: new Pace(steadyNow) })
+  return new SlackSender({ getStyle, clients, pace: new Pace(steadyNow) })
 }

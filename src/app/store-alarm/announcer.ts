@@ -8,10 +8,10 @@
  * A restart forgets the retries but not the open alerts, so their end still reaches the people who were woken.
  */
 import { backoffMs } from '../../core/backoff.ts'
+import { Gone } from '../../core/cards/sending.ts'
 import type { Language } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import { pause } from '../../core/pause.ts'
-import { Gone } from '../../engine/messaging/delivery.ts'
 import { PagerRefused } from '../../features/incidents/oncall/pagerduty.ts'
 import { PushError } from '../../features/incidents/oncall/push/push.ts'
 import type { Runtime } from '../runtime.ts'

@@ -9,7 +9,7 @@ import { Client, Events, GatewayIntentBits, Options, type RESTOptions, Status } 
 import type { Log } from '../../core/log.ts'
 import type { Secret } from '../../core/secret.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
-import type { DeliveryErrors, FindRequester, GetCardStyle } from '../cards.ts'
+import type { FindRequester, GetCardStyle } from '../cards.ts'
 import { buildSlashDefinitions, freeTextDefinition } from './definitions.ts'
 import { InteractionTokens } from './interaction-tokens.ts'
 import type { ShortPicker } from './layout.ts'
@@ -38,7 +38,7 @@ export interface DiscordOptions extends Access, Omit<ListenPorts, 'tokens' | 'lo
 
 export interface DiscordConnection {
   /** Shows cards in Discord, for `startDelivery`. */
-  sender(errors: DeliveryErrors, lookOf: GetCardStyle): DiscordSender
+  sender(getStyle: GetCardStyle): DiscordSender
   /** Registers the commands if they have changed. Never rejects: `failed` names the servers that did not take them. */
   register(): Promise<{ failed: string[] }>
   /** False while no events arrive, and forever once Discord has ended the session for good. */
@@ -68,8 +68,7 @@ export function openSenderWithoutGateway(
   options: Omit<Access, 'guilds'> & {
     catalogue: Catalogue
     shortPicker: ShortPicker
-    errors: DeliveryErrors
-    lookOf: GetCardStyle
+    getStyle: GetCardStyle
   },
 ): DiscordSender {
   return new DiscordSender({
@@ -116,8 +115,7 @@ export async function connectDiscord(options: DiscordOptions): Promise<DiscordCo
 
   const rest = createCardClient(options)
   return {
-    sender: (errors, lookOf) =>
-      new DiscordSender({ rest, applicationId, tokens, errors, card, lookOf, syntax, findRequester }),
+    sender: (getStyle) => new DiscordSender({ rest, applicationId, tokens, card, getStyle, syntax, findRequester }),
     register: () => registerDiscord(options),
     connected: () => client.isReady() && client.ws.shards.every(({ status }) => status === Status.Ready),
     close: () => client.destroy(),

@@ -4,7 +4,7 @@
  * has hundreds of error codes and adds more.
  */
 import { DiscordAPIError, RateLimitError } from 'discord.js'
-import type { DeliveryErrors } from '../cards.ts'
+import { Gone, Throttled } from '../../core/cards/sending.ts'
 
 /** Discord's error codes (docs: opcodes-and-status-codes#json). */
 export const Code = {
@@ -54,9 +54,9 @@ export const isPlaceClosed = (error: unknown): boolean =>
 export const describeRefusal = (error: DiscordAPIError): string => `${codeOf(error) ?? error.status} ${error.message}`
 
 /** Translates an error for the delivery of cards. */
-export function toDeliveryError(error: unknown, errors: DeliveryErrors): unknown {
+export function toDeliveryError(error: unknown): unknown {
   if (error instanceof RateLimitError) {
-    return errors.throttled(Math.ceil(Math.max(error.retryAfter, error.timeToReset, error.sublimitTimeout)))
+    return new Throttled(Math.ceil(Math.max(error.retryAfter, error.timeToReset, error.sublimitTimeout)))
   }
-  return isGone(error) ? errors.gone(describeRefusal(error)) : error
+  return isGone(error) ? new Gone(describeRefusal(error)) : error
 }

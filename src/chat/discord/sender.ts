@@ -16,16 +16,8 @@ import { createHash } from 'node:crypto'
 import { ChannelType, Routes } from 'discord.js'
 import { isAnswer } from '../../core/cards/card-keys.ts'
 import { pushTitleOf } from '../../core/cards/push.ts'
-import {
-  type DeliveryErrors,
-  type FindRequester,
-  findWaitingPerson,
-  type GetCardStyle,
-  isTransientState,
-  type ShownCard,
-  toStub,
-  withNote,
-} from '../cards.ts'
+import { Gone, isTransientState } from '../../core/cards/sending.ts'
+import { type FindRequester, findWaitingPerson, type GetCardStyle, type ShownCard, toStub, withNote } from '../cards.ts'
 import { describeRefusedAnswer, describeUnsentAnswer, translate } from '../texts.ts'
 import { asEdit, buildDrawings, type Drawing, sendFirstAccepted } from './drawings.ts'
 import { Code, describeRefusal, isCode, isGone, isPlaceClosed, toDeliveryError } from './errors.ts'
@@ -45,8 +37,7 @@ const nowhere = `${ephemeral}/0`
 interface Options extends PosterOptions {
   applicationId: string
   tokens: InteractionTokens
-  errors: DeliveryErrors
-  lookOf: GetCardStyle
+  getStyle: GetCardStyle
   syntax: SlashSyntax
   findRequester?: FindRequester | undefined
 }
@@ -67,7 +58,6 @@ interface PostAttempt {
  */
 export class DiscordSender {
   readonly platform = 'discord'
-  readonly passing = isTransientState
   readonly #options: Options
   readonly #poster: DiscordPoster
   readonly #privateReplies: PrivateReplies
@@ -87,7 +77,7 @@ export class DiscordSender {
       await this.#deleteReplaced(card)
       return posted
     } catch (error) {
-      throw toDeliveryError(error, this.#options.errors)
+      throw toDeliveryError(error)
     }
   }
 
@@ -96,7 +86,7 @@ export class DiscordSender {
       if (card.message.replacedBy !== undefined) return await this.#remove(card, posted)
       return await this.#edit(card, posted, rootPosted)
     } catch (error) {
-      throw toDeliveryError(error, this.#options.errors)
+      throw toDeliveryError(error)
     }
   }
 
@@ -155,7 +145,7 @@ export class DiscordSender {
       const post = { card, drawings, nonce, isRetry }
       return this.#poster.postInPlace(post, rootPosted).catch((error) => this.#postElsewhere(post, rootPosted, error))
     }
-    const style = this.#options.lookOf(card)
+    const style = this.#options.getStyle(card)
 
     // Nobody is watching for an unexpected card, so people first see it as a notification.
     const isUnexpected = !isAnswer(card) || card.mentions !== undefined
@@ -235,7 +225,7 @@ export class DiscordSender {
 
         // The notice has its own key, so that an interim message of the card is not taken for it.
         const key = `${card.key}~unsent`
-        const style = this.#options.lookOf(card)
+        const style = this.#options.getStyle(card)
         const drawings = [{ body: renderShort(describeUnsentAnswer(style.language), key, person, style) }]
         return this.#poster.postInPlace(
           { ...post, card: { ...card, key }, drawings, nonce: computeNonce(key) },
@@ -265,7 +255,7 @@ export class DiscordSender {
 
   /** If Discord takes no form of an answer, its asker learns at least that: in private, or else where they asked. */
   async #tellOfRefusal(card: ShownCard, reason: string, interaction: OpenInteraction | undefined): Promise<void> {
-    const message = describeRefusedAnswer(reason, this.#options.lookOf(card).language)
+    const message = describeRefusedAnswer(reason, this.#options.getStyle(card).language)
     const notice = { ...card, key: `${card.key}~refused`, message }
     const reply = await unlessRefused(this.#showPrivately(notice, interaction))
     if (reply.kind === 'shown') return
@@ -285,10 +275,10 @@ export class DiscordSender {
     { target, thread = '' }: NonNullable<ShownCard['origin']>,
     { isRetry }: PostAttempt,
   ): Promise<string> {
-    if (card.message.state !== 'waiting') throw this.#options.errors.gone('the direct message needs no answer any more')
+    if (card.message.state !== 'waiting') throw new Gone('the direct message needs no answer any more')
 
     const recipient = idOf(card.target)
-    const drawings = [{ body: renderNotice(card.key, recipient, this.#options.lookOf(card)) }]
+    const drawings = [{ body: renderNotice(card.key, recipient, this.#options.getStyle(card)) }]
     const post = { card, drawings, nonce: computeNonce(card.key), isRetry }
     const posted = await this.#poster.postOnce(post, threadIdOf(thread) ?? idOf(target))
 
@@ -327,7 +317,7 @@ export class DiscordSender {
   }
 
   #buildDrawings(card: ShownCard): Drawing[] {
-    return buildDrawings(this.#options.syntax.rewrite(card.message), card.key, this.#options.lookOf(card))
+    return buildDrawings(this.#options.syntax.rewrite(card.message), card.key, this.#options.getStyle(card))
   }
 
   /**
@@ -339,7 +329,7 @@ export class DiscordSender {
     const { card } = post
     if (!isPlaceClosed(refusal) || card.origin) throw refusal
 
-    const style = this.#options.lookOf(card)
+    const style = this.#options.getStyle(card)
     const movedCard = { ...card, message: withNote(card.message, translate('movedHere', [style.language])) }
     const person = await findWaitingPerson(card, 'discord', this.#options.findRequester)
     const directMessagePosts =

@@ -28,9 +28,9 @@ const interactiveTimeoutMs = 2500
 /** Everything that calls Slack with the bot token. */
 export interface SlackClients {
   /** For posts and final states. */
-  final: webApi.WebClient
+  main: webApi.WebClient
   /** For states that are soon replaced. What these have to wait does not delay the others. */
-  edits: webApi.WebClient
+  progress: webApi.WebClient
   /** For what a person waits for. */
   interactive: webApi.WebClient
   health: SlackHealth
@@ -52,8 +52,8 @@ export function openClients(options: SlackAccess & { names: { members: boolean; 
   const health = new SlackHealth(log)
   const interactive = createClient(interactiveTimeoutMs)
   return {
-    final: createClient(callTimeoutMs),
-    edits: createClient(callTimeoutMs),
+    main: createClient(callTimeoutMs),
+    progress: createClient(callTimeoutMs),
     interactive,
     health,
     responses: new ResponseUrls(steadyNow),

@@ -157,18 +157,13 @@ function rowsBlock(table: Table, language: Language): KnownBlock {
 }
 
 /** Publishes a person's Home tab whenever they open or refresh it. An app without that tab never gets the event. */
-export function listenToHome(
-  app: App,
-  readHome: ReadHome,
-  { final, health, membership }: SlackClients,
-  log: Log,
-): void {
+export function listenToHome(app: App, readHome: ReadHome, { main, health, membership }: SlackClients, log: Log): void {
   const onError = ({ message }: Error) => log.warn({ error: message }, 'Slack gives no link to a card')
   const linkCache = new AnswerCache<string | undefined>({ freshMs: linkFreshMs, now: steadyNow, onError })
 
   async function fetchPermalink(posted: string): Promise<string | undefined> {
     const { channel, ts, isPrivate } = parsePlace(posted)
-    return isPrivate ? undefined : (await final.chat.getPermalink({ channel, message_ts: ts })).permalink
+    return isPrivate ? undefined : (await main.chat.getPermalink({ channel, message_ts: ts })).permalink
   }
 
   async function findLinks({ content }: HomePage): Promise<Map<string, string>> {
@@ -189,7 +184,7 @@ export function listenToHome(
   async function publish(user: string): Promise<void> {
     const page = await readHome({ identity: identityOf(user), locales: await membership.localesOf(user) })
     const view = homeView(page, await findLinks(page))
-    await health.watch('views.publish', undefined, () => final.views.publish({ user_id: user, view }))
+    await health.watch('views.publish', undefined, () => main.views.publish({ user_id: user, view }))
   }
 
   app.event('app_home_opened', async ({ event }) => {

@@ -3,7 +3,7 @@
  *
  * Posts are limited for each channel, but edits for the whole workspace, so twenty running jobs share about 50 edits a
  * minute. Their results must not queue behind their progress. So a final state reserves the next free time, and a
- * "passing" state, such as a percentage, is sent only when nothing else is due.
+ * transient state, such as a percentage, is sent only when nothing else is due.
  *
  * Nothing here sleeps. Each method returns how long to wait, and the caller asks again then, with the card's newest
  * state.
@@ -70,46 +70,46 @@ class Schedule {
 }
 
 /**
- * Keeps the calls to Slack within its limits. A final state gets the next free time; a passing state, such as progress,
+ * Keeps the calls to Slack within its limits. A final state gets the next free time; a transient state, such as progress,
  * is soon replaced and is sent only while no final state waits.
  */
 export class Pace {
   readonly #now: () => number
   readonly #edits = new Schedule(editRate)
   readonly #posts = new Map<string, Schedule>()
-  /** When to ask again for cards in passing states. */
-  readonly #passingTurnAtByCard = new Map<string, number>()
-  #passingDueAt = 0
+  /** When to ask again for cards in transient states. */
+  readonly #transientTurnAtByCard = new Map<string, number>()
+  #transientDueAt = 0
 
   constructor(now: () => number) {
     this.#now = now
   }
 
   /** Returns the milliseconds until this card may be edited. With 0 the edit is counted. */
-  edit(card: string, isPassing: boolean): number {
+  edit(card: string, isTransient: boolean): number {
     const now = this.#now()
-    if (isPassing) return this.#editWhenIdle(card, now)
+    if (isTransient) return this.#editWhenIdle(card, now)
 
-    this.#passingTurnAtByCard.delete(card)
+    this.#transientTurnAtByCard.delete(card)
     return this.#edits.take(card, now)
   }
 
   /** Allows the edit only if no other one is due. Otherwise the card gets a time to ask again, which reserves nothing. */
   #editWhenIdle(card: string, now: number): number {
-    const turnAt = this.#passingTurnAtByCard.get(card) ?? this.#passingDueAt
+    const turnAt = this.#transientTurnAtByCard.get(card) ?? this.#transientDueAt
     if (this.#edits.dueAt <= now && turnAt <= now) {
-      this.#passingTurnAtByCard.delete(card)
+      this.#transientTurnAtByCard.delete(card)
       this.#edits.take(card, now)
-      this.#passingDueAt = Math.max(this.#passingDueAt, this.#edits.dueAt)
+      this.#transientDueAt = Math.max(this.#transientDueAt, this.#edits.dueAt)
       return 0
     }
 
-    const isWaitingForTurn = turnAt > now && this.#passingTurnAtByCard.has(card)
+    const isWaitingForTurn = turnAt > now && this.#transientTurnAtByCard.has(card)
     if (isWaitingForTurn) return turnAt - now
 
-    const nextTurnAt = Math.max(this.#edits.dueAt, this.#passingDueAt)
-    this.#passingTurnAtByCard.set(card, nextTurnAt)
-    this.#passingDueAt = Math.min(nextTurnAt + editRate.intervalMs, now + maxWaitMs)
+    const nextTurnAt = Math.max(this.#edits.dueAt, this.#transientDueAt)
+    this.#transientTurnAtByCard.set(card, nextTurnAt)
+    this.#transientDueAt = Math.min(nextTurnAt + editRate.intervalMs, now + maxWaitMs)
     return Math.max(1, nextTurnAt - now)
   }
 

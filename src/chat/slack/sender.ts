@@ -12,18 +12,10 @@
 
 import { isAnswer } from '../../core/cards/card-keys.ts'
 import { pushTitleOf } from '../../core/cards/push.ts'
+import { Gone, isTransientState, Throttled } from '../../core/cards/sending.ts'
 import { asksBack, iconOf, type Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
-import {
-  type DeliveryErrors,
-  type FindRequester,
-  findWaitingPerson,
-  type GetCardStyle,
-  isTransientState,
-  type ShownCard,
-  toStub,
-  withNote,
-} from '../cards.ts'
+import { type FindRequester, findWaitingPerson, type GetCardStyle, type ShownCard, toStub, withNote } from '../cards.ts'
 import { describeRefusedAnswer, describeUnsentAnswer, translate } from '../texts.ts'
 import type { SlackClients } from './clients.ts'
 import { classifyFailure, isThreadClosed } from './failure.ts'
@@ -36,10 +28,9 @@ import { Retries } from './retries.ts'
 import { cutCode } from './texts.ts'
 
 interface Options {
-  clients: Pick<SlackClients, 'final' | 'edits' | 'health' | 'responses'>
+  clients: Pick<SlackClients, 'main' | 'progress' | 'health' | 'responses'>
   pace: Pace
-  errors: DeliveryErrors
-  lookOf: GetCardStyle
+  getStyle: GetCardStyle
   findRequester?: FindRequester
   /** Refuses the order of a card that only its asker sees, if others must approve it. True: the refusal is its next state. */
   refuseUnseenApproval?(card: string): Promise<boolean>
@@ -66,7 +57,6 @@ interface ListedMessage {
  */
 export class SlackSender {
   readonly platform = 'slack'
-  readonly passing = isTransientState
   readonly #options: Options
   readonly #retries = new Retries()
 
@@ -176,7 +166,7 @@ export class SlackSender {
   async attach(card: ShownCard, posted: string, isRetry: boolean): Promise<void> {
     const { message } = card
     const { channel, ts, root, isPrivate } = parsePlace(posted)
-    const { health, final } = this.#options.clients
+    const { health, main } = this.#options.clients
     const uploads = isPrivate ? [] : listUploads(message)
     // In direct messages a thread would only hide a picture. A student's stays below the card that says "simulated".
     const isDirectPicture = channel.startsWith('D') && message.image !== undefined && card.student === undefined
@@ -190,7 +180,7 @@ export class SlackSender {
       const isUploaded = isRetry && (await this.#hasFile({ channel, thread, afterTs: ts }, uploads[0]!.title))
       if (isUploaded) return
       await this.#retries.run(`${card.key} upload`, () =>
-        health.watch('files.uploadV2', channel, () => uploadFiles(final, uploads, { channel, thread })),
+        health.watch('files.uploadV2', channel, () => uploadFiles(main, uploads, { channel, thread })),
       )
     } catch (error) {
       const { kind, code } = classifyFailure(error)
@@ -199,9 +189,9 @@ export class SlackSender {
       const reply = { channel, thread_ts: root ?? ts, ...filesAsText(message) }
       const isOutsideChannel = code === 'not_in_channel' || code === 'channel_not_found'
       if (isOutsideChannel)
-        reply.text = `${translate('noFilesInSlack', [this.#options.lookOf(card).language])}\n${reply.text}`
+        reply.text = `${translate('noFilesInSlack', [this.#options.getStyle(card).language])}\n${reply.text}`
 
-      const postText = () => final.chat.postMessage(reply)
+      const postText = () => main.chat.postMessage(reply)
       await this.#call(card, 'post', 'chat.postMessage', channel, postText).catch((postError) => {
         throw this.#toDeliveryError(postError)
       })
@@ -213,7 +203,7 @@ export class SlackSender {
     if (listUploads(card.message).length === 0)
       return this.#postEphemeral(card, person).catch((error) => this.#postToCaller(card, error, attempt))
 
-    const { language } = this.#options.lookOf(card)
+    const { language } = this.#options.getStyle(card)
     try {
       const place = await this.#postPublicly({ ...card, target: targetOf(person) }, attempt)
       const pointer: Message = { title: card.message.title, state: 'info', text: translate('sentDirectly', [language]) }
@@ -231,7 +221,7 @@ export class SlackSender {
     const caller = findOnlyReader(card) ?? this.#options.clients.responses.callerOf(card.key)
     if (kind !== 'refused' || caller === undefined || isTransientState(card)) return
 
-    const message = describeRefusedAnswer(code!, this.#options.lookOf(card).language)
+    const message = describeRefusedAnswer(code!, this.#options.getStyle(card).language)
     await bestEffort(this.#postNote({ ...card, message }, caller), 'the refusal is logged too')
   }
 
@@ -274,7 +264,7 @@ export class SlackSender {
   }
 
   #respond(card: ShownCard, ...notes: ('notInChannel' | 'seeDirectMessages')[]): Promise<boolean> {
-    const note = notes.map((key) => translate(key, [this.#options.lookOf(card).language])).join(' ')
+    const note = notes.map((key) => translate(key, [this.#options.getStyle(card).language])).join(' ')
     return this.#options.clients.responses.send(
       card.key,
       this.#render({ ...card, message: withNote(card.message, note) }),
@@ -300,7 +290,7 @@ export class SlackSender {
   }
 
   #withMovedNote(card: ShownCard): ShownCard {
-    return { ...card, message: withNote(card.message, translate('movedHere', [this.#options.lookOf(card).language])) }
+    return { ...card, message: withNote(card.message, translate('movedHere', [this.#options.getStyle(card).language])) }
   }
 
   async #postMessage(card: ShownCard, thread: string | undefined): Promise<MessageLocation> {
@@ -310,7 +300,7 @@ export class SlackSender {
     const postOptions = { metadata, unfurl_links: false, unfurl_media: false, ...inThread }
 
     const posted = await this.#send(card, 'post', 'chat.postMessage', (body) =>
-      this.#options.clients.final.chat.postMessage({ channel, ...body, ...postOptions }),
+      this.#options.clients.main.chat.postMessage({ channel, ...body, ...postOptions }),
     )
 
     // A message to a person is in their direct messages, and can be edited only there.
@@ -323,7 +313,7 @@ export class SlackSender {
     const root = threadOf(card.thread, undefined) ?? this.#options.clients.responses.threadOfClick(card.key)
     const inThread = root === undefined ? {} : { thread_ts: root }
     const { message_ts } = await this.#send(card, 'post', 'chat.postEphemeral', (body) =>
-      this.#options.clients.final.chat.postEphemeral({ channel, user, ...body, ...inThread }),
+      this.#options.clients.main.chat.postEphemeral({ channel, user, ...body, ...inThread }),
     )
     return { channel, ts: message_ts!, root, isPrivate: true }
   }
@@ -331,14 +321,14 @@ export class SlackSender {
   async #update(card: ShownCard, { channel, ts }: MessageLocation): Promise<void> {
     const { pace, clients } = this.#options
     this.#throwIfThrottled(pace.edit(card.key, isTransientState(card)))
-    const client = isTransientState(card) ? clients.edits : clients.final
+    const client = isTransientState(card) ? clients.progress : clients.main
     await this.#send(card, 'edit', 'chat.update', (body) => client.chat.update({ channel, ts, ...body }), channel)
   }
 
   /** False if the workspace does not allow it. */
   async #delete({ channel, ts }: MessageLocation): Promise<boolean> {
     try {
-      await this.#retries.run(`${channel} ${ts} delete`, () => this.#options.clients.final.chat.delete({ channel, ts }))
+      await this.#retries.run(`${channel} ${ts} delete`, () => this.#options.clients.main.chat.delete({ channel, ts }))
       return true
     } catch (error) {
       const { code, isUnfamiliar } = classifyFailure(error)
@@ -380,21 +370,21 @@ export class SlackSender {
 
   /** The newest messages of a channel, or the first replies in one of its threads after `afterTs`. */
   async #readMessages(channel: string, thread: string | undefined, afterTs = '0'): Promise<ListedMessage[]> {
-    const { health, final } = this.#options.clients
+    const { health, main } = this.#options.clients
     const page = { channel, limit: searchedMessageCount, include_all_metadata: true }
     const { messages } = await (thread === undefined
-      ? health.watch('conversations.history', channel, () => final.conversations.history(page))
+      ? health.watch('conversations.history', channel, () => main.conversations.history(page))
       : health.watch('conversations.replies', channel, () =>
-          final.conversations.replies({ ...page, ts: thread, oldest: afterTs }),
+          main.conversations.replies({ ...page, ts: thread, oldest: afterTs }),
         ))
     return (messages ?? []) as ListedMessage[]
   }
 
   /** Slack posts to a person by their id, but lists messages only by the id of the conversation with them. */
   async #openDirectMessages(user: string): Promise<string> {
-    const { health, final } = this.#options.clients
+    const { health, main } = this.#options.clients
     const { channel } = await health.watch('conversations.open', undefined, () =>
-      final.conversations.open({ users: user }),
+      main.conversations.open({ users: user }),
     )
     return channel!.id!
   }
@@ -402,7 +392,7 @@ export class SlackSender {
   #render = (card: ShownCard): Rendered => {
     const { message, key, mentions } = card
     const text = cutCode(`${iconOf(message)} ${pushTitleOf(message)}`, maxPushLength)
-    return withMentions({ ...render(message, key, this.#options.lookOf(card)), text }, mentions)
+    return withMentions({ ...render(message, key, this.#options.getStyle(card)), text }, mentions)
   }
 
   /** Sends a card. If Slack refuses its content, simpler forms are sent instead. */
@@ -439,14 +429,14 @@ export class SlackSender {
   }
 
   #throwIfThrottled(ms: number): void {
-    if (ms > 0) throw this.#options.errors.throttled(ms)
+    if (ms > 0) throw new Throttled(ms)
   }
 
   /** What is refused even as plain text is given up, so that the thread goes on. */
   #toDeliveryError(error: unknown): unknown {
     const { kind, code, retryAfterMs } = classifyFailure(error)
-    if (kind === 'throttled') return this.#options.errors.throttled(retryAfterMs)
-    return kind === 'gone' || kind === 'refused' ? this.#options.errors.gone(code!) : error
+    if (kind === 'throttled') return new Throttled(retryAfterMs)
+    return kind === 'gone' || kind === 'refused' ? new Gone(code!) : error
   }
 }
 

@@ -4,8 +4,10 @@
  * It reads the outbox, so the cause does not matter: errors, a rate limit, or a delivery that never runs. A message
  * that the platform has refused for good, as for a deleted channel, has left the outbox and does not count.
  */
+
+import { isTransientState } from '../../core/cards/sending.ts'
 import { steadyNow } from '../../core/time.ts'
-import { type CardStore, mustArrive, type StoredCard } from './outbox.ts'
+import type { CardStore, StoredCard } from './outbox.ts'
 
 /** This is longer than the longest pause between two attempts, and than the takeover from a dead process. */
 const overdueAfterMs = 40_000
@@ -61,7 +63,7 @@ export class DeliveryMonitor {
   async #findRequiredCard(lane: string): Promise<StoredCard | undefined> {
     for (const key of await this.#cards.listWaiting(lane)) {
       const card = await this.#cards.get(key)
-      if (card && (card.posted === undefined || mustArrive(card))) return card
+      if (card && (card.posted === undefined || !isTransientState(card))) return card
     }
     return undefined
   }

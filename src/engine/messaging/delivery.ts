@@ -11,6 +11,7 @@
 
 import { DelayedError } from 'bullmq'
 import { backoffMs } from '../../core/backoff.ts'
+import { Gone, isTransientState, Throttled } from '../../core/cards/sending.ts'
 import type { Log } from '../../core/log.ts'
 import type { Message } from '../../core/message.ts'
 import type { Loops } from '../loops/loops.ts'
@@ -18,7 +19,7 @@ import { watchReconnect } from '../store/data-loss.ts'
 import { type Job, postpone, startQueueWorker, type Worker } from '../store/queues.ts'
 import type { Redis } from '../store/redis.ts'
 import { burstGate } from './burst-gate.ts'
-import { type BullOutbox, type CardStore, deliveryQueue, laneOf, mustArrive, type StoredCard } from './outbox.ts'
+import { type BullOutbox, type CardStore, deliveryQueue, laneOf, type StoredCard } from './outbox.ts'
 
 /** What a chat platform does to deliver a card. */
 export interface ChatSender {
@@ -38,30 +39,6 @@ export interface ChatSender {
   attach?(card: StoredCard, posted: string, again: boolean): Promise<void>
   /** Called when the platform has refused for good to post a card. */
   onRefused?(card: StoredCard, reason: string): Promise<void>
-  /** True for a state that is soon replaced. While its edit is `Throttled`, the rest of the lane is delivered. */
-  passing?(card: StoredCard): boolean
-}
-
-/** The rate limit of the platform is reached. */
-export class Throttled extends Error {
-  override readonly name = 'Throttled'
-  readonly retryAfterMs: number
-
-  constructor(retryAfterMs: number) {
-    super(`retry after ${retryAfterMs} ms`)
-    this.retryAfterMs = retryAfterMs
-  }
-}
-
-/** The message cannot be edited or posted: it was deleted or is too old, its place is closed, or the bot was removed. */
-export class Gone extends Error {
-  override readonly name = 'Gone'
-}
-
-/** Passed to the chat adapters, which may not import this layer. */
-export const deliveryErrors = {
-  throttled: (retryAfterMs: number) => new Throttled(retryAfterMs),
-  gone: (reason: string) => new Gone(reason),
 }
 
 export interface DeliveryOptions {
@@ -125,21 +102,21 @@ async function delayProgressEdits(
   job: Job,
   token: string,
   ms: number,
-  { cards, sender, outbox, tempo = 1 }: DeliveryOptions,
+  { cards, outbox, tempo = 1 }: DeliveryOptions,
 ) {
   await job.moveToDelayed(Date.now() + ms / tempo, token)
   await cards.hold(lane)
   // A final state may have been stored before the lane was marked.
   for (const key of await cards.listWaiting(lane)) {
     const card = await cards.get(key)
-    if (card && !(card.posted !== undefined && sender.passing?.(card))) await outbox.hurry(lane, job.id!)
+    if (card && !(card.posted !== undefined && isTransientState(card))) await outbox.hurry(lane, job.id!)
   }
   throw new DelayedError()
 }
 
 /** Delivers the cards of a lane. Returns the wait that the platform asks for if passing states are left. */
 async function deliverLane(lane: string, options: DeliveryOptions): Promise<Throttled | undefined> {
-  const { cards, sender, log } = options
+  const { cards, log } = options
   let heldBack: Throttled | undefined
   for (let skipped = 0; ; ) {
     await burstGate.waitUntilOpen()
@@ -166,7 +143,7 @@ async function deliverLane(lane: string, options: DeliveryOptions): Promise<Thro
       // Redis may have lost the message of the web chat, or have given the version that was sent to a newer state.
       if (hasReconnected()) await cards.requeue(lane, key)
     } catch (error) {
-      if (error instanceof Throttled && card.posted !== undefined && sender.passing?.(card)) {
+      if (error instanceof Throttled && card.posted !== undefined && isTransientState(card)) {
         heldBack = error
         skipped += 1
         continue
@@ -186,7 +163,7 @@ async function handleGoneMessage(card: StoredCard, error: Gone, options: Deliver
   const { key, target, posted } = card
   const reason = error.message
 
-  if (posted !== undefined && mustArrive(card)) {
+  if (posted !== undefined && !isTransientState(card)) {
     log.warn({ card: key, reason }, 'a message cannot be edited, so its card is posted again')
     await cards.replaceMessage(card, posted)
     return

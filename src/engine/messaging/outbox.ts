@@ -11,7 +11,7 @@
  */
 import { firstCardOfBlock } from '../../core/cards/card-keys.ts'
 import type { Card, Outbox } from '../../core/cards/outbox.ts'
-import type { State } from '../../core/message.ts'
+import { isTransientState } from '../../core/cards/sending.ts'
 import { openQueue, type Queue } from '../store/queues.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
@@ -79,12 +79,6 @@ return redis.call('ZREM', KEYS[2], ARGV[1])`
 
 /** By then the text of the card is usually stored as sent. */
 const filesDelayMs = 250
-
-/** States that are soon replaced by another one. */
-const passingStates: readonly State[] = ['queued', 'running', 'stale']
-
-/** Whether the card shows a result or a question, and not progress. */
-export const mustArrive = ({ message }: Card): boolean => !passingStates.includes(message.state)
 
 export const laneOf = (card: Pick<Card, 'key' | 'target' | 'thread'>) =>
   `${card.target}|${firstCardOfBlock(card.thread ?? card.key)}`
@@ -290,7 +284,7 @@ export class BullOutbox implements Outbox {
     const { stored, lane } = await this.#cards.put(card)
     if (lane !== undefined) {
       const job = await this.wake(lane)
-      if (mustArrive(card)) await this.hurry(lane, job)
+      if (!isTransientState(card)) await this.hurry(lane, job)
     }
     return stored
   }

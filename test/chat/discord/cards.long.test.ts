@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest'
+import { Gone, isTransientState, Throttled } from '../../../src/core/cards/sending.ts'
 import type { Message } from '../../../src/core/message.ts'
-import { deliveryErrors, Gone, Throttled } from '../../../src/engine/messaging/delivery.ts'
 import { buttonsIn, textOf } from '../../stand-ins/discord/index.ts'
 import { adapter, cardKeys, isClean } from './fixture.ts'
 
@@ -55,7 +55,7 @@ describe('what people see', () => {
   test('in the lab everything says that it is simulated, in the language of its card', async () => {
     const { discord, connection, said, card } = await adapter()
     const marks = { en: 'SIMULATED', es: 'SIMULADO' }
-    const sender = connection.sender(deliveryErrors, ({ language = 'en' }) => ({
+    const sender = connection.sender(({ language = 'en' }) => ({
       language,
       simulated: marks[language],
     }))
@@ -108,7 +108,7 @@ describe('what people see', () => {
     expect(discord.ephemerals('ana').map(textOf)).toEqual(['**⛔ /vm stop**\nYou may not.\n→ Ask ana'])
     const shown = await sender.edit({ ...reading, message: done }, told, undefined)
     expect(shown).toBe(`${discord.channels.general}/${discord.messages('general')[0]!.id}`)
-    expect([sender.passing(reading), sender.passing({ ...reading, message: done })]).toEqual([true, false])
+    expect([isTransientState(reading), isTransientState({ ...reading, message: done })]).toEqual([true, false])
     isClean(discord)
   })
 

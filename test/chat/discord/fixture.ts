@@ -7,7 +7,6 @@ import type { Message } from '../../../src/core/message.ts'
 import type { ProxmoxPort } from '../../../src/core/ports.ts'
 import { Access } from '../../../src/core/roles.ts'
 import { Secret } from '../../../src/core/secret.ts'
-import { deliveryErrors } from '../../../src/engine/messaging/delivery.ts'
 import type { Click, TypedLine } from '../../../src/orders/events.ts'
 import { Pace } from '../../../src/proxmox/http/pace.ts'
 import { type DiscordStandIn, type DiscordStandInOptions, startDiscord } from '../../stand-ins/discord/index.ts'
@@ -137,7 +136,7 @@ export async function connect(
   return {
     discord,
     connection,
-    sender: connection.sender(deliveryErrors, () => ({ language: 'en' })),
+    sender: connection.sender(() => ({ language: 'en' })),
     groupsOf: (identity) => membership.groupsOf(identity),
     ...inbox,
     cards,

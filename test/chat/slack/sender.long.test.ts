@@ -3,9 +3,10 @@ import { openClients } from '../../../src/chat/slack/clients.ts'
 import { Pace } from '../../../src/chat/slack/pace.ts'
 import { SlackSender } from '../../../src/chat/slack/sender.ts'
 import { CardStage } from '../../../src/core/cards/outbox.ts'
+import { Throttled } from '../../../src/core/cards/sending.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { Secret } from '../../../src/core/secret.ts'
-import { type ChatSender, deliveryErrors, startDelivery, Throttled } from '../../../src/engine/messaging/delivery.ts'
+import { type ChatSender, startDelivery } from '../../../src/engine/messaging/delivery.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { createLoops } from '../../fixtures/loops.ts'
 import { until } from '../../fixtures/test-installation.ts'
@@ -50,8 +51,7 @@ function toSlack() {
   return new SlackSender({
     clients,
     pace: new Pace(Date.now),
-    errors: deliveryErrors,
-    lookOf: () => ({ language: 'en' }),
+    getStyle: () => ({ language: 'en' }),
   })
 }
 
@@ -63,7 +63,6 @@ describe('a card in Slack', () => {
     let held = 0
     const { put } = office({
       platform: 'slack',
-      passing: ({ message }) => message.state === 'running',
       async post({ message }) {
         shown.push(message.title)
         return 'C/1'

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CardStage } from '../../../src/core/cards/outbox.ts'
-import { Gone, startDelivery, Throttled } from '../../../src/engine/messaging/delivery.ts'
+import { Gone, Throttled } from '../../../src/core/cards/sending.ts'
+import { startDelivery } from '../../../src/engine/messaging/delivery.ts'
 import { DeliveryMonitor } from '../../../src/engine/messaging/delivery-monitor.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { FakeSender } from '../../fixtures/fake-sender.ts'
