@@ -1,14 +1,18 @@
 import { App, LogLevel, SocketModeReceiver } from '@slack/bolt'
+import { Queue } from 'bullmq'
+import { parseRedisUrl } from '../../src/config/redis-url.ts'
+import { connect } from '../../src/engine/store/redis.ts'
 
 export interface BoltOrders {
   appToken: string
   botToken: string
   apiUrl: string
+  redisUrl: string
 }
 
-/** Bolt alone over one socket: a handler that acknowledges whatever is typed, and does nothing. */
+/** Bolt alone over one socket: `/pve` is only acknowledged, and `/store` is first added to a queue. */
 export function main(): void {
-  process.once('message', async ({ appToken, botToken, apiUrl }: BoltOrders) => {
+  process.once('message', async ({ appToken, botToken, apiUrl, redisUrl }: BoltOrders) => {
     const clientOptions = () => ({ slackApiUrl: apiUrl })
     const receiver = new SocketModeReceiver({
       appToken,
@@ -16,7 +20,12 @@ export function main(): void {
       installerOptions: { clientOptions: clientOptions() },
     })
     const app = new App({ token: botToken, receiver, clientOptions: clientOptions(), logLevel: LogLevel.ERROR })
-    app.command(/.*/, ({ ack }) => ack())
+    const queue = new Queue('bare', { connection: connect(parseRedisUrl(redisUrl), 'queue', () => {}) as never })
+    app.command('/pve', ({ ack }) => ack())
+    app.command('/store', async ({ ack, command }) => {
+      await queue.add('line', command.text)
+      await ack()
+    })
     await app.start()
     process.send?.('ready')
   })

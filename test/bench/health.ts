@@ -8,7 +8,7 @@ import { type Figure, median, round } from './figures.ts'
 import { type BenchInstallation, baselineCli, cli } from './installation.ts'
 import { configureClusters, largeCluster, size, startBotProcess } from './large-cluster.ts'
 import { readCpuSeconds, watchMemory } from './process-usage.ts'
-import { onRequests } from './requests.ts'
+import { answering, onRequests, type Seen } from './requests.ts'
 
 const runCount = 9
 const backgroundSeconds = 30
@@ -20,6 +20,8 @@ const poll = '5m'
 interface Run {
   seconds: number
   cpuSeconds: number
+  /** The floor: how long the simulator was answering. */
+  simulatorSeconds: number
   requests: number
   isWhole: boolean
 }
@@ -80,8 +82,8 @@ async function startSide(program: string, bench: BenchInstallation) {
 
   async function check(): Promise<void> {
     await delay(pauseMs)
-    let requests = 0
-    const stopCounting = onRequests(installation.sim.endpoints, () => void requests++)
+    const requests: Seen[] = []
+    const stopCounting = onRequests(installation.sim.endpoints, (request) => void requests.push(request))
     const [beganMs, cpuBefore, channel] = [performance.now(), readCpu(), `run${runs.length}`]
     await bot.chat.say('admin', 'health', channel)
     const { message } = await bot.chat.card(({ state }) => state !== 'running', 'the report', channel, 60_000)
@@ -89,7 +91,8 @@ async function startSide(program: string, bench: BenchInstallation) {
     runs.push({
       seconds: round((performance.now() - beganMs) / 1000),
       cpuSeconds: round(readCpu() - cpuBefore),
-      requests,
+      simulatorSeconds: round(answering(requests, performance.now()) / 1000),
+      requests: requests.length,
       isWhole: message.state === 'warning' && !message.fields!.some(({ name }) => name.includes('Unknown')),
     })
   }

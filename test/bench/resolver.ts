@@ -7,7 +7,7 @@ import { warmUpResolver } from '../../src/dialog/conversation/warm-up.ts'
 import { languageOfLine } from '../../src/dialog/resolver/guess-line.ts'
 import type { Catalogue } from '../../src/syntax/catalogue.ts'
 import { inventory as small } from '../dialog/resolver/inventory.ts'
-import { type Figure, median, percentiles, round } from './figures.ts'
+import { type Figure, median, named, percentiles, round } from './figures.ts'
 
 const guestCount = 10_000
 /** Of HA groups, ISO images, pools and tags each. */
@@ -69,10 +69,10 @@ function nonsense(): string[] {
 }
 
 /** From the typed text to the ranked commands. Reading the names and planning are requests to Proxmox, as for any command. */
-function timeLineMs(line: string, catalogue: Catalogue): number {
+function timeLineMs(line: string, catalogue: Catalogue, names: typeof small = inventory): number {
   const startMs = performance.now()
   languageOfLine(line, catalogue)
-  const reader = createReader({ ...inventory, guests: [...inventory.guests] }, catalogue, [])
+  const reader = createReader({ ...names, guests: [...names.guests] }, catalogue, [])
   reader.interpret(completeLine(line, conversation, reader).sentence)
   return performance.now() - startMs
 }
@@ -113,6 +113,7 @@ export async function measure(): Promise<Figure[]> {
   const rows = readFileSync('test/dialog/resolver/tuned.tsv', 'utf8').split('\n')
   const lines = rows.filter((row) => row.includes('\t')).map((row) => row.split('\t')[0]!)
   const measured = percentiles(lines.map(timeMs))
+  const withFewNames = percentiles(lines.map((line) => timeLineMs(line, catalogue, small)))
 
   const nonsenseMs = Array.from({ length: 10 }, nonsense).flat().map(timeMs)
   const slowestMs = round(Math.max(...nonsenseMs))
@@ -124,6 +125,7 @@ export async function measure(): Promise<Figure[]> {
       unit: 'ms',
       samples: lines.length,
       measured,
+      floor: named(`${small.guests.length} guests`, withFewNames),
       target: 'p95 < 20 ms',
       holds: measured.p95 < 20,
     },

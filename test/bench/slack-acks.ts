@@ -2,6 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { chatOf, workspace } from '../chat/slack/installation.ts'
+import { TestRedis } from '../fixtures/test-redis.ts'
 import type { SlackStandIn } from '../stand-ins/slack/index.ts'
 import type { BoltOrders } from './bare-bolt.ts'
 import { type Figure, named, percentile, percentiles, round } from './figures.ts'
@@ -27,13 +28,16 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const lab = bench.spawn([cli, 'lab', '--port', '0'], { QUORUM_DATA: folder, QUORUM_CONFIG: config })
   await lineWith(lab, 'Open ')
   const { appToken, botToken, apiUrl } = bare
-  const bolt = bench.fork('bare-bolt', { appToken, botToken, apiUrl } satisfies BoltOrders)
+  const store = await TestRedis.start()
+  bench.defer(() => store.close())
+  const bolt = bench.fork('bare-bolt', { appToken, botToken, apiUrl, redisUrl: store.redis.url } satisfies BoltOrders)
   await told(bolt)
   await slack.until(() => slack.sockets() === 2, 20_000)
 
   // Bolt comes first: the lab still answers long after a burst, which would slow Bolt and flatter the comparison.
-  const floor = await measureBursts(bare)
-  const ours = await measureBursts(slack)
+  const floor = await measureBursts(bare, '/pve')
+  const storingFloor = await measureBursts(bare, '/store')
+  const ours = await measureBursts(slack, '/pve')
 
   const measured = { ...percentiles(ours), longest: round(Math.max(...ours)) }
   const bareFigures = percentiles(floor)
@@ -45,7 +49,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       unit: 'ms',
       samples: ours.length,
       measured,
-      floor: named('bare bolt', bareFigures),
+      floor: { ...named('bare bolt', bareFigures), ...named('bolt that stores', percentiles(storingFloor)) },
       target: `p99 < ${target.p99}, none over ${target.longest}, p50 ≤ ${target.timesBare} × bare Bolt`,
       holds: measured.p99 < target.p99 && measured.longest < target.longest && times <= target.timesBare,
       details: { 'p50 / bare p50': times, 'p50 − bare p50': round(measured.p50 - percentile(floor, 50)) },
@@ -53,25 +57,25 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   ]
 }
 
-async function measureBursts(slack: SlackStandIn): Promise<number[]> {
-  await burst(slack, warmUps)
+async function measureBursts(slack: SlackStandIn, command: string): Promise<number[]> {
+  await burst(slack, command, warmUps)
 
   const samples: number[] = []
   for (let i = 0; i < rounds; i++) {
     await delay(timeoutMs)
-    samples.push(...(await burst(slack, commands)))
+    samples.push(...(await burst(slack, command, commands)))
   }
   return samples
 }
 
 /** Evenly over a second; resolves when all are acknowledged. */
-async function burst(slack: SlackStandIn, count: number): Promise<number[]> {
+async function burst(slack: SlackStandIn, command: string, count: number): Promise<number[]> {
   const start = performance.now()
   const sent: Promise<number>[] = []
   for (let i = 0; i < count; i++) {
     const wait = start + (i * timeoutMs) / commands - performance.now()
     if (wait > 1) await delay(wait)
-    sent.push(slack.slash('/pve', 'whoami', { user: 'luis', channel: 'ops' }).then(acknowledged))
+    sent.push(slack.slash(command, 'whoami', { user: 'luis', channel: 'ops' }).then(acknowledged))
   }
   return Promise.all(sent)
 }
