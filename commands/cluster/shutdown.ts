@@ -76,7 +76,7 @@ export default defineCommand({
   },
   examples: [{ input: 'cluster shutdown', plans: 'cluster-shutdown' }],
   async plan({ proxmox, cluster, services, caller, translate, signal }) {
-    const { power, drills } = services
+    const { power, powerDevices } = services
     const strings = services.strings[caller.language]
     const labels = shutdownTexts[caller.language].strings
     const [resources, entries, options, ceph, ups, record, status] = await Promise.all([
@@ -112,7 +112,9 @@ export default defineCommand({
     const startedSids = entries.filter(({ requestState }) => requestState === 'started').flatMap(({ sid }) => sid ?? [])
     const locked = running.filter(({ lock }) => lock !== undefined)
     const hasCeph = ceph.state !== 'absent'
-    const canPowerOn = online.some((node) => ['lab', 'redfish', 'webhook'].includes(drills.powerControl(node).restore))
+    const canPowerOn = online.some((node) =>
+      ['lab', 'redfish', 'webhook'].includes(powerDevices.powerControl(node).restore),
+    )
     const duration = describeDuration(record?.lastMeasured, ups, translate)
 
     const forcedStopSentences = [translate('asksFirst')]

@@ -161,24 +161,24 @@ export default defineCommand({
 /** A power device that may be another cluster's is never used. A node that is up needs none. */
 async function refuseAmbiguousDevices(
   { nodes }: ShutdownRecord,
-  { proxmox, services: { drills }, signal }: Context,
+  { proxmox, services: { powerDevices }, signal }: Context,
 ): Promise<void> {
   const ambiguousNodes = nodes.filter(
-    ({ name, commandedAtMs }) => commandedAtMs !== undefined && drills.powerControl(name).ambiguity,
+    ({ name, commandedAtMs }) => commandedAtMs !== undefined && powerDevices.powerControl(name).ambiguity,
   )
   if (ambiguousNodes.length === 0) return
 
   const status = await observe(proxmox.clusterStatus({ signal, wait: 'probe' }))
   for (const { name } of ambiguousNodes) {
     const isSeenUp = status.isKnown && listUpNodes(status.value.members).includes(name)
-    if (!isSeenUp) refuseAmbiguousDevice(drills.powerControl(name))
+    if (!isSeenUp) refuseAmbiguousDevice(powerDevices.powerControl(name))
   }
 }
 
 function describeRecord({ nodes, guests }: ShutdownRecord, { translate, services, caller }: Context): Field[] {
   const shutDown = nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined)
   const nodeLabels = shutDown.map(
-    ({ name }) => `${name} (${translate(`by-${services.drills.powerControl(name).restore}`)})`,
+    ({ name }) => `${name} (${translate(`by-${services.powerDevices.powerControl(name).restore}`)})`,
   )
   const guestNames = joinGuestNames(groupByStartOrder(guests).flat(), services.strings[caller.language])
 
@@ -214,7 +214,7 @@ async function answerWithoutRecord({
   cluster,
   translate,
   signal,
-  services: { drills },
+  services: { powerDevices },
 }: Context): Promise<Plan> {
   const statusButton = commandButton('status', translate('status'))
   const offerToWake = (nodes: string[], text: string): Plan => {
@@ -234,7 +234,7 @@ async function answerWithoutRecord({
     throw error
   })
   if (!status) {
-    const withDevice = drills.listPowerEntries().filter((node) => hasPowerDevice(drills.powerControl(node)))
+    const withDevice = powerDevices.listPowerEntries().filter((node) => hasPowerDevice(powerDevices.powerControl(node)))
     return offerToWake(
       withDevice,
       translate(withDevice.length > 0 ? 'allOffWithDevices' : 'allOff', { nodes: withDevice.join(', ') }),
@@ -246,7 +246,7 @@ async function answerWithoutRecord({
     return answer({ title: translate('isUp', { cluster }), text: translate('isUpText'), actions: [statusButton] })
   }
 
-  const unwakeable = await drills.listUnwakeableNodes(cluster, offline)
+  const unwakeable = await powerDevices.listUnwakeableNodes(cluster, offline)
   const wakeable = offline.filter((node) => !unwakeable.includes(node))
   return offerToWake(wakeable, translate('someOff', { nodes: offline.join(', ') }))
 }

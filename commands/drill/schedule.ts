@@ -21,9 +21,10 @@ import {
 import type { CheckCode } from '../../src/features/drills/check.ts'
 import { nameFaultTarget, shellCommands } from '../../src/features/drills/order.ts'
 import { describeChecks, describeFailure, planFields } from '../../src/features/drills/plan-card.ts'
-import { previewRuns } from '../../src/features/drills/schedules/schedule.ts'
 import { extractApprovedEffects } from '../../src/features/drills/schedules/schedule-approval.ts'
-import { formatRunTime, schedulesCard } from '../../src/features/drills/schedules/schedule-cards.ts'
+import { schedulesCard } from '../../src/features/drills/schedules/schedule-cards.ts'
+import { formatRunTime } from '../../src/features/schedules/describe-run.ts'
+import { previewRuns } from '../../src/features/schedules/schedule.ts'
 import drillSchedule from '../../workers/drills/drill-schedule.ts'
 
 const minuteMs = 60_000

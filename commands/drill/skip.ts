@@ -4,8 +4,8 @@ import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findSchedule } from '../../src/features/drills/find.ts'
 import { nameFaultTarget } from '../../src/features/drills/order.ts'
-import { nextOpenRun, nextRunAfter } from '../../src/features/drills/schedules/schedule.ts'
-import { formatRunTime } from '../../src/features/drills/schedules/schedule-cards.ts'
+import { formatRunTime } from '../../src/features/schedules/describe-run.ts'
+import { nextOpenRun, nextRunAfter } from '../../src/features/schedules/schedule.ts'
 
 /** Cancels the next run of a drill schedule. The button on its announcement does the same. */
 export default defineCommand({

@@ -137,7 +137,7 @@ export default defineCommand({
     if (!reading.isKnown) {
       const { reason } = reading
       const mayBeUp = reason.isTimeout || reason.kind === 'error' || reason.kind === 'privilege'
-      const needsPerson = isOffline && (await services.drills.listUnwakeableNodes(cluster, [node])).includes(node)
+      const needsPerson = isOffline && (await services.powerDevices.listUnwakeableNodes(cluster, [node])).includes(node)
       const isCutOff = isOffline && (await proxmox.cutOffNodes([node], { signal })).includes(node)
       const { text, buttons } = adviseOnUnreachableNode({ node, needsPerson, isCutOff }, translate, strings)
 

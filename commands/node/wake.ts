@@ -91,10 +91,10 @@ export default defineCommand({
   },
   examples: [{ input: 'node wake pve3', refuses: 'host-is-on' }],
   async plan({ args, proxmox, cluster, translate, services, signal, userError }) {
-    const { drills } = services
+    const { powerDevices } = services
     const planByDevice = (payload: { node: string; isClusterSilent?: true }, via: string): Plan => {
       const { node } = payload
-      const device = drills.powerControl(node).restore === 'redfish' ? redfish : webhook
+      const device = powerDevices.powerControl(node).restore === 'redfish' ? redfish : webhook
       return planJob(nodeWake.job(payload), {
         title: translate('title', { node }),
         node: via,
@@ -104,7 +104,7 @@ export default defineCommand({
     }
 
     // After a power cut no node answers, and a power device needs none.
-    const needsNoNode = hasPowerDevice(drills.powerControl(args.node))
+    const needsNoNode = hasPowerDevice(powerDevices.powerControl(args.node))
     const limits = needsNoNode ? { signal, wait: 'probe' as const } : { signal }
     const resources = await proxmox.resources(limits).catch((error: unknown) => {
       if (error instanceof Unreachable && needsNoNode) return 'silent' as const
@@ -120,13 +120,13 @@ export default defineCommand({
     if (isCutOff) throw userError('host-is-cut-off', { node }).withCode('host-is-on')
 
     const sender = pickOnlineNode(resources.nodes)
-    const powerControl = drills.powerControl(node)
+    const powerControl = powerDevices.powerControl(node)
     if (hasPowerDevice(powerControl)) return planByDevice({ node }, sender ?? noNode)
     if (sender === undefined) throw userError('nobody-wakes', { node })
     refuseAmbiguousDevice(powerControl)
 
     // An address may have been added in a shell since the node was last read.
-    const isManual = (await drills.listManualPowerNodes(cluster)).includes(node)
+    const isManual = (await powerDevices.listManualPowerNodes(cluster)).includes(node)
     return planJob(nodeWake.job({ node }), {
       title: translate('title', { node }),
       node: sender,

@@ -5,6 +5,8 @@
  * must never reach the machine of the other. cluster/nodes/ownership.ts has the rule; this file supplies it with the
  * node names of each cluster.
  */
+
+import { sidOf } from '../cluster/guests/ha-state.ts'
 import {
   type ClusterScope,
   createScope,
@@ -13,7 +15,9 @@ import {
   toAmbiguityError,
 } from '../cluster/nodes/ownership.ts'
 import type { Config } from '../config.ts'
+import { observe } from '../core/observed.ts'
 import type { Services } from '../core/services.ts'
+import type { Clusters } from '../proxmox/port.ts'
 import type { Runtime } from './runtime.ts'
 
 type Settings = Pick<Runtime, 'config' | 'nodes'>
@@ -44,4 +48,16 @@ export function limitHostsTo(cluster: string, settings: Settings): Pick<Services
       if (lookup.kind === 'ambiguous') throw toAmbiguityError(lookup.ambiguity)
     },
   }
+}
+
+/** Probes are listed by guest, and two clusters can both have a `vm:100`. */
+export async function readScopeOfGuests(clients: Clusters, cluster: string): Promise<ClusterScope> {
+  const sidsByCluster = new Map<string, string[]>()
+  const readSids = async (other: string): Promise<void> => {
+    const resources = await observe(clients.get(other).resources({ wait: 'probe' }))
+    if (resources.isKnown) sidsByCluster.set(other, resources.value.guests.map(sidOf))
+  }
+
+  await Promise.all(clients.names.filter((name) => name !== cluster).map(readSids))
+  return createScope(cluster, clients.names, (other) => sidsByCluster.get(other) ?? 'unknown')
 }

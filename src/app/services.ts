@@ -37,7 +37,9 @@ declare module '../core/services.ts' {
     /** The hosts of the configuration, whether they are in a cluster or not. */
     hosts: readonly KnownHost[]
     /** With several clusters: the services to replace in a plan, so that it gets no other cluster's hosts, devices and probes. */
-    entriesOf?: ((cluster: string) => Pick<Services, 'hosts' | 'refuseAmbiguousHost' | 'drills'>) | undefined
+    entriesOf?:
+      | ((cluster: string) => Pick<Services, 'hosts' | 'refuseAmbiguousHost' | 'powerDevices' | 'drills'>)
+      | undefined
     /** For a plan whose job logs in as root on this host. @throws UserError `ambiguous-entry` */
     refuseAmbiguousHost?(name: string, use: 'member' | 'new-host'): void
 

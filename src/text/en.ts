@@ -12,6 +12,7 @@ import { blueprintEn, blueprintErrorsEn } from '../features/blueprints/texts.ts'
 import { lessonErrorsEn } from '../features/course/texts.ts'
 import { drillEn } from '../features/drills/texts.ts'
 import { incidentsEn } from '../features/incidents/texts.ts'
+import { schedulesEn } from '../features/schedules/texts.ts'
 import { atErrorsEn } from '../syntax/at-texts.ts'
 import { errorsEn } from './errors-en.ts'
 
@@ -363,6 +364,7 @@ export const en = {
   newGuest: newGuestEn,
   backups: backupsEn,
   hosts: hostsEn,
+  schedules: schedulesEn,
   ha: { ...haEn, drill: drillEn },
   storage: storageEn,
   blueprint: blueprintEn,

@@ -13,6 +13,7 @@ import { blueprintErrorsEs, blueprintEs } from '../features/blueprints/texts.ts'
 import { lessonErrorsEs } from '../features/course/texts.ts'
 import { drillEs } from '../features/drills/texts.ts'
 import { incidentsEs } from '../features/incidents/texts.ts'
+import { schedulesEs } from '../features/schedules/texts.ts'
 import { atErrorsEs } from '../syntax/at-texts.ts'
 import { en } from './en.ts'
 import { errorsEs } from './errors-es.ts'
@@ -361,6 +362,7 @@ export const es = defineTranslation(en, {
   newGuest: newGuestEs,
   backups: backupsEs,
   hosts: hostsEs,
+  schedules: schedulesEs,
   ha: { ...haEs, drill: drillEs },
   storage: storageEs,
   blueprint: blueprintEs,

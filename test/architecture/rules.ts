@@ -60,6 +60,8 @@ const topicOrder: Readonly<Record<string, readonly string[]>> = {
     'power',
     'restore-tests',
     'drills',
+    'schedules',
+    'power-devices',
     'recap',
     'incidents',
     'watch',

@@ -119,7 +119,7 @@ describe('six minutes after a node has failed', () => {
   test('"Power on" is offered only where Quorum can do it', async () => {
     const lines = async () => (await say('node status pve2')).actions!.map(({ line }) => line)
     expect(await lines()).toEqual(['node wake pve2', 'node recover pve2'])
-    harness.drills.manualPowerNodes = ['pve2']
+    harness.powerDevices.manualPowerNodes = ['pve2']
     expect(await lines()).toEqual(['node recover pve2'])
   })
 

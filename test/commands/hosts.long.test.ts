@@ -209,10 +209,15 @@ test('node network alerts nobody about a node that is offline while its network 
 test('node shutdown warns if the node cannot be powered on again', async () => {
   const told = async () => warningsOf(await harness.say('node shutdown pve3', 'admin')).join()
   expect(await told()).toContain('no Wake-on-LAN address')
-  const { powerControl } = harness.drills
-  harness.drills.powerControl = () => ({ power: true, network: false, storage: false, restore: 'webhook' })
+  const { powerControl } = harness.powerDevices
+  harness.powerDevices.powerControl = () => ({
+    canCutPower: true,
+    canCutNetwork: false,
+    canCutStorage: false,
+    restore: 'webhook',
+  })
   expect(await told()).not.toContain('Wake-on-LAN')
-  harness.drills.powerControl = powerControl
+  harness.powerDevices.powerControl = powerControl
 })
 
 test('node shutdown shows its effect on quorum, and node wake powers the node on again', async () => {
@@ -227,10 +232,15 @@ test('node shutdown shows its effect on quorum, and node wake powers the node on
   expect(host('pve3').power).toBe('off')
   const shutdown = harness.enqueued.at(-1)!
 
-  const { powerControl } = harness.drills
-  harness.drills.powerControl = () => ({ power: false, network: false, storage: false, restore: 'wake' })
+  const { powerControl } = harness.powerDevices
+  harness.powerDevices.powerControl = () => ({
+    canCutPower: false,
+    canCutNetwork: false,
+    canCutStorage: false,
+    restore: 'wake',
+  })
   await expect(done(harness, 'node wake pve3', 'operator')).rejects.toMatchObject({ code: 'no-wake-address' })
-  harness.drills.powerControl = powerControl
+  harness.powerDevices.powerControl = powerControl
   host('pve3').wakeonlan = 'BC:24:11:00:00:03'
   const woken = await done(harness, 'node wake pve3', 'operator')
   expect(woken.outcome?.values).toEqual({ node: 'pve3', votes: 3, expected: 3 })

@@ -145,13 +145,13 @@ test('votes that cannot be read stop an update', async () => {
 })
 
 test('the line that lowers the votes comes with a warning if a BMC cannot be read', async () => {
-  const drills = { powerControl: () => ({ restore: 'redfish' }), readPower: async () => 'unknown' }
+  const powerDevices = { powerControl: () => ({ restore: 'redfish' }), readPower: async () => 'unknown' }
   const thread: object[] = []
   const postInThread = async (_: string, message: object) => void thread.push(message)
   const payload = { node: 'pve1', voteCount: 1, offline: ['pve4'] }
 
   await runJob(harness, { id: 'j-1', worker: 'cluster-expect', payload, node: 'pve1', since: 0 }, undefined, {
-    drills: drills as never,
+    powerDevices: powerDevices as never,
     postInThread,
   })
 

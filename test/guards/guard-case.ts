@@ -167,7 +167,7 @@ export async function runJob(
     site.writes.length = 0
   }
 
-  const { proxmox, drills, drains, power, restoreTests } = harness
+  const { proxmox, drills, powerDevices, drains, power, restoreTests } = harness
   const context: Partial<RunContext<unknown, WorkerStrings>> = {
     job: { ...job, attempt: 1, ordered: { node: job.node, at: job.since }, mayHaveActed: false },
     proxmox,
@@ -212,7 +212,7 @@ export async function runJob(
     readStopRequest: async () => undefined,
   }
   const run = ({ worker, payload }: JobRequest): Promise<Outcome> =>
-    worker.run({ ...context, drills, drains, power, restoreTests, payload } as never)
+    worker.run({ ...context, drills, powerDevices, drains, power, restoreTests, payload } as never)
 
   if (atStep === undefined) await changeOnce()
   try {

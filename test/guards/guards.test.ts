@@ -31,6 +31,8 @@ const changingFolders = [
   'src/core/guests',
   'src/features/drills',
   'src/features/power',
+  'src/features/power-devices',
+  'src/features/schedules',
   'src/features/updates',
 ]
 

@@ -32,12 +32,12 @@ const bootPve3: Change = (site) => {
 const reportPower =
   (state: string): Change =>
   ({ harness }) =>
-    Object.assign(harness.drills, { powerControl: () => ({ restore: 'redfish' }), readPower: async () => state })
+    Object.assign(harness.powerDevices, { powerControl: () => ({ restore: 'redfish' }), readPower: async () => state })
 
 /** The entry under `power` names no cluster, and another cluster has a node of that name. */
 const addAmbiguousBmc: Change = ({ harness }) => {
   const ambiguity = { section: 'power', cluster: 'main', rivals: ['test'], restore: 'redfish' }
-  Object.assign(harness.drills, {
+  Object.assign(harness.powerDevices, {
     powerControl: (name: string) => ({ restore: 'person', ambiguity: { ...ambiguity, name } }),
   })
 }

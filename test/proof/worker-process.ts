@@ -2,8 +2,9 @@ import { randomUUID } from 'node:crypto'
 import { openAuditedJobEnds } from '../../src/app/audit.ts'
 import { openWriters } from '../../src/app/clusters.ts'
 import { createErrorExplainer } from '../../src/app/explain-error.ts'
-import { openDrillSchedules, openDrills } from '../../src/app/features/drills/drills.ts'
+import { openDrills } from '../../src/app/features/drills/drills.ts'
 import { startUpsMonitors } from '../../src/app/features/power/ups.ts'
+import { openPowerDevices } from '../../src/app/features/power-devices.ts'
 import { restoreTestsFeature } from '../../src/app/features/restore-tests/feature.ts'
 import { openJobService, openRuntime, openSecrets, type Runtime, strings } from '../../src/app/runtime.ts'
 import { openAccess } from '../../src/app/worker/access.ts'
@@ -83,8 +84,7 @@ export async function startWorkerProcess(options: {
   for (const poller of pollers) poller.start()
   const auditedEnds = openAuditedJobEnds(runtime, environment.dataDir)
   await auditedEnds.catchUp()
-  const schedules = openDrillSchedules(runtime)
-  const drills = openDrills(runtime, schedules, environment)
+  const drills = openDrills(runtime, environment)
   const planning = openPlanning(runtime, { ...options, jobs: desk, ends: auditedEnds, writers })
   const report = (error: unknown) => {
     onFault(error)
@@ -104,6 +104,7 @@ export async function startWorkerProcess(options: {
       services: {
         forgetRemovedNodes: async () => {},
         drills,
+        powerDevices: openPowerDevices(runtime, environment),
         drafts: planning.services.drafts,
         drains: planning.services.drains,
         power: planning.services.power,

@@ -59,9 +59,9 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, drills, runStep, pollUntil, translate, userError } = context
+    const { payload, proxmox, powerDevices, runStep, pollUntil, translate, userError } = context
     const { node, voteCount, offline } = payload
-    const unreadNodes = await runStep('check', () => refuseIfPowered(drills, offline))
+    const unreadNodes = await runStep('check', () => refuseIfPowered(powerDevices, offline))
 
     const findQuorum = async (): Promise<ClusterStatus | undefined> => {
       const status = await proxmox.clusterStatus({ avoid: offline })

@@ -7,8 +7,9 @@
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { nameFaultTarget } from '../../src/features/drills/order.ts'
-import { newSchedule, nextOpenRun } from '../../src/features/drills/schedules/schedule.ts'
-import { formatRunTime } from '../../src/features/drills/schedules/schedule-cards.ts'
+import { newSchedule } from '../../src/features/drills/schedules/drill-schedule.ts'
+import { formatRunTime } from '../../src/features/schedules/describe-run.ts'
+import { nextOpenRun } from '../../src/features/schedules/schedule.ts'
 
 export default defineWorker({
   payload: newSchedule,
@@ -28,7 +29,7 @@ export default defineWorker({
     const schedule = await runStep('keep', () => drills.addSchedule(job.id, payload))
     const { id, when, order } = schedule
     const nextRunAt = nextOpenRun(schedule, Date.now())
-    const next = nextRunAt === undefined ? strings.ha.drill.schedule.none : formatRunTime(schedule, nextRunAt, job)
+    const next = nextRunAt === undefined ? strings.schedules.none : formatRunTime(schedule, nextRunAt, job)
     return { verified: known(id), values: { node: nameFaultTarget(order), when, id, next } }
   },
 })

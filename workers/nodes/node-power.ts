@@ -31,7 +31,7 @@ import {
   mayHaveArrived,
   sendPowerCommand,
 } from '../../src/cluster/hosts/node-presence.ts'
-import { askNode, waitForPowerOff } from '../../src/cluster/hosts/node-probe.ts'
+import { askNode, isOnlyWayIn, waitForPowerOff } from '../../src/cluster/hosts/node-probe.ts'
 import { lacksApi, readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import { requireBoot } from '../../src/cluster/nodes/boot.ts'
 import { Unavailable, UserError } from '../../src/core/errors.ts'
@@ -43,7 +43,6 @@ import { describeReason, known, observe, type Reason, unobserved } from '../../s
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker, type RunContext, type WorkerStrings } from '../../src/core/worker.ts'
-import { isOnlyWayIn } from '../../src/features/drills/predict.ts'
 import { expectNodeLoss } from '../../src/features/incidents/separate-expected.ts'
 
 /** These results share the label of an earlier step. Running jobs have stored the numbers, so they must not change. */
@@ -233,7 +232,7 @@ export default defineWorker({
 
       const silence = seenBy === undefined ? 'offAlone' : 'left'
       const now = translate(power === 'powered-off' ? 'off' : silence)
-      const needsPerson = (await context.drills.listUnwakeableNodes(job.cluster, [node])).includes(node)
+      const needsPerson = (await context.powerDevices.listUnwakeableNodes(job.cluster, [node])).includes(node)
       const powerOnHint = needsPerson
         ? interpolate(context.strings.ha.outlook.powerOnByHand, { node })
         : translate('wake', { node })
@@ -295,7 +294,7 @@ async function predictImpact(
   }
 }
 
-type WaitContext = Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'drills' | 'pollUntil'>
+type WaitContext = Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'powerDevices' | 'pollUntil'>
 
 /** A node that has left the cluster may have lost only its cluster network, so the node and its BMC are asked. */
 async function waitUntilOff(context: WaitContext, node: string): Promise<Liveness | 'has-power'> {

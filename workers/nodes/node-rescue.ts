@@ -91,7 +91,7 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, drills, runStep, pollUntil, translate, signal, userError } = context
+    const { payload, proxmox, powerDevices, runStep, pollUntil, translate, signal, userError } = context
     const { node, target, guests } = payload
 
     // A guest that HA is told to ignore stays in its manager's state until the next round, and would stay frozen there.
@@ -101,7 +101,7 @@ export default defineWorker({
     }
     const unreadNodes = await runStep('check', async () => {
       await pollUntil(hasHaReleasedGuests, { intervalMs: 1000, timeoutMs: haRoundsTimeoutMs })
-      return refuseIfPowered(drills, [node])
+      return refuseIfPowered(powerDevices, [node])
     })
 
     let moved: typeof guests = []

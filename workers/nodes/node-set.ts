@@ -67,7 +67,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, applyOnce, runStep, drills, job, translate, userError }) {
+  async run({ payload, proxmox, applyOnce, runStep, powerDevices, job, translate, userError }) {
     const { node, wakeonlan, repository, others = [] } = payload
     const changes = [payload, ...others]
 
@@ -81,7 +81,7 @@ export default defineWorker({
         isDone,
         send: () => proxmox.setWakeAddress(node, wakeonlan),
       })
-      await drills.noteWakeAddress(job.cluster, node, wakeonlan)
+      await powerDevices.noteWakeAddress(job.cluster, node, wakeonlan)
     }
 
     const handles = changes.flatMap(({ node, cephRepositories = [] }) =>

@@ -78,7 +78,7 @@ export default defineWorker({
     payload: { node, isClusterSilent = false },
     job,
     proxmox,
-    drills,
+    powerDevices,
     applyOnce,
     runStep,
     pollUntil,
@@ -87,12 +87,12 @@ export default defineWorker({
     strings,
     userError,
   }) {
-    const powerControl = drills.powerControl(node)
+    const powerControl = powerDevices.powerControl(node)
     const hasDevice = hasPowerDevice(powerControl)
     const readState = () => readNodeState(proxmox, node, { isAlone: isClusterSilent })
 
     if (powerControl.restore === 'redfish') {
-      const powerState = await runStep('send', () => drills.readPower(node), powerStateIteration)
+      const powerState = await runStep('send', () => powerDevices.readPower(node), powerStateIteration)
       if (powerState === 'on') await addCardFields([{ name: 'BMC', value: translate('wasOn', { node }) }])
     }
 
@@ -101,13 +101,13 @@ export default defineWorker({
       id: node,
       isDone: async () => (await readState()).online,
       async send() {
-        if (hasDevice) return switchOnByDevice({ drills, strings }, node)
+        if (hasDevice) return switchOnByDevice({ powerDevices, strings }, node)
 
         await proxmox.wakeHost(node, { avoid: [node] }).catch(async (error: unknown) => {
           if (!/no wake on lan mac/i.test(String(error))) throw error
           if (powerControl.restore !== 'lab') throw userError('no-wake-address', { node })
           // A simulated node has no shell in which a student could add the address.
-          await drills.power(node, 'on')
+          await powerDevices.switchPower(node, 'on')
           await addCardFields([{ name: 'Wake-on-LAN', value: translate('byLab', { node }) }])
         })
       },

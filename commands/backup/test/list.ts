@@ -6,8 +6,6 @@ import { defineTexts, interpolate } from '../../../src/core/language.ts'
 import { commandButton, type Field } from '../../../src/core/message.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { type Cell, tableOf } from '../../../src/core/table.ts'
-import { nextOpenRun } from '../../../src/features/drills/schedules/schedule.ts'
-import { describeOutcome, formatRunTime } from '../../../src/features/drills/schedules/schedule-cards.ts'
 import { isCovered, isProof, readOwnTests } from '../../../src/features/restore-tests/history.ts'
 import type { TestSchedule } from '../../../src/features/restore-tests/restore-tests.ts'
 import {
@@ -17,6 +15,8 @@ import {
   restoreTestTexts,
   skipCell,
 } from '../../../src/features/restore-tests/texts.ts'
+import { describeOutcome, formatRunTime } from '../../../src/features/schedules/describe-run.ts'
+import { nextOpenRun } from '../../../src/features/schedules/schedule.ts'
 
 const maxRows = 50
 const toneOrder: Cell['tone'][] = ['bad', 'warning', 'off', 'good']
@@ -113,5 +113,5 @@ function describeSchedule(
     const nameOf = (identity: string): string => services.access.nameOf(identity)
     lines.push(translate('lastRun', { outcome: describeOutcome(last, { ...caller, strings, nameOf }) }))
   }
-  return { name: `${strings.ha.drill.schedule.id} ${schedule.id}`, value: lines.join('\n') }
+  return { name: `${strings.schedules.id} ${schedule.id}`, value: lines.join('\n') }
 }

@@ -63,7 +63,7 @@ export interface BotExtension {
 }
 
 /** The services that reach machines which quorum.yaml lists, such as power devices. Each machine belongs to one cluster. */
-export type MachineServices = Pick<RunServices, 'drills'>
+export type MachineServices = Pick<RunServices, 'powerDevices' | 'drills'>
 
 export interface ClusterContext {
   runtime: Runtime

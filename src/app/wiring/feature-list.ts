@@ -5,6 +5,7 @@ import { healthFeature } from '../features/health.ts'
 import { incidentsFeature } from '../features/incidents/feature.ts'
 import { oncallFeature } from '../features/oncall/feature.ts'
 import { powerFeature } from '../features/power/feature.ts'
+import { powerDevicesFeature } from '../features/power-devices.ts'
 import { recapFeature } from '../features/recap.ts'
 import { removedNodesFeature } from '../features/removed-nodes.ts'
 import { restoreTestsFeature } from '../features/restore-tests/feature.ts'
@@ -19,6 +20,7 @@ export const featureList = [
   oncallFeature,
   healthFeature,
   watchFeature,
+  powerDevicesFeature,
   drillsFeature,
   restoreTestsFeature,
   recapFeature,

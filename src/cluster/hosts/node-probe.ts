@@ -69,15 +69,25 @@ export async function askNode(
 
 /** Waits for the BMC of a silent node to report it off. Without a BMC that answers, its power is unknown. */
 export async function waitForPowerOff(
-  { drills, pollUntil }: Pick<RunContext<unknown, WorkerStrings>, 'drills' | 'pollUntil'>,
+  { powerDevices, pollUntil }: Pick<RunContext<unknown, WorkerStrings>, 'powerDevices' | 'pollUntil'>,
   node: string,
   timeoutMs = powerOffTimeoutMs,
 ): Promise<Liveness | 'has-power'> {
-  if (drills.powerControl(node).restore !== 'redfish') return 'unknown'
+  if (powerDevices.powerControl(node).restore !== 'redfish') return 'unknown'
 
   const readSettledPower = async () => {
-    const power = await drills.readPower(node)
+    const power = await powerDevices.readPower(node)
     return power === 'off' || power === 'unknown' ? judgeLiveness({ api: 'silent', power }) : undefined
   }
   return (await pollUntil(readSettledPower, { intervalMs: 1000, timeoutMs })) ?? 'has-power'
+}
+
+/** Whether no other node answers Quorum: without this one nobody could see the cluster. */
+export async function isOnlyWayIn(proxmox: ProxmoxPort, node: string, signal: AbortSignal): Promise<boolean> {
+  const { members } = await proxmox.clusterStatus({ avoid: [node], signal })
+  if (members.some(({ name, local }) => local && name !== node)) return false
+
+  // This is slow, since it waits for every node, so it is only asked when no other node answered the first question.
+  const reachable = await proxmox.reachableNodes({ signal })
+  return reachable.every((name) => name === node)
 }

@@ -106,7 +106,7 @@ export function nodePowerCommand(
       const ownServices = listStoppedParts(own, impact).map((part) =>
         part === 'bot' && own.kind === 'guest' ? own.guest.name : part,
       )
-      const canPowerOn = wakeAddress !== undefined || hasPowerDevice(services.drills.powerControl(node))
+      const canPowerOn = wakeAddress !== undefined || hasPowerDevice(services.powerDevices.powerControl(node))
       const hasOtherNodes = hasSecondNode(nodes)
       const policy = snapshot.options?.shutdownPolicy ?? 'conditional'
 

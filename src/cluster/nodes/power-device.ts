@@ -22,14 +22,11 @@ export interface PowerDevice {
   switchTo(state: 'on' | 'off'): Promise<void>
 }
 
-/** The faults that a failover drill can cause on a node, and who powers it on again. */
+/** What Quorum can cut off from a node, and who powers the node on again. */
 export interface PowerControl {
-  /** Its power can be cut. */
-  power: boolean
-  /** Its network can be cut. */
-  network: boolean
-  /** It can be cut off from a storage. */
-  storage: boolean
+  canCutPower: boolean
+  canCutNetwork: boolean
+  canCutStorage: boolean
   /** The lab, a power device, another node by Wake-on-LAN, or a person. */
   restore: 'lab' | 'redfish' | 'webhook' | 'wake' | 'person'
   /** An entry of this name is not used, because it may be another cluster's. `restore` is what it offers. */
@@ -102,10 +99,10 @@ const deviceError = createErrorFactory(powerDeviceErrors.en)
 
 /** @throws UserError `power-device` */
 export async function switchOnByDevice(
-  { drills, strings }: { drills: { power(node: string, to: 'on'): Promise<void> }; strings: Strings },
+  { powerDevices, strings }: { powerDevices: { switchPower(node: string, to: 'on'): Promise<void> }; strings: Strings },
   node: string,
 ): Promise<void> {
-  await drills.power(node, 'on').catch((error: unknown) => {
+  await powerDevices.switchPower(node, 'on').catch((error: unknown) => {
     throw deviceError('power-device', { node, why: describeDeviceError(error, strings) }, { cause: error })
   })
 }

@@ -17,7 +17,7 @@ export const offAfterMs = 2 * 60_000
 export const webhookBootMs = 5 * 60_000
 
 interface Context {
-  drills: { power(node: string, to: 'on'): Promise<void>; testPower(node: string): Promise<void> }
+  powerDevices: { switchPower(node: string, to: 'on'): Promise<void>; testPower(node: string): Promise<void> }
   strings: Strings
 }
 
@@ -51,7 +51,7 @@ export class WebhookSwitch {
     if (!this.#request) {
       if (silentMs < offAfterMs) return 'too-early'
 
-      await context.drills.testPower(node)
+      await context.powerDevices.testPower(node)
       await apply({ call: `power ${node} on`, id: node, isDone: isAwake, send, appearTimeoutMs: webhookBootMs })
     }
 

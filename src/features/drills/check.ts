@@ -79,7 +79,7 @@ export interface NodeFaultFacts extends CommonFacts {
 
 export interface StorageFaultFacts extends CommonFacts {
   cut: StorageCut
-  powerControl: Pick<PowerControl, 'storage'>
+  powerControl: Pick<PowerControl, 'canCutStorage'>
 }
 
 /** The checks before a node is shut down, rebooted, or loses its power or network, in the order in which people read them. */
@@ -130,7 +130,7 @@ export function checkStorageFault(facts: StorageFaultFacts): Check[] {
     warnIfAny('goes-with', otherLostStorages),
     warnIfAny('seen', storageIf(isSeenByNoOtherNode)),
     ...checkOwnServices(facts),
-    failIf('lab', !powerControl.storage),
+    failIf('lab', !powerControl.canCutStorage),
   ]
 }
 
@@ -340,8 +340,8 @@ function findMigrationTarget(model: ClusterModel, guest: ClusterModel['guests'][
 function checkPowerControl(facts: NodeFaultFacts): Check[] {
   const { kind, powerControl } = facts
   const checks: Check[] = []
-  if (kind === 'power') checks.push(failIf('means', !powerControl.power))
-  if (kind === 'network') checks.push(failIf('lab', !powerControl.network))
+  if (kind === 'power') checks.push(failIf('means', !powerControl.canCutPower))
+  if (kind === 'network') checks.push(failIf('lab', !powerControl.canCutNetwork))
   if (kind !== 'reboot') checks.push(checkPowerOn(facts))
   return checks
 }

@@ -1,35 +1,22 @@
-/** The services of drills. */
-import type { PowerControl, PowerReader } from '../../cluster/nodes/power-device.ts'
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
+import type { Probes } from '../watch/signals/probes.ts'
 import type { ClusterSignals } from '../watch/signals/signals.ts'
 import type { DrillReport } from './report/report.ts'
 import type { Picture } from './report/report-picture.ts'
-import type { DrillSchedule, NewSchedule } from './schedules/schedule.ts'
+import type { DrillSchedule, NewSchedule } from './schedules/drill-schedule.ts'
 
 /** What commands can do with drills. */
 export interface Drills {
   /** @throws UserError `ambiguous-entry` if the probe of one of these guests may be another cluster's */
   refuseAmbiguousProbes?(sids: readonly string[]): Promise<void>
 
-  /** Which faults can be caused on a node, and what can power it on again. */
-  powerControl(node: string): PowerControl
-
-  /** The nodes that only a person can power on: they have no power device, and were last seen without a Wake-on-LAN address. */
-  listManualPowerNodes(cluster: string): Promise<string[]>
-
-  /** Those of these nodes for which no card offers `node wake`: only a person can power them on, or that is unknown. */
-  listUnwakeableNodes(cluster: string, nodes: readonly string[]): Promise<string[]>
-
   /** The reports of a cluster, newest first. */
   list(cluster: string): Promise<DrillReport[]>
 
   /** Tells a drill that has asked for help that somebody has handled its node, so that it stops waiting. */
   markHandled(drill: string, by: Identity): Promise<'marked' | 'not-asked'>
-
-  /** The node names under `power` in quorum.yaml. `powerControl` says which of them have a device in this cluster. */
-  listPowerEntries(): string[]
 
   /** Draws a picture as a `data:` URL. A failure is only logged, because a report is complete without its picture. */
   draw(picture: Picture): Promise<string | undefined>
@@ -75,32 +62,15 @@ export interface ClusterTask {
 export type DirectRestore = () => Promise<'restored' | 'unfinished'>
 
 /** What the jobs of drills need from outside of Proxmox. */
-export interface DrillServices extends Drills, PowerReader {
-  noteWakeAddress(cluster: string, node: string, address: string): Promise<void>
-
+export interface DrillServices extends Drills, Pick<Probes, 'probe'> {
   /** Adds a schedule with the approvals of a job. The same job never adds two. */
   addSchedule(job: string, schedule: NewSchedule): Promise<DrillSchedule>
-
-  /**
-   * Switches a node by its power device, or by the lab.
-   * @throws if that returns an error, or does not answer in time
-   */
-  power(node: string, to: 'on' | 'off'): Promise<void>
-
-  /** Tests the power device of a running node, which keeps running. @throws PowerDeviceError */
-  testPower(node: string): Promise<void>
-
-  /** Cuts the network of a node, or only its way to one storage, or connects it again. Only the lab can do that. */
-  network(node: string, to: 'cut' | 'up', storage?: string): Promise<void>
 
   /** What the cluster's watcher has read last, if there is a watcher and its snapshot is recent. */
   watcherSnapshot(cluster: string): Promise<WatcherSnapshot | undefined>
 
   /** How often a drill may ask the cluster a question, and whether the cluster is a real one. */
   readonly polling: { intervalMs: number; hasRealClock: boolean }
-
-  /** Asks the probes of these guests once. Guests without a probe are not in the answer. */
-  probe(sids: readonly string[]): Promise<Record<string, boolean>>
 
   /** Whether guests answer, as the watcher has last saved it. */
   readSignals?(cluster: string): Promise<ClusterSignals | undefined>

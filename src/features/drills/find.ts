@@ -4,7 +4,7 @@ import { UserError } from '../../core/errors.ts'
 import type { Services } from '../../core/services.ts'
 import { byWorker, type OwnJob } from '../../core/work/own-work.ts'
 import { partJobId } from '../../core/worker.ts'
-import type { DrillSchedule } from './schedules/schedule.ts'
+import type { DrillSchedule } from './schedules/drill-schedule.ts'
 
 /** The drill that runs in a cluster, and its job. A job that validates a blueprint runs several drills, each with its own id. */
 export async function findRunningDrill(

@@ -15,6 +15,7 @@ import { readLossFacts } from '../../cluster/ha/node-stop.ts'
 import { type Impact, predictNodeLoss } from '../../cluster/ha/prediction/impact.ts'
 import { locateQuorumIn, markOwnGuest } from '../../cluster/ha/prediction/own-loss.ts'
 import { storageImpact } from '../../cluster/ha/prediction/storage-cut.ts'
+import { isOnlyWayIn } from '../../cluster/hosts/node-probe.ts'
 import type { OwnPlaceSources } from '../../cluster/hosts/own-place.ts'
 import { type PowerControl, refuseAmbiguousDevice } from '../../cluster/nodes/power-device.ts'
 import { planStorageCut, type StorageCut } from '../../cluster/storage/storage-cut.ts'
@@ -125,7 +126,8 @@ interface FactSources {
   work: Pick<Services['work'], 'listUnfinished'>
   incidents: Pick<Services['incidents'], 'list'>
   power: OwnPlaceSources
-  drills: Pick<Services['drills'], 'powerControl' | 'refuseAmbiguousProbes'>
+  powerDevices: Services['powerDevices']
+  drills: Pick<Services['drills'], 'refuseAmbiguousProbes'>
 }
 
 /** Reads everything that a plan needs, also what only Quorum knows: its jobs, incidents and own hosts. */
@@ -140,7 +142,7 @@ export async function readDrillFacts(
     services.incidents.list({ cluster, live: true, limit: 50 }),
   ])
 
-  refuseAmbiguousDevice(services.drills.powerControl(node))
+  refuseAmbiguousDevice(services.powerDevices.powerControl(node))
   const affected = facts.look.ha.guests.filter((guest) => guest.node === node && !isSwitchedOff(guest))
   await services.drills.refuseAmbiguousProbes?.(affected.map(sidOf))
 
@@ -150,20 +152,10 @@ export async function readDrillFacts(
     jobs: jobs.filter(({ state }) => state === 'running' || state === 'retrying').map(({ id }) => id),
     incidents: incidents.map(({ id }) => id),
     own: await locateQuorumIn(facts.look, services.power, cluster),
-    powerControl: services.drills.powerControl(node),
+    powerControl: services.powerDevices.powerControl(node),
   }
 }
 
 /** An online node that does not fail in the drill, if there is one. Its clock dates the drill. */
 export const findOtherNode = (nodes: readonly { name: string; status: string }[], node: string): string =>
   nodes.find((member) => member.name !== node && isUp(member))?.name ?? node
-
-/** Whether no other node answers Quorum: without this one nobody could see the cluster. */
-export async function isOnlyWayIn(proxmox: ProxmoxPort, node: string, signal: AbortSignal): Promise<boolean> {
-  const { members } = await proxmox.clusterStatus({ avoid: [node], signal })
-  if (members.some(({ name, local }) => local && name !== node)) return false
-
-  // This is slow, since it waits for every node, so it is only asked when no other node answered the first question.
-  const reachable = await proxmox.reachableNodes({ signal })
-  return reachable.every((name) => name === node)
-}

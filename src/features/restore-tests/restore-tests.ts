@@ -9,7 +9,7 @@ import type { Language } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { RunContext } from '../../core/worker.ts'
-import { type Schedule, type ScheduleKind, scheduleTimes } from '../drills/schedules/schedule.ts'
+import { type Schedule, type ScheduleKind, scheduleTimes } from '../schedules/schedule.ts'
 import type { TestOrder } from './plan-test.ts'
 import type { RestoreTestStore } from './store.ts'
 

@@ -141,7 +141,7 @@ const noOtherFacts = {
   accepted: [],
   own: { kind: 'not-found' as const, redisNodes: [] },
   isOnlyWay: false,
-  powerControl: { power: true, network: true, storage: true, restore: 'lab' },
+  powerControl: { canCutPower: true, canCutNetwork: true, canCutStorage: true, restore: 'lab' },
   incidents: [],
   expectsNothing: true,
 } as const

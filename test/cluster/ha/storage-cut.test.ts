@@ -104,7 +104,7 @@ function checks(guests: ModelGuest[], more: object = {}) {
       own: { kind: 'not-found' as const, redisNodes: [] },
       isOnlyWay: false,
       incidents: [],
-      powerControl: { storage: true },
+      powerControl: { canCutStorage: true },
     },
     ...more,
   }
@@ -118,7 +118,7 @@ test.each<[string, ModelGuest[], object, string[]]>([
   ['a machine not under HA', [still, guest('vm:7', { drives: [drive('Storage')] })], {}, ['fail stalls']],
   ['accepted by name', [still, guest('vm:7', { drives: [drive('Storage')] })], { accepted: ['7'] }, []],
   ['nothing on it', [guest('vm:100')], {}, ['fail used']],
-  ['no lab', [still], { powerControl: { storage: false } }, ['fail lab']],
+  ['no lab', [still], { powerControl: { canCutStorage: false } }, ['fail lab']],
   ['a backup', [still], { tasks: ['vzdump 100 (pve1)'] }, ['fail busy']],
   ['the bot lives there', [still], { own: { kind: 'node', node: 'pve1', redisNodes: [] } }, ['fail lives']],
   ['no other node answers us', [still], { isOnlyWay: true }, ['fail only-way']],

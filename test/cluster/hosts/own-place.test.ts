@@ -38,7 +38,7 @@ test('the job of a drill looks again where Quorum runs, before the fault', async
     job: { cluster: 'main' },
     proxmox: harness.proxmox,
     power: harness.power,
-    drills: harness.drills,
+    powerDevices: harness.powerDevices,
     strings: strings.en,
     runStep: (_step: unknown, work: () => unknown) => work(),
     userError: (_code: string, { checks }: { checks: string }) => new Error(checks),

@@ -5,16 +5,15 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { limitHostsTo, scopeOfNodes } from '../../../src/app/cluster-entries.ts'
 import { openNodes, openWriters } from '../../../src/app/clusters.ts'
-import { limitDrillsTo } from '../../../src/app/features/drills/limit-to-cluster.ts'
+import { powerDevicesFeature } from '../../../src/app/features/power-devices.ts'
 import { openRoot } from '../../../src/app/worker/root.ts'
 import { logInAsRoot } from '../../../src/cluster/hosts/root-login.ts'
 import { createScope } from '../../../src/cluster/nodes/ownership.ts'
 import { type Config, loadConfig } from '../../../src/config.ts'
 import { entryChecks } from '../../../src/features/doctor/entry-checks.ts'
 import { createTranslator } from '../../../src/features/doctor/say.ts'
-import { openDevices } from '../../../src/features/drills/devices.ts'
-import type { DrillServices } from '../../../src/features/drills/drills.ts'
-import { openProbes } from '../../../src/features/drills/probes.ts'
+import { openDevices } from '../../../src/features/power-devices/power-devices.ts'
+import { openProbes } from '../../../src/features/watch/signals/probes.ts'
 import { requireSameCluster } from '../../../src/proxmox/cluster-identity.ts'
 import type { ClusterStatus, Proxmox } from '../../../src/proxmox/port.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
@@ -111,9 +110,10 @@ describe('a root login for a job of test', () => {
 })
 
 describe('a power device', () => {
-  function openFor(cluster: string, key: string): DrillServices {
+  function openFor(cluster: string, key: string) {
     const config = configure({ power: { [key]: { webhook: `${sims.main.control}/api/lab/nodes/pve2` } } })
-    return limitDrillsTo(cluster, {} as DrillServices, { config, nodes }, { clients, labControl: undefined })
+    const context = { runtime: { config, nodes }, environment: {}, clients }
+    return powerDevicesFeature.limitToCluster(cluster, {} as never, context as never).powerDevices
   }
 
   test('serves only the cluster that it names', () => {
@@ -126,9 +126,9 @@ describe('a power device', () => {
   })
 
   test.each(['pve2', 'PVE2'])('%s is not switched, since both clusters have that name', async (key) => {
-    const drills = openFor('test', key)
-    expect(drills.powerControl('pve2').power).toBe(false)
-    await expect(drills.power('pve2', 'off')).rejects.toMatchObject({ code: 'ambiguous-entry' })
+    const powerDevices = openFor('test', key)
+    expect(powerDevices.powerControl('pve2').canCutPower).toBe(false)
+    await expect(powerDevices.switchPower('pve2', 'off')).rejects.toMatchObject({ code: 'ambiguous-entry' })
     expect(sims.main.cluster.nodes[1]!.power).toBe('on')
   })
 

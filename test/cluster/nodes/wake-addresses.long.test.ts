@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
+import { openPowerDevices } from '../../../src/app/features/power-devices.ts'
 import { WakeAddresses } from '../../../src/cluster/nodes/wake-addresses.ts'
-import { listManualPowerNodes, listUnwakeableNodes, openDevices } from '../../../src/features/drills/devices.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { answerWith } from '../../features/health/healthy-cluster.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
@@ -37,11 +37,12 @@ test('a node that was never read is not offered to be woken, but may be tried', 
 
   const { redis, prefix } = testRedis.newKeyspace()
   const addresses = new WakeAddresses(redis, prefix)
-  const devices = openDevices({}, undefined)
+  const config = { clusters: [{ name: 'main' }], power: {} }
+  const devices = openPowerDevices({ config, nodes: new Map(), queueRedis: redis, prefix } as never, {})
   await addresses.note('main', 'pve1', 'bc:24:11:00:00:01')
   await addresses.note('main', 'pve2', 'bc:24:11:00:00:02')
   await addresses.note('main', 'pve2', undefined)
 
-  expect(await listUnwakeableNodes('main', ['pve1', 'pve2', 'pve3'], addresses, devices)).toEqual(['pve2', 'pve3'])
-  expect(await listManualPowerNodes('main', addresses, devices)).toEqual(['pve2'])
+  expect(await devices.listUnwakeableNodes('main', ['pve1', 'pve2', 'pve3'])).toEqual(['pve2', 'pve3'])
+  expect(await devices.listManualPowerNodes('main')).toEqual(['pve2'])
 })

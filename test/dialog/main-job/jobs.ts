@@ -6,6 +6,7 @@ import type { Message } from '../../../src/core/message.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import type { RunContext } from '../../../src/core/worker.ts'
 import type { DrillServices } from '../../../src/features/drills/drills.ts'
+import type { PowerDeviceServices } from '../../../src/features/power-devices/power-devices.ts'
 import { createClusters } from '../../../src/proxmox/clusters.ts'
 import type { RootAccess } from '../../../src/proxmox/port.ts'
 import { cutNetwork, cutPower, healNetwork, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
@@ -43,6 +44,7 @@ function createServices(harness: CommandHarness): Partial<Context> {
   return {
     root: createRoot(harness),
     drills: createDrills(harness),
+    powerDevices: createPowerDevices(harness),
     readStopRequest: async () => undefined,
     endExpectation: async () => {},
     postInThread: async () => {},
@@ -68,19 +70,26 @@ function createRoot({ sim, hosts, reader }: CommandHarness): RootAccess {
   return openRoot(config as unknown as Config, new Map(), createClusters([reader]), 'main')
 }
 
-function createDrills({ sim: { cluster }, drills }: CommandHarness): DrillServices {
+function createPowerDevices({ sim: { cluster }, powerDevices }: CommandHarness): PowerDeviceServices {
+  const forJobs: Partial<PowerDeviceServices> = {
+    switchPower: async (node, to) => void (to === 'on' ? powerOn : cutPower)(cluster, nodeByName(cluster, node)!),
+    switchNetwork: async (node, to) =>
+      void (to === 'up' ? healNetwork : cutNetwork)(cluster, nodeByName(cluster, node)!),
+    testPower: async () => {},
+  }
+  return Object.assign(Object.create(powerDevices), forJobs)
+}
+
+function createDrills({ drills }: CommandHarness): DrillServices {
   const forJobs: Partial<DrillServices> = {
     polling: { intervalMs: 0, hasRealClock: false },
     tz: 'UTC',
-    power: async (node, to) => void (to === 'on' ? powerOn : cutPower)(cluster, nodeByName(cluster, node)!),
-    network: async (node, to) => void (to === 'up' ? healNetwork : cutNetwork)(cluster, nodeByName(cluster, node)!),
     saveReport: async (report) => void drills.reports.unshift(report),
     nameOf: (identity) => identity,
     probe: async () => ({}),
     incidentsOf: async () => [],
     watcherSnapshot: async () => undefined,
     handledBy: async () => undefined,
-    testPower: async () => {},
     postEvent: async () => {},
     reportEvents: async () => {},
     noteHelpAsked: async () => {},

@@ -56,9 +56,9 @@ test('node wake by its power device, and no packet is sent', async () => {
   )
   const told: string[] = []
   const device = await simInstallation(harness, {
-    drills: {
-      powerControl: () => ({ power: true, network: false, storage: false, restore: 'webhook' }),
-      power: async (node, to) => {
+    powerDevices: {
+      powerControl: () => ({ canCutPower: true, canCutNetwork: false, canCutStorage: false, restore: 'webhook' }),
+      switchPower: async (node, to) => {
         told.push(`${node} ${to}`)
         powerOn(cluster, host(node))
       },

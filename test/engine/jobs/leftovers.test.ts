@@ -74,9 +74,9 @@ describe.concurrent('the card of a failed job', () => {
     ['unreachable', 'Failed, perhaps done in part: Set it (x)'],
     ['login', 'nothing'],
   ] as const)('tells of a power device whose error is %s', async (reason, left) => {
-    const drills = { power: () => Promise.reject(new PowerDeviceError(reason)) }
+    const powerDevices = { switchPower: () => Promise.reject(new PowerDeviceError(reason)) }
     const switchOn = ({ applyOnce, strings }: Context) =>
-      applyOnce('set', { ...buildChange(), send: () => switchOnByDevice({ drills, strings }, 'pve1') })
+      applyOnce('set', { ...buildChange(), send: () => switchOnByDevice({ powerDevices, strings }, 'pve1') })
     expect(await readLeft(switchOn)).toBe(left)
   })
 

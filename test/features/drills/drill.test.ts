@@ -54,7 +54,7 @@ function facts(more: Partial<NodeFaultFacts> = {}): NodeFaultFacts {
       accepted: [],
       own: { kind: 'not-found' as const, redisNodes: [] },
       isOnlyWay: false,
-      powerControl: { power: true, network: true, storage: true, restore: 'lab' },
+      powerControl: { canCutPower: true, canCutNetwork: true, canCutStorage: true, restore: 'lab' },
       incidents: [],
     },
     expectsNothing: false,
@@ -95,7 +95,10 @@ test.each<[string, Partial<NodeFaultFacts>, CheckCode[]]>([
   ['no other node that answers us', { isOnlyWay: true }, ['only-way']],
   [
     'no hand at the plug',
-    { kind: 'power', powerControl: { power: false, network: false, storage: false, restore: 'person' } },
+    {
+      kind: 'power',
+      powerControl: { canCutPower: false, canCutNetwork: false, canCutStorage: false, restore: 'person' },
+    },
     ['means'],
   ],
   ['two nodes', { model: site({ nodes: nodes.slice(0, 2) }) }, ['quorum']],
@@ -112,7 +115,7 @@ test.each<[Partial<NodeFaultFacts>, boolean]>([
 test('what warns: the last margin, what hears no request, a person who must start the node', () => {
   const of = facts({
     model: site({ guests: [guest('vm:100', { listens: false })] }),
-    powerControl: { power: false, network: false, storage: false, restore: 'person' },
+    powerControl: { canCutPower: false, canCutNetwork: false, canCutStorage: false, restore: 'person' },
   })
   expect(codesOf(of, 'warn')).toEqual(['margin', 'acpi', 'restore'])
 })

@@ -4,8 +4,8 @@ import { afterEach, expect, test, vi } from 'vitest'
 import { sumUnansweredSeconds } from '../../../src/features/drills/downtime-probes.ts'
 import type { WatcherSnapshot } from '../../../src/features/drills/drills.ts'
 import { ClusterObserver } from '../../../src/features/drills/job/observe.ts'
-import { probe } from '../../../src/features/drills/probes.ts'
 import { ProxmoxClock } from '../../../src/features/drills/proxmox-clock.ts'
+import { probe } from '../../../src/features/watch/signals/probes.ts'
 
 afterEach(() => vi.useRealTimers())
 

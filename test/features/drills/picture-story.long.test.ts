@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { openDrillSchedules, openDrills } from '../../../src/app/features/drills/drills.ts'
+import { openDrills } from '../../../src/app/features/drills/drills.ts'
 import { localMembership } from '../../../src/app/membership.ts'
 import { openRuntime, strings } from '../../../src/app/runtime.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'
@@ -41,7 +41,7 @@ beforeAll(async () => {
   const config = loadConfig({ role: 'worker', env })
   const key = Buffer.from(env.QUORUM_KEY!, 'hex')
   runtime = await openRuntime({ config, environment, key, name: 'test', membership: localMembership(true) })
-  drills = openDrills(runtime, openDrillSchedules(runtime), {})
+  drills = openDrills(runtime, {})
   closers.push(() => runtime.close())
 })
 

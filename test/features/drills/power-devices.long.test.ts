@@ -49,8 +49,8 @@ test.each([
   ['Off', 'accepted'],
 ])('a node whose BMC reports %s, taken for dead: %s', async (state, expected) => {
   bmc.powerState = state
-  const drills = { powerControl: () => ({ restore: 'redfish' }), readPower: () => device().readState() }
-  const result = await refuseIfPowered(drills as never, ['pve1']).then(
+  const powerDevices = { powerControl: () => ({ restore: 'redfish' }), readPower: () => device().readState() }
+  const result = await refuseIfPowered(powerDevices as never, ['pve1']).then(
     () => 'accepted',
     ({ code }) => code,
   )

@@ -8,13 +8,13 @@ import type { DrillPlan } from '../../../src/features/drills/predict.ts'
 import type { DrillGuest, DrillReport } from '../../../src/features/drills/report/report.ts'
 import { reportCard, reportJson, reportMarkdown } from '../../../src/features/drills/report/report-card.ts'
 import { describeTrend, drillTrend } from '../../../src/features/drills/report/report-picture.ts'
-import { canWaitFor } from '../../../src/features/drills/schedules/schedule.ts'
 import {
   extractApprovedEffects,
   findNewEffects,
   listSkipReasons,
 } from '../../../src/features/drills/schedules/schedule-approval.ts'
 import { listNodeWindows } from '../../../src/features/incidents/maintenance.ts'
+import { canWaitFor } from '../../../src/features/schedules/schedule.ts'
 
 const day = 24 * 3600
 const now = 1_800_000_000

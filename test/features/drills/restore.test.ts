@@ -32,10 +32,12 @@ async function restoreAfter(kind: string, means: PowerControl['restore'], looks:
     userError: UserError.unchecked,
     postInThread: async (_: string, { title }: { title: string }) => void asked.push(title),
     endExpectation: async () => {},
-    drills: {
+    powerDevices: {
       powerControl: () => ({ restore: means }),
-      power: async () => void poweredOnAt.push(now),
+      switchPower: async () => void poweredOnAt.push(now),
       testPower: async () => {},
+    },
+    drills: {
       handledBy: async () => undefined,
       noteHelpAsked: async () => {},
     },

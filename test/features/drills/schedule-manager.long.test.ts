@@ -4,15 +4,11 @@ import type { OrderedJob } from '../../../src/core/order.ts'
 import { parseSchedule } from '../../../src/core/values/cron.ts'
 import { findNextCronTime } from '../../../src/engine/store/queues.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
-import {
-  type DrillSchedule,
-  nextOpenRun,
-  type RunOutcome,
-  skipped,
-} from '../../../src/features/drills/schedules/schedule.ts'
+import { type DrillSchedule, drillScheduleKind } from '../../../src/features/drills/schedules/drill-schedule.ts'
 import { announcedRun, announcementId } from '../../../src/features/drills/schedules/schedule-cards.ts'
-import { ScheduleManager } from '../../../src/features/drills/schedules/schedule-manager.ts'
-import { ScheduleStore } from '../../../src/features/drills/schedules/schedule-store.ts'
+import { nextOpenRun, type RunOutcome, skipped } from '../../../src/features/schedules/schedule.ts'
+import { ScheduleManager } from '../../../src/features/schedules/schedule-manager.ts'
+import { ScheduleStore } from '../../../src/features/schedules/schedule-store.ts'
 import { createLoops } from '../../fixtures/loops.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
@@ -109,8 +105,9 @@ class World {
     runs: [],
   }
 
-  store(redis = this.keyspace.redis): ScheduleStore {
+  store(redis = this.keyspace.redis): ScheduleStore<DrillSchedule> {
     return new ScheduleStore({
+      kind: drillScheduleKind,
       ...this.keyspace,
       redis,
       audit: async (entry) => void this.audit.push(entry),
@@ -119,7 +116,7 @@ class World {
     })
   }
 
-  manager(redis = this.keyspace.redis, clusters = ['main']): ScheduleManager {
+  manager(redis = this.keyspace.redis, clusters = ['main']): ScheduleManager<DrillSchedule> {
     const manager = new ScheduleManager({
       store: this.store(redis),
       clusters,

@@ -7,7 +7,7 @@ import { localMembership } from '../../../src/app/membership.ts'
 import { openJobService, openRuntime } from '../../../src/app/runtime.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
-import { nextOpenRun, nextRunAfter } from '../../../src/features/drills/schedules/schedule.ts'
+import { nextOpenRun, nextRunAfter } from '../../../src/features/schedules/schedule.ts'
 import { until } from '../../until.ts'
 import { DrillWorld, hasAction } from './world.ts'
 
@@ -44,9 +44,9 @@ async function startScheduler() {
   const clock = { now: Date.now() }
   const now = () => clock.now
   const schedules = openDrillSchedules(runtime, now)
-  const drills = openDrills(runtime, schedules, {})
+  const drills = openDrills(runtime, {})
   const jobs = openJobService(runtime, openWriters(runtime))
-  const manager = startScheduleManager(runtime, { config, environment, schedules, drills, jobs, now })
+  const manager = startScheduleManager(runtime, { config, environment, drills, jobs, now })
 
   async function close() {
     await manager.close()

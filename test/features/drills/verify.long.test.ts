@@ -14,8 +14,10 @@ async function openCluster() {
   const { harness, cluster, installation } = await openSimulator(
     {},
     {
-      powerControl: () => ({ power: true, network: true, storage: true, restore: 'lab' }),
-      power: async (node): Promise<void> => powerOn(cluster, nodeByName(cluster, node)!),
+      powerControl: () => ({ canCutPower: true, canCutNetwork: true, canCutStorage: true, restore: 'lab' }),
+      switchPower: async (node): Promise<void> => powerOn(cluster, nodeByName(cluster, node)!),
+    },
+    {
       polling: { intervalMs: 20, hasRealClock: false },
       tz: 'UTC',
       watcherSnapshot: async () => undefined,

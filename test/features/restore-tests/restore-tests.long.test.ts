@@ -1,8 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { openTestSchedules } from '../../../src/app/features/restore-tests/schedules.ts'
+import { openScheduleStore } from '../../../src/app/features/scheduled-runs.ts'
 import { localMembership } from '../../../src/app/membership.ts'
 import { openRuntime } from '../../../src/app/runtime.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'
+import { type TestSchedule, testScheduleKind } from '../../../src/features/restore-tests/restore-tests.ts'
 import { PveFault } from '../../../src/simulator/base/fault.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
@@ -90,7 +91,7 @@ test('a schedule runs through the real bot and worker, and a copy that was left 
   // A schedule that is a day older has a run that is due now.
   const time = new Date(Date.now() - 60_000).toISOString().slice(11, 16)
   await channel.done(`backup test schedule web,dead every day ${time} tz:UTC timeout:5`)
-  const schedules = openTestSchedules(runtime)
+  const schedules = openScheduleStore<TestSchedule>(runtime, testScheduleKind)
   const [schedule] = await schedules.list('main')
   await schedules.delete(schedule!)
   await schedules.add({ ...schedule!, createdAt: schedule!.createdAt - day * 1000 })

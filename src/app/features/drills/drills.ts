@@ -1,41 +1,41 @@
 /**
- * Creates the services of drills: power devices and probes, stored reports and schedules, pictures, and messages to the
- * channels.
+ * Creates the services of drills: probes, stored reports and schedules, pictures, and messages to the channels.
+ * A probe tests whether a guest answers. In the lab it finds the guest through the simulator's control port (`labControl`).
  *
- * A power device switches a node off and on, and a probe tests whether a guest answers. In the lab both lead to the
- * simulator's control port (`labControl`).
- *
- * A drill's job can repeat a call after a crash. So the id of a schedule and the keys of cards are derived from the
- * job, and a second call finds the same schedule or edits the same card.
+ * A drill's job can repeat a call after a crash. So the keys of cards are derived from the job, and a second call edits
+ * the same card.
  */
 
 import { createScope } from '../../../cluster/nodes/ownership.ts'
-import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
 import { copyCardKey } from '../../../core/cards/card-keys.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { wholeJobId } from '../../../core/worker.ts'
 import { draw } from '../../../features/charts/draw.ts'
-import { listManualPowerNodes, listUnwakeableNodes, openDevices } from '../../../features/drills/devices.ts'
 import type { DrillServices } from '../../../features/drills/drills.ts'
 import { restoreWhileRedisFails } from '../../../features/drills/job/dead-man-switch.ts'
 import { snapshotOfWatcher } from '../../../features/drills/job/observe.ts'
-import { openProbes } from '../../../features/drills/probes.ts'
 import { ReportStore } from '../../../features/drills/report/report-store.ts'
-import { approveSchedule, drillScheduleKind } from '../../../features/drills/schedules/schedule.ts'
-import type { ScheduleStore } from '../../../features/drills/schedules/schedule-store.ts'
+import {
+  type DrillSchedule,
+  drillScheduleKind,
+  type NewSchedule,
+} from '../../../features/drills/schedules/drill-schedule.ts'
 import { eventCard } from '../../../features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
 import { toDataUrl } from '../../../features/png/data-url.ts'
+import type { ScheduleStore } from '../../../features/schedules/schedule-store.ts'
+import { openProbes } from '../../../features/watch/signals/probes.ts'
 import type { ClusterSnapshot } from '../../../features/watch/snapshot.ts'
-import { nameOnlyCluster, scopeOfNodes } from '../../cluster-entries.ts'
+import { nameOnlyCluster, readScopeOfGuests } from '../../cluster-entries.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 import { openIncidents } from '../incidents/incidents.ts'
 import { createIncidentUpdater } from '../incidents/updaters.ts'
+import { openScheduleServices, openScheduleStore } from '../scheduled-runs.ts'
+import type { ClusterContext } from '../types.ts'
 import { openSignals } from '../watch/signals.ts'
 import { openEventLog } from '../watch/watch.ts'
-import { openScheduleStore } from './scheduled-runs.ts'
 
-export const openDrillSchedules = (runtime: Runtime, now = Date.now): ScheduleStore =>
+export const openDrillSchedules = (runtime: Runtime, now = Date.now): ScheduleStore<DrillSchedule> =>
   openScheduleStore(runtime, drillScheduleKind, now)
 
 /** A snapshot of the watcher is used for two of its rounds, and this much longer. */
@@ -45,7 +45,6 @@ const maxIncidentsToSearch = 50
 
 export function openDrills(
   runtime: Runtime,
-  schedules: ScheduleStore,
   { labControl, lab = false }: { labControl?: string | undefined; lab?: boolean },
 ): DrillServices {
   const { config, log, outbox, queueRedis, runs, recordCrypto } = runtime
@@ -53,10 +52,8 @@ export function openDrills(
   const reports = new ReportStore(queueRedis, runtime.prefix, recordCrypto)
   const { incidents, posts } = openIncidents(runtime, lab)
   const logs = new Map(config.clusters.map(({ name }) => [name, openEventLog(runtime, name)]))
-  const devicesOf = (cluster: string) => openDevices(config.power, labControl, scopeOfNodes(runtime, cluster))
   const onlyCluster = nameOnlyCluster(config)
   const guestScope = createScope(onlyCluster, [...logs.keys()], () => 'unknown')
-  const wakeAddresses = new WakeAddresses(queueRedis, runtime.prefix)
 
   const requireJobRecord = async (drill: string) => {
     const record = await runs.record(wholeJobId(drill))
@@ -65,12 +62,8 @@ export function openDrills(
   }
 
   return {
-    // With several clusters, `limitDrillsTo` replaces the devices and the probes.
-    ...devicesOf(onlyCluster),
+    // With several clusters, `limitDrillsTo` replaces the probes.
     ...openProbes(config.probes, labControl, { cluster: onlyCluster, read: async () => guestScope }),
-    listManualPowerNodes: (cluster) => listManualPowerNodes(cluster, wakeAddresses, devicesOf(cluster)),
-    listUnwakeableNodes: (cluster, nodes) => listUnwakeableNodes(cluster, nodes, wakeAddresses, devicesOf(cluster)),
-    noteWakeAddress: (cluster, node, address) => wakeAddresses.note(cluster, node, address),
     tz,
     nameOf: (identity) => runtime.access.nameOf(identity),
     proofMaxAgeMs: config.drills.proofMaxAgeMs,
@@ -85,16 +78,7 @@ export function openDrills(
     noteHelpAsked: (id) => reports.noteHelpAsked(id),
     handledBy: (id) => reports.handledBy(id),
 
-    // Ended ones are stored until a worker has withdrawn what they announced.
-    schedules: async (cluster) => (await schedules.list(cluster)).filter(({ endsAt }) => endsAt > Date.now()),
-    cancelRun: (schedule, at, by) => schedules.cancelRun(schedule, at, by),
-    endSchedule: (schedule, by) => schedules.end(schedule, by),
-    async addSchedule(job, ordered) {
-      const id = recordCrypto.name(['drill-schedule', job]).slice(0, 6).toLowerCase()
-      const schedule = approveSchedule(ordered, id, await requireJobRecord(job))
-      await schedules.add(schedule)
-      return schedule
-    },
+    ...openScheduleServices<NewSchedule>(runtime, drillScheduleKind),
 
     async watcherSnapshot(cluster) {
       const shared = await logs.get(cluster)?.sharedSnapshot<ClusterSnapshot>()
@@ -157,4 +141,16 @@ export function openDrills(
         })
     },
   }
+}
+
+/** Keeps the drill of one plan or job from probing the guests of another cluster. */
+export function limitDrillsTo(
+  cluster: string,
+  drills: DrillServices,
+  { runtime: { config }, environment, clients }: ClusterContext,
+): DrillServices {
+  if (config.clusters.length <= 1) return drills
+
+  const scope = { cluster, read: () => readScopeOfGuests(clients, cluster) }
+  return { ...drills, ...openProbes(config.probes, environment.labControl, scope) }
 }

@@ -6,8 +6,7 @@ import type { DrillServices, Drills } from '../../../features/drills/drills.ts'
 import { nextSteps } from '../../../features/drills/next-step/offer-step.ts'
 import { drillClicks } from '../../../features/drills/schedules/schedule-cards.ts'
 import type { Feature } from '../types.ts'
-import { openDrillSchedules, openDrills } from './drills.ts'
-import { limitDrillsTo } from './limit-to-cluster.ts'
+import { limitDrillsTo, openDrills } from './drills.ts'
 import { startScheduleManager } from './schedules.ts'
 
 declare module '../../../core/services.ts' {
@@ -23,23 +22,15 @@ declare module '../../../core/worker.ts' {
 }
 
 export const drillsFeature = {
-  services: ({ runtime, environment }) => ({
-    drills: openDrills(runtime, openDrillSchedules(runtime), environment),
-    nextSteps,
-  }),
+  services: ({ runtime, environment }) => ({ drills: openDrills(runtime, environment), nextSteps }),
 
-  jobServices: ({ runtime, environment, lab }) => ({
-    drills: openDrills(runtime, openDrillSchedules(runtime), { ...environment, lab }),
-  }),
+  jobServices: ({ runtime, environment, lab }) => ({ drills: openDrills(runtime, { ...environment, lab }) }),
 
-  limitToCluster: (cluster, { drills }, { runtime, environment, clients }) => ({
-    drills: limitDrillsTo(cluster, drills, runtime, { clients, labControl: environment.labControl }),
-  }),
+  limitToCluster: (cluster, { drills }, context) => ({ drills: limitDrillsTo(cluster, drills, context) }),
 
   clicks: () => drillClicks,
 
   startInWorker({ runtime, config, environment, lab, jobs, jobServices: { drills } }) {
-    const schedules = openDrillSchedules(runtime)
-    return startScheduleManager(runtime, { config, environment, lab, schedules, drills, jobs })
+    return startScheduleManager(runtime, { config, environment, lab, drills, jobs })
   },
 } satisfies Feature

@@ -1,7 +1,7 @@
 /**
  * Starts the runs of scheduled drills, which take a node down while nobody may be watching.
  *
- * A run starts only if a fresh plan is no riskier than the approved one. scheduled-runs.ts has the other conditions.
+ * A run starts only if a fresh plan is no riskier than the approved one. ../scheduled-runs.ts has the other conditions.
  */
 import type { Config, Environment } from '../../../config.ts'
 import { findNode } from '../../../core/guests/find.ts'
@@ -12,27 +12,26 @@ import { drillJobTexts } from '../../../features/drills/job/texts.ts'
 import { nameFaultTarget } from '../../../features/drills/order.ts'
 import { planFields } from '../../../features/drills/plan-card.ts'
 import { findOtherNode, planDrill, readDrillFacts } from '../../../features/drills/predict.ts'
+import { type DrillSchedule, drillScheduleKind } from '../../../features/drills/schedules/drill-schedule.ts'
 import { postSchedules } from '../../../features/drills/schedules/post-schedule.ts'
-import { type DrillSchedule, drillScheduleKind } from '../../../features/drills/schedules/schedule.ts'
 import { listSkipReasons } from '../../../features/drills/schedules/schedule-approval.ts'
-import { type ScheduleActions, ScheduleManager } from '../../../features/drills/schedules/schedule-manager.ts'
-import type { ScheduleStore } from '../../../features/drills/schedules/schedule-store.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
 import type { Incidents } from '../../../features/incidents/incidents.ts'
+import { type ScheduleActions, ScheduleManager } from '../../../features/schedules/schedule-manager.ts'
 import { openQuorumCheckedReaders } from '../../clusters.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 import { openIncidents } from '../incidents/incidents.ts'
 import { openOwnPlaceSources } from '../power/own-place.ts'
+import { openPowerDevices } from '../power-devices.ts'
+import { openScheduledRuns, type PlannedRun } from '../scheduled-runs.ts'
 import { addWatchedFacts } from '../watch/watch.ts'
-import { limitDrillsTo } from './limit-to-cluster.ts'
+import { limitDrillsTo, openDrillSchedules } from './drills.ts'
 import { startDrillReminder } from './reminder.ts'
-import { openScheduledRuns, type PlannedRun } from './scheduled-runs.ts'
 
 interface Parts {
   config: Config
   environment: Environment
   lab?: boolean
-  schedules: ScheduleStore
   drills: DrillServices
   jobs: JobService
   /** Milliseconds since 1970. Tests set their own clock. */
@@ -40,8 +39,8 @@ interface Parts {
 }
 
 /** Starts the schedule manager of this worker, and the weekly reminder of drills if it is configured. */
-export function startScheduleManager(runtime: Runtime, parts: Parts): Pick<ScheduleManager, 'check' | 'close'> {
-  const { config, schedules: store, lab = false, now = Date.now } = parts
+export function startScheduleManager(runtime: Runtime, parts: Parts) {
+  const { config, lab = false, now = Date.now } = parts
   const { access, loops, outbox, recordCrypto } = runtime
   const { posts, incidents } = openIncidents(runtime, lab)
 
@@ -54,13 +53,14 @@ export function startScheduleManager(runtime: Runtime, parts: Parts): Pick<Sched
   })
   const clusters = config.clusters.map(({ name }) => name)
   const actions = { ...posting, ...openScheduledDrills(runtime, { ...parts, incidents, now }) }
+  const store = openDrillSchedules(runtime, now)
   const manager = new ScheduleManager({ store, actions, clusters, now }).start(loops, 'drill-schedules')
 
   const reminder =
     config.drills.remind === 'weekly' ? startDrillReminder(runtime, parts.drills, { lab, now }) : undefined
 
   return {
-    check: (key) => manager.check(key),
+    check: manager.check.bind(manager),
     async close() {
       reminder?.close()
       await manager.close()
@@ -71,15 +71,19 @@ export function startScheduleManager(runtime: Runtime, parts: Parts): Pick<Sched
 function openScheduledDrills(
   runtime: Runtime,
   { config, environment, drills, jobs, incidents, now }: Parts & { incidents: Incidents; now(): number },
-): Pick<ScheduleActions, 'checkConditions' | 'start'> {
+): Pick<ScheduleActions<DrillSchedule>, 'checkConditions' | 'start'> {
   const views = addWatchedFacts(runtime, openQuorumCheckedReaders(runtime))
   const factSources = { work: runtime.work, incidents, power: openOwnPlaceSources(config, environment) }
   return openScheduledRuns(runtime, { kind: drillScheduleKind, config, jobs, views, now, planRun })
 
   async function planRun({ cluster, approved, order, language }: DrillSchedule): Promise<PlannedRun> {
     const signal = views.get(cluster).pace.signal('background')
-    const ownDrills = limitDrillsTo(cluster, drills, runtime, { clients: views, labControl: environment.labControl })
-    const services = { ...factSources, drills: ownDrills }
+    const ownDrills = limitDrillsTo(cluster, drills, { runtime, environment, clients: views })
+    const services = {
+      ...factSources,
+      drills: ownDrills,
+      powerDevices: openPowerDevices(runtime, environment, cluster),
+    }
     const facts = await readDrillFacts(views.get(cluster), { ...order, services, cluster, signal })
     const { nodes } = facts.look.ha
     // This throws if the node has left the cluster.

@@ -11,7 +11,6 @@ import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { type Reply, routeReply } from '../../../core/cards/replies.ts'
 import { steadyNow } from '../../../core/time.ts'
-import { listUnwakeableNodes, openDevices } from '../../../features/drills/devices.ts'
 import { findStep, isImplied } from '../../../features/incidents/cards/event-steps.ts'
 import { expectedEventCard } from '../../../features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
@@ -24,11 +23,11 @@ import { addStorageDependents } from '../../../features/incidents/storage-depend
 import { VerdictPoster } from '../../../features/incidents/verdicts/verdict-poster.ts'
 import { OutageFollower } from '../../../features/power/outage-follower.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
-import { scopeOfNodes } from '../../cluster-entries.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 import { openOncall } from '../oncall/oncall.ts'
 import { openPower } from '../power/power.ts'
 import { startOutageReporter } from '../power/ups.ts'
+import { openPowerDevices } from '../power-devices.ts'
 import { openSignals } from '../watch/signals.ts'
 import { openEventLog } from '../watch/watch.ts'
 import { openIncidents } from './incidents.ts'
@@ -57,7 +56,7 @@ export function createIncidentUpdater(
 
   const { pollMs } = config.clusters.find(({ name }) => name === cluster)!
   const events = openEventLog(runtime, cluster)
-  const devices = openDevices(config.power, labControl, scopeOfNodes(runtime, cluster))
+  const devices = openPowerDevices(runtime, { labControl }, cluster)
   const read: ReadCluster = (options) => readCluster(proxmox, options)
   return new IncidentUpdater({
     cluster,
@@ -91,7 +90,7 @@ export function createIncidentUpdater(
     startBlockers: new StartBlockerCache(proxmox),
     power: {
       refresh: (signal) => wakeAddresses.refresh(cluster, proxmox, signal),
-      listManualNodes: (nodes) => listUnwakeableNodes(cluster, nodes, wakeAddresses, devices),
+      listManualNodes: (nodes) => devices.listUnwakeableNodes(cluster, nodes),
     },
     makeId,
     now: Date.now,

@@ -12,7 +12,7 @@ import type { OrderedJob } from '../../../core/order.ts'
 import type { RunningLoop } from '../../../engine/loops/loops.ts'
 import type { NotedCopy } from '../../../features/restore-tests/restore-tests.ts'
 import { restoreTestTexts } from '../../../features/restore-tests/texts.ts'
-import { queueJob } from '../drills/scheduled-runs.ts'
+import { queueJob } from '../scheduled-runs.ts'
 import type { WorkerContext } from '../types.ts'
 
 const checkIntervalMs = 10_000

@@ -1,5 +1,5 @@
 /**
- * Starts the runs of scheduled restore tests, by the same rules as those of drills (../drills/scheduled-runs.ts).
+ * Starts the runs of scheduled restore tests, by the same rules as those of drills (../scheduled-runs.ts).
  *
  * A test disturbs no guest, so a run is not announced. It has one card, in the channel where it was scheduled: that of
  * its job, or one that says why it was skipped.
@@ -11,24 +11,20 @@ import { pickClockNode } from '../../../core/evidence/node-liveness.ts'
 import { readResources } from '../../../core/guests/find.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
-import { nextRunAfter } from '../../../features/drills/schedules/schedule.ts'
-import { describeReasons, formatRunTime } from '../../../features/drills/schedules/schedule-cards.ts'
-import { type ScheduleActions, ScheduleManager } from '../../../features/drills/schedules/schedule-manager.ts'
-import type { ScheduleStore } from '../../../features/drills/schedules/schedule-store.ts'
 import { isCovered, sortByLongestUntested } from '../../../features/restore-tests/history.ts'
 import { type TestSchedule, testScheduleKind } from '../../../features/restore-tests/restore-tests.ts'
 import { restoreTestTexts } from '../../../features/restore-tests/texts.ts'
+import { describeReasons, formatRunTime } from '../../../features/schedules/describe-run.ts'
+import { nextRunAfter } from '../../../features/schedules/schedule.ts'
+import { type ScheduleActions, ScheduleManager } from '../../../features/schedules/schedule-manager.ts'
 import { openQuorumCheckedReaders } from '../../clusters.ts'
 import { type Runtime, strings } from '../../runtime.ts'
-import { openScheduledRuns, openScheduleStore, type PlannedRun } from '../drills/scheduled-runs.ts'
+import { openScheduledRuns, openScheduleStore, type PlannedRun } from '../scheduled-runs.ts'
 import type { WorkerContext } from '../types.ts'
 import { addWatchedFacts } from '../watch/watch.ts'
 
 /** This bounds the card and the requests of a run. The other guests come first in the next one. */
 const maxGuestsPerRun = 50
-
-export const openTestSchedules = (runtime: Runtime): ScheduleStore<TestSchedule> =>
-  openScheduleStore(runtime, testScheduleKind)
 
 export function startTestSchedules({ runtime, config, jobs, services }: WorkerContext): ScheduleManager<TestSchedule> {
   const views = addWatchedFacts(runtime, openQuorumCheckedReaders(runtime))
@@ -37,10 +33,8 @@ export function startTestSchedules({ runtime, config, jobs, services }: WorkerCo
 
   const clusters = config.clusters.map(({ name }) => name)
   const actions = { ...runs, ...postRuns(runtime) }
-  return new ScheduleManager({ store: openTestSchedules(runtime), actions, clusters, now }).start(
-    runtime.loops,
-    'restore-test-schedules',
-  )
+  const store = openScheduleStore<TestSchedule>(runtime, testScheduleKind)
+  return new ScheduleManager({ store, actions, clusters, now }).start(runtime.loops, 'restore-test-schedules')
 
   async function planRun(schedule: TestSchedule, at: number): Promise<PlannedRun> {
     const { cluster, language, withinMs, timeoutSeconds } = schedule
@@ -86,7 +80,7 @@ function postRuns({ outbox }: Runtime): Omit<ScheduleActions<TestSchedule>, 'che
 
       const { language } = schedule
       const texts = restoreTestTexts[language]
-      const shared = strings[language].ha.drill.schedule
+      const shared = strings[language].schedules
       const next = nextRunAfter(schedule, Math.max(at, Date.now()))
       const reason = interpolate(shared.reason, {
         why: describeReasons(outcome.reasons, { strings: strings[language] }),
@@ -99,7 +93,7 @@ function postRuns({ outbox }: Runtime): Omit<ScheduleActions<TestSchedule>, 'che
     reportEnd(schedule) {
       const { id, line, language } = schedule
       const title = interpolate(restoreTestTexts[language].scheduleEnded, { id })
-      const text = interpolate(strings[language].ha.drill.schedule.endedText, { line })
+      const text = interpolate(strings[language].schedules.endedText, { line })
       return post(schedule, 'end', { title, state: 'warning', text })
     },
   }

@@ -7,13 +7,13 @@
 import { listEntries } from '../../../config/entry-keys.ts'
 import type { Config } from '../../../config.ts'
 import { steadyNow } from '../../../core/time.ts'
-import { openProbes, type Probes } from '../../../features/drills/probes.ts'
 import { isGuestAnnounced } from '../../../features/incidents/maintenance.ts'
 import { type MonitorOptions, SignalMonitor } from '../../../features/watch/signals/monitor.ts'
+import { openProbes, type Probes } from '../../../features/watch/signals/probes.ts'
 import { turnMs } from '../../../features/watch/signals/schedule.ts'
 import { openSignalStore, type SignalStore } from '../../../features/watch/signals/signal-store.ts'
+import { readScopeOfGuests } from '../../cluster-entries.ts'
 import type { Runtime } from '../../runtime.ts'
-import { readScopeOfGuests } from '../drills/limit-to-cluster.ts'
 import type { WorkerContext } from '../types.ts'
 
 /** A worker that has just started has much else to read, and one that keeps crashing asks no guest. */

@@ -25,11 +25,11 @@ const restoreIntervalMs = 15_000
 
 /** Call this before the fault. The change that it applies sends nothing: it only writes the audit entry. */
 export async function armDeadManSwitch(drill: Drill): Promise<void> {
-  const { payload, job, drills, applyOnce } = drill.context
+  const { payload, job, drills, powerDevices, applyOnce } = drill.context
   const { node, storage } = payload
   const rescue =
     storage === undefined
-      ? `${drills.powerControl(node).restore} starts ${node}`
+      ? `${powerDevices.powerControl(node).restore} starts ${node}`
       : `lab gives ${storage} back to ${node}`
 
   const auditEntry = { call: `dead-man switch: ${rescue}`, id: node, isDone: async () => false, send: async () => {} }

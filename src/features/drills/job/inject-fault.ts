@@ -57,7 +57,7 @@ export async function findEarlyStop({ context }: Drill): Promise<StopReason | un
  * @throws UserError `checks-failed`, `device-failed`, or what Proxmox refuses
  */
 export async function injectFault({ context, clockNode, nooutOwner, mustRecountVotes }: Drill): Promise<InjectedFault> {
-  const { payload, proxmox, drills, runStep } = context
+  const { payload, proxmox, powerDevices, runStep } = context
   const { node } = payload
   const readTime = () => proxmox.nodeTime(clockNode, { avoid: [node] })
 
@@ -77,7 +77,8 @@ export async function injectFault({ context, clockNode, nooutOwner, mustRecountV
   const isCertain = result === 'made'
   if (isCausedByProxmox(payload)) return { from, to: from, isCertain, isResumed }
 
-  const latest = from + (drills.powerControl(node).restore === 'redfish' ? redfishTimeoutSeconds : deviceTimeoutSeconds)
+  const latest =
+    from + (powerDevices.powerControl(node).restore === 'redfish' ? redfishTimeoutSeconds : deviceTimeoutSeconds)
   const readEnd = async () =>
     Math.min(latest, (await bestEffort(readTime(), 'the uncertainty grows instead')) ?? latest)
   const to = await runStep('inject', readEnd, iterations.readEnd)
@@ -139,10 +140,11 @@ async function sendFault(context: DrillContext, { from, isResumed }: Pick<Inject
   }
 }
 
-async function cutOff({ drills, strings, userError, payload: { node, kind, storage } }: DrillContext): Promise<void> {
+async function cutOff({ powerDevices, strings, userError, payload }: DrillContext): Promise<void> {
+  const { node, kind, storage } = payload
   try {
-    if (kind === 'power') await drills.power(node, 'off')
-    else await drills.network(node, 'cut', storage)
+    if (kind === 'power') await powerDevices.switchPower(node, 'off')
+    else await powerDevices.switchNetwork(node, 'cut', storage)
   } catch (error) {
     throw userError('device-failed', { node }, { raw: describeDeviceError(error, strings) })
   }

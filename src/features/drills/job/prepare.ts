@@ -121,13 +121,13 @@ export async function prepareDrill(context: DrillContext): Promise<Drill> {
 }
 
 async function readBaseline(context: DrillContext) {
-  const { payload, proxmox, drills, strings, signal } = context
+  const { payload, proxmox, powerDevices, strings, signal } = context
   const { node } = payload
 
   const clusterFacts = await readClusterFacts(withCurrentGuests(proxmox), payload, signal)
   const own = await locateQuorumIn(clusterFacts.look, context.power, context.job.cluster)
   // Jobs and incidents were checked when the drill was ordered.
-  const facts = { ...clusterFacts, jobs: [], incidents: [], own, powerControl: drills.powerControl(node) }
+  const facts = { ...clusterFacts, jobs: [], incidents: [], own, powerControl: powerDevices.powerControl(node) }
   const { impact, checks, withinSeconds } = planDrill(facts, payload)
 
   const failure = describeFailure(checks, payload, strings)
@@ -160,9 +160,9 @@ async function readBaseline(context: DrillContext) {
   return { baseline, guests, withinSeconds, clockNode, onbootVmids, onbootGuests, changes, stopsOsds, hasQdevice }
 }
 
-async function testPowerDevice({ payload: { node }, drills, strings, userError }: DrillContext): Promise<void> {
+async function testPowerDevice({ payload: { node }, powerDevices, strings, userError }: DrillContext): Promise<void> {
   try {
-    await drills.testPower(node)
+    await powerDevices.testPower(node)
   } catch (error) {
     const failedCheck = { code: 'device', result: 'fail', about: describeDeviceError(error, strings) } as const
     throw userError('device-test-failed', { node, check: describeCheck(failedCheck, node, strings.ha.drill) })

@@ -195,7 +195,7 @@ async function askForHelp(context: DrillContext, { iteration, lastUndo, isRemind
 
 /** People are told that a webhook was asked only if it has accepted a request. */
 function chooseInstructions(context: DrillContext, lastUndo: UndoResult): PowerControl['restore'] | 'refused' {
-  const { restore: method } = context.drills.powerControl(context.payload.node)
+  const { restore: method } = context.powerDevices.powerControl(context.payload.node)
   if (method === 'webhook') return needsWebhook(context) && lastUndo === 'undone' ? method : 'person'
   return method === 'wake' && lastUndo === 'needs-person' ? 'refused' : method
 }

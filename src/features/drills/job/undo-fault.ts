@@ -27,8 +27,8 @@ const missedAfterMs = 30_000
 /** The attempts of a drill share a switch with their dead-man switches, which can store nothing in Redis. */
 const switchesByDrill = new Map<string, WebhookSwitch>()
 
-export const needsWebhook = ({ payload: { node, kind }, drills }: DrillContext): boolean =>
-  drills.powerControl(node).restore === 'webhook' && ['power', 'shutdown', 'migrate'].includes(kind)
+export const needsWebhook = ({ payload: { node, kind }, powerDevices }: DrillContext): boolean =>
+  powerDevices.powerControl(node).restore === 'webhook' && ['power', 'shutdown', 'migrate'].includes(kind)
 
 /** The first try, with an entry in the audit trail. `silentMs` is the time since the node left the cluster. */
 export async function undoFaultOnce(context: DrillContext, silentMs: number): Promise<UndoResult> {
@@ -116,16 +116,16 @@ const applyAudited = ({ applyOnce }: DrillContext, effect: ChangeEffect): Promis
   applyOnce('restore', effect, undoIteration)
 
 /** Sends the requests that do nothing to a node that is back already. */
-async function sendRepeatably({ payload, drills, proxmox }: DrillContext): Promise<UndoResult> {
+async function sendRepeatably({ payload, powerDevices, proxmox }: DrillContext): Promise<UndoResult> {
   const { node, kind, storage } = payload
-  const { restore: method } = drills.powerControl(node)
+  const { restore: method } = powerDevices.powerControl(node)
   try {
-    if (kind === 'network' || storage !== undefined) await drills.network(node, 'up', storage)
+    if (kind === 'network' || storage !== undefined) await powerDevices.switchNetwork(node, 'up', storage)
     if (storage !== undefined || method === 'webhook') return 'undone'
 
     if (method === 'person') return 'needs-person'
     if (method === 'wake') await proxmox.wakeHost(node, { avoid: [node] })
-    else await drills.power(node, 'on')
+    else await powerDevices.switchPower(node, 'on')
     return 'undone'
   } catch {
     return 'needs-person'

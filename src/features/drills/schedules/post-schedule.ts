@@ -12,9 +12,10 @@ import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import type { Message, Target } from '../../../core/message.ts'
 import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
 import type { IncidentChannel } from '../../incidents/cards/post-incident.ts'
-import { type DrillSchedule, nextRunAfter } from './schedule.ts'
+import { nextRunAfter } from '../../schedules/schedule.ts'
+import type { ScheduleActions } from '../../schedules/schedule-manager.ts'
+import type { DrillSchedule } from './drill-schedule.ts'
 import { announcementCard, announcementId, outcomeCard, scheduleEndCard, waitingCard } from './schedule-cards.ts'
-import type { ScheduleActions } from './schedule-manager.ts'
 
 interface Options {
   outbox: Outbox
@@ -32,7 +33,7 @@ export function postSchedules({
   renderContextOf,
   makeId,
   now,
-}: Options): Pick<ScheduleActions, 'announce' | 'reportWaiting' | 'reportOutcome' | 'reportEnd'> {
+}: Options): Pick<ScheduleActions<DrillSchedule>, 'announce' | 'reportWaiting' | 'reportOutcome' | 'reportEnd'> {
   const listPosts = (schedule: DrillSchedule): readonly IncidentChannel[] => {
     const clusterPosts = posts(schedule.cluster)
     const { target } = schedule

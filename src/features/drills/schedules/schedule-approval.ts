@@ -7,9 +7,10 @@
  */
 import { interpolate } from '../../../core/language.ts'
 import type { Strings } from '../../../core/ports.ts'
+import type { SkipCode, SkipReason } from '../../schedules/schedule.ts'
 import { type CheckCode, describeCheck } from '../check.ts'
 import type { DrillPlan } from '../predict.ts'
-import type { ApprovedEffects, SkipCode, SkipReason } from './schedule.ts'
+import type { ApprovedEffects } from './drill-schedule.ts'
 
 /** The part of a plan that is approved for all runs of a schedule. */
 export const extractApprovedEffects = ({ impact, checks }: DrillPlan): ApprovedEffects => ({

@@ -9,19 +9,14 @@ import { describeTarget } from '../../../cluster/guests/prediction.ts'
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Field, Message } from '../../../core/message.ts'
-import { formatDuration, timestampMarkup } from '../../../core/time.ts'
+import { formatDuration } from '../../../core/time.ts'
 import type { CardClicks } from '../../../orders/events.ts'
 import { requireRole } from '../../../orders/rights.ts'
 import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
+import { describeOutcome, describeReasons, formatRunTime } from '../../schedules/describe-run.ts'
+import { nextOpenRun, type RunOutcome, type SkipReason } from '../../schedules/schedule.ts'
 import { nameFaultTarget } from '../order.ts'
-import { type DrillSchedule, nextOpenRun, type RunOutcome, type SkipReason } from './schedule.ts'
-
-/** The time of a run, in the time zone of its schedule. */
-export const formatRunTime = (
-  { tz }: Pick<DrillSchedule, 'tz'>,
-  at: number,
-  { language }: Pick<RenderContext, 'language'>,
-): string => timestampMarkup(at, { language, tz })
+import type { DrillSchedule } from './drill-schedule.ts'
 
 /** The id of the card that announces a run begins with this. Each channel has its own card. */
 export const announcementId = ({ id }: Pick<DrillSchedule, 'id'>, at: number): string => `drill-${id}.${at}`
@@ -76,14 +71,14 @@ export function outcomeCard(
 
   const time = formatRunTime(schedule, at, context)
   const nextRun = interpolate(texts.nextRun, {
-    next: next === undefined ? texts.none : formatRunTime(schedule, next, context),
+    next: next === undefined ? context.strings.schedules.none : formatRunTime(schedule, next, context),
   })
   if (outcome.type === 'cancelled') {
     const title = interpolate(texts.cancelled, { node, time, who: context.nameOf(outcome.by) })
     return { title, state: 'warning', text: nextRun }
   }
 
-  const reason = interpolate(texts.reason, { why: describeReasons(outcome.reasons, context) })
+  const reason = interpolate(context.strings.schedules.reason, { why: describeReasons(outcome.reasons, context) })
   return { title: interpolate(texts.skipped, { node, time }), state: 'warning', text: `${reason} ${nextRun}` }
 }
 
@@ -92,9 +87,9 @@ export function scheduleEndCard(
   { id, order, line }: DrillSchedule,
   { strings }: Pick<RenderContext, 'strings'>,
 ): Message {
-  const { ended, endedText } = strings.ha.drill.schedule
+  const { ended } = strings.ha.drill.schedule
   const values = { id, node: nameFaultTarget(order), line }
-  return { title: interpolate(ended, values), state: 'warning', text: interpolate(endedText, values) }
+  return { title: interpolate(ended, values), state: 'warning', text: interpolate(strings.schedules.endedText, values) }
 }
 
 /** The schedules of a cluster, each with its next run and the outcome of the last one. */
@@ -114,24 +109,14 @@ export function schedulesCard(schedules: readonly DrillSchedule[], context: Rend
       nameFaultTarget(order),
       impact.kinds[order.kind],
       when,
-      next === undefined ? texts.none : formatRunTime(schedule, next, context),
+      next === undefined ? context.strings.schedules.none : formatRunTime(schedule, next, context),
       last ? describeOutcome(last, context) : '',
     ]
   })
 
-  const columns = [texts.id, labels.node, labels.kind, labels.when, texts.next, texts.last]
+  const columns = [context.strings.schedules.id, labels.node, labels.kind, labels.when, texts.next, texts.last]
   return { title, state: 'info', text: texts.change, table: { columns, rows } }
 }
-
-export function describeOutcome(outcome: RunOutcome, context: RenderContext): string {
-  const { outcomes } = context.strings.ha.drill.schedule
-  if (outcome.type === 'started') return interpolate(outcomes.started, { job: outcome.job.id })
-  if (outcome.type === 'cancelled') return interpolate(outcomes.cancelled, { who: context.nameOf(outcome.by) })
-  return interpolate(outcomes.skipped, { why: describeReasons(outcome.reasons, context) })
-}
-
-export const describeReasons = (reasons: readonly SkipReason[], { strings }: Pick<RenderContext, 'strings'>): string =>
-  reasons.map(({ code, about }) => interpolate(strings.ha.drill.schedule.why[code], { about })).join('; ')
 
 function buildApprovalFields(
   { order, approved, requester, approvedBy, withinMs }: DrillSchedule,

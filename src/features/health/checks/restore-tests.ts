@@ -11,10 +11,10 @@ import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { observe } from '../../../core/observed.ts'
 import type { Services } from '../../../core/services.ts'
 import type { Guest } from '../../../proxmox/port.ts'
-import { nextRunAfter } from '../../drills/schedules/schedule.ts'
 import { readCopyState } from '../../restore-tests/copy.ts'
 import { isCovered, isFailure, isProof, readOwnTests } from '../../restore-tests/history.ts'
 import { levels, type RestoreTest, type TestHistory, type TestSchedule } from '../../restore-tests/restore-tests.ts'
+import { nextRunAfter } from '../../schedules/schedule.ts'
 import { type Check, type CheckContext, daySeconds, defineFindingKind, type Finding, finding } from '../check.ts'
 
 /** A run tests only some guests, so each may wait this long for its turn. */

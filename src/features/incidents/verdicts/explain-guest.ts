@@ -44,7 +44,7 @@ export async function readGuestContext({ proxmox, cluster, services, signal }: C
   ])
   const boots = await readBootingNodes(proxmox, ha.nodes)
   const nodeNames = ha.nodes.map(({ name }) => name)
-  const manualPowerNodes = await services.drills.listUnwakeableNodes(cluster, nodeNames)
+  const manualPowerNodes = await services.powerDevices.listUnwakeableNodes(cluster, nodeNames)
   const clusterFacts = {
     ...ha,
     boots,

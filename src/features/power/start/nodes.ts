@@ -66,7 +66,7 @@ async function waitForNodes(
   request: PowerRequest,
 ): Promise<ClusterReturn> {
   const switches = createSwitches(context, record)
-  const manualNodes = await context.drills.listManualPowerNodes(context.job.cluster)
+  const manualNodes = await context.powerDevices.listManualPowerNodes(context.job.cluster)
   let cluster = await readClusterReturn(context.proxmox, record)
   let waitedMs = 0
   let quorateMs = 0

@@ -50,15 +50,15 @@ export class NodeSwitch {
 
   /** Called again and again while the node is silent: one that was still shutting down has ignored the first time. */
   async powerOn({ quorum }: ClusterReturn): Promise<PowerOnResult> {
-    const { drills, strings } = this.#context
+    const { powerDevices, strings } = this.#context
     const { name, commandedAtMs } = this.#node
     if (commandedAtMs === undefined) return { state: 'by-hand' }
 
-    const { restore: method, power: hasSwitch } = drills.powerControl(name)
+    const { restore: method, canCutPower: hasSwitch } = powerDevices.powerControl(name)
     if (!hasSwitch && quorum === 'no-answer') return { state: 'needs-sender' }
 
     try {
-      const hasPower = method === 'redfish' && ['on', 'transitional'].includes(await drills.readPower(name))
+      const hasPower = method === 'redfish' && ['on', 'transitional'].includes(await powerDevices.readPower(name))
       if (method === 'webhook') await this.#callWebhook()
       else if (!hasPower) await this.#sendRepeatably()
       return { state: 'on-its-way' }
@@ -80,20 +80,20 @@ export class NodeSwitch {
   async #sendRepeatably(): Promise<void> {
     if (this.#isAudited) return this.#send()
 
-    const { applyOnce, drills } = this.#context
+    const { applyOnce, powerDevices } = this.#context
     const { name } = this.#node
-    const call = drills.powerControl(name).power ? `power ${name} on` : `POST /nodes/${name}/wakeonlan`
+    const call = powerDevices.powerControl(name).canCutPower ? `power ${name} on` : `POST /nodes/${name}/wakeonlan`
     const effect = { call, id: name, isDone: this.#isAwake, send: () => this.#send(), appearTimeoutMs: 0 }
     await applyOnce('nodes', effect, this.#iteration)
     this.#isAudited = true
   }
 
   async #send(): Promise<void> {
-    const { drills, proxmox } = this.#context
+    const { powerDevices, proxmox } = this.#context
     const { name } = this.#node
 
     // The lab has a switch for every node, and often no node that could send a packet.
-    if (drills.powerControl(name).power) await switchOnByDevice(this.#context, name)
+    if (powerDevices.powerControl(name).canCutPower) await switchOnByDevice(this.#context, name)
     else await proxmox.wakeHost(name, { avoid: [name] })
   }
 }

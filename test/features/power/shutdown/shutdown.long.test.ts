@@ -237,9 +237,9 @@ describe('the nodes', () => {
   test("Quorum's own guest goes down with its node, which is the last, and only a BMC confirms off", async () => {
     const { harness, site, shutDown, readRecord } = await openSite('9.2', {
       powerControl: (node) => ({
-        power: false,
-        network: false,
-        storage: false,
+        canCutPower: false,
+        canCutNetwork: false,
+        canCutStorage: false,
         restore: node === 'pve2' ? 'redfish' : 'person',
       }),
       readPower: async (node) => (site.describe().nodesOn.includes(node) ? 'on' : 'off'),

@@ -2,6 +2,7 @@ import { expect, onTestFinished } from 'vitest'
 import type { Message } from '../../../../src/core/message.ts'
 import type { DrillServices } from '../../../../src/features/drills/drills.ts'
 import type { UpsReading, UpsStatus } from '../../../../src/features/power/power.ts'
+import type { PowerDeviceServices } from '../../../../src/features/power-devices/power-devices.ts'
 import type { SchemaVersion } from '../../../../src/simulator/schema/load.ts'
 import type { SimOptions } from '../../../../src/simulator/sim.ts'
 import { CommandHarness } from '../../../commands/fixtures/harness.ts'
@@ -24,12 +25,16 @@ export const textOf = ({ title, text = '', fields = [], error }: Message): strin
   [title, text, ...fields.map(({ name, value }) => `${name}: ${value}`), error?.says ?? ''].join('\n')
 
 /** A simulated cluster, with real jobs. */
-export async function openSimulator(options: SimOptions, drills: Partial<DrillServices> = {}) {
+export async function openSimulator(
+  options: SimOptions,
+  powerDevices: Partial<PowerDeviceServices> = {},
+  drills: Partial<DrillServices> = {},
+) {
   const harness = await CommandHarness.open({ ...options, speed: 100 })
   harness.grants.push({ role: 'admin', who: ['web:second-admin'] })
   const { cluster } = harness.sim
   cluster.secondsOnWithoutProxy = 8
-  const installation = await simInstallation(harness, { drills })
+  const installation = await simInstallation(harness, { powerDevices, drills })
   onTestFinished(async () => {
     await installation.close()
     await harness.close()
@@ -64,8 +69,8 @@ export async function openSimulator(options: SimOptions, drills: Partial<DrillSe
 }
 
 /** Twelve guests on three nodes with Ceph. A person has set the flag `norebalance`. */
-export async function openSite(pve: SchemaVersion = '9.2', drills: Partial<DrillServices> = {}) {
-  const simulator = await openSimulator({ pve }, drills)
+export async function openSite(pve: SchemaVersion = '9.2', powerDevices: Partial<PowerDeviceServices> = {}) {
+  const simulator = await openSimulator({ pve }, powerDevices)
   const site = await TwelveGuests.addTo(simulator.cluster, { cephFlag: 'norebalance' })
   const waitUntilOff = () =>
     until(() => simulator.cluster.nodes.every(({ power }) => power === 'off'), 'all nodes to be off')

@@ -1,7 +1,7 @@
 /** What `cluster start` answers and orders without a shutdown to undo. */
 import { expect, onTestFinished, test } from 'vitest'
 import { Secret } from '../../../../src/core/secret.ts'
-import { openDevices } from '../../../../src/features/drills/devices.ts'
+import { openDevices } from '../../../../src/features/power-devices/power-devices.ts'
 import { cutPower, powerOn } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from '../../../commands/fixtures/harness.ts'
 import { simInstallation } from '../../../fixtures/sim-installation.ts'
@@ -34,9 +34,9 @@ test('while no node answers it offers the nodes that have a power device, and th
   const { cluster } = harness.sim
   const plug = { webhook: new Secret('http://127.0.0.1/plug') }
   const { powerControl, listPowerEntries } = openDevices({ pve1: plug, pve2: plug }, undefined)
-  const power = async (node: string) => void powerOn(cluster, cluster.nodes.find(({ name }) => name === node)!)
-  Object.assign(harness.drills, { powerControl, listPowerEntries })
-  const installation = await simInstallation(harness, { drills: { powerControl, power } })
+  const switchPower = async (node: string) => void powerOn(cluster, cluster.nodes.find(({ name }) => name === node)!)
+  Object.assign(harness.powerDevices, { powerControl, listPowerEntries })
+  const installation = await simInstallation(harness, { powerDevices: { powerControl, switchPower } })
   onTestFinished(() => installation.close())
   for (const node of cluster.nodes) cutPower(cluster, node)
 

@@ -2,8 +2,8 @@
 import { onTestFinished } from 'vitest'
 import { parseStartup } from '../../../../src/cluster/guests/config/startup.ts'
 import type { Message } from '../../../../src/core/message.ts'
-import type { DrillServices } from '../../../../src/features/drills/drills.ts'
 import type { RecordedGuest, ShutdownRecord } from '../../../../src/features/power/shutdown-record.ts'
+import type { PowerDeviceServices } from '../../../../src/features/power-devices/power-devices.ts'
 import { powerOn, shutDown } from '../../../../src/simulator/endpoints/nodes/node-power.ts'
 import { nodeByName } from '../../../../src/simulator/model/model.ts'
 import type { SchemaVersion } from '../../../../src/simulator/schema/load.ts'
@@ -61,13 +61,15 @@ export class StoppedSite {
   }
 
   /** The real job runner. By default each node has a switch, as in the lab. */
-  async install(drills: Partial<DrillServices> = {}) {
-    const power = async (node: string) => {
+  async install(powerDevices: Partial<PowerDeviceServices> = {}) {
+    const switchPower = async (node: string) => {
       this.switched.push(node)
       this.pressPower(node)
     }
-    const powerControl = this.harness.drills.powerControl
-    const installation = await simInstallation(this.harness, { drills: { powerControl, power, ...drills } })
+    const powerControl = this.harness.powerDevices.powerControl
+    const installation = await simInstallation(this.harness, {
+      powerDevices: { powerControl, switchPower, ...powerDevices },
+    })
     onTestFinished(() => installation.close())
 
     const start = async ({ crashes = false } = {}) => {

@@ -9,32 +9,37 @@
  * run that reached the audit trail but not the queue is given up, so that it can never run twice.
  */
 
-import type { Config } from '../../../config.ts'
-import { orderCardKey } from '../../../core/cards/card-keys.ts'
-import { CardStage } from '../../../core/cards/outbox.ts'
-import type { OrderedJob } from '../../../core/order.ts'
-import type { JobService } from '../../../engine/jobs/job-service.ts'
+import type { Config } from '../../config.ts'
+import { orderCardKey } from '../../core/cards/card-keys.ts'
+import { CardStage } from '../../core/cards/outbox.ts'
+import type { OrderedJob } from '../../core/order.ts'
+import { wholeJobId } from '../../core/worker.ts'
+import type { JobService } from '../../engine/jobs/job-service.ts'
+import { listNodeWindows } from '../../features/incidents/maintenance.ts'
 import {
   isTooLate,
   type RunOutcome,
   type Schedule,
   type ScheduleKind,
+  type ScheduleTimes,
   type SkipReason,
   skipped,
-} from '../../../features/drills/schedules/schedule.ts'
-import type { ScheduleActions } from '../../../features/drills/schedules/schedule-manager.ts'
-import { ScheduleStore } from '../../../features/drills/schedules/schedule-store.ts'
-import { listNodeWindows } from '../../../features/incidents/maintenance.ts'
-import { nameClusterInFields } from '../../../orders/name-cluster.ts'
-import { findJobRefusal } from '../../../orders/rights.ts'
-import { describeQueuedJob } from '../../../orders/schedule.ts'
-import type { Clusters } from '../../../proxmox/port.ts'
-import { createErrorExplainer } from '../../explain-error.ts'
-import { type Runtime, strings } from '../../runtime.ts'
-import { openOncall } from '../oncall/oncall.ts'
+} from '../../features/schedules/schedule.ts'
+import type { ScheduleActions } from '../../features/schedules/schedule-manager.ts'
+import { ScheduleStore } from '../../features/schedules/schedule-store.ts'
+import { nameClusterInFields } from '../../orders/name-cluster.ts'
+import { findJobRefusal } from '../../orders/rights.ts'
+import { describeQueuedJob } from '../../orders/schedule.ts'
+import type { Clusters } from '../../proxmox/port.ts'
+import { createErrorExplainer } from '../explain-error.ts'
+import { type Runtime, strings } from '../runtime.ts'
+import { openOncall } from './oncall/oncall.ts'
 
 /** A run that has been started may wait this much longer for other jobs. */
 const maxLockWaitMs = 5 * 60_000
+
+/** After this time a schedule must be approved again. The audit trail goes back a little further. */
+const lifetimeMs = 365 * 24 * 3600_000
 
 /** The job of a run, or why there is none. */
 export type PlannedRun = Pick<OrderedJob, 'worker' | 'payload' | 'title' | 'shows' | 'node'> | { reasons: SkipReason[] }
@@ -56,6 +61,32 @@ export function openScheduleStore<S extends Schedule>(
 ): ScheduleStore<S> {
   const note = async () => audit.file.add(new Date().toISOString(), await audit.log.head())
   return new ScheduleStore({ kind, redis, prefix, recordCrypto, audit: audit.log.append, note, now })
+}
+
+/** What commands and jobs can do with the schedules of one kind. */
+export function openScheduleServices<Ordered extends ScheduleTimes>(runtime: Runtime, kind: ScheduleKind) {
+  const store = openScheduleStore<Ordered & Schedule>(runtime, kind)
+  return {
+    // An ended schedule stays stored until a worker process has withdrawn what it announced.
+    schedules: async (cluster: string) => (await store.list(cluster)).filter(({ endsAt }) => endsAt > Date.now()),
+    cancelRun: store.cancelRun.bind(store),
+    endSchedule: store.end.bind(store),
+
+    /** The schedule takes its approvals and its id from the job, so a retry of the job adds no second schedule. */
+    async addSchedule(job: string, ordered: Ordered): Promise<Ordered & Schedule> {
+      const record = await runtime.runs.record(wholeJobId(job))
+      if (!record) throw new Error(`${job} is not a job of this installation`)
+
+      const { cluster, line, requester, approvedBy, approvedIn, target, language, createdAt } = record
+      const endsAt = createdAt + lifetimeMs
+      const approval = { job: record.id, line, requester, approvedBy, approvedIn, createdAt, endsAt }
+      const hash = runtime.recordCrypto.name([`${kind.name}-schedule`, job])
+      const id = hash.slice(0, 6).toLowerCase()
+      const schedule = { ...ordered, ...approval, id, cluster, target, language, runs: [] }
+      await store.add(schedule)
+      return schedule
+    },
+  }
 }
 
 export function openScheduledRuns<S extends Schedule>(
@@ -124,7 +155,7 @@ export function openScheduledRuns<S extends Schedule>(
     }
     if (approvedIn) job.approvedIn = approvedIn
 
-    const scheduleField = { name: strings[language].ha.drill.schedule.id, value: `${schedule.id}: ${schedule.when}` }
+    const scheduleField = { name: strings[language].schedules.id, value: `${schedule.id}: ${schedule.when}` }
     job.shows = nameClusterInFields([scheduleField, ...planned.shows], job, { clusterNames: views.names, strings })
 
     const refusal = await findJobRefusal({ ...runtime, proxmox: views }, job)

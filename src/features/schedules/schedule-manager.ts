@@ -8,12 +8,11 @@
  * The decision is stored before it is carried out. If a worker dies in between, its reservation expires and another one
  * carries out the same decision.
  */
-import type { LoopName } from '../../../engine/loops/list.ts'
-import type { Round } from '../../../engine/loops/loop.ts'
-import type { Loops, RunningLoop } from '../../../engine/loops/loops.ts'
+import type { LoopName } from '../../engine/loops/list.ts'
+import type { Round } from '../../engine/loops/loop.ts'
+import type { Loops, RunningLoop } from '../../engine/loops/loops.ts'
 import {
   canWaitFor,
-  type DrillSchedule,
   findDueTask,
   isTooLate,
   type RunOutcome,
@@ -30,7 +29,7 @@ import { reserveForMs, type ScheduleStore } from './schedule-store.ts'
  * What a schedule manager needs from the application. Each may be called several times for the same run: after a crash, and while
  * a run waits for its conditions.
  */
-export interface ScheduleActions<S extends Schedule = DrillSchedule> {
+export interface ScheduleActions<S extends Schedule> {
   /** Announces a run in the channels of the cluster, with a button that cancels it. */
   announce(schedule: S, at: number): Promise<void>
   /** Whether a run may start, by the audit trail, the rights of people and the state of the cluster. */
@@ -54,7 +53,7 @@ interface Options<S extends Schedule> {
 
 const checkIntervalMs = 2000
 
-export class ScheduleManager<S extends Schedule = DrillSchedule> {
+export class ScheduleManager<S extends Schedule> {
   readonly #options: Options<S>
   #loop: RunningLoop | undefined
 

@@ -11,12 +11,11 @@ import { request as http } from 'node:http'
 import { request as https } from 'node:https'
 import { connect, isIP, type LookupFunction } from 'node:net'
 import { TLSSocket } from 'node:tls'
-import { type ClusterScope, findEntry, onlyCluster, toAmbiguityError } from '../../cluster/nodes/ownership.ts'
-import { isLinkLocal, isLoopback } from '../../config/address.ts'
-import { listEntries } from '../../config/entry-keys.ts'
-import { bestEffort } from '../../core/observed.ts'
-import type { SignalOutcome } from '../watch/signals/signals.ts'
-import type { DrillServices } from './drills.ts'
+import { type ClusterScope, findEntry, onlyCluster, toAmbiguityError } from '../../../cluster/nodes/ownership.ts'
+import { isLinkLocal, isLoopback } from '../../../config/address.ts'
+import { listEntries } from '../../../config/entry-keys.ts'
+import { bestEffort } from '../../../core/observed.ts'
+import type { SignalOutcome } from './signals.ts'
 
 /** Where a service of a guest answers: a TCP port, or a URL. */
 export interface ProbeAddress {
@@ -26,7 +25,9 @@ export interface ProbeAddress {
 
 type IsAllowed = (ip: string) => boolean
 
-export interface Probes extends Pick<DrillServices, 'probe'> {
+export interface Probes {
+  /** Asks the probes of these guests once. Guests without a probe are not in the answer. */
+  probe(sids: readonly string[]): Promise<Record<string, boolean>>
   refuseAmbiguousProbes(sids: readonly string[]): Promise<void>
   /** For the watcher, which waits longer than a drill, and must tell a service that is down from a probe that cannot be used. */
   watchProbe(sid: string): Promise<SignalOutcome>

@@ -9,30 +9,12 @@
  * 02:00 and starts at 03:00. If a backup is running then, it waits until 03:30 at most, and is then skipped.
  */
 import { z } from 'zod'
-import type { Language } from '../../../core/language.ts'
-import type { Target } from '../../../core/message.ts'
-import type { OrderedJob } from '../../../core/order.ts'
-import type { Identity } from '../../../core/roles.ts'
-import { parseSchedule } from '../../../core/values/cron.ts'
-import { findNextCronTime } from '../../../engine/store/queues.ts'
-import { drillOrder } from '../order.ts'
-
-/** What people approved. A run that would do more is skipped. */
-const approvedEffects = z.object({
-  /** The guests that are affected, and how. */
-  predictions: z.array(
-    z.object({
-      sid: z.string(),
-      name: z.string(),
-      outcome: z.string(),
-      to: z.string().optional(),
-      possibleTargets: z.array(z.string()).optional(),
-    }),
-  ),
-  /** Codes of the checks that warned. */
-  warnings: z.array(z.string()),
-})
-export type ApprovedEffects = z.output<typeof approvedEffects>
+import type { Language } from '../../core/language.ts'
+import type { Target } from '../../core/message.ts'
+import type { OrderedJob } from '../../core/order.ts'
+import type { Identity } from '../../core/roles.ts'
+import { parseSchedule } from '../../core/values/cron.ts'
+import { findNextCronTime } from '../../engine/store/queues.ts'
 
 export const scheduleTimes = z.object({
   /** The times as they were typed: `every monday 03:00`. */
@@ -45,11 +27,7 @@ export const scheduleTimes = z.object({
   /** How much later a run may still start if something is in its way. */
   withinMs: z.number(),
 })
-type ScheduleTimes = z.output<typeof scheduleTimes>
-
-/** A drill schedule as it is ordered. */
-export const newSchedule = scheduleTimes.extend({ order: drillOrder, approved: approvedEffects })
-export type NewSchedule = z.output<typeof newSchedule>
+export type ScheduleTimes = z.output<typeof scheduleTimes>
 
 /** A job that is run again and again, approved once for a year. Times are milliseconds since 1970. */
 export interface Schedule extends ScheduleTimes {
@@ -72,30 +50,12 @@ export interface Schedule extends ScheduleTimes {
   runs: ScheduledRun[]
 }
 
-export interface DrillSchedule extends Schedule, NewSchedule {}
-
 /** What tells one kind of schedule from another. Redis and the audit trail have these names, so they must not change. */
 export interface ScheduleKind {
   /** Names its keys in Redis, the purpose of its signatures and the ids of its jobs. */
   name: string
   /** The command group, whose commands `schedule`, `skip` and `unschedule` the audit trail records. */
   group: string
-}
-
-export const drillScheduleKind: ScheduleKind = { name: 'drill', group: 'drill' }
-
-/** After this time a schedule must be approved again. The audit trail goes back a little further. */
-const lifetimeMs = 365 * 24 * 3600_000
-
-/** Gives an ordered schedule the approvals of the job that saves it. */
-export function approveSchedule<Ordered extends ScheduleTimes>(
-  ordered: Ordered,
-  id: string,
-  job: OrderedJob & { createdAt: number },
-): Ordered & Schedule {
-  const { cluster, line, requester, approvedBy, approvedIn, target, language, createdAt } = job
-  const approval = { job: job.id, line, requester, approvedBy, approvedIn, createdAt, endsAt: createdAt + lifetimeMs }
-  return { ...ordered, ...approval, id, cluster, target, language, runs: [] }
 }
 
 export interface ScheduledRun {

@@ -7,20 +7,12 @@
  * A signature prevents forgery, but anyone who can write to Redis could put back an older record. Cancellations are
  * therefore also in the audit trail, which is read before a run starts.
  */
-import type { WriteAudit } from '../../../core/audit.ts'
-import type { Identity } from '../../../core/roles.ts'
-import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
-import type { Redis } from '../../../engine/store/redis.ts'
-import { SealedHash } from '../../../engine/store/sealed-hash.ts'
-import {
-  type DrillSchedule,
-  drillScheduleKind,
-  nextOpenRun,
-  type RunOutcome,
-  type Schedule,
-  type ScheduledRun,
-  type ScheduleKind,
-} from './schedule.ts'
+import type { WriteAudit } from '../../core/audit.ts'
+import type { Identity } from '../../core/roles.ts'
+import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
+import type { Redis } from '../../engine/store/redis.ts'
+import { SealedHash } from '../../engine/store/sealed-hash.ts'
+import { nextOpenRun, type RunOutcome, type Schedule, type ScheduledRun, type ScheduleKind } from './schedule.ts'
 
 type ScheduleKey = Pick<Schedule, 'cluster' | 'id'>
 
@@ -30,8 +22,7 @@ const maxRuns = 24
 export const reserveForMs = 60_000
 
 interface Options {
-  /** @default drillScheduleKind */
-  kind?: ScheduleKind
+  kind: ScheduleKind
   redis: Redis
   prefix: string
   recordCrypto: RecordCrypto
@@ -42,22 +33,21 @@ interface Options {
   now(): number
 }
 
-export class ScheduleStore<S extends Schedule = DrillSchedule> {
+export class ScheduleStore<S extends Schedule> {
   readonly #options: Options
-  readonly #kind: ScheduleKind
 
   constructor(options: Options) {
     this.#options = options
-    this.#kind = options.kind ?? drillScheduleKind
   }
 
-  #key = (cluster: string) => `${this.#options.prefix}:${this.#kind.name}-schedules:${cluster}`
+  #key = (cluster: string) => `${this.#options.prefix}:${this.#options.kind.name}-schedules:${cluster}`
   #reservationKey = ({ cluster, id }: ScheduleKey) => `${this.#key(cluster)}:reserved:${id}`
 
   #schedules(cluster: string): SealedHash<S> {
     const { redis, recordCrypto } = this.#options
     const key = this.#key(cluster)
-    const purpose = `${this.#kind.name}-schedule`
+    const purpose = `${this.#options.kind.name}-schedule`
+    // Schedules of every kind share one record format, whose stored name is `drill-schedule`.
     return new SealedHash({ redis, recordCrypto, key, cluster, kind: 'drill-schedule', purpose })
   }
 
@@ -114,7 +104,7 @@ export class ScheduleStore<S extends Schedule = DrillSchedule> {
     const schedule = await this.get(key)
     if (!schedule || nextOpenRun(schedule, this.#options.now()) !== at) return 'too-late'
 
-    await this.#writeAudit(`${this.#kind.group} skip`, key, by, `${key.id}@${at}`)
+    await this.#writeAudit(`${this.#options.kind.group} skip`, key, by, `${key.id}@${at}`)
     const outcome = await this.saveOutcome(key, at, { type: 'cancelled', by })
     // A run that waits is reserved. Its announcement must change at once.
     await this.release(key)
@@ -128,7 +118,7 @@ export class ScheduleStore<S extends Schedule = DrillSchedule> {
     const schedule = await this.get(key)
     if (!schedule) return 'not-found'
 
-    await this.#writeAudit(`${this.#kind.group} unschedule`, key, by, key.id)
+    await this.#writeAudit(`${this.#options.kind.group} unschedule`, key, by, key.id)
     await this.#update(key, (stored) => ({ ...stored, endsAt: this.#options.now(), removedBy: by }))
     await this.release(key)
     return 'ended'

@@ -9,37 +9,42 @@
  * switch off the wrong machine.
  */
 import { type ClusterScope, findEntry, onlyCluster, toAmbiguityError } from '../../cluster/nodes/ownership.ts'
-import type { PowerControl, PowerDevice } from '../../cluster/nodes/power-device.ts'
+import type { PowerControl, PowerDevice, PowerReader } from '../../cluster/nodes/power-device.ts'
 import { openPowerWebhook, postCommand } from '../../cluster/nodes/power-webhook.ts'
 import { RedfishDevice } from '../../cluster/nodes/redfish.ts'
-import type { WakeAddresses } from '../../cluster/nodes/wake-addresses.ts'
 import type { Config } from '../../config/assemble.ts'
 import { listEntries } from '../../config/entry-keys.ts'
 import { observe } from '../../core/observed.ts'
-import type { DrillServices } from './drills.ts'
+
+/** What commands can ask about power devices. */
+export interface PowerDevices {
+  powerControl(node: string): PowerControl
+
+  /** The nodes that only a person can power on: they have no power device, and were last seen without a Wake-on-LAN address. */
+  listManualPowerNodes(cluster: string): Promise<string[]>
+
+  /** Those of these nodes for which no card offers `node wake`: only a person can power them on, or that is unknown. */
+  listUnwakeableNodes(cluster: string, nodes: readonly string[]): Promise<string[]>
+
+  /** The node names under `power` in quorum.yaml. `powerControl` says which of them have a device in this cluster. */
+  listPowerEntries(): string[]
+}
+
+/** What jobs can do with them. */
+export interface PowerDeviceServices extends PowerDevices, PowerReader {
+  noteWakeAddress(cluster: string, node: string, address: string): Promise<void>
+
+  /** @throws if the power device returns an error, or does not answer in time */
+  switchPower(node: string, to: 'on' | 'off'): Promise<void>
+
+  /** Tests the power device of a running node, which keeps running. @throws PowerDeviceError */
+  testPower(node: string): Promise<void>
+
+  /** Cuts the network of a node, or only its way to one storage, or connects it again. Only the lab can do that. */
+  switchNetwork(node: string, to: 'cut' | 'up', storage?: string): Promise<void>
+}
 
 type Source = Config['power'][string]
-
-/** The nodes that only a person can power on: they have no wake-on-LAN address and no power device. The lab has none. */
-export async function listManualPowerNodes(
-  cluster: string,
-  addresses: Pick<WakeAddresses, 'listMissing'>,
-  { powerControl }: Pick<DrillServices, 'powerControl'>,
-): Promise<string[]> {
-  const nodes = await addresses.listMissing(cluster)
-  return nodes.filter((node) => !powerControl(node).power).sort()
-}
-
-/** Those of these nodes for which no way to power them on is known. An address that was never read is no such way. */
-export async function listUnwakeableNodes(
-  cluster: string,
-  nodes: readonly string[],
-  addresses: Pick<WakeAddresses, 'listPresent'>,
-  { powerControl }: Pick<DrillServices, 'powerControl'>,
-): Promise<string[]> {
-  const withAddress = await addresses.listPresent(cluster)
-  return nodes.filter((node) => !withAddress.includes(node) && !powerControl(node).power).sort()
-}
 
 /**
  * Switches the power and the network of one cluster's nodes: by the power devices of the configuration, or by the simulator
@@ -49,7 +54,7 @@ export function openDevices(
   sources: Config['power'],
   labControl: string | undefined,
   scope: ClusterScope = onlyCluster,
-): Pick<DrillServices, 'powerControl' | 'listPowerEntries' | 'power' | 'testPower' | 'readPower' | 'network'> {
+): Omit<PowerDeviceServices, 'listManualPowerNodes' | 'listUnwakeableNodes' | 'noteWakeAddress'> {
   const isLab = labControl !== undefined
 
   const entries = listEntries(sources)
@@ -78,14 +83,15 @@ export function openDevices(
       const lookup = findEntry('power', entries, node, scope)
       if (lookup.kind === 'ambiguous') {
         const ambiguity = { ...lookup.ambiguity, restore: chooseRestoreMethod(lookup.entry.value) }
-        return { power: false, network: false, storage: false, restore: 'person', ambiguity }
+        return { canCutPower: false, canCutNetwork: false, canCutStorage: false, restore: 'person', ambiguity }
       }
 
       const restore = chooseRestoreMethod(findSource(node))
-      return { power: restore !== 'wake' && restore !== 'person', network: isLab, storage: isLab, restore }
+      const canCutPower = restore !== 'wake' && restore !== 'person'
+      return { canCutPower, canCutNetwork: isLab, canCutStorage: isLab, restore }
     },
     listPowerEntries: () => [...new Set(entries.map(({ name }) => name))].sort(),
-    power: async (node, to) => openDevice(node).switchTo(to),
+    switchPower: async (node, to) => openDevice(node).switchTo(to),
     testPower: async (node) => openDevice(node).test(),
     async readPower(node) {
       if (findEntry('power', entries, node, scope).kind === 'ambiguous') return 'unknown'
@@ -93,7 +99,7 @@ export function openDevices(
       const state = await observe(openDevice(node).readState())
       return state.isKnown ? state.value : 'unknown'
     },
-    network: (node, to, storage) =>
+    switchNetwork: (node, to, storage) =>
       storage === undefined
         ? postCommand(`${labControl}/api/lab/nodes/${node}`, { network: to })
         : postCommand(`${labControl}/api/lab/storages/${storage}`, { network: to, node }),
