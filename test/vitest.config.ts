@@ -97,6 +97,8 @@ export default defineConfig({
           name: 'quick',
           include: ['test/**/*.test.ts'],
           exclude: ['**/node_modules/**', '**/dist/**', long],
+          // Without a number of its own, a project takes the one above, which `--maxWorkers` can replace.
+          maxWorkers: 0,
         },
       },
       {
