@@ -24,7 +24,11 @@ const long = 'test/**/*.long.test.ts'
 /** Without times of an earlier run, vitest starts the largest files first. These are small, and must not start late. */
 const earlyFiles = [
   // These take longest, and would be left to run alone at the end.
+  '/app/main-job.test.ts',
   '/commands/examples.test.ts',
+  '/cluster/storage/lun.test.ts',
+  '/resolver/phrases.test.ts',
+  '/sequences/sequences.test.ts',
   '/proof/proof.long.test.ts',
   '/course/whole-course.long.test.ts',
   // Its ten bots share one process, which starves while other tests build an image or start many processes.
@@ -99,6 +103,7 @@ export default defineConfig({
           exclude: ['**/node_modules/**', '**/dist/**', long],
           // Without a number of its own, a project takes the one above, which `--maxWorkers` can replace.
           maxWorkers: 0,
+          setupFiles: ['test/runner/promise-hooks.ts'],
         },
       },
       {

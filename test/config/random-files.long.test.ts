@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ConfigFaults } from '../../src/config.ts'
+import { anyCharacter } from '../any-character.ts'
 import { example, load, secrets } from './files.ts'
 
 describe('whatever the file holds, ConfigFaults is the only error', () => {
@@ -17,7 +18,7 @@ describe('whatever the file holds, ConfigFaults is the only error', () => {
   }
 
   test('any text', () => {
-    fc.assert(fc.property(fc.string({ unit: 'binary', maxLength: 200 }), only), { numRuns: 150 })
+    fc.assert(fc.property(fc.string({ unit: anyCharacter, maxLength: 200 }), only), { numRuns: 150 })
     const yamlish = fc.array(fc.constantFrom(...'ab:-?[]{}#&*!|>\'"%@`,$\n \t0.~'), { maxLength: 60 })
     fc.assert(
       fc.property(

@@ -11,6 +11,7 @@ import {
   maxLineLength,
   tokenize,
 } from '../../src/syntax/parse.ts'
+import { anyCharacter } from '../any-character.ts'
 
 const strings = { summary: 's', args: { guest: 'g', storage: 's', memory: 'm', disk: 'd', full: 'f', note: 'n' } }
 
@@ -93,7 +94,7 @@ describe('tokenize', () => {
 
   test('never throws anything but a refusal', () => {
     fc.assert(
-      fc.property(fc.string({ unit: 'binary', maxLength: 300 }), (line) => {
+      fc.property(fc.string({ unit: anyCharacter, maxLength: 300 }), (line) => {
         refusal(() => tokenize(line))
       }),
     )

@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { expect } from 'vitest'
 import { render, renderShort } from '../../../src/chat/discord/render.ts'
 import { actionIds, type Message, type State } from '../../../src/core/message.ts'
+import { anyCharacter } from '../../any-character.ts'
 import { messageProblems, pingsOf } from '../../stand-ins/discord/message-rules.ts'
 import { specProblems } from '../../stand-ins/discord/spec.ts'
 
@@ -17,7 +18,7 @@ export const problemsOf = (body: unknown): string[] => {
 }
 
 export function expectRandomCardsWithinLimits(count: number): void {
-  const text = fc.string({ unit: 'binary', maxLength: 300 })
+  const text = fc.string({ unit: anyCharacter, maxLength: 300 })
   const piece = fc.oneof(
     text,
     fc.constantFrom(nasty, arabic, family, '```', '\\', 'https://a_b_c/*d*', '@here', '\u202e'),

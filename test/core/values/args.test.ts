@@ -9,6 +9,7 @@ import {
   timestampsAsText,
 } from '../../../src/core/time.ts'
 import { arg, describeArg, formatSize, parseSize } from '../../../src/core/values/args.ts'
+import { anyCharacter } from '../../any-character.ts'
 
 const KiB = 1024
 
@@ -44,7 +45,7 @@ describe('sizes', () => {
   })
 
   test('never throws', () => {
-    fc.assert(fc.property(fc.string({ unit: 'binary' }), (text) => void parseSize(text, 'G')))
+    fc.assert(fc.property(fc.string({ unit: anyCharacter }), (text) => void parseSize(text, 'G')))
   })
 })
 

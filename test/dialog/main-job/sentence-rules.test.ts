@@ -11,6 +11,8 @@ let alert: Site
 
 beforeAll(async () => {
   ;[office, alert] = await Promise.all([openSite('office'), openSite('alert')])
+  // A request for the dead node would fail only after three real seconds.
+  alert.harness.sim.cluster.clock.pause = async () => {}
 })
 afterAll(() => Promise.all([office.harness.close(), alert.harness.close()]))
 
