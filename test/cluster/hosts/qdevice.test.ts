@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { readCluster } from '../../../src/app/check/read-cluster.ts'
 import { judgeCluster } from '../../../src/app/check/result.ts'
 import { computeQuorum } from '../../../src/cluster/hosts/quorum.ts'
@@ -11,101 +11,31 @@ import { readVoters } from '../../../src/cluster/hosts/voters.ts'
 import { forPeople } from '../../../src/core/message.ts'
 import { injectFault } from '../../../src/features/drills/job/inject-fault.ts'
 import { requireSpareVotes } from '../../../src/features/updates/cluster-checks.ts'
-import { createProxmox, type ProxmoxOptions } from '../../../src/proxmox/client.ts'
 import { KnownNodes, KnownNodesFile } from '../../../src/proxmox/http/known-nodes.ts'
 import { QdeviceMemory } from '../../../src/proxmox/http/qdevice-memory.ts'
 import type { Proxmox } from '../../../src/proxmox/port.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { splitNetwork } from '../../../src/simulator/faults/node-faults.ts'
-import { isQuorate, nodeByName, type SimNode } from '../../../src/simulator/model/model.ts'
 import { changeQdevice } from '../../../src/simulator/model/qdevice.ts'
-import { rewindCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
-import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
+import { strings } from '../../commands/fixtures/harness.ts'
 import { until } from '../../until.ts'
+import {
+  basicCases,
+  expectTruePrediction,
+  harness,
+  node,
+  say,
+  startProcess,
+  textOf,
+  useQdevicePair,
+} from './qdevice-pair.ts'
 
-let harness: CommandHarness
-let healthy: Buffer
+useQdevicePair()
 
-beforeAll(async () => {
-  harness = await CommandHarness.open({ scenario: 'pair', speed: 0 })
-  await harness.sim.cluster.clock.advance(60)
-  healthy = saveCluster(harness.sim)
-})
-beforeEach(() => rewindCluster(harness.sim, healthy))
-afterAll(() => harness.close())
-
-const node = (name: string): SimNode => nodeByName(harness.sim.cluster, name)!
-const say = (line: string) => harness.say(line, 'admin')
-const textOf = async (line: string): Promise<string> => JSON.stringify(await say(line))
-
-/** Gives the commands the client of a process that has just started. */
-function startProcess(options: Partial<ProxmoxOptions> = {}): Proxmox {
-  const { endpoints, readToken: token, ca } = harness.sim
-  const client = createProxmox({ cluster: 'main', endpoints, auth: { token }, tls: { ca }, ...options })
-  harness.services.clusters.get = () => client
-  onTestFinished(() => client.close())
-  return client
-}
-
-const services = ['connected', 'disconnected', 'ended'] as const
-const losses = [
-  { lost: 'pve1', survivor: 'pve2', vmid: 100 },
-  { lost: 'pve2', survivor: 'pve1', vmid: 101 },
-]
-const cases = ['up', 'down']
-  .flatMap((server) => services.flatMap((pve1) => services.map((pve2) => ({ server, pve1, pve2 }))))
-  // Without the server, a service that runs is disconnected anyway.
-  .filter(({ server, pve1, pve2 }) => server === 'up' || ![pve1, pve2].includes('disconnected'))
-  .flatMap((state) => losses.map((loss) => ({ ...state, ...loss })))
-
-test.each(cases)(
+test.each(basicCases)(
   'impact and drill are right about $lost with server $server, pve1 $pve1, pve2 $pve2',
-  async ({ server, pve1, pve2, lost, survivor, vmid }) => {
-    if (server === 'down') changeQdevice(node('pve1'), 'qnetd-ended')
-    if (pve1 !== 'connected') changeQdevice(node('pve1'), `qdevice-${pve1}`)
-    if (pve2 !== 'connected') changeQdevice(node('pve2'), `qdevice-${pve2}`)
-
-    const answers = []
-    for (const endpoints of [harness.sim.endpoints, harness.sim.endpoints.toReversed()]) {
-      startProcess({ endpoints })
-      answers.push({ impact: await say(`impact ${lost}`), drill: await say(`drill run ${lost} accept:chatops`) })
-    }
-
-    const { cluster } = harness.sim
-    const { bootedAt } = node(survivor)
-    cutPower(cluster, node(lost))
-    await cluster.clock.advance(240)
-    const isRecovered = node(survivor).processes.has(vmid)
-    expect(isRecovered).toBe(server === 'up' && (survivor === 'pve1' ? pve1 : pve2) === 'connected')
-    expect(isQuorate(cluster, node(survivor)) && node(survivor).bootedAt === bootedAt).toBe(isRecovered)
-
-    for (const { impact, drill } of answers) {
-      const [, outcome] = impact.table!.rows.find(([guest]) => guest!.includes(`:${vmid}`))!
-      expect(outcome!.includes(`restarts on ${survivor}`)).toBe(isRecovered)
-      expect(/quorum/i.test(impact.title)).toBe(!isRecovered)
-      expect(JSON.stringify(drill).includes(`Without ${lost} the cluster has no quorum`)).toBe(!isRecovered)
-      expect(JSON.stringify(impact).includes(`HA would reset ${survivor} too`)).toBe(!isRecovered)
-      expect(impact.text!.includes('drill plan')).toBe(isRecovered)
-      expect(drill.error === undefined).toBe(isRecovered)
-    }
-  },
+  expectTruePrediction,
 )
-
-describe.each(losses)('with the service ended on $survivor', ({ lost, survivor }) => {
-  test('every card about votes names the node and the service', async () => {
-    changeQdevice(node(survivor), 'qdevice-ended')
-    startProcess()
-    const health = await textOf('health votes')
-    expect(health).toContain(`${survivor} has lost the QDevice`)
-    expect(health).not.toMatch(/third node|Hide for good/)
-
-    const finding = `corosync-qdevice is not running on ${survivor}`
-    expect(await say('status')).toMatchObject({ state: 'warning', title: expect.stringContaining(finding) })
-    const lines = ['quorum', 'impact', 'cluster info', 'doctor', `why ${survivor}`, `node status ${survivor}`]
-    for (const line of [...lines, `node shutdown ${lost}`]) expect(await textOf(line), line).toContain(finding)
-    expect((await say(`node update ${lost}`)).error?.code).toBe('update-loses-quorum')
-  })
-})
 
 test('a drill sends nothing if the service has ended since its checks', async () => {
   changeQdevice(node('pve2'), 'qdevice-ended')

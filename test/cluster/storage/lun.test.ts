@@ -1,134 +1,26 @@
-import { writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import type { Volume } from '../../../src/simulator/model/storages.ts'
-import { TestInstallation } from '../../fixtures/test-installation.ts'
-import { Channel, fieldOf } from '../guests/installation.ts'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { fieldOf } from '../guests/installation.ts'
+import {
+  base,
+  byBlueprint,
+  byCommand,
+  channel,
+  connectLun,
+  connectLunInUse,
+  installation,
+  sections,
+  testLvmOnLun,
+  useLunSite,
+} from './lun-site.ts'
 
-const size = 60 * 1024 ** 3
-const portal = '172.16.1.30'
-const target = 'iqn.2001-05.com.example:new'
-const base = 'array:0.0.1.scsi-36001'
+useLunSite()
 
-let installation: TestInstallation
-let channel: Channel
+describe('LVM on a LUN, by command', () => testLvmOnLun(byCommand))
 
-beforeAll(async () => {
-  installation = await TestInstallation.start({ speed: 50 })
-  const settings = { blueprints: installation.folder, roles: [{ role: 'admin', who: ['web:admin', 'web:operator'] }] }
-  await installation.localWorker('lun', settings, { tempo: 10 })
-  channel = new Channel(await installation.bot('lun', settings))
-})
-afterAll(() => installation.close())
-
-const sections = () => installation.sim.cluster.nodes[0]!.config.storages
-
-/** Two arrays with one LUN each, of the same size. The other one has the group `vg_old`. */
-function connectLun(holds: Volume['holds']): Volume {
-  const { shared } = installation.sim.cluster
-  const connect = (storage: string, iqn: string, held: Volume['holds'] = {}) => {
-    const lun: Volume = { name: '0.0.1.scsi-36001', content: 'images', format: 'raw', size, ctime: 0, holds: held }
-    shared.set(`iscsi:${portal}:${iqn}`, { total: size, baseUsed: 0, volumes: [lun] })
-    if (held.vg) shared.set(`lvm:${held.vg}`, { total: size, baseUsed: 0, volumes: [] })
-    const options = { portal, target: iqn }
-    sections().set(storage, { storage, type: 'iscsi', content: ['none'], shared: true, disable: false, options })
-    return lun
-  }
-
-  sections().delete('data')
-  shared.delete('lvm:vg_data')
-  connect('old', 'iqn.2001-05.com.example:old', { vg: 'vg_old' })
-  return connect('array', target, holds)
-}
-
-function connectLunInUse(vg: string): Volume {
-  const lun = connectLun({ vg })
-  const disk: Volume = { name: 'vm-700-disk-0', content: 'images', format: 'raw', size: 1024, ctime: 0 }
-  installation.sim.cluster.shared.get(`lvm:${vg}`)!.volumes.push({ ...disk, isAutoactivated: true })
-  return lun
-}
-
-const byCommand = (vg: string, wipe: boolean) =>
-  channel.type(`storage add data type:lvm vg:${vg} base:${base} wipe:${wipe}`)
-
-async function byBlueprint(vg: string, wipe: boolean) {
-  const storage = [
-    { id: 'array', type: 'iscsi', portal, target },
-    { id: 'data', type: 'lvm', base, vg, wipe },
-  ]
-  await writeFile(join(installation.folder, 'site.yaml'), JSON.stringify({ storage }))
-  return channel.type('blueprint apply site')
-}
-
-function byBlueprintWithArray(vg: string, wipe: boolean) {
-  sections().delete('array')
-  return byBlueprint(vg, wipe)
-}
-
-const foreignContents: [string, Volume['holds']][] = [
-  ['nothing', {}],
-  ['a partition table', { partitionTable: 'dos' }],
-  ['a file system', { filesystem: 'ext4' }],
-  ['another group', { vg: 'vg_other' }],
-]
-
-describe.each([
-  ['by command', byCommand],
-  ['by blueprint', byBlueprint],
-  ['by a blueprint that also adds the array', byBlueprintWithArray],
-])('LVM on a LUN, %s', (_, add) => {
-  test.each(foreignContents)('without wipe, a new group on a LUN with %s is refused', async (_, holds) => {
-    const lun = connectLun(holds)
-    const card = await add('vg_data', false)
-    expect(card.error?.says).toContain('may contain data')
-    expect(lun.isOverwritten).toBeUndefined()
-    expect(sections().has('data')).toBe(false)
-  })
-
-  test.each(foreignContents)('a group that exists elsewhere leaves a LUN with %s untouched', async (_, holds) => {
-    const lun = connectLun(holds)
-    const card = await add('vg_old', false)
-    expect(card.error).toBeUndefined()
-    expect(lun.isOverwritten).toBeUndefined()
-    expect(sections().get('data')?.options).toEqual({ vgname: 'vg_old' })
-  })
-
-  test.each([false, true])('a LUN with this group keeps it (wipe: %s)', async (wipe) => {
-    const lun = connectLun({ vg: 'vg_data' })
-    expect(await add('vg_data', wipe)).toMatchObject({ state: 'ok' })
-    expect(lun.isOverwritten).toBeUndefined()
-    expect(sections().get('data')).toMatchObject({ shared: true })
-  })
-
-  test('a group in use is added, although Proxmox does not list its LUN', async () => {
-    const lun = connectLunInUse('vg_data')
-    expect(await add('vg_data', false)).toMatchObject({ state: 'ok' })
-    expect(lun.isOverwritten).toBeUndefined()
-    expect(sections().get('data')).toMatchObject({ shared: true })
-  })
-
-  test('with wipe, an empty LUN gets the group although another group has its size', async () => {
-    const lun = connectLun({})
-    expect((await add('vg_data', true)).error).toBeUndefined()
-    expect(lun).toMatchObject({ isOverwritten: true, holds: { vg: 'vg_data' } })
-  })
-
-  test('with wipe, a LUN of another group is still refused', async () => {
-    const lun = connectLun({ vg: 'vg_other' })
-    const card = await add('vg_data', true)
-    expect(card.error?.says).toContain('vg_other')
-    expect(fieldOf(card, 'Left on the cluster')).not.toContain('overwritten')
-    expect(lun.isOverwritten).toBeUndefined()
-  })
-
-  test('with wipe, a failure on a file system says what was written, and names wipefs', async () => {
-    const lun = connectLun({ filesystem: 'ext4' })
-    const card = await add('vg_data', true)
-    expect(lun.isOverwritten).toBe(true)
-    expect(card.fields?.map(({ value }) => value)).not.toContain('running')
-    expect(card.error?.hint).toContain('wipefs --all /dev/disk/by-id/scsi-36001')
-    expect(fieldOf(card, 'Left on the cluster')).toContain(`The first sector of the LUN ${base} is overwritten`)
-  })
+test('without wipe, a blueprint does not erase a LUN either', async () => {
+  const lun = connectLun({ filesystem: 'ext4' })
+  expect((await byBlueprint('vg_data', false)).error?.says).toContain('may contain data')
+  expect(lun.isOverwritten).toBeUndefined()
 })
 
 test('a LUN in use is not called missing, nor its array empty', async () => {
@@ -170,19 +62,4 @@ test('a group that was added without its LUN is named before the array is taken 
     expect(JSON.stringify(card)).toMatch(/group of data may be on a LUN of array[^"]*debian-12-template \(9000\)/)
   }
   expect(fieldOf(await channel.type('impact storage:array'), 'Assumed to fail with it (LUN unknown)')).toContain('data')
-})
-
-test('an export with root_squash is named as the cause, and so is the mount that stays', async () => {
-  const squashed = { total: size, baseUsed: 0, volumes: [], squashesRoot: true }
-  installation.sim.cluster.shared.set('nfs:172.16.1.20:/squashed', squashed)
-  const card = await channel.type('storage add sq type:nfs server:172.16.1.20 export:/squashed')
-  expect(card.error?.hint).toContain('no_root_squash')
-  expect(fieldOf(card, 'Left on the cluster')).toContain('/mnt/pve/sq')
-})
-
-test('adding an existing group a second time changes nothing', async () => {
-  connectLun({ vg: 'vg_data' })
-  await byCommand('vg_data', false)
-  expect((await byCommand('vg_data', false)).title).toContain('already exists with these settings')
-  expect((await byBlueprint('vg_data', false)).title).toContain('nothing to do')
 })

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest'
+import { bootLimitMs } from '../../../src/core/evidence/node-boot.ts'
 import { drawBootGaps } from '../../fixtures/boot-gaps.ts'
 import { isWholeRun } from '../../sample.ts'
 import { cutAndAcknowledge, expectPowerCutToPageOnce, listAlerts, openSite } from './booting-site.ts'
 
 const seeds = Array.from({ length: isWholeRun ? 12 : 3 }, (_, index) => index + 3)
 
-test.each(seeds)('a power cut pages once, and the guests end as they began (seed %i)', expectPowerCutToPageOnce)
+test.each([2, ...seeds])('a power cut pages once, and the guests end as they began (seed %i)', expectPowerCutToPageOnce)
 
 test.each(seeds.slice(0, 5))('a power cut of all nodes pages once (seed %i)', async (seed) => {
   const lab = await openSite('pve3')
@@ -68,4 +69,38 @@ test('a boot that loses power while it starts the guests does not count as the e
   lab.apply('powerOn', 'pve3')
   await lab.pass(480)
   expect(listAlerts(lab)).toEqual(['node pve3: resolved, 1'])
+})
+
+test.each(['api', 'ha', 'startall'])('a boot that never reaches its stage %s pages again', async (stage) => {
+  const lab = await openSite('pve3', 15)
+  lab.sim.bootGaps = { [stage]: Number.POSITIVE_INFINITY }
+  await cutAndAcknowledge(lab, 'pve3')
+  lab.apply('powerOn', 'pve3')
+
+  await lab.pass(bootLimitMs / 1000)
+  expect(listAlerts(lab)).toEqual(['node pve3: acknowledged, 1'])
+  expect(JSON.stringify(lab.card())).toContain('pve3 is still booting.')
+
+  await lab.pass(120)
+  expect(listAlerts(lab)).toEqual(['node pve3: open, 2'])
+  expect(JSON.stringify(lab.card())).toContain('pve3 has not finished booting')
+
+  lab.sim.bootGaps = {}
+  await lab.pass(300)
+  expect(listAlerts(lab)).toEqual(['node pve3: resolved, 2'])
+})
+
+test('a VM that fails back to a node whose API is not up yet is not called down', async () => {
+  const lab = await openSite('pve3')
+  await cutAndAcknowledge(lab, 'pve3')
+  await lab.pass(300)
+
+  const states = new Set<string | undefined>()
+  lab.afterPoll = () => void states.add(lab.incidents[0]!.affected.find(({ guest }) => guest === 'vm:100')?.state)
+  lab.sim.bootGaps = { api: 180 }
+  lab.apply('powerOn', 'pve3')
+  await lab.pass(400)
+
+  expect(lab.runningOn(100)?.name).toBe('pve3')
+  expect([...states]).toEqual(['running'])
 })

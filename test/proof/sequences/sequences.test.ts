@@ -1,4 +1,4 @@
-/** A sample of `npm run proof -- sequences`. */
+/** A sample of `npm run proof -- sequences`. found.long.test.ts plays four more seeds. */
 import { afterAll, expect, test } from 'vitest'
 import { playSeed } from './play.ts'
 import { openSite } from './trial.ts'
@@ -6,9 +6,8 @@ import { openSite } from './trial.ts'
 const site = await openSite()
 afterAll(() => site.installation.close())
 
-const firstSeed = Number(process.env.PROOF_SEED ?? 1)
-const seeds = [0, 1, 2, 3, 4].map((offset) => firstSeed + offset)
+const seed = Number(process.env.PROOF_SEED ?? 1)
 
-test.for(seeds)('related commands end as they do one by one, and the answers are true: seed %i', async (seed) => {
+test(`related commands end as they do one by one, and the answers are true: seed ${seed}`, async () => {
   expect(await playSeed(site, seed)).toEqual([])
 })

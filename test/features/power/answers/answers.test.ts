@@ -1,52 +1,10 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { Unavailable } from '../../../../src/core/errors.ts'
-import { forPeople, type Message } from '../../../../src/core/message.ts'
-import { postBrief } from '../../../../src/features/health/brief.ts'
+import { describe, expect, test } from 'vitest'
 import { abortShortcut } from '../../../../src/features/power/answers/countdown-words.ts'
-import type { Outage } from '../../../../src/features/power/ups/outage.ts'
-import { CommandHarness } from '../../../commands/fixtures/harness.ts'
-import { until } from '../../../until.ts'
+import { beginCountdown, harness, useSiteOnBattery } from './site-on-battery.ts'
 
-const onMains = { state: 'read', source: 'mains', isBatteryLow: false, runtimeSeconds: 540 } as const
-const onBattery = { ...onMains, source: 'battery' } as const
-const cutTitle = 'Power failure: main runs on battery, about 9 min left'
-
-let harness: CommandHarness
-
-beforeAll(async () => {
-  harness = await CommandHarness.open()
-})
-afterAll(() => harness.close())
-
-beforeEach(() => {
-  const { power, services, proxmox } = harness
-  power.ups = onBattery
-  power.upsState = { version: 0 }
-  power.readUps = async () => power.ups
-  Object.assign(services, { clusterNames: ['main'], clusters: { names: ['main'], get: () => proxmox } })
-})
-
-function beginCountdown(): void {
-  const countdown = { state: 'running', endsAtMs: Date.now() + 600_000 }
-  const outage = { stage: 'counting', status: onBattery, readAtMs: Date.now(), countdown }
-  harness.power.upsState.outage = outage as unknown as Outage
-}
-
-function expectCountdown(card: Message): void {
-  expect(forPeople(card).text).toMatch(/^Quorum shuts the cluster down in \d+ min/)
-  expect(card.actions?.[0]).toMatchObject({ label: 'Abort', line: 'cluster abort' })
-}
+useSiteOnBattery()
 
 describe('on battery', () => {
-  test.each(['status', 'down', 'health', 'why pve1', 'anything broken?'])('%s leads with the cut', async (line) => {
-    const first = await harness.say(line, 'viewer')
-    expect(first).toMatchObject({ title: cutTitle, state: 'failed' })
-    expect(JSON.stringify(forPeople(first))).not.toMatch(/healthy|No failure|Nothing to do|Abort/)
-
-    beginCountdown()
-    expectCountdown(await harness.say(line))
-  })
-
   test.each([
     'se fue la luz?',
     'hay luz?',
@@ -77,64 +35,10 @@ describe('on battery', () => {
     expect(card.actions?.[0]?.line).toMatch(/^cluster abort/)
   })
 
-  test('the brief leads with the cut', async () => {
-    const brief = { cluster: 'main', target: 'web:ops', when: '', cronPattern: '', language: 'en', tz: 'UTC' } as const
-    await postBrief(harness.services, brief, 'run')
-
-    expect([...harness.outbox.cards.values()].at(-1)?.message).toMatchObject({ title: cutTitle, state: 'failed' })
-  })
-
-  test('the countdown is shown while Proxmox is awaited, and when it does not answer', async () => {
-    beginCountdown()
-    const cardCount = harness.outbox.keys.length
-    const waiting = until(async () => harness.outbox.findCardAfter(cardCount), 'the card that waits')
-    const resources = () =>
-      waiting.then(() => Promise.reject(new Unavailable('proxmox-slow', { service: 'Proxmox main' })))
-    harness.services.clusters.get = () => ({ ...harness.reader, resources })
-
-    const card = await harness.say('status')
-    expect(card).toMatchObject({ title: cutTitle, error: { code: 'proxmox-slow' } })
-    expectCountdown(card)
-    expectCountdown((await waiting).message)
-  })
-
-  test('with several clusters, the question which one is meant leads with the cut', async () => {
-    beginCountdown()
-    Object.assign(harness.services, { clusterNames: ['north', 'main'] })
-    Object.assign(harness.power, { readUps: async (cluster: string) => (cluster === 'main' ? onBattery : onMains) })
-
-    const card = await harness.say('anything broken?')
-    expect(card).toMatchObject({ title: cutTitle, error: { code: 'which-cluster' } })
-    expect(card.actions?.[0]?.line).toBe('cluster abort cluster:main')
-  })
-
   test.each(['status', 'abort'])('somebody without a role learns nothing from %s', async (line) => {
     beginCountdown()
     expect(JSON.stringify(await harness.say(line, 'stranger'))).not.toMatch(/battery|cluster abort/)
   })
-})
-
-test('a healthy UPS adds nothing, and a worn one is named', async () => {
-  harness.power.ups = onMains
-  const healthy = await harness.say('down')
-  expect(healthy.state).toBe('ok')
-  expect(JSON.stringify(healthy)).not.toContain('UPS')
-
-  harness.power.ups = { ...onMains, warnings: [{ kind: 'replace-battery' }] }
-  const worn = forPeople(await harness.say('down'))
-  expect(worn).toMatchObject({ state: 'warning', title: 'Cluster main: its UPS needs attention' })
-  expect(worn.fields?.at(-1)?.value).toContain('worn out')
-})
-
-test('a UPS that never answers is named and not awaited, and its silence ends no cut', async () => {
-  harness.power.readUps = () => new Promise(() => {})
-  harness.power.upsState.silence = { firstAtMs: 0, sinceMs: 0, fault: 'unreachable', phase: 'alerted' }
-  expect((await harness.say('down')).title).toBe('Cluster main: the state of its UPS is unknown')
-
-  beginCountdown()
-  const card = await harness.say('down')
-  expect(card.title).toBe('Power failure: main was on battery, and its UPS no longer answers')
-  expectCountdown(card)
 })
 
 test('many words ask for an abort', () => {

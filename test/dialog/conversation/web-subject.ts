@@ -1,0 +1,12 @@
+/** What a conversation remembers after "is web in ha?". */
+
+export const subject = {
+  guests: ['web'],
+  nodes: [],
+  said: 'is web in ha?',
+  hosts: ['pve1'],
+  list: ['web', 'db'],
+  isGone: false,
+  hasOtherObject: false,
+  isReplaced: async () => false,
+}

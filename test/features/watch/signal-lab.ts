@@ -1,0 +1,30 @@
+/** A watched cluster whose guests are asked by agents and probes. */
+import { findSilentGuests } from '../../../src/features/health/checks/silent-guests.ts'
+import type { OncallMaintenanceWindow } from '../../../src/features/incidents/oncall/oncall.ts'
+import { describeSignalCoverage } from '../../../src/features/watch/signals/describe.ts'
+import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
+import { OutageLab } from '../incidents/outage-lab.ts'
+
+export const path = '/nodes/pve1/qemu/100'
+export const reportSeconds = 240
+
+/** VM 100 and VM 101 run on pve1 with an agent. */
+export async function startLab(probed: number[], prepare: (lab: OutageLab) => void = () => {}): Promise<OutageLab> {
+  const lab = await OutageLab.start({ nodeCount: 3, guests: [], probed, pollSeconds: 6 })
+  for (const vmid of [100, 101]) {
+    addGuest(lab.sim, { vmid, name: `app${vmid}`, node: 'pve1', state: 'running', keys: { agent: '1' } })
+  }
+  prepare(lab)
+  await lab.pass(60)
+  return lab
+}
+
+export const listKinds = ({ events }: OutageLab): string[] => events.map(({ kind }) => kind)
+export const listFindings = (lab: OutageLab): string[] => findSilentGuests(lab.signals, 'main').map(({ kind }) => kind)
+export const describeCoverage = ({ signals }: OutageLab): string =>
+  describeSignalCoverage(signals, { language: 'en', tz: 'UTC' }).join(' ')
+
+export function openWindow(lab: OutageLab, subject: Partial<OncallMaintenanceWindow>): void {
+  const window = { id: 'w1', cluster: 'main', from: lab.now(), until: lab.now() + 3600_000, ...subject }
+  lab.windows = [window as OncallMaintenanceWindow]
+}

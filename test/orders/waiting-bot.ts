@@ -1,0 +1,59 @@
+/** A real bot with the VMs web1 and db1. Its jobs stay unfinished until a test calls `withWorker`. */
+import { afterAll, afterEach, beforeAll } from 'vitest'
+import { answerCardKey } from '../../src/core/cards/card-keys.ts'
+import type { Message } from '../../src/core/message.ts'
+import { type LocalBot, TestInstallation, until } from '../fixtures/test-installation.ts'
+import { isAnswer } from '../fixtures/web-chat.ts'
+
+export const prefix = 'waiting'
+export let installation: TestInstallation
+export let bot: LocalBot
+
+export const create = (name: string) => `vm create ${name} node:pve1 iso:debian-12.iso disk:1G`
+export const listAnswers = async () => (await bot.messages()).filter(isAnswer)
+export const cardIn = async (card: string, ...states: Message['state'][]) =>
+  (await bot.card(({ state }, { id }) => id === card && states.includes(state), states.join(' or '))).message
+
+export async function type(line: string, user = 'operator', language?: string) {
+  const id = await bot.ask(user, line, 'general', language)
+  return { id, ...(await cardIn(id, 'queued', 'waiting', 'refused', 'ok', 'info', 'warning')) }
+}
+
+/** Returns the cards in the order of the lines. */
+export async function paste(lines: string[], user = 'operator') {
+  const event = await bot.say(user, lines.map((line) => `/pve ${line}`).join('\n'))
+  const events = lines.map((_, i) => (i === 0 ? event : `${event}#${i + 1}`))
+  return events.map((one) => answerCardKey({ event: one }, { hash: (value) => installation.recordCrypto.name(value) }))
+}
+
+export async function withWorker(work: () => Promise<unknown>) {
+  const worker = await installation.localWorker(prefix, {}, { tempo: 10 })
+  await work().finally(() => worker.close())
+}
+
+export async function restartBot(settings: object): Promise<void> {
+  await bot.close()
+  bot = await installation.bot(prefix, settings)
+}
+
+/** Call it at the top of a test file. Its hooks set the variables above, and close what they have opened. */
+export function useWaitingBot(): void {
+  beforeAll(async () => {
+    installation = await TestInstallation.start({ speed: 100 })
+    bot = await installation.bot(prefix)
+    const cards = [
+      await type(`${create('web1')} vmid:100 start:true tags:web`),
+      await type(`${create('db1')} vmid:101`),
+    ]
+    await withWorker(() => Promise.all(cards.map(({ id }) => cardIn(id, 'ok'))))
+  })
+
+  afterEach(async () => {
+    const listOpen = async () =>
+      (await listAnswers()).filter(({ message }) => ['queued', 'waiting'].includes(message.state))
+    for (const { id } of (await listOpen()).reverse()) await bot.click('admin', id, 'cancel')
+    await until(async () => (await listOpen()).length === 0, 'the end of all work')
+  })
+
+  afterAll(() => installation.close())
+}
