@@ -8,8 +8,8 @@
  * quorum, finds that the others have it, and sends the reads there. A "side" is a node together with those that it
  * still reaches.
  *
- * A read does not wait for the check, but is sent together with it. Its answer is held back, and counts only if it came from
- * the node that the check has found to have quorum. Otherwise it is read again.
+ * The check asks for the cluster's status, at most every two seconds. To save a round trip, a read is sent in parallel
+ * with the check. Its answer counts only if it comes from the node that passed the check; otherwise the read is repeated.
  */
 import { bestEffort } from '../core/observed.ts'
 import { Unreachable } from './errors/errors.ts'
@@ -34,89 +34,89 @@ const clusterCalls = [
 
 /** How long the result of a check is valid. */
 const validForMs = 2_000
-/** For this long after no other node has answered, they are asked without waiting for them. */
+/** After all other nodes have failed to answer, checks do not wait for their timeouts again for this long. */
 const knownDeadForMs = 60_000
 
-/** Whom to ask about the cluster. `prefer` is set only if no node has quorum. */
+/** Whom to ask about the cluster. `avoid` is set if the checked node has no quorum, and `prefer` only if no node has. */
 type Route = Pick<CallOptions, 'avoid' | 'prefer'>
 
 type Read = (options?: CallOptions) => Promise<unknown>
 
-interface Check {
-  atMs: number
-  route: Promise<Route>
-  hasEnded: boolean
-  /** Where the first status came from. Absent until then, and if no node has answered. */
-  endpoint?: string
+interface CheckResult {
+  route: Route
+  /** The address of the node that was checked, unless no node has answered. */
+  endpoint: string | undefined
 }
 
-/**
- * A client that asks another node if the first one has no quorum, because that one would show old data and the other nodes
- * as offline. If no node has quorum, the same one is asked every time. Costs one more request every two seconds.
- */
+/** Wraps the `clusterCalls` of a client. A caller that chooses its own node with `avoid` or `prefer` skips the check. */
 export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
-  let lastCheck: Check | undefined
+  let lastCheck: { atMs: number; result: Promise<CheckResult> } | undefined
+  const pendingChecks = new Set<Promise<CheckResult>>()
   let othersDeadUntilMs = 0
+  /** Lets a card warn that it shows the view of a node without quorum. */
   let lastRead: { atMs: number; nodeWithoutQuorum: string | undefined } | undefined
-
-  function findOrStartCheck(): Check {
-    if (lastCheck && now() - lastCheck.atMs < validForMs) return lastCheck
-
-    const finding = findRoute((endpoint) => {
-      check.endpoint = endpoint
-    })
-    const route = bestEffort(finding, 'the call reports its own failure', {}).finally(() => {
-      check.hasEnded = true
-    })
-    const check: Check = { atMs: now(), route, hasEnded: false }
-    lastCheck = check
-    return check
-  }
-
-  async function awaitRoute(check: Check): Promise<Route> {
-    const route = await check.route
-    lastRead = { atMs: now(), nodeWithoutQuorum: route.prefer }
-    return route
-  }
 
   async function readChecked(read: Read, options?: CallOptions): Promise<unknown> {
     const check = findOrStartCheck()
+    // If no node had quorum at the last read, a parallel read would most likely be discarded.
     const wasWithoutQuorum = lastRead?.nodeWithoutQuorum !== undefined
-    if (check.hasEnded || wasWithoutQuorum) return read({ ...options, ...(await awaitRoute(check)) })
+    if (pendingChecks.has(check) && !wasWithoutQuorum) return readDuringCheck(check, read, options)
 
-    const answeredAt: string[] = []
-    let hasGivenUpFirst = false
-    const earlyAnswer = read({ ...options, onAnswer: (endpoint) => answeredAt.push(endpoint) })
-    const earlyEnd = earlyAnswer.catch((error) => {
-      hasGivenUpFirst = error instanceof Unreachable && !check.hasEnded
-    })
-
-    const route = await awaitRoute(check)
-    if (route.avoid) return read({ ...options, ...route })
-    if (check.endpoint === undefined) return earlyAnswer
-
-    // A read with a short limit may have spent it on a dead node, which the check has got past since.
-    await earlyEnd
-    const isChecked = answeredAt.every((endpoint) => endpoint === check.endpoint)
-    return isChecked && !hasGivenUpFirst ? earlyAnswer : read(options)
+    const { route } = await awaitCheck(check)
+    return read({ ...options, ...route })
   }
 
-  async function findRoute(onAnswer: (endpoint: string) => void): Promise<Route> {
-    const firstStatus = await proxmox.clusterStatus({ onAnswer })
-    if (firstStatus.cluster?.quorate !== false) {
+  async function readDuringCheck(check: Promise<CheckResult>, read: Read, options?: CallOptions): Promise<unknown> {
+    const answeredBy: string[] = []
+    const answer = read({ ...options, onAnswer: (endpoint) => answeredBy.push(endpoint) })
+    const readEnd = answer.then(() => 'read-answered' as const, classifyFailure)
+    const first = await Promise.race([check.then(() => 'check-ended' as const), readEnd])
+
+    const { route, endpoint } = await awaitCheck(check)
+    if (route.avoid) return read({ ...options, ...route })
+    // The check has reached no node, so a second read could do no better.
+    if (endpoint === undefined) return answer
+    // A read with a short timeout may have spent it on a dead node, while the check went on to a live one.
+    if (first === 'read-unreachable') return read(options)
+
+    // After a failover, the answer may come from a node whose quorum nobody has checked.
+    await readEnd
+    return answeredBy.every((other) => other === endpoint) ? answer : read(options)
+  }
+
+  async function awaitCheck(check: Promise<CheckResult>): Promise<CheckResult> {
+    const result = await check
+    lastRead = { atMs: now(), nodeWithoutQuorum: result.route.prefer }
+    return result
+  }
+
+  function findOrStartCheck(): Promise<CheckResult> {
+    if (lastCheck && now() - lastCheck.atMs < validForMs) return lastCheck.result
+
+    const result: Promise<CheckResult> = runCheck().finally(() => pendingChecks.delete(result))
+    pendingChecks.add(result)
+    lastCheck = { atMs: now(), result }
+    return result
+  }
+
+  async function runCheck(): Promise<CheckResult> {
+    const answeredBy: string[] = []
+    const status = proxmox.clusterStatus({ onAnswer: (endpoint) => answeredBy.push(endpoint) })
+    const route = await bestEffort(status.then(findRoute), 'the call reports its own failure', {})
+    return { route, endpoint: answeredBy.at(-1) }
+  }
+
+  async function findRoute(status: ClusterStatus): Promise<Route> {
+    // A standalone host has no `cluster`, and needs no quorum.
+    if (status.cluster?.quorate !== false) {
       othersDeadUntilMs = 0
       return {}
     }
 
+    // Dead nodes are still asked in the background, so that the next check knows when one is back.
     const areOthersKnownDead = now() < othersDeadUntilMs
-    const otherStatuses = askOtherNodes(listSide(firstStatus))
-    const others = areOthersKnownDead ? [] : await otherStatuses
-
-    const hasQuorumElsewhere = others.some(({ cluster }) => cluster?.quorate)
-    if (!hasQuorumElsewhere) return routeToLargestSide([firstStatus, ...others.filter(({ cluster }) => cluster)])
-
-    const minorities = [firstStatus, ...others.filter(({ cluster }) => !cluster?.quorate)]
-    return { avoid: minorities.flatMap(listSide) }
+    const otherStatuses = askOtherNodes(listSide(status))
+    return chooseRoute(areOthersKnownDead ? [status] : [status, ...(await otherStatuses)])
   }
 
   async function askOtherNodes(localSide: readonly string[]): Promise<ClusterStatus[]> {
@@ -137,15 +137,22 @@ export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
   return { ...proxmox, ...checkedCalls, nodeReadWithoutQuorum }
 }
 
+const classifyFailure = (error: unknown) => (error instanceof Unreachable ? 'read-unreachable' : 'read-failed')
+
 /** The node that answered and those that it reaches, by name. */
 function listSide({ members }: ClusterStatus): string[] {
   const side = members.filter(({ local, online }) => local || online)
   return side.map(({ name }) => name).sort(compareNames)
 }
 
-/** Among sides of one size the names decide, so the choice does not depend on which node has answered first. */
-function routeToLargestSide(statuses: readonly ClusterStatus[]): Route {
-  const sides = statuses.map(listSide).sort((a, b) => b.length - a.length || compareNames(a.join(), b.join()))
+/** Routes reads to the side with quorum, or else to the largest side. */
+function chooseRoute(statuses: readonly ClusterStatus[]): Route {
+  const withoutQuorum = statuses.filter(({ cluster }) => !cluster?.quorate)
+  if (withoutQuorum.length < statuses.length) return { avoid: withoutQuorum.flatMap(listSide) }
+
+  // Names break a tie, so that cards do not flip between two views depending on which node answers first.
+  const sides = statuses.filter(({ cluster }) => cluster).map(listSide)
+  sides.sort((a, b) => b.length - a.length || compareNames(a.join(), b.join()))
   const largest = sides[0]!
   return { prefer: largest[0]!, avoid: sides.flat().filter((name) => !largest.includes(name)) }
 }

@@ -28,7 +28,7 @@ async function follow(upid: Upid): Promise<TaskState[]> {
   const states: TaskState[] = []
   await new Promise<void>((done, failed) => {
     const board: TaskBoard = {
-      lead: async () => true,
+      acquireLease: async () => true,
       tracked: async () => [{ upid, wantsLog: true }],
       onTracked: () => () => {},
       async publish(_, state) {

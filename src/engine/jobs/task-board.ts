@@ -7,15 +7,10 @@
  */
 import { pause } from '../../core/pause.ts'
 import { redact } from '../../core/redact.ts'
-import type { TaskBoard, TaskState } from '../../proxmox/tasks/task-poller.ts'
+import type { TaskBoard, TaskState, TrackedTask } from '../../proxmox/tasks/task-poller.ts'
 import { capLeaseLua } from '../store/clock-steps.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
-
-interface Tracked {
-  upid: string
-  wantsLog: boolean
-}
 
 /** KEYS lease; ARGV holder ttlMs. */
 const leaseScript = `
@@ -66,11 +61,11 @@ export class RedisTaskBoard implements TaskBoard {
     })
   }
 
-  async lead(ttlMs: number): Promise<boolean> {
+  async acquireLease(ttlMs: number): Promise<boolean> {
     return (await this.#redis.eval(leaseScript, 1, `${this.#base}:lease`, this.#holder, ttlMs)) === 1
   }
 
-  async tracked(): Promise<Tracked[]> {
+  async tracked(): Promise<TrackedTask[]> {
     const all = await this.#redis.hgetall(`${this.#base}:tracked`)
     return Object.entries(all).map(([upid, wantsLog]) => ({ upid, wantsLog: wantsLog === '1' }))
   }

@@ -1,9 +1,12 @@
 /**
- * The calls for guests: VMs (`qemu` in Proxmox's paths) and containers (`lxc`). Most are the same for both kinds, and
- * the methods hide the differences, such as `move_disk` and `move_volume`.
+ * The Proxmox client's methods for guests: VMs (`qemu` in Proxmox's paths) and containers (`lxc`). Commands get only
+ * `guestReads`; workers get `guestWrites` too. Each method makes one call, and hides where the two kinds differ.
  *
- * A write that uses `startTask` returns the id of a Proxmox task, which can still fail afterwards. For example,
- * starting a VM that already runs is accepted, and its task then ends with an error.
+ * Properties spell the path: `guestAt(api(), guest).snapshot.$(name).$delete()` sends
+ * `DELETE /nodes/NODE/KIND/VMID/snapshot/NAME`. The helper around a call says what comes back:
+ * - `read` and `parseWritten`: the answer, validated by a schema. An invalid answer to a write throws `OutcomeUnknown`.
+ * - `send`: nothing, as Proxmox has made the change at once.
+ * - `startTask`: the id (UPID) of a task that can still fail. Starting a running VM is accepted, and its task fails.
  */
 import { z } from 'zod'
 import { PveError } from '../errors/errors.ts'
@@ -21,20 +24,20 @@ import {
   SnapshotsReply,
 } from '../replies/guest.ts'
 import { MigrationCheckReply } from '../replies/host.ts'
-import type { GuestRef } from '../replies/resources.ts'
-import { NextIdReply } from '../replies/resources.ts'
+import { type GuestRef, NextIdReply } from '../replies/resources.ts'
 import { UpidReply } from '../replies/task.ts'
 import { type Api, type Client, guestAt, parseWritten, send, startTask } from './api.ts'
 
 const AgentInfoReply = z.object({ result: z.object({}) })
 
+/** `guestAt` has the type of a VM's paths, which lacks those that only containers have. */
 const containerAt = (api: Api, { node, vmid }: GuestRef) => api.nodes.$(node).lxc.$(vmid)
 
 export const guestReads = ({ api, read }: Client) => ({
-  /** The VMs or containers of one node. Unlike `resources`, it has the name of a new guest at once. */
+  /** The VMs or containers of one node. A new guest has its name here at once, while the cluster's list lags. */
   nodeGuests: (node: string, kind: GuestRef['kind'], options?: CallOptions) =>
     read(NodeGuestsReply, api(options).nodes.$(node)[kind].$get()),
-  /** Like `nodeGuests`, with QEMU's own word for each VM. The node asks every VM, and waits 3 s for one that is silent. */
+  /** Like `nodeGuests`, plus QEMU's state, such as `paused`. With `full` the node asks each VM, waiting up to 3 s. */
   nodeVmStates: (node: string, options?: CallOptions) =>
     read(NodeVmStatesReply, api(options).nodes.$(node).qemu.$get({ full: true })),
   guestConfig: (guest: GuestRef, options?: CallOptions) =>
@@ -55,7 +58,7 @@ export const guestReads = ({ api, read }: Client) => ({
   /** Whether the storages of all its disks support snapshots. */
   canSnapshot: (guest: GuestRef, options?: CallOptions) =>
     read(FeatureReply, guestAt(api(options), guest).feature.$get({ feature: 'snapshot' })),
-  /** A VM is asked through its guest agent. If that does not run, Proxmox refuses after 3 s. */
+  /** A VM is asked through its guest agent. If the agent is not running, Proxmox refuses after 3 s. */
   guestAddresses: (guest: GuestRef, options?: CallOptions) =>
     guest.kind === 'lxc'
       ? read(ContainerAddressesReply, containerAt(api(options), guest).interfaces.$get())
@@ -66,11 +69,12 @@ export const guestReads = ({ api, read }: Client) => ({
    */
   pingAgent: (guest: GuestRef, options?: CallOptions) =>
     read(AgentInfoReply, guestAt(api(options), guest).agent.info.$get()),
-  /** The lowest free VMID, or whether the given one is free. It is not reserved. */
+  /** The lowest free VMID, or whether the given one is free. Proxmox reserves nothing, so two callers can get the same. */
   async nextId(vmid?: number, options?: CallOptions): Promise<{ vmid: number; free: boolean }> {
     try {
       return { vmid: await read(NextIdReply, api(options).cluster.nextid.$get({ vmid })), free: true }
     } catch (error) {
+      // Proxmox reports a VMID that is in use as an invalid parameter. Any other failure says nothing about the VMID.
       const isTaken = error instanceof PveError && /already exists/.test(error.fields.vmid ?? '')
       if (vmid !== undefined && isTaken) return { vmid, free: false }
       throw error
@@ -91,7 +95,7 @@ export const guestWrites = ({ api }: Client) => ({
     startTask(guestAt(api(options), guest).migrate.$post(params)),
   updateGuest: (guest: GuestRef, params: Params, options?: CallOptions) =>
     send(guestAt(api(options), guest).config.$put(params)),
-  /** Null for a VM before Proxmox VE 8, which resizes without a task. */
+  /** Returns a UPID, or null for a VM before Proxmox VE 8, which resizes without a task. */
   resizeDisk: (guest: GuestRef, params: Params, options?: CallOptions) =>
     parseWritten(UpidReply.nullish(), guestAt(api(options), guest).resize.$put(params)),
   moveDisk: (guest: GuestRef, disk: string, params: Params, options?: CallOptions) =>
@@ -100,7 +104,7 @@ export const guestWrites = ({ api }: Client) => ({
         ? containerAt(api(options), guest).move_volume.$post({ volume: disk, ...params })
         : guestAt(api(options), guest).move_disk.$post({ disk, ...params }),
     ),
-  /** Starts a task. For a container Proxmox does not say which, so the result is null. */
+  /** Returns a UPID, or null for a container: Proxmox starts a task for it too, but does not return the id. */
   convertToTemplate: (guest: GuestRef, options?: CallOptions) =>
     parseWritten(UpidReply.nullish(), guestAt(api(options), guest).template.$post()),
   createSnapshot: (guest: GuestRef, params: Params, options?: CallOptions) =>

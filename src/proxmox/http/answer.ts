@@ -30,6 +30,13 @@ export function readAnswer(call: Call, answer: HttpResponse, redact: (text: stri
   return { method, path, endpoint: answer.endpoint, data: body.data, total: body.total, changes: body.changes }
 }
 
+/** Whether a node has failed to forward the call to another node before sending any of it, so that a retry is safe. */
+export function wasNotForwarded(call: Call, answer: HttpResponse): boolean {
+  if (answer.status !== 596) return false
+  const { mayHaveTakenEffect, hasProxyTimedOut } = toPveError(call, answer, parseObject(answer.body), (text) => text)
+  return !mayHaveTakenEffect && !hasProxyTimedOut
+}
+
 // The content type is not checked, since proxies may change it.
 function parseObject(text: string): Record<string, unknown> | undefined {
   try {

@@ -1,28 +1,23 @@
 /**
- * The HTTP layer of the Proxmox client: it encodes a call, authenticates it, limits its time and parses the response.
- * transport.ts chooses the node and sends it.
+ * The HTTP layer of the Proxmox client, behind the typed proxy of the package proxmox-api. That package's own engine
+ * retries writes, cannot verify private certificates, and has no failover and no timeout for the body.
  *
- * A write must never take effect twice, so this file repeats a call only once, and only after an answer which proves
- * that nothing happened: 401 for a ticket that has become invalid, or 596 from a node that did not trust the
- * certificate of the node to which it should forward the call.
+ * A call is encoded, gets a deadline and a session (a token or a login ticket), goes to transport.ts, which chooses
+ * the node, and has its response parsed. A heavy read, which can block an API worker of its node, is queued first.
+ *
+ * A write must never take effect twice, so a call is retried at most once, and only if the response proves that nothing
+ * happened: 401 for a ticket that has become invalid, or 596 from a node that could not forward the call.
  */
 import type { ApiRequestable } from 'proxmox-api'
 import type { WebSocket } from 'undici'
-import {
-  BadReply,
-  type Call,
-  type Method,
-  OutcomeUnknown,
-  PveError,
-  TfaRequired,
-  Unreachable,
-} from '../errors/errors.ts'
+import { BadReply, type Call, type Method, OutcomeUnknown, TfaRequired, Unreachable } from '../errors/errors.ts'
 import type { Reply } from '../replies/reply.ts'
-import { readAnswer } from './answer.ts'
+import { readAnswer, wasNotForwarded } from './answer.ts'
 import type { CallOptions } from './call-options.ts'
 import { type Auth, type Credentials, createCredentials, removeSecrets, type Session } from './credentials.ts'
 import { type Deadline, startDeadline } from './deadline.ts'
 import type { Endpoints, Preference } from './endpoints.ts'
+import type { HttpResponse } from './exchange.ts'
 import type { Sharing } from './heavy-reads.ts'
 import { encodeParams } from './params.ts'
 import { escapePath } from './paths.ts'
@@ -45,14 +40,18 @@ export interface EngineOptions {
 
 export type RequestOptions = CallOptions & Preference
 
+interface EncodedCall extends Pick<OutgoingRequest, 'isSlow' | 'isHeavy' | 'repeatable'> {
+  call: Call
+  /** The escaped path, with /api2/json. */
+  url: string
+  /** The URL-encoded parameters. */
+  form: string
+}
+
 const apiPath = '/api2/json'
-/** Delay before a call is repeated that one node could not forward to another. */
+/** For a moment after a join, other nodes do not trust the new node's certificate, and cannot forward calls to it. */
 const forwardRetryMs = 1_000
 
-/**
- * Sends the calls of proxmox-api's typed proxy. It replaces the engine of that package, which repeats writes, cannot verify
- * private certificates, and has no failover and no timeout for the body.
- */
 export class Engine {
   readonly #options: EngineOptions
   readonly #transport: Transport
@@ -75,6 +74,16 @@ export class Engine {
     }
   }
 
+  async openSocket(endpoint: string, pathWithQuery: string, signal?: AbortSignal): Promise<WebSocket> {
+    const session = await this.#credentials.session()
+    return this.#transport.openSocket(`${endpoint}${apiPath}${pathWithQuery}`, session.headers('GET'), signal)
+  }
+
+  close(): Promise<void> {
+    return this.#transport.close()
+  }
+
+  /** @param template the path with placeholders for its ids, by which time-limits.ts lists the slow calls */
   async #request(
     method: string,
     { path, template }: { path: string; template: string },
@@ -90,6 +99,7 @@ export class Engine {
       form: encodeParams(params),
       isSlow: slowCall !== undefined,
       isHeavy: slowCall?.sharing !== undefined,
+      // The transport may resend a repeatable call to another node when its answer is lost.
       repeatable: call.method === 'GET',
     }
 
@@ -100,44 +110,72 @@ export class Engine {
     return this.#sendWithin(limitMs, encodedCall, options)
   }
 
-  /** The caller's signal and time limit end only its wait. `limitMs` counts from the moment at which the read is sent. */
+  /** Several callers may share one read, so a caller's signal and timeout end only its own wait, never the request. */
   async #queueHeavyRead(
     encodedCall: EncodedCall,
     limitMs: number,
     sharing: Sharing,
-    { signal, timeoutMs, wait: kind, ...preference }: RequestOptions,
+    { signal, timeoutMs, wait, ...preference }: RequestOptions,
   ): Promise<Reply> {
     const { cluster, endpoints } = this.#options
-    const { heavyReads } = endpoints
     const { call, url, form } = encodedCall
     const [, , node = ''] = call.path.split('/')
     const send = (): Promise<Reply> => this.#sendWithin(Math.max(limitMs, timeoutMs ?? 0), encodedCall, preference)
     const read = { client: this, url: `${url}?${form}`, send }
-    const wait =
-      timeoutMs === undefined ? kind && endpoints.pace.startSeries(kind, signal) : startDeadline(timeoutMs, signal)
-    if (!wait) return heavyReads.request(node, read, sharing, signal)
+
+    let deadline: Deadline | undefined
+    if (timeoutMs !== undefined) deadline = startDeadline(timeoutMs, signal)
+    else if (wait) deadline = endpoints.pace.startSeries(wait, signal)
 
     try {
-      return await heavyReads.request(node, read, sharing, wait.signal)
+      return await endpoints.heavyReads.request(node, read, sharing, deadline?.signal ?? signal)
     } catch (cause) {
-      const hasTimedOut = wait.signal.aborted && !wait.isCancelled
-      if (!hasTimedOut) throw cause
+      if (!deadline || !hasTimedOut(deadline)) throw cause
       throw new Unreachable(call, cluster, [{ endpoint: endpoints.order(preference)[0]!, cause, timedOut: true }])
     } finally {
-      wait.end()
+      deadline?.end()
     }
   }
 
+  /** One deadline covers the login, the request and its retry. */
   async #sendWithin(limitMs: number, encodedCall: EncodedCall, options: RequestOptions): Promise<Reply> {
-    const deadline = this.#startDeadline(limitMs, encodedCall.call, options)
+    const { call } = encodedCall
+    const deadline = this.#startDeadline(limitMs, call, options)
+    const send = async (session: Session): Promise<HttpResponse> => {
+      const request = buildRequest(encodedCall, session.headers(call.method))
+      const response = await this.#transport.send(request, deadline, options)
+      options.onAnswer?.(response.endpoint)
+      return response
+    }
+
     try {
-      const session = await this.#awaitSession(encodedCall.call, deadline)
-      return await this.#send(session, encodedCall, deadline, options, 'first')
+      const session = await this.#awaitSession(call, deadline)
+      let response = await send(session)
+
+      // Tickets become invalid when the cluster's key changes. `discard` is true only if a new login could help.
+      if (response.status === 401 && this.#credentials.discard(session)) {
+        response = await send(await this.#awaitSession(call, deadline))
+      } else if (wasNotForwarded(call, response) && deadline.remainingMs() > forwardRetryMs) {
+        await deadline.race(new Promise((resolve) => setTimeout(resolve, forwardRetryMs).unref()))
+        response = await send(session)
+      }
+      return this.#parse(call, response)
     } finally {
       deadline.end()
     }
   }
 
+  #parse(call: Call, response: HttpResponse): Reply {
+    try {
+      return readAnswer(call, response, (text) => this.#credentials.redact(text))
+    } catch (error) {
+      // A write with status 200 and an unreadable body may have taken effect, so its job must not send it again.
+      if (call.method !== 'GET' && error instanceof BadReply) throw new OutcomeUnknown(call, response.endpoint, error)
+      throw error
+    }
+  }
+
+  /** A caller's own `timeoutMs` is exact. Any other limit grows while the cluster answers slowly. */
   #startDeadline(limitMs: number, { path }: Call, options: RequestOptions = {}): Deadline {
     if (options.timeoutMs !== undefined) return startDeadline(options.timeoutMs, options.signal)
 
@@ -145,59 +183,12 @@ export class Engine {
     return startDeadline(limitMs, options.signal, endpoints.pace.stretch('call', endpoints.subjectOf(path, options)))
   }
 
-  async openSocket(endpoint: string, pathWithQuery: string, signal?: AbortSignal): Promise<WebSocket> {
-    const session = await this.#credentials.session()
-    return this.#transport.openSocket(`${endpoint}${apiPath}${pathWithQuery}`, session.headers('GET'), signal)
-  }
-
-  close(): Promise<void> {
-    return this.#transport.close()
-  }
-
-  async #send(
-    session: Session,
-    encodedCall: EncodedCall,
-    deadline: Deadline,
-    options: RequestOptions,
-    attempt: 'first' | 'second',
-  ): Promise<Reply> {
-    const { call } = encodedCall
-    const mayRetry = attempt === 'first'
-    const answer = await this.#transport.send(
-      buildRequest(encodedCall, session.headers(call.method)),
-      deadline,
-      options,
-    )
-
-    options.onAnswer?.(answer.endpoint)
-
-    // Tickets become invalid when the cluster's key changes. With 401 nothing was changed, so a write may be repeated too.
-    if (answer.status === 401 && mayRetry && this.#credentials.discard(session)) {
-      const newSession = await this.#awaitSession(call, deadline)
-      return this.#send(newSession, encodedCall, deadline, options, 'second')
-    }
-
-    try {
-      return readAnswer(call, answer, (text) => this.#credentials.redact(text))
-    } catch (error) {
-      if (mayRetry && wasNotForwarded(error) && deadline.remainingMs() > forwardRetryMs) {
-        await deadline.race(new Promise((resolve) => setTimeout(resolve, forwardRetryMs).unref()))
-        return this.#send(session, encodedCall, deadline, options, 'second')
-      }
-
-      const isWrite = call.method !== 'GET'
-      if (isWrite && error instanceof BadReply) throw new OutcomeUnknown(call, answer.endpoint, error)
-      throw error
-    }
-  }
-
-  /** Several calls may wait for the same login, so it does not end with the deadline of one of them. */
+  /** Calls share one login, so a call's deadline ends only that call's wait, and the login goes on. */
   async #awaitSession(call: Call, deadline: Deadline): Promise<Session> {
     try {
       return await deadline.race(this.#credentials.session())
     } catch (error) {
-      const hasTimedOut = deadline.signal.aborted && !deadline.isCancelled
-      if (!hasTimedOut || error instanceof TfaRequired) throw error
+      if (!hasTimedOut(deadline) || error instanceof TfaRequired) throw error
       throw new Unreachable(call, this.#options.cluster, [], error)
     }
   }
@@ -210,6 +201,7 @@ export class Engine {
       form: encodeParams(params),
       isSlow: false,
       isHeavy: false,
+      // A login changes nothing, although it is a POST.
       repeatable: true,
     }
 
@@ -223,38 +215,19 @@ export class Engine {
   }
 }
 
-/** A call and its encoded form. */
-interface EncodedCall extends Pick<OutgoingRequest, 'isSlow' | 'isHeavy' | 'repeatable'> {
-  call: Call
-  /** Escaped, with /api2/json. */
-  url: string
-  form: string
-}
+/** The signal also aborts when the caller cancels, which must not be reported as an unreachable cluster. */
+const hasTimedOut = (deadline: Deadline): boolean => deadline.signal.aborted && !deadline.isCancelled
 
-/** For a moment after a join, other nodes do not trust the certificate of the new one: 596, and nothing was forwarded. */
-const wasNotForwarded = (error: unknown): boolean =>
-  error instanceof PveError && error.status === 596 && !error.mayHaveTakenEffect && !error.hasProxyTimedOut
+function buildRequest({ call, form, ...encoded }: EncodedCall, authHeaders: Record<string, string>): OutgoingRequest {
+  const request: OutgoingRequest = { ...call, ...encoded, headers: { accept: 'application/json', ...authHeaders } }
 
-function buildRequest(
-  { call, url, form, isSlow, isHeavy, repeatable }: EncodedCall,
-  authHeaders: Record<string, string>,
-): OutgoingRequest {
-  const request: OutgoingRequest = {
-    ...call,
-    url,
-    repeatable,
-    isSlow,
-    isHeavy,
-    headers: { accept: 'application/json', ...authHeaders },
-  }
-
-  // Proxmox refuses a body with DELETE (501) and chunked bodies; undici sends the length of a text.
+  // Proxmox refuses a body with DELETE (501) and chunked bodies. For a string, undici sends a Content-Length.
   const takesBody = call.method === 'POST' || call.method === 'PUT'
   if (takesBody) {
     request.headers['content-type'] = 'application/x-www-form-urlencoded'
     request.body = form
   } else if (form !== '') {
-    request.url = `${url}?${form}`
+    request.url += `?${form}`
   }
   return request
 }

@@ -62,7 +62,7 @@ export class FollowedTask {
     return this.#state.endtime !== undefined
   }
 
-  get isUnknown(): boolean {
+  get isUnreachable(): boolean {
     return this.#state.unknownSince !== undefined
   }
 

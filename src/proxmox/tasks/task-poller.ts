@@ -5,6 +5,9 @@
  * ended. If each job asked for itself, a hundred jobs would send a hundred requests a second. Instead jobs put their
  * UPIDs on a shared `TaskBoard`, and one process, which holds a lease, polls for all of them and publishes the states.
  *
+ * A round begins each second. It reads the board, the task list of each node with running tasks, then one task's own
+ * status and two logs, taking turns. So Proxmox gets at most nodes + 3 requests a second, however many tasks there are.
+ *
  * The poller only reads and keeps nothing durable. If its process dies, another one takes the lease within about 5 s
  * and rebuilds the states from the board and from Proxmox.
  */
@@ -26,7 +29,7 @@ export interface TrackedTask {
 /** The tasks that jobs in all processes wait for, and their states. One process at a time polls them for all. */
 export interface TaskBoard {
   /** Acquires or renews the right to poll. False if another process has it. */
-  lead(ttlMs: number): Promise<boolean>
+  acquireLease(ttlMs: number): Promise<boolean>
   tracked(): Promise<TrackedTask[]>
   /** Called after every change of a task, and every few seconds in case the stored state was lost. */
   publish(upid: Upid, state: TaskState): Promise<void>
@@ -42,7 +45,7 @@ export interface PollerClock {
 }
 
 export interface TaskPollerOptions {
-  /** Runs each round, and reports them if they keep failing or hang. */
+  /** Wraps each round, to report rounds that keep failing or hang. By default, failures are ignored. */
   supervise?(round: () => Promise<void>): Promise<unknown>
   proxmox: Pick<Proxmox, 'tasks' | 'task' | 'taskLog'>
   board: TaskBoard
@@ -54,9 +57,8 @@ export interface TaskPollerOptions {
 }
 
 const roundMs = 1_000
-/** In each round, for all tasks together. */
 const logsPerRound = 2
-/** A task's own status shows its end earlier than the list of the node. */
+/** A node's list may show an ended task as running for some seconds. The task's own status is never stale. */
 const statusesPerRound = 1
 const logPageLines = 500
 /** After a crash, another process starts to poll after this time. */
@@ -67,15 +69,11 @@ const noSuchTask = /no such task|unable to parse/
 /** A node lists running tasks first, then the last ended ones. Tasks that nobody waits for are in the list too. */
 const extraListRows = 50
 
-/**
- * Follows all tasks of a cluster for all processes. Each round asks each node with unfinished tasks once, whatever their
- * number, reads a few logs in turn, and asks a few tasks for their own status: at most nodes + 3 requests a second.
- * Proxmox's list may show an ended task as running for some seconds; its own status, asked in turn, does not.
- */
 export class TaskPoller {
   readonly #options: TaskPollerOptions
   readonly #tasks = new Map<Upid, FollowedTask>()
   readonly #published = new Map<Upid, { text: string; atMs: number }>()
+  /** Nodes whose list has not arrived yet. They are skipped, so that requests do not pile up on a hung node. */
   readonly #busyNodes = new Set<string>()
   readonly #statusTurns = new Turns<FollowedTask>()
   readonly #logTurns = new Turns<FollowedTask>()
@@ -100,53 +98,53 @@ export class TaskPoller {
     await running?.ended
   }
 
-  /** One round; resolves when its answers are published, with the number of requests it made. */
-  async round(): Promise<number> {
-    return this.#runRound(async () => {})
+  async #runRounds(stop: AbortSignal): Promise<void> {
+    while (!stop.aborted) await this.#startRoundAndPause(stop)
   }
 
-  /** Sends half of the requests after `waitHalfRound`, so that no second has more requests than a round. */
-  async #runRound(waitHalfRound: () => Promise<void>): Promise<number> {
+  /** Resolves when the next round is due, even if this one is unfinished: a slow node must not delay the others. */
+  async #startRoundAndPause(stop: AbortSignal): Promise<void> {
+    const { board, clock, tempo = 1, restMs = 0, supervise = (round) => round().catch(() => {}) } = this.#options
+    const pause = new AbortController()
+    const endPause = () => pause.abort()
+    stop.addEventListener('abort', endPause)
+    const newTask = new AbortController()
+    const unsubscribers = [board.onTracked(() => newTask.abort())]
+
+    const round = new Promise<'idle' | 'polled'>((resolve) => {
+      void supervise(() => this.round(() => clock.wait(roundMs / tempo / 2, stop)).then(resolve))
+    })
+    const interval = clock.wait(roundMs / tempo, pause.signal)
+    const outcome = await Promise.race([round, interval.then(() => 'unfinished' as const)])
+
+    // After a round without requests, a new task can be polled at once without exceeding the rate limit.
+    if (outcome === 'idle') unsubscribers.push(board.onTracked(endPause))
+    await interval
+
+    const hasNoTasks = this.#tasks.size === 0 && !newTask.signal.aborted
+    if (outcome === 'idle' && hasNoTasks && restMs > 0) await clock.wait(restMs, pause.signal)
+
+    stop.removeEventListener('abort', endPause)
+    for (const unsubscribe of unsubscribers) unsubscribe()
+  }
+
+  /** Polls once and publishes the answers. `waitHalfRound` spreads the requests, so that they come in no burst. */
+  async round(waitHalfRound = async (): Promise<void> => {}): Promise<'idle' | 'polled'> {
     // While Redis is down, rounds would pile up and then all send their requests at once.
-    if (this.#isReadingBoard) return 0
+    if (this.#isReadingBoard) return 'idle'
     await this.#readBoard()
-    if (this.#tasks.size === 0) return 0
+    if (this.#tasks.size === 0) return 'idle'
+
+    // An ended task is published again, since its job would wait forever if Redis had lost the state.
     const ended = this.#filterTasks((task) => !task.isRunning).map((task) => this.#publish(task))
     const lists = this.#readLists()
     const firstHalf = Promise.all([...ended, ...lists])
     firstHalf.catch(() => {}) // It is awaited below. Until then a failure would be an unhandled rejection.
+
     await waitHalfRound()
     const secondHalf = [...this.#readStatuses(), ...this.#readLogs()]
     await Promise.all([firstHalf, ...secondHalf])
-    return lists.length + secondHalf.length
-  }
-
-  async #runRounds(stop: AbortSignal): Promise<void> {
-    let isIdle = false
-    let hasNewTask = false
-    const { board, clock, tempo = 1, restMs = 0 } = this.#options
-    const { supervise = (round) => round().catch(() => {}) } = this.#options
-    let pause = new AbortController()
-    stop.addEventListener('abort', () => pause.abort(), { once: true })
-    const unsubscribe = board.onTracked(() => {
-      hasNewTask = true
-      if (isIdle) pause.abort()
-    })
-    while (!stop.aborted) {
-      pause = new AbortController()
-      isIdle = false
-      hasNewTask = false
-      // Not awaited: a node that answers slowly must not delay the tasks of the others.
-      void supervise(async () => {
-        const requests = await this.#runRound(() => clock.wait(roundMs / tempo / 2, stop))
-        isIdle = requests === 0
-      })
-      await clock.wait(roundMs / tempo, pause.signal)
-
-      const mayRest = restMs > 0 && isIdle && !hasNewTask && this.#tasks.size === 0
-      if (mayRest) await clock.wait(restMs, pause.signal)
-    }
-    unsubscribe()
+    return lists.length + secondHalf.length === 0 ? 'idle' : 'polled'
   }
 
   /** Updates the tasks to follow: none if another process polls. */
@@ -154,7 +152,7 @@ export class TaskPoller {
     const { board } = this.#options
     this.#isReadingBoard = true
     try {
-      if (await board.lead(leaseMs)) return this.#syncTracked(await board.tracked())
+      if (await board.acquireLease(leaseMs)) return this.#syncTracked(await board.tracked())
       this.#tasks.clear()
       this.#published.clear()
     } finally {
@@ -165,11 +163,13 @@ export class TaskPoller {
   #syncTracked(tracked: readonly TrackedTask[]): void {
     const trackedUpids = new Set(tracked.map(({ upid }) => upid))
     for (const [upid, task] of this.#tasks) {
-      if (trackedUpids.has(upid) || (!task.isRunning && task.hasUnreadLog)) continue
+      const awaitsFinalLog = !task.isRunning && task.hasUnreadLog
+      if (trackedUpids.has(upid) || awaitsFinalLog) continue
       this.#tasks.delete(upid)
       this.#published.delete(upid)
     }
     for (const { upid, wantsLog } of tracked) {
+      // A malformed id in Redis would throw below, and so stop the polling of all tasks.
       if (!isUpid(upid)) continue
       const task = this.#tasks.get(upid) ?? new FollowedTask(upid)
       task.wantsLog = wantsLog
@@ -183,6 +183,7 @@ export class TaskPoller {
   }
 
   async #readList(node: string): Promise<void> {
+    // Only the list has the end time of a task that was seen to end by its own status.
     const tasks = this.#filterTasks((task) => task.parsed.node === node && (task.isRunning || !task.hasEndtime))
     const since = Math.min(...tasks.map((task) => task.parsed.starttime))
     this.#busyNodes.add(node)
@@ -206,7 +207,7 @@ export class TaskPoller {
   }
 
   #readStatuses(): Promise<void>[] {
-    const running = this.#filterTasks((task) => task.isRunning && !task.isUnknown)
+    const running = this.#filterTasks((task) => task.isRunning && !task.isUnreachable)
     const hasProbablyEnded = (task: FollowedTask) => task.hasLastLine || task.isUnlisted
     const chosen = this.#statusTurns.pick(running, statusesPerRound, hasProbablyEnded)
     return chosen.map((task) => this.#statusTurns.take(task, () => this.#readStatus(task)))
@@ -223,12 +224,13 @@ export class TaskPoller {
   }
 
   #readLogs(): Promise<void>[] {
-    const unread = this.#filterTasks((task) => task.hasUnreadLog && !task.isUnknown)
+    const unread = this.#filterTasks((task) => task.hasUnreadLog && !task.isUnreachable)
     const chosen = this.#logTurns.pick(unread, logsPerRound, (task) => !task.isRunning)
     return chosen.map((task) => this.#logTurns.take(task, () => this.#readLog(task)))
   }
 
   async #readLog(task: FollowedTask): Promise<void> {
+    // The task may end during the request. The page then lacks the last lines, and the log must be read once more.
     const wasRunning = task.isRunning
     const start = task.nextLogStart
     try {
@@ -245,12 +247,16 @@ export class TaskPoller {
     const text = JSON.stringify(state)
     const atMs = this.#options.clock.now()
     const last = this.#published.get(state.upid)
-    if (this.#tasks.get(state.upid) !== task || (last?.text === text && atMs - last.atMs < republishAfterMs)) return
+    // During the request, the job may have stopped waiting, or another process may have taken the lease.
+    const isDropped = this.#tasks.get(state.upid) !== task
+    const isDuplicate = last?.text === text && atMs - last.atMs < republishAfterMs
+    if (isDropped || isDuplicate) return
+
     this.#published.set(state.upid, { text, atMs })
     try {
       await this.#options.board.publish(state.upid, state)
     } catch (error) {
-      this.#published.delete(state.upid)
+      this.#published.delete(state.upid) // The next round must not skip this state as a duplicate.
       throw error
     }
   }

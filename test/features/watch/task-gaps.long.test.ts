@@ -174,7 +174,7 @@ test('the ends of the tasks that jobs wait for are found behind 200 consoles wit
 
   const ended = new Set<string>()
   const board: TaskBoard = {
-    lead: async () => true,
+    acquireLease: async () => true,
     tracked: async () => upids.map((upid) => ({ upid, wantsLog: false })),
     publish: async (upid, { exit }) => void (exit === 'OK' && ended.add(upid)),
     onTracked: () => () => {},

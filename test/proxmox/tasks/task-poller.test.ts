@@ -48,7 +48,7 @@ class MemoryBoard implements TaskBoard {
   leads = true
   #callbacks = new Set<() => void>()
 
-  lead = async () => this.leads
+  acquireLease = async () => this.leads
   tracked = async (): Promise<TrackedTask[]> => [...this.tasks].map(([upid, wantsLog]) => ({ upid, wantsLog }))
   async publish(upid: Upid, state: TaskState) {
     this.states.set(upid, state)
@@ -406,7 +406,7 @@ describe('requests', () => {
   test('do not pile up while Redis is down, to reach Proxmox all at once afterwards', async () => {
     for (let i = 0; i < 300; i++) board.track(cluster.add('pve1').upid, true)
     const redis = gate()
-    board.lead = () => redis.pass().then(() => true)
+    board.acquireLease = () => redis.pass().then(() => true)
     poller.start()
     for (let i = 0; i < 60; i++) await clock.advance(1_000)
     redis.open()
@@ -420,7 +420,7 @@ describe('requests', () => {
 
   test('rest while there is no task, and follow a new one at once and then each second', async () => {
     let readCount = 0
-    board.lead = async () => ++readCount > 0
+    board.acquireLease = async () => ++readCount > 0
     poller = new TaskPoller({ proxmox: cluster, board, clock, restMs: 5_000 })
     poller.start()
     await settle()
