@@ -70,6 +70,5 @@ async function acquireLock(lock: string, record: JobRecord, dependencies: Depend
 
 /** A job that was removed, or whose process crashed right after its end, must not hold up others. */
 async function hasEnded(id: string, { jobs, runs }: Dependencies): Promise<boolean> {
-  if ((await runs.view(id)).endedAt !== undefined) return true
-  return ['unknown', 'failed', 'completed'].includes(await jobs.queue.getJobState(id))
+  return (await runs.view(id)).endedAt !== undefined || !(await jobs.isQueued(id))
 }

@@ -6,71 +6,57 @@
  * again.
  */
 import { UserError } from '../../core/errors.ts'
+import { interpolate } from '../../core/language.ts'
 import { pause } from '../../core/pause.ts'
 import type { Secret } from '../../core/secret.ts'
 import type { Secrets } from '../../core/secrets.ts'
-import type { JobRecord, Runs, StoredRun } from './runs.ts'
+import { AlreadyEnded } from './effects.ts'
+import type { RunScope } from './run-options.ts'
 
 /** How often to check whether the person has typed the secret. */
 const checkIntervalMs = 500
 
 interface Question {
-  record: JobRecord
   step: string
   purpose: string
   /** What the person is asked for, such as "root's password on pve4". */
   label: string
 }
 
-/**
- * Asks the person who ordered a job for a secret and waits for it. After a crash the same request goes on.
- * @throws UserError `no-secret` when nobody has typed it in time
- */
-export async function askForSecret(
-  question: Question,
-  job: { stored: StoredRun; runs: Runs; secrets: Secrets; token: string; signal: AbortSignal },
-): Promise<Secret> {
-  const { record, step, label } = question
-  const handle = (await findRequest(question, job)) ?? (await sendRequest(question, job))
+/** @throws UserError `no-secret` when the requester has not typed it in time */
+export async function askForSecret(question: Question, run: RunScope): Promise<Secret> {
+  const { cancellation, card, endedInAudit, ports, record } = run
+  const { secrets } = ports
+  if (!secrets) throw new Error('this process cannot ask for secrets')
+  cancellation.throwIfRequested()
+  if (endedInAudit !== undefined) throw new AlreadyEnded(endedInAudit)
+
+  const { step, label } = question
+  const earlierNote = card.note
+  card.note = interpolate(ports.strings[record.language].pages.cardTitle, { label })
+  const signal = AbortSignal.any([run.signal, cancellation.signal])
+  const handle = await findOrSendRequest(question, secrets, run)
 
   for (;;) {
-    job.signal.throwIfAborted()
-    const secret = await job.secrets.take(handle, { job: record.id, step })
-    if (secret) return secret
+    signal.throwIfAborted()
+    const secret = await secrets.take(handle, { job: record.id, step })
+    if (secret) {
+      card.note = earlierNote
+      return secret
+    }
 
-    if ((await job.secrets.state(handle)) === 'gone') throw new UserError('no-secret', { label, job: record.id })
-    await pause(checkIntervalMs, job.signal)
+    if ((await secrets.state(handle)) === 'gone') throw new UserError('no-secret', { label, job: record.id })
+    await pause(checkIntervalMs, signal)
   }
 }
 
-/** The field of the stored run that holds the handle of the request. */
-const getRequestField = (step: string) => `step:secret ${step}` as const
+async function findOrSendRequest({ step, purpose, label }: Question, secrets: Secrets, run: RunScope): Promise<string> {
+  const field = `step:secret ${step}` as const
+  const earlierHandle = run.stored.read<{ result: string }>(field)?.result
+  if (earlierHandle !== undefined && (await secrets.state(earlierHandle)) !== 'gone') return earlierHandle
 
-/** The request that an earlier run of this step has sent, if it can still be answered. */
-async function findRequest({ step }: Question, job: { stored: StoredRun; secrets: Secrets }) {
-  const handle = job.stored.read<{ result: string }>(getRequestField(step))?.result
-  if (handle === undefined) return undefined
-
-  const state = await job.secrets.state(handle)
-  return state === 'gone' ? undefined : handle
-}
-
-async function sendRequest(
-  { record, step, purpose, label }: Question,
-  { runs, secrets, token }: { runs: Runs; secrets: Secrets; token: string },
-): Promise<string> {
-  const { id, requester, language, target, card, thread = card } = record
-  const { handle } = await secrets.request({
-    purpose,
-    label,
-    job: id,
-    step,
-    person: requester,
-    language,
-    target,
-    thread,
-  })
-
-  await runs.write(id, token, getRequestField(step), { result: handle })
+  const { id: job, requester: person, language, target, card, thread = card } = run.record
+  const { handle } = await secrets.request({ purpose, label, job, step, person, language, target, thread })
+  await run.ports.runs.write(job, run.token, field, { result: handle })
   return handle
 }

@@ -6,13 +6,16 @@
  * show the card, so no job ends without a result in the chat.
  */
 import { LostJob } from '../../core/errors.ts'
+import { readButtonTimestamp } from '../../core/guests/guest-identity.ts'
 import type { MessageError } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
 import { notifyOfResult, unwatchedAfterMs } from '../../orders/notify.ts'
 import { watchReconnect } from '../store/data-loss.ts'
+import { wholeJob } from './cancellation.ts'
 import { buildJobCard, buildJobView, explainError } from './job-card.ts'
 import type { JobRunnerOptions } from './job-runner.ts'
 import type { EndState, JobState } from './job-state.ts'
+import { describeUnknownLeftovers } from './leftovers.ts'
 import type { Run } from './run.ts'
 import type { JobRecord } from './runs.ts'
 
@@ -30,7 +33,7 @@ export async function endJob(state: EndState, run: Run, dependencies: Dependenci
       await showState(state, run, dependencies)
       break
     case 'failed': {
-      if (run.cancellation.isRequested) await run.settleTasks()
+      if (run.cancellation.isRequested) await run.tasks.settleAll()
       await run.endExpectation({ succeeded: false })
       const { record, card } = run
       const strings = ports.strings[record.language]
@@ -42,7 +45,7 @@ export async function endJob(state: EndState, run: Run, dependencies: Dependenci
     }
     case 'cancelled': {
       const by = await ports.runs.read<Identity>(id, 'cancel')
-      const problems = await run.settleTasks()
+      const problems = (await run.tasks.settleAll()).map((error) => describeUnknownLeftovers(error, run.scope))
       await cleanUp(run, dependencies)
       const left = [...problems, await run.leftovers()].join('\n')
       await run.requireOwner()
@@ -54,7 +57,7 @@ export async function endJob(state: EndState, run: Run, dependencies: Dependenci
     case 'plan-changed':
       // The order's card belongs to its next job now, or to the question to the people who decide.
       await auditEnd(run, { result: 'plan-changed' }, dependencies)
-      await run.setView({ state: 'cancelled', endedAt: ports.now() })
+      await ports.runs.setView(id, { state: 'cancelled', endedAt: ports.now() }, run.scope.token)
       break
     case 'ended-before':
       log.error({ job: id, state: state.as }, 'an ended job was queued again; it was not run')
@@ -95,7 +98,7 @@ async function auditEnd(
 ): Promise<void> {
   const { id } = run.record
   const upids = await ports.runs.upids(id)
-  await run.audit('ended', { who, result, upids }).catch((error) => report(error, { job: id, result }))
+  await run.effects.audit('ended', { who, result, upids }).catch((error) => report(error, { job: id, result }))
 }
 
 /** Shows a state on the job's card and in lists of jobs. */
@@ -117,12 +120,12 @@ export async function showState(
     strings,
     left,
     cancelledBy,
-    hasStoppedNothing: run.hasStoppedNothing,
-    taskWarnings: run.takeUnreportedWarnings(),
+    hasStoppedNothing: run.cancellation.hasSent(wholeJob) && !run.tasks.hasStoppedTask,
+    taskWarnings: [...run.tasks.stopFailures, ...run.tasks.takeWarnings()],
   })
   if (hasSucceeded(state) && ports.offerNextStep)
     builtCard.message = await ports.offerNextStep(builtCard.message, record)
-  builtCard.seenAtSeconds = await run.dateButtons(builtCard.message)
+  builtCard.seenAtSeconds = await readButtonTimestamp(builtCard.message, run.scope.proxmox)
 
   const publishCard = async (): Promise<void> => {
     await ports.outbox.put(builtCard)
@@ -135,9 +138,9 @@ export async function showState(
   const hasReconnected = watchReconnect(ports.runs.redis)
 
   // People react to the card at once, so the outcome is stored before it. The end comes last: until then a crash shows the card again.
-  if (endedAt !== undefined) await run.setView(outcome)
+  if (endedAt !== undefined) await ports.runs.setView(record.id, outcome, run.scope.token)
   await publishCard()
-  await run.setView(view)
+  await ports.runs.setView(record.id, view, run.scope.token)
 
   // Redis may have lost the card and stored the end, after which nobody shows the job again.
   if (hasReconnected()) await publishCard()

@@ -2,9 +2,9 @@
  * Puts jobs into the queue, and does what people ask of them: list, show, cancel and retry. `JobRunner` runs them.
  *
  * The BullMQ entry holds only the job's id and worker name. The job itself is a signed record in `Runs`. Its id is
- * derived from the order (what a person asked for), so a chat event that is delivered twice queues one job.
+ * derived from the order, so a chat event that is delivered twice queues one job.
  *
- * A retry is a new job, with an id such as `ID-r1`, that takes over the card (the chat message) of the failed one. It
+ * A retry is a new job, with an id such as `ID-r1`, that takes over the card of the failed one. It
  * is refused if the first run needed a confirmation or an approval.
  */
 import type { WriteAudit } from '../../core/audit.ts'
@@ -63,6 +63,7 @@ export class JobService implements Jobs {
 
   constructor(options: Options) {
     this.#options = options
+    // The monitor reports a job whose entry vanishes from the queue, since no worker process would ever run it.
     this.#track = options.runs.monitor.register('queue-entry', (id) => this.#readQueueEntry(id))
     this.queue = openQueue(jobsQueue, options, {
       attempts: maxJobAttempts,
@@ -72,13 +73,10 @@ export class JobService implements Jobs {
     })
   }
 
+  /** Stores the job, then queues it. Both writes are idempotent, so the caller repeats this after a crash. */
   enqueue: Enqueue = async (job) => {
-    const { runs } = this.#options
-    const record: JobRecord = {
-      requesterName: this.#options.nameOf(job.requester),
-      ...job,
-      createdAt: this.#options.now(),
-    }
+    const { nameOf, now, runs } = this.#options
+    const record: JobRecord = { requesterName: nameOf(job.requester), ...job, createdAt: now() }
     const added = await runs.create(record)
 
     const stored = (await runs.record(job.id)) ?? record
@@ -93,27 +91,32 @@ export class JobService implements Jobs {
     const { id, worker } = record
 
     if (isBeforeDue(record, now())) {
-      // It takes its place in the lines for its locks only when it is due.
+      // A job for tonight joins no line for a lock yet, where it would block other jobs on its guest.
       await this.queue.add(worker, {}, { jobId: id, delay: Math.max(0, readyAtOf(record) - now()) })
     } else {
+      // Joining the lines first keeps `vm stop` ahead of a later `vm start`, whichever a worker process takes first.
       for (const lock of this.lockNames(record)) await locks.joinLine(lock, id, lockRankOf(record))
       await this.queue.add(worker, {}, { jobId: id, lifo: isUrgent(record) })
     }
     this.#track(id, { revision: 0 })
   }
 
-  /** Undefined if no worker will get the job, although it has neither ended nor been cancelled. */
+  /** For the monitor. Undefined means lost: the job has left the queue, but has neither ended nor been cancelled. */
   async #readQueueEntry(id: string): Promise<RecordState | undefined> {
     const { runs } = this.#options
-    const isQueued = !['completed', 'failed', 'unknown'].includes(await this.queue.getJobState(id))
-    if (isQueued) return { revision: 0 }
+    if (await this.isQueued(id)) return { revision: 0 }
 
     const hasEnded = (await runs.view(id)).endedAt !== undefined
     const mayBeDeleted = hasEnded || (await runs.read(id, 'cancel')) !== undefined
     return mayBeDeleted ? { revision: 0, mayBeDeleted } : undefined
   }
 
-  /** The locks that a job needs, in alphabetical order. */
+  /** Whether a worker process has the job, or will get it. */
+  async isQueued(id: string): Promise<boolean> {
+    return !['completed', 'failed', 'unknown'].includes(await this.queue.getJobState(id))
+  }
+
+  /** The locks that a job needs. All jobs take them in alphabetical order, so that no two can deadlock. */
   lockNames(record: JobRecord): string[] {
     const names = listJobLocks(record, this.#options.catalogue)
     return names.map((name) => `${record.cluster}:${name}`).sort()
@@ -123,39 +126,45 @@ export class JobService implements Jobs {
   async releaseLocks(record: JobRecord): Promise<void> {
     for (const lock of this.lockNames(record)) {
       await this.#options.locks.release(lock, record.id)
-      await this.wakeNext(await this.#options.locks.firstInLine(lock))
+      const nextId = await this.#options.locks.firstInLine(lock)
+      if (nextId !== undefined) await this.wakeNext(nextId)
     }
   }
 
-  async list(filter: JobFilter): Promise<JobView[]> {
-    if (filter.scheduled) return this.#listScheduled(filter)
+  /** Starts a delayed job now. If its delay ends in the same moment, `promote` fails harmlessly. */
+  async wakeNext(id: string): Promise<void> {
+    const job = await this.queue.getJob(id)
+    if (job && (await job.isDelayed())) await job.promote().catch(() => {})
+  }
 
-    const views: JobView[] = []
+  async list({ cluster, limit, live, scheduled }: JobFilter): Promise<JobView[]> {
     const { runs } = this.#options
-    for (const id of await (filter.live ? this.#listLiveIds() : runs.ids(filter.limit * scannedPerListedJob))) {
+    const isInCluster = (job: { cluster: string }): boolean => cluster === undefined || job.cluster === cluster
+    if (scheduled) {
+      // No worker process has taken these jobs, so their records say everything.
+      const records = (await runs.scheduled()).filter(isInCluster).slice(0, limit)
+      return records.map((record) => this.#describe(record, { state: 'queued' }))
+    }
+
+    const ids = live ? await this.#listLiveIds() : await runs.ids(limit * scannedPerListedJob)
+    const views: JobView[] = []
+    for (const id of ids) {
       const view = await this.get(id)
-      if (!view || (filter.cluster !== undefined && view.cluster !== filter.cluster)) continue
-      if (filter.live && view.endedAt !== undefined) continue
+      if (!view || !isInCluster(view)) continue
+      // A job that has just ended can still be in the queue.
+      if (live && view.endedAt !== undefined) continue
 
       views.push(view)
-      if (views.length >= filter.limit) break
+      if (views.length >= limit) break
     }
     return views
   }
 
+  /** The queue's ids have no order, so the index of all jobs puts the newest first. */
   async #listLiveIds(): Promise<string[]> {
     const { runs } = this.#options
     const queued = new Set(await runs.queue.queuedIds())
     return (await runs.ids()).filter((id) => queued.has(id))
-  }
-
-  /** No worker has taken these jobs, so their records say everything. */
-  async #listScheduled({ cluster, limit }: JobFilter): Promise<JobView[]> {
-    const records = await this.#options.runs.scheduled()
-    return records
-      .filter((record) => cluster === undefined || record.cluster === cluster)
-      .slice(0, limit)
-      .map((record) => this.#describe(record, { state: 'queued' }))
   }
 
   async get(id: string): Promise<JobView | undefined> {
@@ -179,7 +188,7 @@ export class JobService implements Jobs {
     return job
   }
 
-  /** Locks are not signed, so their owner is named only if it is a job of this installation. */
+  /** Anyone with access to Redis could put any text into a lock, so its owner is shown only if it is a signed job. */
   async #describeLock(name: string): Promise<{ name: string; owner?: string }> {
     const owner = await this.#options.locks.holderOf(name)
     if (owner === undefined || !(await this.#options.runs.record(owner))) return { name }
@@ -199,7 +208,7 @@ export class JobService implements Jobs {
     return logs.flat().slice(-limit).map(redact)
   }
 
-  /** The cluster cannot read the task of a host that is not its member, so the job has saved that log. */
+  /** Falls back on the job's own copy, since the cluster cannot read the log of a host that has failed to join it. */
   async #readTaskLog({ id, cluster }: JobRecord, upid: string, maxLines: number): Promise<string[]> {
     try {
       return await this.#options.taskLog(cluster, upid, maxLines)
@@ -210,6 +219,7 @@ export class JobService implements Jobs {
     }
   }
 
+  /** Ends a job that has not begun. Any other job is only asked to end, and the result says how it will do that. */
   async cancel(id: string, by: Identity): Promise<'left-queue' | 'ended' | CancelCourse> {
     const { runs, catalogue } = this.#options
     const record = await runs.record(id)
@@ -226,7 +236,7 @@ export class JobService implements Jobs {
       return 'left-queue'
     }
 
-    // Its worker ends it, and knows which tasks to stop and what is left on the cluster.
+    // Only a worker process can stop the job's tasks and list its leftovers, so a delayed job is woken for that.
     await this.wakeNext(id)
     return course
   }
@@ -245,7 +255,7 @@ export class JobService implements Jobs {
 
     // The request is stored before `hasBegun` is read, so that a job that starts in this moment finds it.
     await runs.askToCancel(id, by)
-    // An entry `cancelled` in the audit trail ends a job for good. One that still has to restore something must go on.
+    // `cancelled` in the audit trail forbids all further changes, but a drill must still switch its node back on.
     if (await runs.hasBegun(id)) await audit({ kind: 'asked', line: `job cancel ${id}`, ...about })
     else await audit({ kind: 'cancelled', ...about })
   }
@@ -261,37 +271,33 @@ export class JobService implements Jobs {
   }
 
   async #endWithoutRun(record: JobRecord, by: Identity): Promise<void> {
-    const strings = this.#options.strings[record.language]
+    const { ended, nameOf, now, outbox, runs, strings } = this.#options
+    const { common } = strings[record.language]
     await this.releaseLocks(record)
-    await this.#options.runs.unschedule(record, this.#options.now())
-    await this.#options.runs.setView(record.id, { state: 'cancelled', endedAt: this.#options.now() })
-    await this.#options.ended?.add(record.id, 'cancelled')
+    await runs.unschedule(record, now())
+    await runs.setView(record.id, { state: 'cancelled', endedAt: now() })
+    await ended?.add(record.id, 'cancelled')
 
-    const isCertain = isJournalComplete(await this.#options.runs.open(record.id))
-    const left = isCertain ? strings.common.takenFromQueue : `${strings.common.journalLost}.`
+    // If Redis has lost data, the job may have run after all, so the card must not claim that nothing was done.
+    const isCertain = isJournalComplete(await runs.open(record.id))
+    const left = isCertain ? common.takenFromQueue : `${common.journalLost}.`
     const message: Message = {
-      title: interpolate(strings.common.droppedTitle, { title: record.title }),
+      title: interpolate(common.droppedTitle, { title: record.title }),
       state: 'warning',
-      text: `${interpolate(strings.common.stopped, { who: this.#options.nameOf(by) })} ${left}`,
+      text: `${interpolate(common.stopped, { who: nameOf(by) })} ${left}`,
       fields: record.shows,
     }
-    await this.#show(record, CardStage.final, message)
+    await outbox.put(jobCard(record, CardStage.final, message))
 
     // Its requester relies on a scheduled job without looking at its card.
     const isSurprise = record.dueAtMs !== undefined && by !== record.requester
-    if (isSurprise) await notifyOfResult(record, message, this.#options.outbox)
+    if (isSurprise) await notifyOfResult(record, message, outbox)
   }
 
-  /** Starts a delayed job now, for example because the lock that it waits for is free. */
-  async wakeNext(id: string | undefined): Promise<void> {
-    if (id === undefined) return
-    const job = await this.queue.getJob(id)
-    if (job && (await job.isDelayed())) await job.promote().catch(() => {})
-  }
-
-  async retry(id: string, by: Identity, once?: string): Promise<{ id: string } | undefined> {
-    const { runs, strings, now } = this.#options
-    const record = await this.#findNewestRun(id)
+  /** @param eventId of the click or line, so that a redelivered event starts no second retry once the first has failed too */
+  async retry(id: string, by: Identity, eventId?: string): Promise<{ id: string } | undefined> {
+    const { audit, outbox, runs, strings, now } = this.#options
+    const record = await this.#findNewestRetry(id)
     if (!record) return undefined
 
     const { state } = await runs.view(record.id)
@@ -300,19 +306,19 @@ export class JobService implements Jobs {
     const wasCalledOff = record.dueAtMs !== undefined && state === 'cancelled'
     if (wasCalledOff || this.#needsNewDecision(record)) throw new UserError('decide-again', { line: record.line })
 
-    const next = this.#createNextRun(record, by)
+    const next = this.#createRetry(record, by)
     const { cluster, path, target, card, line } = record
-    const isRepeatedRequest = once !== undefined && !(await runs.claim(cluster, `retry:${once}`, next.id))
+    const isRepeatedRequest = eventId !== undefined && !(await runs.claim(cluster, `retry:${eventId}`, next.id))
     if (isRepeatedRequest) return { id: record.id }
 
-    await this.#options.audit({ kind: 'retried', who: by, target, cluster, card, path, line, job: next.id })
-    await this.#show(next, CardStage.queued, describeQueuedJob(next, strings[record.language], now()))
+    await audit({ kind: 'retried', who: by, target, cluster, card, path, line, job: next.id })
+    await outbox.put(jobCard(next, CardStage.queued, describeQueuedJob(next, strings[record.language], now())))
     await this.enqueue(next)
     return { id: next.id }
   }
 
   /** A job and its retries share one card, which belongs to the newest of them. */
-  async #findNewestRun(id: string): Promise<JobRecord | undefined> {
+  async #findNewestRetry(id: string): Promise<JobRecord | undefined> {
     const { runs } = this.#options
     const record = await runs.record(id)
     if (!record) return undefined
@@ -321,14 +327,14 @@ export class JobService implements Jobs {
     return newestId === undefined ? record : runs.record(newestId)
   }
 
-  /** A confirmation or an approval is valid for one run, as the cluster may have changed since. */
+  /** A confirmation or an approval is valid for one run. A cumulative change, such as growing a disk, could apply twice. */
   #needsNewDecision(record: JobRecord): boolean {
     const command = this.#options.catalogue.get(record.path)?.command
     if (!command || approvalClasses(command).length > 0) return true
     return Boolean(record.isConfirmed || record.approvedBy.length > 0 || record.isCumulative)
   }
 
-  #createNextRun(record: JobRecord, by: Identity): JobRecord {
+  #createRetry(record: JobRecord, by: Identity): JobRecord {
     const { decision, retriedBy } = this.#options.strings[record.language].common
     const requesterName = this.#options.nameOf(by)
     const fields = withoutDueField(record).filter(({ name }) => name !== decision)
@@ -339,10 +345,6 @@ export class JobService implements Jobs {
     const id = `${firstJobOf(record.id)}-r${run}`
     const { dueAtMs: _dueAtMs, ...withoutTime } = record
     return { ...withoutTime, shows: fields, id, run, requester: by, requesterName, createdAt: this.#options.now() }
-  }
-
-  async #show(record: JobRecord, order: number, message: Message): Promise<void> {
-    await this.#options.outbox.put(jobCard(record, order, message))
   }
 
   async close(): Promise<void> {

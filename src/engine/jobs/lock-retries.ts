@@ -11,21 +11,13 @@ import { bestEffort } from '../../core/observed.ts'
 import { pause } from '../../core/pause.ts'
 import type { TaskEnd } from '../../core/worker.ts'
 import { isRepeatableCall, isRepeatableTask } from '../../proxmox/lock-timeouts.ts'
-import type { Cancellation } from './cancellation.ts'
 import { findLatestAttempt, mayHaveChanged, toAttemptId } from './journal.ts'
-import type { RunCard } from './run-card.ts'
-import type { RunOptions } from './run-options.ts'
+import type { RunScope } from './run-options.ts'
 import { type Intent, isUrgent } from './runs.ts'
 
 /** With Proxmox's own 10 s for each attempt, a job gives up after a little over three minutes. */
 const pausesSeconds = [2, 4, 8, 16, 30, 30, 30]
 const maxAttempts = pausesSeconds.length + 1
-
-interface Options extends RunOptions {
-  card: RunCard
-  signal: AbortSignal
-  cancellation: Cancellation
-}
 
 interface TaskAttempt {
   step: string
@@ -34,10 +26,10 @@ interface TaskAttempt {
 }
 
 export class LockRetries {
-  readonly #options: Options
+  readonly #options: RunScope
   readonly #attemptsByUpid = new Map<string, TaskAttempt>()
 
-  constructor(options: Options) {
+  constructor(options: RunScope) {
     this.#options = options
   }
 

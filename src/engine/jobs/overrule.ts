@@ -67,7 +67,12 @@ export async function stopOverruledTasks(run: Run, { catalogue, jobs, locks, por
 
     for (const upid of (await ports.runs.upids(holderId)).filter(isOfOwnGuest)) {
       if (isHaRequest(upid)) run.card.note = ports.strings[record.language].common.haFinishesShutdown
-      else await run.stopOtherTask(upid)
+      else await stopUnlessEnded(upid, run)
     }
   }
+}
+
+async function stopUnlessEnded(upid: string, { cancellation, effects, scope }: Run): Promise<void> {
+  const { exit } = await scope.proxmox().task(upid)
+  if (exit === undefined && !cancellation.isRequested) await effects.stop(upid)
 }

@@ -28,11 +28,20 @@ export class StoredWork implements OwnWork {
     this.#runs = runs
     this.#catalogue = catalogue
     this.#expectations = expectations
-    this.#current = new CurrentJobs(runs, (id) => this.#readJob(id))
+    this.#current = new CurrentJobs(runs, (id) => this.find(id))
   }
 
-  find(id: string): Promise<OwnJob | undefined> {
-    return this.#readJob(id)
+  async find(id: string): Promise<OwnJob | undefined> {
+    const { record, view, cancelledBy } = await this.#runs.summary(id)
+    if (!record) return undefined
+
+    const order = this.#describe(record)
+    this.#orders.set(id, order)
+    if (this.#orders.size > maxCachedOrders) this.#orders.delete(this.#orders.keys().next().value!)
+
+    // Node 20 gives each object that begins with a spread a shape of its own, which makes loops over them slow.
+    const { payload, title, node, placement } = record
+    return { payload, title, node, placement, cancelledBy, ...order, ...view }
   }
 
   async listOrders(cluster: string): Promise<OwnOrder[]> {
@@ -43,7 +52,7 @@ export class StoredWork implements OwnWork {
   }
 
   async #readOrders(ids: readonly string[]): Promise<OwnOrder[]> {
-    await Promise.all(ids.filter((id) => !this.#orders.has(id)).map((id) => this.#readJob(id)))
+    await Promise.all(ids.filter((id) => !this.#orders.has(id)).map((id) => this.find(id)))
     return ids
       .map((id) => this.#orders.get(id))
       .filter((order) => order !== undefined)
@@ -71,7 +80,7 @@ export class StoredWork implements OwnWork {
 
   async findByTask(cluster: string, upid: string): Promise<TaskJob | undefined> {
     const id = await this.#runs.ownerOf(cluster, upid)
-    const job = id === undefined ? undefined : await this.#readJob(id)
+    const job = id === undefined ? undefined : await this.find(id)
     if (job?.cancelledBy === undefined) return job
 
     const stop = await this.#runs.read<TaskStop>(job.id, `stop:${upid}`)
@@ -82,7 +91,7 @@ export class StoredWork implements OwnWork {
     const newestFirst = (await this.#expectations.list(cluster)).sort((a, b) => b.from - a.from)
     const outages = newestFirst.map(async ({ job: id, changes, until, overBy }): Promise<NodeOutage[]> => {
       const { nodes = [], interrupts: guests, remains } = changes.find(({ interrupts }) => interrupts) ?? {}
-      const job = guests && (await this.#readJob(id))
+      const job = guests && (await this.find(id))
       if (!guests || !job) return []
 
       const isExpected = Date.now() < (remains ? overBy : until)
@@ -95,24 +104,11 @@ export class StoredWork implements OwnWork {
     const matches = (order: OwnOrder): boolean => order.cluster === cluster && filter(order)
     const mayMatch = (id: string): boolean => !this.#orders.has(id) || matches(this.#orders.get(id)!)
 
-    const jobs = await Promise.all(ids.filter(mayMatch).map((id) => this.#readJob(id)))
+    const jobs = await Promise.all(ids.filter(mayMatch).map((id) => this.find(id)))
     return jobs
       .filter((job) => job !== undefined)
       .filter(matches)
       .sort((a, b) => b.createdAt - a.createdAt)
-  }
-
-  async #readJob(id: string): Promise<OwnJob | undefined> {
-    const { record, view, cancelledBy } = await this.#runs.summary(id)
-    if (!record) return undefined
-
-    const order = this.#describe(record)
-    this.#orders.set(id, order)
-    if (this.#orders.size > maxCachedOrders) this.#orders.delete(this.#orders.keys().next().value!)
-
-    // Node 20 gives each object that begins with a spread a shape of its own, which makes loops over them slow.
-    const { payload, title, node, placement } = record
-    return { payload, title, node, placement, cancelledBy, ...order, ...view }
   }
 
   #describe(record: JobRecord): OwnOrder {

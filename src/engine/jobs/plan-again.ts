@@ -6,6 +6,7 @@
  *
  * A plan is cumulative if running it twice would add its change twice.
  */
+import { UserError } from '../../core/errors.ts'
 import type { RunHistory } from '../../orders/due.ts'
 import type { Replanned } from '../../orders/replan.ts'
 import { isLate } from '../../orders/schedule.ts'
@@ -28,13 +29,16 @@ export async function planAgain(run: Run, planning: Planning): Promise<JobEvent 
     run.cancellation.throwIfRequested()
     await run.requireOwner()
   }
-  const planned = await planning.replan?.(run.record, requireStillRunning, run.mayHaveLostSteps ? 'lossy' : 'complete')
+  const history = run.scope.stored.lossAt === undefined ? 'complete' : 'lossy'
+  const planned = await planning.replan?.(run.record, requireStillRunning, history)
 
   if (planned?.kind === 'go') {
     // Storing the plan checks that this process still owns the job.
     run.signal.throwIfAborted()
     run.cancellation.throwIfRequested()
-    await run.usePlan(planned.job)
+    await planning.ports.runs.write(run.record.id, run.scope.token, 'plan', planned.job)
+    // The record is changed in place, because the card and the effects share it.
+    Object.assign(run.record, planned.job)
     return { type: 'may-run' }
   }
 
@@ -45,15 +49,41 @@ export async function planAgain(run: Run, planning: Planning): Promise<JobEvent 
 }
 
 async function keepsPlan(run: Run, ports: RunPorts): Promise<boolean> {
-  const { record } = run
+  const { hasBegun, record, worker } = run.scope
 
   // A scheduled job that has only read so far must not make its first change hours after its time.
   if (isLate(record, ports.now())) return (await mayHaveActed(record.id, ports)) || (await run.mustRestore())
 
   // A scheduled job asks if its new plan differs, so a change that it has made before a loss is not added again.
-  if (record.dueAtMs !== undefined && record.isCumulative) return run.hasBegun
+  if (record.dueAtMs !== undefined && record.isCumulative) return hasBegun
 
-  return (await run.keepsPlanAfterLoss()) || run.hasBegun || (await run.canResume())
+  if ((await keepsPlanAfterLoss(run)) || hasBegun) return true
+
+  // A person's retry may finish the work of the failed job. A new plan would do that work a second time.
+  if (!record.run || !worker.canResume) return false
+  return worker.canResume(createHookContext(run))
+}
+
+/**
+ * Whether a job whose steps Redis may have lost must keep its plan. Waits for requests that may still run.
+ * @throws UserError `decide-again` for a cumulative plan that was made only after the loss
+ */
+async function keepsPlanAfterLoss(run: Run): Promise<boolean> {
+  const { record, stored, worker } = run.scope
+  if (stored.lossAt === undefined || stored.hasBegun) return false
+
+  const { isCumulative, createdAt, line } = record
+  if (isCumulative && createdAt > stored.lossAt) throw new UserError('decide-again', { line })
+  if (isCumulative) return true
+
+  const { hasActed, appearTimeoutMs } = worker
+  if (!hasActed) return false
+  const find = async () => ((await hasActed(createHookContext(run))) ? 'acted' : undefined)
+  return (await run.effects.findAfterLoss(find, appearTimeoutMs)) === 'acted'
+}
+
+function createHookContext(run: Run) {
+  return { payload: run.record.payload, job: run.describeJob(), proxmox: run.scope.proxmox() }
 }
 
 /** A process that keeps no list of the jobs that have acted must assume it of every job. */

@@ -1,12 +1,11 @@
 /**
- * The card of a running job: the chat message that shows its current step, its percentage, the fields that the worker
- * adds, and the last lines of its Proxmox task.
+ * The card of a running job: its current step, its percentage, the fields that the worker adds, and the last lines of
+ * its Proxmox task. run.ts and its helpers update it; job-end.ts calls `end` and writes the result in its place.
  *
- * Callers change the state here as often as they like, and a timer sends the newest state to the outbox. None of this
- * state is stored: after a crash, the worker rebuilds it as it passes through its steps again.
+ * Updates are throttled: callers change the state as often as they like, and a timer sends the newest to the outbox.
+ * The state is in memory only. After a crash, the worker rebuilds it as it passes through its steps again.
  *
- * A job can consist of parts (child jobs). The card shows the steps of the current part, or a count while parts run in
- * parallel.
+ * A job can consist of parts (child jobs). The card shows the steps of the current part, or a count of parallel parts.
  */
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { type Reply, routeReply } from '../../core/cards/replies.ts'
@@ -20,42 +19,36 @@ import { type JobRecord, jobCard, type View } from './runs.ts'
 /** The card of a running job changes at most this often. Chat platforms have limits of their own. */
 const updateIntervalMs = 400
 const shownLogLines = 5
-/** A state replaces one of the same order. Earlier releases stored the time as the order, and this is above any time. */
+/** The outbox ignores an edit with a lower `order` than the stored one, and earlier releases stored a timestamp there. */
 const lastCallWins = Number.MAX_SAFE_INTEGER
 
 export class RunCard {
+  /** The part that runs now, counted from 1, while parts run one after the other. */
+  part: { n: number; of: number; strings: WorkerStrings } | undefined
   /** The texts of the parts that have begun, by their numbers. */
   readonly stringsByPart = new Map<number, WorkerStrings>()
   readonly #record: JobRecord
   readonly #strings: WorkerStrings
   readonly #ports: RunPorts
-  readonly #stepNames: string[]
   readonly #addedFields = new Map<string, Field>()
-  #part: { n: number; of: number; strings: WorkerStrings; steps: string[] } | undefined
   #progress: Progress | undefined
   #log: string[] = []
   #note: string | undefined
   #cancelNotice: string | undefined
-  #updatedAt = 0
+  #updatedAtMs = 0
   #timer: NodeJS.Timeout | undefined
   #hasEnded = false
-  #isCounting = false
+  #hasParallelParts = false
 
   constructor(record: JobRecord, strings: WorkerStrings, ports: RunPorts) {
     this.#record = record
     this.#strings = strings
     this.#ports = ports
-    this.#stepNames = Object.keys(strings.steps)
-  }
-
-  /** The part that runs now, for a job that is made of parts. */
-  set part(part: { n: number; of: number; strings: WorkerStrings } | undefined) {
-    this.#part = part && { ...part, steps: Object.keys(part.strings.steps) }
   }
 
   /** The texts for refusals, with those of the current part first. */
   get errors(): WorkerStrings['errors'] {
-    return { ...this.#strings.errors, ...this.#part?.strings.errors }
+    return { ...this.#strings.errors, ...this.part?.strings.errors }
   }
 
   get progress(): Progress | undefined {
@@ -69,13 +62,13 @@ export class RunCard {
 
   set note(note: string | undefined) {
     this.#note = note
-    this.#update()
+    this.#scheduleUpdate()
   }
 
   /** Replaces the button Cancel with what the cancel does. */
   showCancel(notice: string): void {
     this.#cancelNotice = notice
-    this.#update()
+    this.#scheduleUpdate()
   }
 
   /** The label of a stored step, such as `2/apply#3`. */
@@ -84,37 +77,38 @@ export class RunCard {
     return (this.stringsByPart.get(part) ?? this.#strings).steps[name] ?? name
   }
 
-  /** Shows how many parallel parts have ended. Until all have, their own steps and tasks are not shown. */
+  /** Shows how many parallel parts have ended. Until all have, their own steps are hidden, or the card would flicker. */
   showCount(step: string, ended: number, of: number): void {
-    this.#isCounting = ended < of
+    this.#hasParallelParts = ended < of
     const label = this.#strings.steps[step] ?? step
     this.#progress = { step: Math.min(ended + 1, of), of, percent: Math.round((ended / of) * 100), label }
-    this.#update()
+    this.#scheduleUpdate()
   }
 
   showStep(step: string): void {
-    if (this.#isCounting) return
+    if (this.#hasParallelParts) return
     const progress = this.#progressAt(step, 0)
     if (this.#progress?.label !== progress.label) this.#log = []
     this.#progress = progress
-    this.#update()
+    this.#scheduleUpdate()
   }
 
   /** Shows how far the Proxmox task of a step is. */
   showTask(step: string, percent: number | undefined, log: string[]): void {
-    if (this.#isCounting) return
-    const before = this.#progress?.percent
+    if (this.#hasParallelParts) return
+    const earlierPercent = this.#progress?.percent
     this.#progress = this.#progressAt(step, percent ?? 0)
     if (percent !== undefined && percent < 100) this.#progress.stepPercent = percent
     this.#log = log.slice(-shownLogLines)
-    if (this.#progress.percent !== before) this.#ports.runs.resetStarts(this.#record.id).catch(() => {})
-    this.#update()
+    // A job fails after five starts without progress. A long task that advances must survive more restarts than that.
+    if (this.#progress.percent !== earlierPercent) this.#ports.runs.resetStarts(this.#record.id).catch(() => {})
+    this.#scheduleUpdate()
   }
 
   /** Adds fields, or changes those of the same name. */
   addFields(fields: Field[]): void {
     for (const field of fields) this.#addedFields.set(field.name, field)
-    this.#update()
+    this.#scheduleUpdate()
   }
 
   /** Changes only fields that the run has added before. */
@@ -124,7 +118,7 @@ export class RunCard {
 
   /** All fields: those of the plan, then those of the run. A field of the same name is changed in its place. */
   fields(more: Field[] = []): Field[] {
-    // A list, since a plan may have several fields of one name: its warnings.
+    // A map by name would lose all but one of the plan's warnings, which share a name.
     const fields = [...this.#record.shows]
     for (const field of [...this.#addedFields.values(), ...more]) {
       const index = fields.findIndex(({ name }) => name === field.name)
@@ -134,7 +128,7 @@ export class RunCard {
     return fields
   }
 
-  /** See `RunContext.postInThread`. */
+  /** Posts a reply to the card. Its key contains `name`, so a second call, as after a crash, edits the same reply. */
   async postInThread(name: string, message: Reply, { isReminder = false } = {}): Promise<void> {
     const { id, card, target, thread = card, language, requester } = this.#record
     const line: Card = {
@@ -151,49 +145,48 @@ export class RunCard {
     if (routed) await this.#ports.outbox.put(routed)
   }
 
-  /** Ends all updates, also one that is still waiting. */
+  /** Stops all updates, even a scheduled one, which could show a job as running after it has gone back to waiting. */
   end(): void {
     this.#hasEnded = true
     clearTimeout(this.#timer)
   }
 
-  /** The progress of the whole job when a step is `stepPercent` done. */
-  #progressAt(name: string, stepPercent: number): Progress {
-    const part = this.#part
-    const [steps, strings] = part ? [part.steps, part.strings] : [this.#stepNames, this.#strings]
-    const stepName = part ? name.slice(name.indexOf('/') + 1) : name
-    const index = steps.indexOf(stepName)
-    const share = (index + stepPercent / 100) / steps.length
-    const label = strings.steps[stepName] ?? stepName
-    if (!part) return { step: index + 1, of: steps.length, percent: Math.round(share * 100), label }
+  /** The progress of the whole job when a step is `stepPercent` done. All steps weigh the same, and so do all parts. */
+  #progressAt(step: string, stepPercent: number): Progress {
+    const { part } = this
+    // A worker lists the labels of its steps in their order. The steps of part 2 arrive as `2/name`.
+    const labels = (part?.strings ?? this.#strings).steps
+    const name = part ? step.slice(step.indexOf('/') + 1) : step
+    const label = labels[name] ?? name
+
+    const names = Object.keys(labels)
+    const index = names.indexOf(name)
+    const share = (index + stepPercent / 100) / names.length
+    if (!part) return { step: index + 1, of: names.length, percent: Math.round(share * 100), label }
     return { step: part.n, of: part.of, percent: Math.round(((part.n - 1 + share) / part.of) * 100), label }
   }
 
-  /** Updates the card now, or as soon as `updateIntervalMs` have passed since the last update. */
-  #update(): void {
+  /** A timer that is already set will send this change too, since it reads the state only when it fires. */
+  #scheduleUpdate(): void {
     if (this.#hasEnded || this.#timer) return
-    const delayMs = Math.max(0, this.#updatedAt + updateIntervalMs - steadyNow())
+    const delayMs = Math.max(0, this.#updatedAtMs + updateIntervalMs - steadyNow())
     this.#timer = setTimeout(() => {
       this.#timer = undefined
-      if (this.#hasEnded) return
-      this.#updatedAt = steadyNow()
-      this.#putRunning().catch(() => {})
+      this.#updatedAtMs = steadyNow()
+      this.#publish().catch(() => {}) // The next update or the result makes up for a lost one.
     }, delayMs)
   }
 
-  async #putRunning(): Promise<void> {
+  async #publish(): Promise<void> {
     const strings = this.#ports.strings[this.#record.language]
-    const message: Message = {
-      title: this.#record.title,
-      state: 'running',
-      fields: this.fields(),
-    }
+    const message: Message = { title: this.#record.title, state: 'running', fields: this.fields() }
     const lines = [this.#cancelNotice, this.#note].filter((line) => line !== undefined)
     if (this.#cancelNotice === undefined) message.actions = [{ id: 'cancel', label: strings.actions.cancel }]
     if (lines.length > 0) message.text = lines.join('\n')
     if (this.#progress) message.progress = this.#progress
     if (this.#log.length > 0) message.log = this.#log
 
+    // `job list` and `job show` read the view, not the card.
     const view: View = { state: 'running' }
     if (this.#progress) view.progress = this.#progress
 

@@ -8,8 +8,10 @@ import type { ProxmoxAccessPort, ProxmoxRootPort, ProxmoxWriterPort, Strings } f
 import type { Identity } from '../../core/roles.ts'
 import type { Secrets } from '../../core/secrets.ts'
 import type { RunServices, Worker } from '../../core/worker.ts'
+import type { Cancellation } from './cancellation.ts'
 import type { EndedJobs } from './ended-jobs.ts'
 import type { Expectations } from './expectations.ts'
+import type { RunCard } from './run-card.ts'
 import type { JobRecord, Runs, StoredRun } from './runs.ts'
 import type { RedisTaskBoard } from './task-board.ts'
 
@@ -66,4 +68,12 @@ export interface RunOptions {
   /** BullMQ's proof that this process owns the job. */
   token: string
   ports: RunPorts
+}
+
+/** What `Run` shares with the modules that do its work. */
+export interface RunScope extends RunOptions {
+  card: RunCard
+  /** Aborts when this process loses the job. A person's cancel has its own signal, in `cancellation`. */
+  signal: AbortSignal
+  cancellation: Cancellation
 }

@@ -17,21 +17,15 @@ import { PveError } from '../../proxmox/errors/errors.ts'
 import { readTaskError } from '../../proxmox/tasks/task-error.ts'
 import type { TaskState } from '../../proxmox/tasks/task-poller.ts'
 import { readTaskWarnings } from '../../proxmox/tasks/task-warnings.ts'
-import { type Cancellation, isStoppable, silenceTimeoutMs } from './cancellation.ts'
+import { isStoppable, silenceTimeoutMs } from './cancellation.ts'
 import type { Effects } from './effects.ts'
 import { describeCause } from './leftovers.ts'
 import { hasMovedGuest, hasSwitched } from './migration-switch.ts'
-import type { RunCard } from './run-card.ts'
-import type { RunOptions } from './run-options.ts'
+import type { RunScope } from './run-options.ts'
 import type { TaskStop } from './runs.ts'
 import { waitFor } from './wait-for.ts'
 
-interface Options extends RunOptions {
-  card: RunCard
-  effects: Effects
-  signal: AbortSignal
-  cancellation: Cancellation
-}
+type Options = RunScope & { effects: Effects }
 
 interface Task {
   step: string
@@ -108,7 +102,7 @@ export class RunTasks {
   }
 
   /** Returns the warnings of the steps with this prefix once, so that those of a part are not repeated for the whole job. */
-  takeWarnings(stepPrefix: string): string[] {
+  takeWarnings(stepPrefix = ''): string[] {
     const taken = [...this.#warningsByUpid].filter(([, { step }]) => step.startsWith(stepPrefix))
     for (const [upid] of taken) this.#warningsByUpid.delete(upid)
     return taken.flatMap(([, { warnings }]) => warnings)

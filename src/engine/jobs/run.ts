@@ -1,5 +1,5 @@
 /**
- * One run of a job in this process. It builds the context that the worker's `run` function gets.
+ * One run of a job in this process. job-runner.ts calls `work`, which gives the worker its context and runs it.
  *
  * A job can have several runs: after a crash or a temporary failure, its worker starts again from the top. `runStep`
  * then returns the stored result of each finished step, and runs an unfinished one again. Changes to Proxmox go through
@@ -8,17 +8,14 @@
  * A run is aborted when another process takes its job over. The worker notices that at its next step, which throws.
  * `Cancellation` decides how far a cancelled run goes on.
  */
-
-import type { AuditEntry } from '../../core/audit.ts'
 import { Cancelled, type LostJob, UserError } from '../../core/errors.ts'
 import type { ExpectationLimit, ExpectedChange } from '../../core/expected.ts'
-import { readButtonTimestamp, requireSameGuests } from '../../core/guests/guest-identity.ts'
+import { requireSameGuests } from '../../core/guests/guest-identity.ts'
 import { createTranslate, interpolate } from '../../core/language.ts'
-import type { Message, MessageError } from '../../core/message.ts'
+import type { MessageError } from '../../core/message.ts'
 import type { Unobserved } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
-import type { Secret } from '../../core/secret.ts'
 import { toStepId } from '../../core/steps.ts'
 import {
   type ChangeEffect,
@@ -32,100 +29,107 @@ import {
   type WorkerStrings,
 } from '../../core/worker.ts'
 import { guestsOfJob } from '../../orders/order-guests.ts'
-import type { PlannedJob } from '../../orders/replan.ts'
 import { askForSecret } from './ask-secret.ts'
 import { Cancellation, predictCourse, wholeJob } from './cancellation.ts'
-import { AlreadyEnded, Effects } from './effects.ts'
+import { Effects } from './effects.ts'
 import { parseStep } from './journal.ts'
-import { describeLeftovers, describeUnknownLeftovers } from './leftovers.ts'
+import { describeLeftovers } from './leftovers.ts'
 import { LockRetries } from './lock-retries.ts'
 import { markUnverified, recoverFromFailedRead } from './read-back.ts'
 import { RunCard } from './run-card.ts'
-import type { RunOptions } from './run-options.ts'
+import type { RunOptions, RunScope } from './run-options.ts'
 import { runParallelParts, runPart } from './run-parts.ts'
 import { grantAccess, grantRoot } from './run-rights.ts'
 import { RunTasks } from './run-tasks.ts'
-import { firstJobOf, type JobRecord, type View } from './runs.ts'
+import { firstJobOf, type JobRecord } from './runs.ts'
 import { inStorageTurn } from './storage-turns.ts'
 import { waitFor } from './wait-for.ts'
 
 const cleanUpTimeoutMs = 120_000
 const maxSavedLogLines = 1000
-/** For this long after the job was planned again, its guests are taken to be the same. */
+/** A first run has just been planned again, so for this long its changes skip the check for a reused VMID. */
 const planFreshMs = 30_000
+
+type Context = RunContext<unknown, WorkerStrings>
 
 export class Run {
   readonly record: JobRecord
   readonly card: RunCard
   readonly cancellation: Cancellation
-  readonly #options: RunOptions
-  readonly #effects: Effects
+  readonly scope: RunScope
+  readonly effects: Effects
+  readonly tasks: RunTasks
   readonly #strings: WorkerStrings
   readonly #abort = new AbortController()
-  readonly #tasks: RunTasks
+  readonly signal = this.#abort.signal
+  /** Retries a request that has timed out on one of Proxmox's own locks. */
   readonly #retries: LockRetries
   readonly #openedAtMs = performance.now()
+  /** Why parts (child jobs) could not read their result back. One such part leaves the whole job unverified. */
   readonly #unverifiedParts: Unobserved[] = []
   #stopCode: string | undefined
   #currentStep: string | undefined
 
   constructor(options: RunOptions) {
     const { record, worker, ports } = options
-    this.#options = options
     this.record = record
     this.#strings = worker.text[record.language] as WorkerStrings
     this.card = new RunCard(record, this.#strings, ports)
     this.cancellation = new Cancellation(record.id, options.stored)
 
-    const shared = { ...options, signal: this.signal, cancellation: this.cancellation }
-    this.#effects = new Effects({ ...shared, labelOf: this.card.labelOf })
-    this.#tasks = new RunTasks({ ...shared, card: this.card, effects: this.#effects })
-    this.#retries = new LockRetries({ ...shared, card: this.card })
+    this.scope = { ...options, card: this.card, signal: this.signal, cancellation: this.cancellation }
+    this.effects = new Effects(this.scope)
+    this.tasks = new RunTasks({ ...this.scope, effects: this.effects })
+    this.#retries = new LockRetries(this.scope)
   }
 
-  /** An earlier run of this job has stored a result, or may have sent something to Proxmox. */
-  get hasBegun(): boolean {
-    return this.#options.hasBegun
-  }
+  /** Runs the worker, and adds the warnings of its tasks to its outcome. @param attempt counts from 1 */
+  async work(attempt: number): Promise<Outcome> {
+    const context = this.#createContext(attempt, this.#request)
+    // An interrupted worker may throw any error, or swallow it and return. Neither must hide the interruption.
+    const throwIfInterrupted = (): void => {
+      context.signal.throwIfAborted()
+      if (this.cancellation.hasCutShort) throw new Cancelled(this.record.id)
+    }
 
-  /** Redis may have lost data since the job was ordered, or since it was due. */
-  get mayHaveLostSteps(): boolean {
-    return this.#options.stored.lossAt !== undefined
-  }
+    const outcome = await this.scope.worker.run(context).catch((error: unknown) => {
+      throwIfInterrupted()
+      return recoverFromFailedRead(error, { attempt, step: this.#currentStep }, this.scope)
+    })
+    throwIfInterrupted()
 
-  get signal(): AbortSignal {
-    return this.#abort.signal
+    const warnings = [...new Set([...(outcome.warnings ?? []), ...this.tasks.takeWarnings()])]
+    if (this.cancellation.isRequested) warnings.unshift(await this.#describeLateCancel(), ...this.tasks.stopFailures)
+
+    const verified = this.#unverifiedParts[0] ?? outcome.verified
+    return markUnverified(
+      { ...outcome, warnings, verified },
+      this.record,
+      this.scope.ports.strings[this.record.language],
+    )
   }
 
   /** Ends the run before its next step. Only the first reason counts. */
   abort(reason: Cancelled | LostJob): void {
-    if (!this.signal.aborted) this.#abort.abort(reason)
-  }
-
-  get abortReason(): Cancelled | LostJob | undefined {
-    return this.signal.reason as Cancelled | LostJob | undefined
+    this.#abort.abort(reason)
   }
 
   /** Acts on a person's request to cancel, and says on the card what follows from it. */
   async cancel(by: Identity): Promise<void> {
-    const { runs, strings, nameOf } = this.#options.ports
-    // A job that must restore something reads the request itself, restores, and then ends.
+    const { runs, strings, nameOf } = this.scope.ports
+    // A job that must restore something polls `readStopRequest` instead, since a cancelled job may change nothing.
     if (!(await this.mustRestore())) this.cancellation.request()
-    if (!this.#options.worker.payload.safeParse(this.record.payload).success) return
+    // `predictCourse` hands the payload to the worker, which could throw on that of an older release.
+    if (!this.scope.worker.payload.safeParse(this.record.payload).success) return
 
     const texts = strings[this.record.language].common.cancelling
     const course = predictCourse(this.#request, await runs.open(this.record.id))
     this.card.showCancel(`${interpolate(texts.asked, { who: nameOf(by) })} ${texts[course]}`)
   }
 
-  /** Whether the job had sent changes, and the cancel has stopped none of them. */
-  get hasStoppedNothing(): boolean {
-    return this.cancellation.hasSent(wholeJob) && !this.#tasks.hasStoppedTask
-  }
-
-  /** True for a job that has changed something and has to put it back: it is asked to stop, never aborted. */
+  /** Whether the job must undo its change before it ends, like a drill that has switched off a node. */
   async mustRestore(): Promise<boolean> {
-    return mustRestore(this.#request) && (await this.#options.ports.runs.hasBegun(this.record.id))
+    return mustRestore(this.#request) && (await this.scope.ports.runs.hasBegun(this.record.id))
   }
 
   /** Asks a job that must restore to do that now. @param code why, as the code of a refusal */
@@ -135,140 +139,27 @@ export class Run {
 
   /** @throws LostJob unless this process still owns the job: only the owner may say how it ended */
   async requireOwner(): Promise<void> {
-    await this.#options.ports.runs.requireOwner(this.record.id, this.#options.token)
+    await this.scope.ports.runs.requireOwner(this.record.id, this.scope.token)
   }
 
-  /** Stores what lists of jobs show. @throws LostJob unless this process still owns the job */
-  async setView(view: View): Promise<void> {
-    await this.#options.ports.runs.setView(this.record.id, view, this.#options.token)
-  }
-
-  audit(kind: AuditEntry['kind'], more: Partial<AuditEntry> = {}): Promise<void> {
-    return this.#effects.audit(kind, more)
-  }
-
-  /**
-   * Whether a job whose steps Redis may have lost must keep its plan, because a new one would count the job's own change as
-   * somebody else's. Waits for requests that may still run.
-   * @throws UserError `decide-again` for a cumulative plan that was made only after the loss
-   */
-  async keepsPlanAfterLoss(): Promise<boolean> {
-    const { worker, proxmox, stored } = this.#options
-    const { hasActed, appearTimeoutMs } = worker
-    if (stored.lossAt === undefined || stored.hasBegun) return false
-
-    const { isCumulative, createdAt, line } = this.record
-    if (isCumulative && createdAt > stored.lossAt) throw new UserError('decide-again', { line })
-    if (isCumulative) return true
-    if (!hasActed) return false
-
-    const find = async () =>
-      (await hasActed({ payload: this.record.payload, job: this.#describeJob(0), proxmox: proxmox() })) || undefined
-    return (await this.#effects.findAfterLoss(find, appearTimeoutMs)) === true
-  }
-
-  /** Whether this is a retry that finishes the work of the failed run. A new plan would do that work a second time. */
-  async canResume(): Promise<boolean> {
-    const { worker, proxmox } = this.#options
-    if (!this.record.run || !worker.canResume) return false
-    return worker.canResume({ payload: this.record.payload, job: this.#describeJob(0), proxmox: proxmox() })
-  }
-
-  /** Goes on with a newer plan, also after a crash. */
-  async usePlan(plan: PlannedJob): Promise<void> {
-    await this.#options.ports.runs.write(this.record.id, this.#options.token, 'plan', plan)
-    // The record is changed in place, because the card and the effects share it.
-    Object.assign(this.record, plan)
-  }
-
-  /** Runs the worker's own code. @param attempt counts from 1 */
-  async work(attempt: number): Promise<Outcome> {
-    const context = this.#createContext(attempt, this.#request)
-    // An interrupted worker can fail with any error, or catch it.
-    const throwIfCutShort = (): void => {
-      context.signal.throwIfAborted()
-      if (this.cancellation.hasCutShort) throw new Cancelled(this.record.id)
-    }
-
-    const outcome = await this.#options.worker.run(context).catch((error: unknown) => {
-      throwIfCutShort()
-      return recoverFromFailedRead(error, { attempt, step: this.#currentStep }, this.#options)
-    })
-    throwIfCutShort()
-
-    const warnings = [...new Set([...(outcome.warnings ?? []), ...this.#tasks.takeWarnings('')])]
-    if (this.cancellation.isRequested) warnings.unshift(await this.#describeLateCancel(), ...this.#tasks.stopFailures)
-
-    const combined = { ...outcome, warnings }
-    if (this.#unverifiedParts[0]) combined.verified = this.#unverifiedParts[0]
-    return markUnverified(combined, this.record, this.#options.ports.strings[this.record.language])
-  }
-
-  async #describeLateCancel(): Promise<string> {
-    const { runs, strings, nameOf } = this.#options.ports
-    const { common } = strings[this.record.language]
-    const by = await runs.read<Identity>(this.record.id, 'cancel')
-    return interpolate(common.cancelling.tooLate, { who: by === undefined ? common.unknown : nameOf(by) })
-  }
-
-  /** The warnings of tasks that no outcome has reported, since the job has failed or was cancelled. */
-  takeUnreportedWarnings(): string[] {
-    return [...this.#tasks.stopFailures, ...this.#tasks.takeWarnings('')]
-  }
-
-  /** The `seenAtSeconds` of the job's card. */
-  dateButtons(message: Message): Promise<number | undefined> {
-    return readButtonTimestamp(message, this.#options.proxmox)
-  }
-
-  /** A job that is resumed, or has run for a while, checks before each change that its guest was not replaced meanwhile. */
-  #withGuestCheck<E extends TaskEffect | ChangeEffect>(effect: E): E {
-    const isPlanFresh = !this.hasBegun && performance.now() - this.#openedAtMs < planFreshMs
-    if (isPlanFresh) return effect
-
-    const seen = guestsOfJob(this.record, this.#options.worker)
-    const vmids = seen.vmids.filter((vmid) => String(vmid) === effect.id?.replace(/^(?:vm|ct):/, ''))
-    const send = async (): Promise<unknown> => {
-      await requireSameGuests(this.#options.proxmox(), { ...seen, vmids })
-      return effect.send()
-    }
-    return { ...effect, send }
-  }
-
-  /** From now on, problems in the cluster are no longer expected because of this job. */
+  /** Ends `expectChanges`, which keeps the events that this job causes from raising alerts. */
   async endExpectation(how: { succeeded: boolean }): Promise<void> {
-    await this.#options.ports.expectations.end(this.record.cluster, this.record.id, how)
+    await this.scope.ports.expectations.end(this.record.cluster, this.record.id, how)
   }
 
-  /** Stops or awaits the tasks of a cancelled job. @returns a text for the card for each task whose end is unknown */
-  async settleTasks(): Promise<string[]> {
-    return (await this.#tasks.settleAll()).map((error) => describeUnknownLeftovers(error, this.#options))
-  }
-
-  /** Stops a task of a job that this one overrules, unless it has ended. */
-  async stopOtherTask(upid: string): Promise<void> {
-    const { exit } = await this.#options.proxmox().task(upid)
-    if (exit === undefined && !this.cancellation.isRequested) await this.#effects.stop(upid)
-  }
-
-  /** Lets the worker remove what is temporary. */
+  /** After a failure or a cancel, lets the worker remove what it has made for temporary use. */
   async cleanUp(failure?: MessageError): Promise<void> {
-    const { worker, ports } = this.#options
+    const { worker, ports, record } = this.scope
     if (!worker.cleanUp) return
 
-    // A cancelled run cannot send requests, so the clean-up gets a new run.
-    const run = new Run({ ...this.#options, endedInAudit: undefined })
+    // A cancelled or ended run cannot send requests, so the clean-up gets a new run, which shows no progress.
+    const run = new Run({ ...this.scope, endedInAudit: undefined })
     run.card.end()
 
-    const timer = setTimeout(() => run.abort(new Cancelled(this.record.id)), cleanUpTimeoutMs)
+    const timer = setTimeout(() => run.abort(new Cancelled(record.id)), cleanUpTimeoutMs)
     try {
-      const { id } = this.record
-      await worker.cleanUp(
-        run.#createContext(1, this.#request),
-        await ports.runs.upids(id),
-        await ports.runs.results(id),
-        failure,
-      )
+      const context = run.#createContext(1, this.#request)
+      await worker.cleanUp(context, await ports.runs.upids(record.id), await ports.runs.results(record.id), failure)
     } finally {
       clearTimeout(timer)
     }
@@ -276,31 +167,32 @@ export class Run {
 
   /** Says what exists on the cluster because of this job. */
   leftovers(): Promise<string> {
-    const seen = { exitsByUpid: this.#tasks.exitsByUpid, labelOf: this.card.labelOf }
     return describeLeftovers({
-      ...this.#options,
-      ...seen,
+      ...this.scope,
+      exitsByUpid: this.tasks.exitsByUpid,
+      labelOf: this.card.labelOf,
       isCancelled: this.cancellation.isRequested,
-      job: this.#describeJob(0),
+      job: this.describeJob(),
       translate: createTranslate(this.#strings.strings),
     })
   }
 
-  get #request(): JobRequest {
-    return { worker: this.#options.worker, payload: this.record.payload }
-  }
-
-  #describeJob(attempt: number): RunContext<unknown, WorkerStrings>['job'] {
-    const { id, cluster, requester, language, tz, card, target, node, since, run = 0 } = this.record
-    // What an earlier job of the same order has made may belong to this one.
-    const mayHaveActed = this.hasBegun || run > 0 || this.#options.stored.lossAt !== undefined
+  /** What a worker knows of its job. Hooks such as `leftovers` belong to no attempt. */
+  describeJob(attempt = 0): Context['job'] {
+    const { id, cluster, requester, language, tz, card, target, node, since, run: retryCount = 0 } = this.record
+    // After a crash, a person's retry or a loss of data in Redis, a worker must look for its VM before it creates one.
+    const mayHaveActed = this.scope.hasBegun || retryCount > 0 || this.scope.stored.lossAt !== undefined
     return { id, cluster, requester, language, tz, card, target, attempt, ordered: { node, at: since }, mayHaveActed }
   }
 
-  #createContext(attempt: number, request: JobRequest, part: number = wholeJob): RunContext<unknown, WorkerStrings> {
-    const { record } = this
+  get #request(): JobRequest {
+    return { worker: this.scope.worker, payload: this.record.payload }
+  }
+
+  /** Builds the context of the job's worker, or of one of its parts. `RunContext` documents each member. */
+  #createContext(attempt: number, request: JobRequest, part: number = wholeJob): Context {
     const signal = AbortSignal.any([this.signal, this.cancellation.createInterruption(part, request.worker)])
-    const { ports, proxmox } = this.#options
+    const { ports, proxmox, record, stored } = this.scope
     const clusterPorts = { ...ports, ...ports.forCluster?.(record.cluster) }
     const parent = {
       record,
@@ -308,37 +200,33 @@ export class Run {
       card: this.card,
       ports,
       unverifiedParts: this.#unverifiedParts,
-      takeTaskWarnings: (n: number) => this.#tasks.takeWarnings(`${n}/`),
+      takeTaskWarnings: (n: number) => this.tasks.takeWarnings(`${n}/`),
       contextFor: (job: JobRequest, n?: number) => this.#createContext(attempt, job, n),
     }
 
     return {
       payload: request.payload,
-      job: this.#describeJob(attempt),
+      job: this.describeJob(attempt),
       proxmox: proxmox(),
-      root: grantRoot(request, { ...this.#options, ports: clusterPorts }),
-      access: grantAccess(request, this.#options),
+      root: grantRoot(request, { ...this.scope, ports: clusterPorts }),
+      access: grantAccess(request, this.scope),
       runStep: (step, work, iteration) =>
         typeof step === 'string'
           ? this.#runStep(step, work, iteration, signal)
           : this.#runStep(step.name, work, step.iteration, signal),
-      hasFinishedStep: (name, iteration) =>
-        this.#options.stored.read(`step:${toStepId(name, iteration)}`) !== undefined,
+      hasFinishedStep: (name, iteration) => stored.read(`step:${toStepId(name, iteration)}`) !== undefined,
       startTaskOnce: (name, effect, iteration) => this.#startTaskOnce(name, effect, iteration),
-      applyOnce: (name, effect, iteration) =>
-        this.#runStep(name, () => this.#applyOnce(toStepId(name, iteration), effect), iteration),
-      secret: (name, ask) => this.#askForSecret(name, ask),
+      applyOnce: (name, effect, iteration) => this.#applyOnce(name, effect, iteration),
+      secret: async (step, ask) => {
+        this.#beginStep(step)
+        return askForSecret({ step, ...ask }, this.scope)
+      },
       expectChanges: (changes, limit) => this.#expectChanges(changes, limit),
       endExpectation: (how) => this.endExpectation(how),
       readStopRequest: () => this.#readStopRequest(),
       // A retry runs under another id and may use what the failed run has claimed.
       claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
-      inStorageTurn: (turn, work) =>
-        inStorageTurn(
-          { ...this.#options, card: this.card, signal: this.signal, cancellation: this.cancellation },
-          turn,
-          work,
-        ),
+      inStorageTurn: (turn, work) => inStorageTurn(this.scope, turn, work),
       pollUntil: (read, { intervalMs, timeoutMs, outlastsCancel }) => {
         const times = { intervalMs: intervalMs / (ports.tempo ?? 1), timeoutMs }
         const limitedRead = this.cancellation.limitSilence(read, ports.steadyNow)
@@ -350,8 +238,9 @@ export class Run {
       runChildren: ({ name }, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
       addCardFields: async (fields) => this.card.addFields(fields),
       postInThread: async (name, message, options) => {
+        // The person may paste the command even if the job then fails, so the journal must list it before they see it.
         const asksToPaste = message.state === 'waiting' && message.log !== undefined
-        if (asksToPaste) await this.#effects.recordManualChange(name, ports.strings[record.language].common.pasteStep)
+        if (asksToPaste) await this.effects.recordManualChange(name, ports.strings[record.language].common.pasteStep)
         await this.card.postInThread(name, message, options)
       },
       strings: ports.strings[record.language],
@@ -368,74 +257,76 @@ export class Run {
     this.card.showStep(step)
   }
 
-  async #runStep<T>(
-    name: string,
-    work: () => Promise<T>,
-    iteration?: number,
-    signal: AbortSignal = this.signal,
-  ): Promise<T> {
+  async #runStep<T>(name: string, work: () => Promise<T>, iteration?: number, signal = this.signal): Promise<T> {
     this.#beginStep(name)
     const field = `step:${toStepId(name, iteration)}` as const
-    const stored = this.#options.stored.read<{ result: T }>(field)
+    const stored = this.scope.stored.read<{ result: T }>(field)
     if (stored) return stored.result
 
+    // A cancelled worker that has already sent a change goes on, to read back what came of it.
     if (!this.cancellation.hasSent(parseStep(name).part)) this.cancellation.throwIfRequested()
     const result = await work()
-    // Work that was interrupted may have taken that for a result.
+    // Interrupted work may return an incomplete result. If that were stored, every later run would trust it.
     signal.throwIfAborted()
-    await this.#options.ports.runs.write(this.record.id, this.#options.token, field, { result })
+    await this.scope.ports.runs.write(this.record.id, this.scope.token, field, { result })
     return result
   }
 
   async #startTaskOnce(name: string, effect: TaskEffect, iteration?: number): Promise<string> {
     this.#beginStep(name)
     return this.#retries.startTask(toStepId(name, iteration), async (attemptId) => {
-      const { upid, adopted } = await this.#effects.startTaskOnce(attemptId, this.#withGuestCheck(effect))
-      if (adopted) this.card.note = this.#options.ports.strings[this.record.language].common.adopted
+      const { upid, adopted } = await this.effects.startTaskOnce(attemptId, this.#withGuestCheck(effect))
+      if (adopted) this.card.note = this.scope.ports.strings[this.record.language].common.adopted
       return upid
     })
   }
 
-  #applyOnce(step: string, effect: ChangeEffect): Promise<'made' | 'there'> {
-    return this.#retries.sendCall(step, () => this.#effects.applyOnce(step, this.#withGuestCheck(effect)))
+  #applyOnce(name: string, effect: ChangeEffect, iteration?: number): Promise<'made' | 'there'> {
+    const step = toStepId(name, iteration)
+    const apply = () => this.effects.applyOnce(step, this.#withGuestCheck(effect))
+    return this.#runStep(name, () => this.#retries.sendCall(step, apply), iteration)
   }
 
-  async #askForSecret(step: string, ask: { purpose: string; label: string }): Promise<Secret> {
-    this.#beginStep(step)
-    const { stored, token, endedInAudit, ports } = this.#options
-    const { runs, secrets, strings } = ports
-    if (!secrets) throw new Error('this process cannot ask for secrets')
-    this.cancellation.throwIfRequested()
-    if (endedInAudit !== undefined) throw new AlreadyEnded(endedInAudit)
+  /** Proxmox reuses VMIDs. If guest 100 was deleted and created anew since the plan, the change must not hit the new one. */
+  #withGuestCheck<E extends TaskEffect | ChangeEffect>(effect: E): E {
+    const isPlanFresh = !this.scope.hasBegun && performance.now() - this.#openedAtMs < planFreshMs
+    if (isPlanFresh) return effect
 
-    const earlierNote = this.card.note
-    this.card.note = interpolate(strings[this.record.language].pages.cardTitle, { label: ask.label })
-    const question = { record: this.record, step, ...ask }
-    const signal = AbortSignal.any([this.signal, this.cancellation.signal])
-    const secret = await askForSecret(question, { stored, runs, secrets, token, signal })
-    this.card.note = earlierNote
-    return secret
+    const seen = guestsOfJob(this.record, this.scope.worker)
+    const vmids = seen.vmids.filter((vmid) => String(vmid) === effect.id?.replace(/^(?:vm|ct):/, ''))
+    const send = async (): Promise<unknown> => {
+      await requireSameGuests(this.scope.proxmox(), { ...seen, vmids })
+      return effect.send()
+    }
+    return { ...effect, send }
   }
 
   async #waitForTask(step: string, upid: string): Promise<TaskEnd> {
     this.#beginStep(step)
-    return this.#retries.followTask(upid, (latestUpid) => this.#tasks.waitForTask(step, latestUpid))
+    return this.#retries.followTask(upid, (latestUpid) => this.tasks.waitForTask(step, latestUpid))
   }
 
   async #saveTaskLog(upid: string, lines: readonly string[]): Promise<void> {
-    const { ports, token } = this.#options
+    const { ports, token } = this.scope
     await ports.runs.write(this.record.id, token, `log:${upid}`, lines.slice(-maxSavedLogLines).map(redact))
   }
 
   async #expectChanges(changes: readonly ExpectedChange[], { forMs, afterFailureMs }: ExpectationLimit): Promise<void> {
     const { id: job, cluster, card, target, thread = card, language } = this.record
     const shown = { card, target, thread, language }
-    await this.#options.ports.expectations.begin({ job, cluster, changes, shown, afterFailureMs }, forMs)
+    await this.scope.ports.expectations.begin({ job, cluster, changes, shown, afterFailureMs }, forMs)
   }
 
   async #readStopRequest(): Promise<StopRequest | undefined> {
     if (this.#stopCode !== undefined) return { code: this.#stopCode }
-    const by = await this.#options.ports.runs.read<Identity>(this.record.id, 'cancel')
+    const by = await this.scope.ports.runs.read<Identity>(this.record.id, 'cancel')
     return by === undefined ? undefined : { by }
+  }
+
+  async #describeLateCancel(): Promise<string> {
+    const { runs, strings, nameOf } = this.scope.ports
+    const { common } = strings[this.record.language]
+    const by = await runs.read<Identity>(this.record.id, 'cancel')
+    return interpolate(common.cancelling.tooLate, { who: by === undefined ? common.unknown : nameOf(by) })
   }
 }

@@ -210,7 +210,7 @@ export class Runs {
     const signed = Object.entries(fields).filter(
       ([field, raw]) => (isProgress(field) || field === 'cancel') && this.#recordCrypto.unwrap(`run ${field}`, id, raw),
     )
-    const mayBeDeleted = this.#recordCrypto.unwrap<View>('run view', id, fields.view)?.endedAt !== undefined
+    const mayBeDeleted = this.#unwrapView(id, fields.view).endedAt !== undefined
     return { revision: signed.length + Number(mayBeDeleted), mayBeDeleted }
   }
 
@@ -222,7 +222,15 @@ export class Runs {
 
   #readRecord(id: string, record: unknown, plan: unknown): JobRecord | undefined {
     const ordered = this.#recordCrypto.unwrap<JobRecord>('record', id, record)
-    return ordered && { ...ordered, ...this.#recordCrypto.unwrap<{ value: PlannedJob }>('run plan', id, plan)?.value }
+    return ordered && { ...ordered, ...this.#unwrap<PlannedJob>(id, 'plan', plan) }
+  }
+
+  #unwrap<T>(id: string, field: RunField | 'cancel', raw: unknown): T | undefined {
+    return this.#recordCrypto.unwrap<{ value: T }>(`run ${field}`, id, raw)?.value
+  }
+
+  #unwrapView(id: string, raw: unknown): View {
+    return this.#recordCrypto.unwrap<View>('run view', id, raw) ?? { state: 'queued' }
   }
 
   /** Reads everything that is stored of a job, in one round trip. */
@@ -240,9 +248,9 @@ export class Runs {
       hasBegun: Object.entries(fields).some(
         ([field, raw]) => isProgress(field) && this.#recordCrypto.unwrap(`run ${field}`, id, raw),
       ),
-      hasEnded: this.#recordCrypto.unwrap<View>('run view', id, fields.view)?.endedAt !== undefined,
+      hasEnded: this.#unwrapView(id, fields.view).endedAt !== undefined,
       fields: Object.keys(fields),
-      read: <T>(field: RunField) => this.#recordCrypto.unwrap<{ value: T }>(`run ${field}`, id, fields[field])?.value,
+      read: <T>(field: RunField) => this.#unwrap<T>(id, field, fields[field]),
     }
     if (record && record.askedAt <= lossAt) stored.lossAt = lossAt
     return stored
@@ -277,17 +285,13 @@ export class Runs {
     const [record, plan, view, cancel] = await this.redis.hmget(this.#runKey(id), 'record', 'plan', 'view', 'cancel')
     return {
       record: this.#readRecord(id, record, plan),
-      view: this.#recordCrypto.unwrap<View>('run view', id, view) ?? { state: 'queued' },
-      cancelledBy: this.#recordCrypto.unwrap<{ value: Identity }>('run cancel', id, cancel)?.value,
+      view: this.#unwrapView(id, view),
+      cancelledBy: this.#unwrap<Identity>(id, 'cancel', cancel),
     }
   }
 
   async view(id: string): Promise<View> {
-    return (
-      this.#recordCrypto.unwrap<View>('run view', id, await this.redis.hget(this.#runKey(id), 'view')) ?? {
-        state: 'queued',
-      }
-    )
+    return this.#unwrapView(id, await this.redis.hget(this.#runKey(id), 'view'))
   }
 
   /**
@@ -310,7 +314,7 @@ export class Runs {
   async countStart(id: string): Promise<{ starts: number; cancelledBy: Identity | undefined }> {
     const script = `return {redis.call('HINCRBY', KEYS[1], 'starts', 1), redis.call('HGET', KEYS[1], 'cancel') or ''}`
     const [starts, cancel] = (await this.redis.eval(script, 1, this.#runKey(id))) as [number, string]
-    return { starts, cancelledBy: this.#recordCrypto.unwrap<{ value: Identity }>('run cancel', id, cancel)?.value }
+    return { starts, cancelledBy: this.#unwrap<Identity>(id, 'cancel', cancel) }
   }
 
   /** Progress was made: starts are counted from 0 again. */
@@ -325,8 +329,7 @@ export class Runs {
 
   /** One stored value. Undefined if it is absent, or not signed by this installation. */
   async read<T>(id: string, field: RunField | 'cancel'): Promise<T | undefined> {
-    const raw = await this.redis.hget(this.#runKey(id), field)
-    return raw === null ? undefined : this.#recordCrypto.unwrap<{ value: T }>(`run ${field}`, id, raw)?.value
+    return this.#unwrap<T>(id, field, await this.redis.hget(this.#runKey(id), field))
   }
 
   /**
@@ -335,15 +338,8 @@ export class Runs {
    */
   async write(id: string, token: string, field: RunField, value: unknown): Promise<number> {
     const sealed = this.#recordCrypto.wrap(`run ${field}`, id, { value })
-    const remainingMs = await this.redis.eval(
-      writeScript,
-      2,
-      this.#bullLockKey(id),
-      this.#runKey(id),
-      token,
-      field,
-      sealed,
-    )
+    const keys = [this.#bullLockKey(id), this.#runKey(id)]
+    const remainingMs = await this.redis.eval(writeScript, keys.length, ...keys, token, field, sealed)
     return requireTimeLeft(id, Number(remainingMs))
   }
 

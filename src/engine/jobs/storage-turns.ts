@@ -10,9 +10,7 @@
 import { interpolate } from '../../core/language.ts'
 import { pause } from '../../core/pause.ts'
 import type { StorageLoad } from '../../core/worker.ts'
-import type { Cancellation } from './cancellation.ts'
-import type { RunCard } from './run-card.ts'
-import type { RunOptions } from './run-options.ts'
+import type { RunScope } from './run-options.ts'
 
 const jobsAtOnce: Record<StorageLoad, number> = { copies: 2, allocates: 4 }
 const placeTtlMs = 30_000
@@ -31,15 +29,9 @@ redis.call('ZADD', KEYS[1], 'NX', last + 1, ARGV[1])
 redis.call('PEXPIRE', KEYS[1], ARGV[2])
 return redis.call('ZRANK', KEYS[1], ARGV[1])`
 
-interface Options extends RunOptions {
-  card: RunCard
-  signal: AbortSignal
-  cancellation: Cancellation
-}
-
 /** See `RunContext.inStorageTurn`. All jobs take their storages in alphabetical order, so that no two wait for each other. */
 export async function inStorageTurn<T>(
-  options: Options,
+  options: RunScope,
   turn: { step: string; load: StorageLoad },
   work: () => Promise<T>,
   [storage, ...otherStorages]: string[] = options.record.placement?.storages?.toSorted() ?? [],
