@@ -9,7 +9,14 @@
 import type { ChangePlan, RunPlan } from '../core/command.ts'
 import type { Order, OrderedJob } from '../core/order.ts'
 import type { DispatchServices } from './events.ts'
-import { planHash } from './planning.ts'
+
+/** Identifies what people confirm and approve: if the plan changes in a way that matters, so does its hash. */
+export function planHash(order: Order, plan: ChangePlan, { catalogue, hash }: DispatchServices): string {
+  const risk = plan.risk === undefined ? {} : { risk: plan.risk }
+  if (plan.kind === 'act') return hash({ values: order.values, state: plan.state ?? null, ...risk })
+  const { worker, payload } = plan.job
+  return hash({ worker: catalogue.workerName(worker), payload, cluster: order.cluster, state: plan.state, ...risk })
+}
 
 /** Whether people who agreed to the plan with `agreedHash` have agreed to this one: it is the same, or has fewer warnings. */
 export function isAgreedPlan(

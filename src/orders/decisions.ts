@@ -31,10 +31,11 @@ import {
   openApproval,
   possibleApprovers,
 } from './approvals.ts'
+import { carryOutPlan } from './carry-out.ts'
 import { checkDecider, validApprovals } from './deciders.ts'
 import { findDependencies } from './dependencies.ts'
 import type { Click, DispatchServices } from './events.ts'
-import { actNow, followPlan, planOrWait, startJob } from './execute.ts'
+import { followPlan, planOrWait } from './execute.ts'
 import { fillForm } from './form.ts'
 import { showFormRefusal, showNameFault } from './form-refusals.ts'
 import { type Agreement, shortTitle, showChange } from './order-card.ts'
@@ -197,8 +198,7 @@ async function endCountdown(pending: PendingOrder, plan: ChangePlan, services: D
   // The configuration may have changed with a restart.
   if (approvalsNeeded(order, plan, services) > 0) return askToConfirm(order, plan, services, { after: pending })
 
-  if (plan.kind === 'run') await startJob(order, plan, services)
-  else await actNow(order, plan, services)
+  await carryOutPlan(order, plan, services)
   await services.pendingOrders.remove(pending)
 }
 
@@ -303,11 +303,10 @@ async function carryOut(
   agreement: Agreement = { approvedBy: [] },
 ): Promise<void> {
   const { order } = pending
-  if (plan.kind === 'run') await startJob(order, plan, services, agreement)
-  else {
+  // A job gets this entry when it is queued, with its id.
+  if (plan.kind === 'act')
     await auditOrder('ordered', order, services, { changePlan: plan, approvals: agreement.approvedBy })
-    await actNow(order, plan, services, agreement)
-  }
+  await carryOutPlan(order, plan, services, agreement)
 
   const who = agreement.approvedBy.map((identity) => services.access.nameOf(identity)).join(', ')
   await closeCopies(pending, services, (strings) => ({

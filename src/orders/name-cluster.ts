@@ -1,7 +1,6 @@
 /**
  * Adds the cluster's name to plans and alerts when there are several, since clusters often share node names and VMIDs.
  */
-import type { Plan } from '../core/command.ts'
 import type { Field } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
 import type { Services } from '../core/services.ts'
@@ -24,9 +23,4 @@ export function nameClusterInFields(
   const field = { name: strings[language].labels.cluster, value: cluster }
   const isNamed = fields.some(({ name, value }) => name === field.name && value === cluster)
   return needsName(cluster, clusterNames) && !isNamed ? [field, ...fields] : [...fields]
-}
-
-export function nameClusterInPlan(plan: Plan, order: Subject, services: Naming): Plan {
-  if (plan.kind === 'answer' || !needsName(order.cluster, services.clusterNames)) return plan
-  return { ...plan, fields: nameClusterInFields(plan.fields, order, services) }
 }

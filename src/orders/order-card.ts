@@ -7,6 +7,7 @@
  */
 import { type Card, CardStage, stageOf } from '../core/cards/outbox.ts'
 import type { ChangePlan } from '../core/command.ts'
+import { isDirectMessage } from '../core/direct-messages.ts'
 import { readButtonTimestamp } from '../core/guests/guest-identity.ts'
 import { interpolate, type Language } from '../core/language.ts'
 import type { Field, Message } from '../core/message.ts'
@@ -53,6 +54,12 @@ export async function showOnCard(
 /** Like `showOnCard`, for the card of a change: it names the person and the line. */
 export const showChange: typeof showOnCard = (order, message, stage, services) =>
   showOnCard(order, { ...message, request: describeRequest(order) }, stage, services)
+
+export const isInDirectMessage = ({ requester: identity, target }: Order) => isDirectMessage({ identity, target })
+
+/** Makes the order's card ephemeral, unless it is in a direct message anyway. */
+export const toRequesterOnly = (order: Order): Order & Pick<Card, 'onlyTo'> =>
+  isInDirectMessage(order) ? order : { ...order, onlyTo: order.requester }
 
 const maxTitleLength = 150
 

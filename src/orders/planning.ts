@@ -1,16 +1,13 @@
 /**
- * Asks a command for its plan: what an order (a typed command line) would do. Planning only reads the cluster.
+ * Asks a command for its plan. Planning only reads the cluster, so it is safe to repeat: an order is planned when it is
+ * typed, at each confirmation or approval, and before its job runs.
  *
- * An order is planned several times: when it is typed, at each confirmation or approval, and before its job runs.
- * `planHash` tells whether the result is still the same.
- *
- * Proxmox's list of guests lags by some seconds, and silently omits what the token may not see. The command gets a
- * client that makes up for the lag. For a command that judges whole lists, the card also says if some are hidden.
+ * `planOrder` calls the command's `plan` under a time limit, adds the warnings that concern every command, and checks
+ * what depends on the plan: whether it needs a higher role, and whether it can be scheduled.
  */
-
 import type { AuditEntry } from '../core/audit.ts'
 import { CardStage } from '../core/cards/outbox.ts'
-import type { Answer, ChangePlan, Plan, RunPlan } from '../core/command.ts'
+import type { Answer, ChangePlan, Command, Plan, RunPlan } from '../core/command.ts'
 import { Unavailable, UserError } from '../core/errors.ts'
 import {
   type HiddenList,
@@ -21,20 +18,20 @@ import {
 } from '../core/evidence/hidden-lists.ts'
 import { retryWithCurrentNames } from '../core/guests/renamed-guests.ts'
 import { createTranslate, interpolate } from '../core/language.ts'
-import type { Field } from '../core/message.ts'
-import { withField } from '../core/message.ts'
-import { noNode, type Order } from '../core/order.ts'
+import { type Message, withField } from '../core/message.ts'
+import type { Order } from '../core/order.ts'
 import type { ProxmoxPort, Strings } from '../core/ports.ts'
 import { steadyNow } from '../core/time.ts'
 import { pinDay } from '../core/values/pin-day.ts'
 import { refuseIfStillJoining } from '../core/work/joining.ts'
+import type { Interruption, JobRequest } from '../core/worker.ts'
 import { convertArguments } from '../syntax/parse.ts'
+import { planHash } from './agreed-plan.ts'
 import { refuseUnlessItCanWait } from './due-order.ts'
 import type { DispatchServices } from './events.ts'
 import { withLead } from './lead.ts'
-import { nameClusterInPlan } from './name-cluster.ts'
+import { nameClusterInFields } from './name-cluster.ts'
 import { shortTitle, showOnCard } from './order-card.ts'
-import { warnOfOwnGuest } from './own-guest.ts'
 import { getPlanReader, readingOnce } from './read-once.ts'
 import { limitToPools, requesterRights, requireRequesterRole } from './rights.ts'
 import { isBeforeDue } from './schedule.ts'
@@ -43,87 +40,128 @@ import { isBeforeDue } from './schedule.ts'
 const progressAfterMs = 1200
 /** The limit for a command that concerns no cluster. */
 const withoutClusterMs = 20_000
+const noCluster = ''
 
-/**
- * Asks the command what the order would do. This only reads the cluster.
- * @throws UserError
- */
-export const planOrder = (order: Order, services: DispatchServices): Promise<Plan> =>
-  readingOnce(services, (shared) => askCommand(order, shared))
-
-async function askCommand(order: Order, services: DispatchServices): Promise<Plan> {
-  const { path, cluster, language } = order
-  const command = services.catalogue.commandAt(path)
-  const { role, pools } = await requesterRights(order, services)
-  const strings = command.text[language].strings as Record<string, string> | undefined
-  const client = cluster === '' ? undefined : getPlanReader(services, cluster)
-  const limit = client?.pace.startSeries('plan')
-  const signal = limit?.signal ?? AbortSignal.timeout(withoutClusterMs)
-
-  const planWith = async (proxmox?: ProxmoxPort): Promise<Plan> => {
-    // Lists show the requester's pools only. Other commands see all guests, to notice whom they would affect.
-    const visibleCluster = proxmox && command.pools === 'shown' ? limitToPools(proxmox, pools) : proxmox
-    return command.plan({
-      args: convertArguments(pinDay(order), command),
-      // A command that concerns no cluster gets no client, and uses none.
-      proxmox: visibleCluster as ProxmoxPort,
-      cluster,
-      caller: { identity: order.requester, role, pools, language, tz: order.tz },
-      channel: order.target,
-      thread: order.thread,
-      isForLater: isBeforeDue(order, services.now()),
-      plannedNodes: order.placement?.nodes,
-      path,
-      translate: createTranslate(strings),
-      userError: UserError.unchecked,
-      services: services.entriesOf && cluster !== '' ? { ...services, ...services.entriesOf(cluster) } : services,
-      signal,
-    })
-  }
-
-  const beganAtMs = services.planReaders?.beganAtMs ?? steadyNow()
-  let reader = client
-  let hiddenLists: HiddenList[] = []
-  if (reader && judgesWholeLists(command)) {
-    reader = withHiddenLists(reader, (lists) => {
-      hiddenLists = lists
-    })
-  }
-
-  const planning = reader ? retryWithCurrentNames(reader, planWith) : planWith()
-  const commandPlan = await planning
-    .catch(async (error) => {
-      const refusal = services.explain(error)
-      if (client && refusal instanceof UserError && refusal.code === 'node-without-certificate')
-        await refuseIfStillJoining(String(refusal.values.node), client, services.work)
-
-      throw client ? await qualifyAbsence(client, error, signal) : error
-    })
-    .catch((error) => {
-      const hasTimedOut = error === signal.reason
-      throw hasTimedOut ? new Unavailable('proxmox-slow', { service: `Proxmox ${cluster}`, cause: error }) : error
-    })
-    .finally(() => limit?.end())
-
-  const amended = commandPlan.kind === 'answer' ? undefined : services.amendPlan?.(commandPlan, order, command)
-  const warned = warnOfOwnGuest(amended ?? commandPlan, order, services)
-  const plan = noteHiddenLists(warned, hiddenLists, { command, cluster, language })
-  if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
-  await refuseUnlessItCanWait(order, plan, services)
-
-  const viewpoint = client?.nodeReadWithoutQuorum?.(beganAtMs)
-  if (plan.kind !== 'answer' || viewpoint === undefined) return nameClusterInPlan(plan, order, services)
-  return { ...plan, answer: withViewpoint(plan.answer, viewpoint, services.strings[language]) }
+interface PlanCall {
+  order: Order
+  command: Command
+  rights: Awaited<ReturnType<typeof requesterRights>>
+  signal: AbortSignal
+  services: DispatchServices
 }
+
+/** @throws UserError if the order is refused, and Unavailable if Proxmox does not answer in time */
+export function planOrder(order: Order, allServices: DispatchServices): Promise<Plan> {
+  // Within `readingOnce`, identical reads share one request.
+  return readingOnce(allServices, async (services) => {
+    const { cluster, language } = order
+    const command = services.catalogue.commandAt(order.path)
+    const rights = await requesterRights(order, services)
+    const client = cluster === noCluster ? undefined : getPlanReader(services, cluster)
+    const beganAtMs = services.planReaders?.beganAtMs ?? steadyNow()
+
+    let { plan, hiddenLists } = await withTimeLimit(cluster, client, async (signal) => {
+      const call = { order, command, rights, signal, services }
+      return client ? planOnCluster(call, client) : { plan: await callCommand(call), hiddenLists: [] }
+    })
+
+    if (plan.kind !== 'answer' && services.amendPlan) plan = services.amendPlan(plan, order, command)
+    if (plan.kind === 'run') plan = warnOfOwnGuest(plan, order, services)
+    plan = noteHiddenLists(plan, hiddenLists, { command, cluster, language })
+
+    if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
+    await refuseUnlessItCanWait(order, plan, services)
+    if (plan.kind !== 'answer') return { ...plan, fields: nameClusterInFields(plan.fields, order, services) }
+
+    const nodeWithoutQuorum = client?.nodeReadWithoutQuorum?.(beganAtMs)
+    if (nodeWithoutQuorum === undefined) return plan
+    return { ...plan, answer: withViewpoint(plan.answer, nodeWithoutQuorum, services.strings[language]) }
+  })
+}
+
+/** All reads of a plan share one limit, which grows while the cluster answers slowly. */
+async function withTimeLimit<T>(
+  cluster: string,
+  client: ProxmoxPort | undefined,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const deadline = client?.pace.startSeries('plan')
+  const signal = deadline?.signal ?? AbortSignal.timeout(withoutClusterMs)
+  try {
+    return await work(signal)
+  } catch (error) {
+    const hasTimedOut = error === signal.reason
+    throw hasTimedOut ? new Unavailable('proxmox-slow', { service: `Proxmox ${cluster}`, cause: error }) : error
+  } finally {
+    deadline?.end()
+  }
+}
+
+async function planOnCluster(call: PlanCall, client: ProxmoxPort): Promise<{ plan: Plan; hiddenLists: HiddenList[] }> {
+  // Proxmox silently omits what the token may not see. A card that sums up all guests must say if some are hidden.
+  const reports: HiddenList[][] = []
+  const reader = judgesWholeLists(call.command) ? withHiddenLists(client, (lists) => reports.push(lists)) : client
+
+  try {
+    // Proxmox lists a renamed guest under its old name for some seconds.
+    const plan = await retryWithCurrentNames(reader, (proxmox) => callCommand(call, proxmox))
+    return { plan, hiddenLists: reports.at(-1) ?? [] }
+  } catch (error) {
+    // A node that is still joining has no certificate yet. The person should wait, not repair it.
+    const refusal = call.services.explain(error)
+    if (refusal instanceof UserError && refusal.code === 'node-without-certificate')
+      await refuseIfStillJoining(String(refusal.values.node), client, call.services.work)
+
+    // "No such VM" also names the missing privilege, if the token may just not see the VM.
+    throw await qualifyAbsence(client, error, call.signal)
+  }
+}
+
+async function callCommand(call: PlanCall, proxmox?: ProxmoxPort): Promise<Plan> {
+  const { order, command, rights, signal, services } = call
+  const { path, cluster, language } = order
+  // Lists show the requester's pools only. Other commands see all guests, to notice whom they would affect.
+  const visibleCluster = proxmox && command.pools === 'shown' ? limitToPools(proxmox, rights.pools) : proxmox
+  const clusterServices = cluster === noCluster ? undefined : services.entriesOf?.(cluster)
+
+  return command.plan({
+    // `pinDay` keeps "yesterday" the same day when the order is planned again after midnight.
+    args: convertArguments(pinDay(order), command),
+    // A command that concerns no cluster gets no client, and uses none.
+    proxmox: visibleCluster as ProxmoxPort,
+    cluster,
+    caller: { identity: order.requester, role: rights.role, pools: rights.pools, language, tz: order.tz },
+    channel: order.target,
+    thread: order.thread,
+    isForLater: isBeforeDue(order, services.now()),
+    plannedNodes: order.placement?.nodes,
+    path,
+    translate: createTranslate(command.text[language].strings as Record<string, string> | undefined),
+    userError: UserError.unchecked,
+    services: clusterServices ? { ...services, ...clusterServices } : services,
+    signal,
+  })
+}
+
+/** Warns if the job would stop the guest in which Quorum itself runs. This changes neither the plan's risk nor its hash. */
+function warnOfOwnGuest(plan: RunPlan, { cluster, language }: Order, { power, strings }: DispatchServices): RunPlan {
+  const place = power.findOwnPlace(cluster)
+  if (place.kind !== 'guest') return plan
+
+  const interruption = listInterruptions(plan.job).find(({ vmid }) => vmid === place.vmid)
+  if (!interruption) return plan
+
+  const warning = interpolate(strings[language].hosts.ownGuest[interruption.effect], { vmid: place.vmid })
+  return { ...plan, warnings: [warning, ...plan.warnings] }
+}
+
+const listInterruptions = ({ worker, payload }: JobRequest): readonly Interruption[] =>
+  worker.interrupts?.(payload) ?? worker.parts?.(payload).flatMap(listInterruptions) ?? []
 
 /** A node without quorum calls every node that it does not reach offline, so the card names the node that answered. */
 function withViewpoint(card: Answer, node: string, { common }: Strings): Answer {
-  const field: Field = {
-    name: common.viewpoint,
-    value: interpolate(common.viewpointWithoutQuorum, { node }),
-    tone: 'warning',
-  }
-  return withField(card, field)
+  const value = interpolate(common.viewpointWithoutQuorum, { node })
+  return withField(card, { name: common.viewpoint, value, tone: 'warning' })
 }
 
 /**
@@ -145,8 +183,10 @@ export function planForReaders(order: Order, services: DispatchServices): Promis
 export async function withProgress<T>(order: Order, services: DispatchServices, work: () => Promise<T>): Promise<T> {
   const { common } = services.strings[order.language]
   const timer = setTimeout(() => {
-    const note = order.cluster === '' ? {} : { text: interpolate(common.reading, { cluster: order.cluster }) }
-    withLead({ title: shortTitle(order.line), state: 'running', ...note }, order, services)
+    const progress: Message = { title: shortTitle(order.line), state: 'running' }
+    if (order.cluster !== noCluster) progress.text = interpolate(common.reading, { cluster: order.cluster })
+    // `interim` is the lowest stage, so this never replaces a result that reaches the outbox first.
+    withLead(progress, order, services)
       .then((message) => showOnCard(order, { ...message, state: 'running' }, CardStage.interim, services))
       .catch((error) => services.report(error, { card: order.card }))
   }, progressAfterMs)
@@ -156,23 +196,6 @@ export async function withProgress<T>(order: Order, services: DispatchServices, 
   } finally {
     clearTimeout(timer)
   }
-}
-
-/** The time on the clock that dates the job of a plan, in seconds. */
-export async function readPlanClock(
-  { cluster }: Order,
-  { node }: RunPlan,
-  services: DispatchServices,
-): Promise<number> {
-  return node === noNode ? services.now() / 1000 : services.clusters.get(cluster).nodeTime(node)
-}
-
-/** Identifies what people confirm and approve: if the plan changes in a way that matters, so does its hash. */
-export function planHash(order: Order, plan: ChangePlan, { catalogue, hash }: DispatchServices): string {
-  const risk = plan.risk === undefined ? {} : { risk: plan.risk }
-  if (plan.kind === 'act') return hash({ values: order.values, state: plan.state ?? null, ...risk })
-  const { worker, payload } = plan.job
-  return hash({ worker: catalogue.workerName(worker), payload, cluster: order.cluster, state: plan.state, ...risk })
 }
 
 /** Writes to the audit trail what is wanted or was decided. Wait for it before acting: nothing happens unrecorded. */

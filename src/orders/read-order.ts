@@ -3,7 +3,7 @@
  *
  * For example, `vm stop web1` gives the path `vm stop` and the values `{ guest: 'web1' }`. The values stay text, and
  * Proxmox is not asked whether they exist; that happens when the order is planned. Only an exact command is accepted
- * here.
+ * here; the resolver turns free text into one beforehand. Nothing is stored, so a crash can repeat all of it.
  */
 
 import { answerCardKey } from '../core/cards/card-keys.ts'
@@ -26,10 +26,7 @@ import { requireRole, rightsFor, toRoleScope } from './rights.ts'
 /** An error quotes at most this much of an unknown command. */
 const maxQuotedLength = 80
 
-/**
- * Turns a typed line into an order: finds its command, its arguments and its cluster, and checks the person's role.
- * @throws UserError
- */
+/** @throws UserError for a closed channel, an unknown command or argument, a missing role or an unclear cluster */
 export async function readOrder(typed: TypedLine, locale: Locale, services: DispatchServices): Promise<Order> {
   const { identity, target, text, thread } = typed
   requireOpenChannel(typed, services)
@@ -39,29 +36,28 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
   const { values, explain, at, cluster: namedCluster } = assignArguments(rest, command)
 
   const chosenCluster = await chooseCluster(namedCluster, typed, services)
+  // An order without a cluster stores an empty name. `everything` asks for a role on the whole installation.
   const scope: Pick<Order, 'cluster' | 'everything'> = { cluster: chosenCluster ?? '' }
   if (command.everything) scope.everything = true
 
   // A role that is limited to pools is checked later, when the guests of the order are known.
-  const roleScope = toRoleScope(scope, target)
-  const { role, pools } = await rightsFor(services.access, command, identity, roleScope)
-  if (pools === undefined) {
-    requireRole(
-      role,
-      { command: path, needs: roleToRequest(command), identity, place: roleScope, language: locale.language },
-      services,
-    )
-  }
+  const place = toRoleScope(scope, target)
+  const { role, pools } = await rightsFor(services.access, command, identity, place)
+  const request = { command: path, needs: roleToRequest(command), identity, place, language: locale.language }
+  if (pools === undefined) requireRole(role, request, services)
 
+  // This comes after the role check, so that a person without any role is refused instead of being asked to choose.
   const needsCluster = command.cluster !== false
   if (needsCluster && chosenCluster === undefined) throw await askForCluster(shortTitle(text), typed, services)
 
-  // The id becomes a value of the order, because a worker plans it again and cannot look up threads.
+  // Without arguments in an incident's thread, such a command means that incident. The order stores its id, because
+  // a worker process plans the order again and cannot look up threads.
   const isAboutThread = command.takesIncidentOfThread && Object.keys(values).length === 0
   const incident = isAboutThread ? await services.alerts?.incidentOfThread(typed) : undefined
   if (incident !== undefined) values.incident = incident
 
   const order: Order = {
+    // A redelivered event gets the same key, and so neither a second card nor a second job.
     card: answerCardKey(typed, services),
     path,
     values,
@@ -74,6 +70,7 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
     ...locale,
   }
   if (thread !== undefined) order.thread = thread
+  // In a pasted block, each line waits for those before it.
   if (typed.follows) order.follows = typed.follows.map((event) => answerCardKey({ event }, services))
   if (at !== undefined) order.dueAtMs = readDueAtMs(at, order, services)
   return order
@@ -94,18 +91,19 @@ export async function readLocale(
 export interface ReadLine {
   entry: Entry
   rest: readonly Token[]
-  /** The language that the line is written in, where its words tell. */
+  /** The language that the line is written in, if its words belong to only one. */
   language?: Language | undefined
   /** The line is only the name of a group. */
   isGroupAlone?: true
 }
 
 /**
- * Finds the command that a line orders exactly. A group alone is read as `help GROUP`.
+ * Finds the command that a line orders exactly. A group alone, such as `vm`, is read as `help vm`.
  * @throws UserError `empty`, `unknown-command`, `unknown-command-in-group`
  */
 export function readLine(text: string, catalogue: Catalogue): ReadLine {
   refuseLongLine(text)
+  // Discord's form `/vm start` means the same as `/pve vm start` and `vm start`.
   const tokens = tokenize(unwrapLine(text).replace(/^\/(?=\S)/, ''))
   const [first, second] = tokens
   if (!first) throw new UserError('empty')
@@ -123,7 +121,7 @@ export function readLine(text: string, catalogue: Catalogue): ReadLine {
   throw new UserError('unknown-command-in-group', { given, group: group.name })
 }
 
-/** `readLine`, but undefined for a line that cannot be read. */
+/** For callers that only ask whether a line is an exact command, and show no refusal. */
 export function tryReadLine(text: string, catalogue: Catalogue): ReadLine | undefined {
   try {
     return readLine(text, catalogue)

@@ -17,6 +17,7 @@ import { type Order, type OrderedJob, settlePlacement } from '../core/order.ts'
 import type { OwnWork } from '../core/work/own-work.ts'
 import { isAgreedPlan } from './agreed-plan.ts'
 import { askToConfirm } from './approvals.ts'
+import { carryOutPlan, listRootShellLines, readPlanClock } from './carry-out.ts'
 import {
   askWhenDue,
   type DueJob,
@@ -28,11 +29,10 @@ import {
   type RunHistory,
 } from './due.ts'
 import type { DispatchServices } from './events.ts'
-import { listRootShellLines, startJob } from './execute.ts'
 import { notifyOfChangedPlan } from './notify.ts'
 import { planFields } from './order-card.ts'
 import { guestsOfJob, pinGuest } from './order-guests.ts'
-import { planOrder, readPlanClock } from './planning.ts'
+import { planOrder } from './planning.ts'
 import { dueFields } from './schedule.ts'
 
 /** What a plan decides about a job. One with a time is also dated again. */
@@ -102,7 +102,7 @@ export async function replan(
 
   if (!hasSameLocks(job, plan, services)) {
     await requireStillRunning()
-    await startJob(nextOrder, plan, services)
+    await carryOutPlan(nextOrder, plan, services)
     return { kind: 'replaced' }
   }
 

@@ -21,8 +21,8 @@ import { commandButton, type Message } from '../../../core/message.ts'
 import type { Order } from '../../../core/order.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import { timestampMarkup } from '../../../core/time.ts'
+import { carryOutPlan } from '../../../orders/carry-out.ts'
 import type { DispatchServices } from '../../../orders/events.ts'
-import { startJob } from '../../../orders/execute.ts'
 import { planOrder } from '../../../orders/planning.ts'
 import { locateOrder, requireRequesterRole } from '../../../orders/rights.ts'
 import { toMessageError } from '../../../syntax/error-message.ts'
@@ -170,7 +170,7 @@ async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: D
     const located = await locateOrder(shutdown, services)
     await requireRequesterRole(located, services)
     const plan = await planOrder(located, services)
-    if (plan.kind === 'run') await startJob(located, plan, services)
+    if (plan.kind === 'run') await carryOutPlan(located, plan, services)
   } catch (error) {
     if (!(error instanceof UserError)) throw error
 

@@ -1,0 +1,116 @@
+/**
+ * Carries out a plan that needs no further consent: a `run` is queued as a job, and an `act` is done in this process.
+ * After a crash the same order arrives again, and neither happens twice: the job has the same id, and `once` skips the act.
+ */
+import { CardStage } from '../core/cards/outbox.ts'
+import type { ChangePlan, RunPlan } from '../core/command.ts'
+import { jobIdOf, noNode, type Order, type OrderedJob, settlePlacement } from '../core/order.ts'
+import { hasRootOnlyCall, isForRoot } from '../core/permissions.ts'
+import { pinDay } from '../core/values/pin-day.ts'
+import { hashEssentials, planHash } from './agreed-plan.ts'
+import type { DispatchServices } from './events.ts'
+import { type Agreement, agreementField, planFields, showChange, showOnCard, toRequesterOnly } from './order-card.ts'
+import { readPlannedGuests } from './order-guests.ts'
+import { auditOrder } from './planning.ts'
+import { describeQueuedJob, dueFields } from './schedule.ts'
+
+/** @param agreement who confirmed or approved, if anybody was asked; the card shows it */
+export async function carryOutPlan(
+  order: Order,
+  plan: ChangePlan,
+  services: DispatchServices,
+  agreement?: Agreement,
+): Promise<void> {
+  if (plan.kind === 'run') return queueJob(await prepareJob(order, plan, services, agreement), order, plan, services)
+
+  const { card, requester: who, target, cluster, path, line } = order
+  await services.once({ card, who, target, cluster: cluster || undefined, path, line }, async () => {
+    await services.observeChange?.(order, plan)
+    const message = { ...(await services.nextSteps.addToResult(await plan.act(order.card), order, services)) }
+    if (agreement) message.fields = [...(message.fields ?? []), agreementField(agreement, order, services)]
+
+    const addressed = plan.isPrivate ? toRequesterOnly(order) : order
+    if (addressed === order || !agreement) {
+      await showChange(addressed, message, CardStage.decided, services)
+      return
+    }
+
+    // The channel has seen the question, so it is told the outcome.
+    const { image, actions: _actions, ...outcome } = message
+    await showChange(order, outcome, CardStage.decided, services)
+    if (image) await showOnCard({ ...addressed, card: `${card}-private` }, message, CardStage.decided, services)
+  })
+}
+
+async function queueJob(job: OrderedJob, order: Order, plan: RunPlan, services: DispatchServices): Promise<void> {
+  await auditOrder('ordered', order, services, { changePlan: plan, approvals: job.approvedBy, job: job.id })
+  await services.observeChange?.(order, plan)
+
+  // The card comes first: after a crash in between, the chat sends the line again and the job is queued then. In the opposite
+  // order the card could be missing for good.
+  const card = describeQueuedJob(job, services.strings[order.language], services.now())
+  await showChange(order, card, CardStage.queued, services)
+
+  await services.enqueue(job)
+}
+
+async function prepareJob(
+  order: Order,
+  plan: RunPlan,
+  services: DispatchServices,
+  agreement?: Agreement,
+): Promise<OrderedJob> {
+  // Proxmox dates its tasks by the node's clock, so the time of the order is converted to that clock.
+  const waitedSeconds = Math.max(0, services.now() - order.askedAt) / 1000
+  const [nodeNowSeconds, guests] = await Promise.all([
+    readPlanClock(order, plan, services),
+    readPlannedGuests(order, plan.job, services),
+  ])
+
+  const fields = [...dueFields(order), ...planFields(plan, services.strings[order.language])]
+  if (agreement) fields.push(agreementField(agreement, order, services))
+
+  const job: OrderedJob = {
+    ...pinDay(order),
+    id: jobIdOf(order),
+    worker: services.catalogue.workerName(plan.job.worker),
+    payload: plan.job.payload,
+    plan: planHash(order, plan, services),
+    isConfirmed: agreement !== undefined,
+    isCumulative: plan.isCumulative,
+    usesHa: plan.usesHa,
+    approvedBy: agreement?.approvedBy ?? [],
+    title: plan.running ?? plan.title,
+    shows: fields,
+    shellLines: listRootShellLines(plan),
+    node: plan.node,
+    since: nodeNowSeconds - waitedSeconds,
+    seen: { ...guests, atSeconds: nodeNowSeconds },
+  }
+  const isNodeAgreed = agreement !== undefined || order.dueAtMs !== undefined
+  if (plan.placement) job.placement = isNodeAgreed ? settlePlacement(plan.placement) : plan.placement
+  if (plan.role !== undefined) job.role = plan.role
+  if (agreement?.approvedIn !== undefined) job.approvedIn = agreement.approvedIn
+  if (order.dueAtMs === undefined) return job
+
+  // Nothing that happens before its time is the job's own work, and its title must not say that it runs.
+  const since = nodeNowSeconds + (order.dueAtMs - services.now()) / 1000
+  return { ...job, title: plan.title, askedAt: order.dueAtMs, since, essentials: hashEssentials(plan, services) }
+}
+
+/** Chats shorten the next step of an error, and a line that is cut off must not be pasted. */
+const maxShellCharacters = 400
+
+export function listRootShellLines({ job, explain: { shell } }: RunPlan): string[] | undefined {
+  const mayLogInAsRoot = isForRoot(job) || hasRootOnlyCall(job.worker)
+  return mayLogInAsRoot && shell.join('\n').length <= maxShellCharacters ? shell : undefined
+}
+
+/** The time on the clock that dates the job of a plan, in seconds. */
+export async function readPlanClock(
+  { cluster }: Order,
+  { node }: RunPlan,
+  services: DispatchServices,
+): Promise<number> {
+  return node === noNode ? services.now() / 1000 : services.clusters.get(cluster).nodeTime(node)
+}
