@@ -5,7 +5,7 @@
 import { z } from 'zod'
 import type { Redis } from './redis.ts'
 
-/** Formats 1 and 2 have no mark. CHANGELOG.md says what each format changed. */
+/** Formats 1 and 2 have no mark. docs/reference/old-releases.md says what each format changed. */
 export const currentFormat = 4
 
 export const formatKey = (prefix: string): string => `${prefix}:format`
