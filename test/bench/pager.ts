@@ -55,7 +55,7 @@ async function story(testRedis: TestRedis, url: string, accepted: ReadonlyMap<st
   const now = Date.now
   const audit = async () => {}
   const cards = new CardStore(redis, prefix, recordCrypto)
-  const outbox = { put: async (card: Parameters<CardStore['put']>[0]) => (await cards.put(card)).stored }
+  const outbox = { put: async (card: Parameters<CardStore['put']>[0]) => (await cards.put(card)) !== 'outdated' }
   const store = new IncidentStore(redis, prefix, recordCrypto)
   const posts = () => []
   const samePerson = (a: string, b: string) => a === b

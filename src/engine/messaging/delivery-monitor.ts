@@ -5,8 +5,8 @@
  * that the platform has refused for good, as for a deleted channel, has left the outbox and does not count.
  */
 
-import { isTransientState } from '../../core/cards/sending.ts'
 import { steadyNow } from '../../core/time.ts'
+import { isProgressEdit } from './delivery.ts'
 import type { CardStore, StoredCard } from './outbox.ts'
 
 /** This is longer than the longest pause between two attempts, and than the takeover from a dead process. */
@@ -63,7 +63,7 @@ export class DeliveryMonitor {
   async #findRequiredCard(lane: string): Promise<StoredCard | undefined> {
     for (const key of await this.#cards.listWaiting(lane)) {
       const card = await this.#cards.get(key)
-      if (card && (card.posted === undefined || !isTransientState(card))) return card
+      if (card && !isProgressEdit(card)) return card
     }
     return undefined
   }

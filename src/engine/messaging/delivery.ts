@@ -1,9 +1,9 @@
 /**
- * Delivers the cards in the outbox to one chat platform. A card is a message that is edited as its state changes.
+ * Delivers the cards in the outbox to one chat platform. The bot starts one delivery for each platform.
  *
- * Cards that must appear in order, such as those of one thread, form a lane. Each lane is one BullMQ job, so lanes are
- * delivered at the same time, and only the newest state of a card is sent. Under a rate limit, edits that only show
- * progress ("passing" states) are skipped for a while, so that they do not hold up results.
+ * Cards that must appear in order, such as those of one thread, form a lane. Each lane is one BullMQ job, which takes the
+ * first card, posts or edits its message, marks it as sent, and goes on to the next. An error retries the lane with a
+ * backoff. Under a rate limit the lane waits, but edits that only show progress are skipped, so that results overtake them.
  *
  * A process can die after the platform has accepted a post and before its id is stored. So a card is marked as
  * `posting` first, and the next attempt asks the sender to search for the message before it posts another.
@@ -16,27 +16,20 @@ import type { Log } from '../../core/log.ts'
 import type { Message } from '../../core/message.ts'
 import type { Loops } from '../loops/loops.ts'
 import { watchReconnect } from '../store/data-loss.ts'
-import { type Job, postpone, startQueueWorker, type Worker } from '../store/queues.ts'
+import { type Job, startQueueWorker, type Worker } from '../store/queues.ts'
 import type { Redis } from '../store/redis.ts'
 import { burstGate } from './burst-gate.ts'
 import { type BullOutbox, type CardStore, deliveryQueue, laneOf, type StoredCard } from './outbox.ts'
 
-/** What a chat platform does to deliver a card. */
+/** `isRetry`: an earlier attempt may have succeeded, so the sender must search for its message before sending again. */
 export interface ChatSender {
   readonly platform: string
-  /**
-   * Posts a new message and returns the platform's id of it. `again`: an earlier try may have succeeded although its
-   * answer was lost, so search for the message by its key before posting. Only a message that is newer than
-   * `card.replaced` counts.
-   */
-  post(card: StoredCard, again: boolean, threadRoot: string | undefined): Promise<string>
+  /** Returns the platform's id of the new message. A retry ignores messages up to `card.replaced`. */
+  post(card: StoredCard, isRetry: boolean, threadRoot: string | undefined): Promise<string>
   /** Returns the platform's id if the message has got a new one. */
   edit(card: StoredCard, posted: string, threadRoot: string | undefined): Promise<void> | Promise<string>
-  /**
-   * Shows the files of a card that has been posted, on platforms where they do not travel with its text. `again`: an earlier
-   * try may have succeeded.
-   */
-  attach?(card: StoredCard, posted: string, again: boolean): Promise<void>
+  /** Shows the files of a posted card, on platforms where they do not travel with its text. */
+  attach?(card: StoredCard, posted: string, isRetry: boolean): Promise<void>
   /** Called when the platform has refused for good to post a card. */
   onRefused?(card: StoredCard, reason: string): Promise<void>
 }
@@ -60,165 +53,188 @@ const maxParallelDeliveries = 50
 
 /** A lane whose cards have new states, or a card whose files are to be shown. */
 type Delivery = { lane: string } | { filesOf: string }
+type Outcome = { kind: 'done' } | { kind: 'throttled' | 'progress-throttled'; retryAfterMs: number }
+type SendFailure = { kind: 'throttled'; retryAfterMs: number } | { kind: 'gone'; reason: string }
+type SendResult = { kind: 'done' } | SendFailure
 
-/** Starts the queue worker that delivers the cards of one platform. */
 export function startDelivery(options: DeliveryOptions): Worker<Delivery> {
   const { cards, sender, log, outbox, tempo = 1 } = options
-  const worker = startQueueWorker<Delivery>(
-    deliveryQueue(sender.platform),
-    options,
-    async (job, token) => {
-      try {
-        if ('filesOf' in job.data) return await deliverFiles(job.data.filesOf, job.attemptsStarted > 1, options)
-        const heldBack = await deliverLane(job.data.lane, options)
-        if (heldBack) await delayProgressEdits(job.data.lane, job, token!, heldBack.retryAfterMs, options)
-      } catch (error) {
-        if (!(error instanceof Throttled)) throw error
-        await postpone(job, token, error.retryAfterMs / tempo)
-      }
-    },
-    {
-      concurrency: maxParallelDeliveries,
-      settings: { backoffStrategy: (attempts) => backoffMs(attempts) / tempo },
-      onError: (error) => log.error({ error: error.message }, 'delivery worker'),
-    },
-  )
+  const processor = (job: Job<Delivery>, token?: string) => runDelivery(job, token, options)
+  const worker = startQueueWorker(deliveryQueue(sender.platform), options, processor, {
+    concurrency: maxParallelDeliveries,
+    settings: { backoffStrategy: (attempts) => backoffMs(attempts) / tempo },
+    onError: (error) => log.error({ error: error.message }, 'delivery worker'),
+  })
   worker.on('failed', (job, error) =>
     log.warn({ ...job?.data, error: error.message }, 'delivery failed, will be tried again'),
   )
 
-  // A crash between storing a card and starting its delivery leaves a lane that nobody delivers.
+  // A crash between storing a card and queueing its delivery leaves a lane that nobody delivers.
   const sweeping = options.loops.start({ name: 'redelivery', intervalMs: sweepIntervalMs }, async () => {
-    for (const lane of await cards.lanes(sender.platform)) await outbox.wake(lane)
+    for (const lane of await cards.lanes(sender.platform)) await outbox.queueLane(lane)
   })
   worker.on('closing', () => void sweeping.stop())
 
   return worker
 }
 
-/** Delays a lane in which only passing states are left. A final state that is stored meanwhile ends the wait. */
-async function delayProgressEdits(
-  lane: string,
-  job: Job,
-  token: string,
-  ms: number,
-  { cards, outbox, tempo = 1 }: DeliveryOptions,
-) {
-  await job.moveToDelayed(Date.now() + ms / tempo, token)
-  await cards.hold(lane)
-  // A final state may have been stored before the lane was marked.
-  for (const key of await cards.listWaiting(lane)) {
-    const card = await cards.get(key)
-    if (card && !(card.posted !== undefined && isTransientState(card))) await outbox.hurry(lane, job.id!)
-  }
+async function runDelivery(job: Job<Delivery>, token: string | undefined, options: DeliveryOptions): Promise<void> {
+  const { data } = job
+  const outcome = await ('lane' in data ? deliverLane(data.lane, options) : deliverFiles(data.filesOf, job, options))
+  if (outcome.kind === 'done') return
+
+  await job.moveToDelayed(Date.now() + outcome.retryAfterMs / (options.tempo ?? 1), token)
+  if (outcome.kind === 'progress-throttled' && 'lane' in data) await holdLane(data.lane, job.id!, options)
+  // BullMQ requires this error from a job that has delayed itself. It does not count as a failure.
   throw new DelayedError()
 }
 
-/** Delivers the cards of a lane. Returns the wait that the platform asks for if passing states are left. */
-async function deliverLane(lane: string, options: DeliveryOptions): Promise<Throttled | undefined> {
-  const { cards, log } = options
-  let heldBack: Throttled | undefined
-  for (let skipped = 0; ; ) {
+/** Marks a delayed lane in which only progress waits, so that the outbox resumes it as soon as a result is stored. */
+async function holdLane(lane: string, jobId: string, { cards, outbox }: DeliveryOptions): Promise<void> {
+  await cards.hold(lane)
+  // A result that was stored just before the mark has not resumed the lane, and would sit out the delay.
+  for (const key of await cards.listWaiting(lane)) {
+    const card = await cards.get(key)
+    if (card && !isProgressEdit(card)) await outbox.resumeHeldLane(lane, jobId)
+  }
+}
+
+async function deliverLane(lane: string, options: DeliveryOptions): Promise<Outcome> {
+  const { cards, redis } = options
+  // A sent card leaves the lane, but a skipped one stays at its front. This has the wait of each skipped card.
+  const skippedWaitsMs: number[] = []
+
+  while (true) {
+    // During a burst of incoming events, sending would delay their acknowledgements, which have a deadline.
     await burstGate.waitUntilOpen()
-    const key = await cards.first(lane, skipped)
+    const key = await cards.first(lane, skippedWaitsMs.length)
     if (key === undefined) break
 
-    const hasReconnected = watchReconnect(options.redis)
-    const card = await cards.get(key)
-    if (!card) {
-      const reason = await cards.drop(lane, key)
-      if (reason === 'absent') log.warn({ card: key }, 'a card waited until Redis had forgotten it, so it is not shown')
-      if (reason === 'forged') log.error({ card: key }, 'a card was not signed by this installation; not shown')
-      continue
-    }
-    if (laneOf(card) !== lane) {
-      // Sending removes a card only from its own lane, so it would be sent forever.
-      log.error({ card: key }, 'a card was in the lane of another thread; removed from it')
-      await cards.removeFromLane(lane, key)
-      continue
-    }
+    const hasReconnected = watchReconnect(redis)
+    const card = await readOrDiscard(lane, key, options)
+    if (!card) continue
 
-    try {
-      await deliverCard(card, options)
-      // Redis may have lost the message of the web chat, or have given the version that was sent to a newer state.
-      if (hasReconnected()) await cards.requeue(lane, key)
-    } catch (error) {
-      if (error instanceof Throttled && card.posted !== undefined && isTransientState(card)) {
-        heldBack = error
-        skipped += 1
-        continue
-      }
-      if (!(error instanceof Gone)) throw error
-      await handleGoneMessage(card, error, options)
+    const result = await sendCard(card, options)
+    switch (result.kind) {
+      case 'done':
+        // A restarted Redis may have lost the web chat's message, or have given the sent version to a newer state.
+        if (hasReconnected()) await cards.requeue(lane, key)
+        break
+      case 'throttled':
+        if (!isProgressEdit(card)) return result
+        skippedWaitsMs.push(result.retryAfterMs)
+        break
+      case 'gone':
+        await repostOrGiveUp(card, result.reason, options)
     }
   }
 
-  if (!heldBack) await cards.close(lane)
-  return heldBack
+  if (skippedWaitsMs.length > 0) return { kind: 'progress-throttled', retryAfterMs: skippedWaitsMs.at(-1)! }
+  await cards.closeLaneIfEmpty(lane)
+  return { kind: 'done' }
 }
 
-/** Has the card posted again if its state must arrive, and gives it up otherwise. */
-async function handleGoneMessage(card: StoredCard, error: Gone, options: DeliveryOptions): Promise<void> {
-  const { cards, sender, log } = options
-  const { key, target, posted } = card
-  const reason = error.message
+/** A card that has expired, is forged or is in the wrong lane is taken out, or it would block the lane forever. */
+async function readOrDiscard(lane: string, key: string, { cards, log }: DeliveryOptions) {
+  const card = await cards.get(key)
+  if (card && laneOf(card) === lane) return card
 
+  if (card) {
+    log.error({ card: key }, 'a card was in the lane of another thread; removed from it')
+    await cards.removeFromLane(lane, key)
+  } else {
+    const reason = await cards.drop(lane, key)
+    if (reason === 'absent') log.warn({ card: key }, 'a card waited until Redis had forgotten it, so it is not shown')
+    if (reason === 'forged') log.error({ card: key }, 'a card was not signed by this installation; not shown')
+  }
+  return undefined
+}
+
+async function sendCard(stored: StoredCard, options: DeliveryOptions): Promise<SendResult> {
+  const { cards, sender } = options
+  const card = await presentCard(stored, options)
+  const root = card.thread === undefined ? undefined : (await cards.get(card.thread))?.posted
+  if (card.posted === undefined) return postCard(card, root, options)
+
+  const edit = await trySend(sender.edit(card, card.posted, root))
+  if (edit.kind === 'done') await finishCard(card, edit.value ?? card.posted, options)
+  return edit
+}
+
+async function postCard(card: StoredCard, root: string | undefined, options: DeliveryOptions): Promise<SendResult> {
+  const { cards, sender } = options
+  const mayBePosted = card.posting && !card.wasThrottled
+  if (!mayBePosted) await cards.markPosting(card.key)
+
+  const post = await trySend(sender.post(card, card.posting, root))
+  // A throttled attempt has posted nothing. Noting that spares the next attempt the extra edit below.
+  if (post.kind === 'throttled' && !mayBePosted) await cards.markPosting(card.key, 'throttled')
+  if (post.kind !== 'done') return post
+
+  // The sender may have found the message of an earlier attempt, which shows an older state. Marking only the first
+  // version as sent keeps the card in its lane, so that it is edited next.
+  const firstVersion = card.replaced?.version ?? 1
+  if (mayBePosted && card.version > firstVersion) await cards.markSent({ ...card, version: firstVersion }, post.value)
+  else await finishCard(card, post.value, options)
+  return post
+}
+
+/** The files are queued before the card counts as sent, so that a crash in between loses no file. */
+async function finishCard(card: StoredCard, posted: string, { cards, sender, outbox }: DeliveryOptions): Promise<void> {
+  const { image, files = [] } = card.message
+  const hasFiles = image?.url.startsWith('data:') || files.length > 0
+  if (hasFiles && sender.attach && !card.attached) await outbox.queueFiles(card)
+  await cards.markSent(card, posted)
+}
+
+/** A result whose message was deleted, for example, gets a new message. Progress and a refused post are given up. */
+async function repostOrGiveUp(card: StoredCard, reason: string, { cards, sender, log }: DeliveryOptions) {
+  const { key, target, posted } = card
   if (posted !== undefined && !isTransientState(card)) {
     log.warn({ card: key, reason }, 'a message cannot be edited, so its card is posted again')
-    await cards.replaceMessage(card, posted)
-    return
+    return cards.replaceMessage(card, posted)
   }
 
   log.warn({ card: key, target, reason }, 'message is gone, its card is not shown any more')
   if (posted === undefined) await sender.onRefused?.(card, reason)
-  await cards.removeGoneCard(card)
+  await cards.removeFromLane(laneOf(card), key)
 
-  // A state that was stored meanwhile may be the last one, and may reach its reader another way.
+  // A state that was stored meanwhile has just left the lane too. It may be the result, so it gets its own attempt.
   const newestVersion = (await cards.get(key))?.version ?? 0
   if (newestVersion > card.version) await cards.requeue(laneOf(card), key)
 }
 
-async function deliverCard(stored: StoredCard, { cards, sender, outbox, present }: DeliveryOptions): Promise<void> {
-  const card = { ...stored, message: (await present?.(stored)) ?? stored.message }
-  const root = card.thread === undefined ? undefined : (await cards.get(card.thread))?.posted
-
-  let posted: string
-  if (card.posted === undefined) {
-    const mayBePosted = card.posting && !card.wasThrottled
-    if (!mayBePosted) await cards.markPosting(card.key)
-    posted = await sender.post(card, card.posting, root).catch(async (error) => {
-      if (error instanceof Throttled && !mayBePosted) await cards.markPosting(card.key, 'throttled')
-      throw error
-    })
-    // The message of an earlier try may show the first state: the card stays in its lane and is edited next.
-    const firstVersion = card.replaced?.version ?? 1
-    if (mayBePosted && card.version > firstVersion) return cards.markSent({ ...card, version: firstVersion }, posted)
-  } else {
-    posted = (await sender.edit(card, card.posted, root)) ?? card.posted
-  }
-
-  // The files are queued before the card counts as sent, so that a crash in between loses no file.
-  if (sender.attach && !card.attached && hasFiles(card)) await outbox.attach(card)
-  await cards.markSent(card, posted)
-}
-
-const hasFiles = ({ message: { image, files } }: StoredCard): boolean =>
-  image?.url.startsWith('data:') === true || (files?.length ?? 0) > 0
-
-async function deliverFiles(key: string, again: boolean, options: DeliveryOptions): Promise<void> {
-  const { cards, sender, present, log } = options
+async function deliverFiles(key: string, { attemptsStarted }: Job, options: DeliveryOptions): Promise<Outcome> {
+  const { cards, sender, log } = options
   const card = await cards.get(key)
-  if (!card || card.attached) return
+  if (!card || card.attached) return { kind: 'done' }
   if (card.posted === undefined) {
-    const isWaiting = (await cards.listWaiting(laneOf(card))).includes(key)
-    if (isWaiting) throw new Error('the text of the card is not sent yet')
-    return
+    // While the card waits in its lane, its files are retried. If it has been given up, so are they.
+    if ((await cards.listWaiting(laneOf(card))).includes(key)) throw new Error('the text of the card is not sent yet')
+    return { kind: 'done' }
   }
-  try {
-    await sender.attach?.({ ...card, message: (await present?.(card)) ?? card.message }, card.posted, again)
-  } catch (error) {
-    if (!(error instanceof Gone)) throw error
-    log.warn({ card: key, target: card.target, reason: error.message }, 'the files of a card cannot be shown')
-  }
+
+  const upload = await trySend(sender.attach?.(await presentCard(card, options), card.posted, attemptsStarted > 1))
+  if (upload.kind === 'throttled') return upload
+  if (upload.kind === 'gone')
+    log.warn({ card: key, target: card.target, reason: upload.reason }, 'the files of a card cannot be shown')
   await cards.markAttached(key)
+  return { kind: 'done' }
 }
+
+/** Names the two failures of a sender that a plain retry would not mend. */
+async function trySend<T>(sending: T): Promise<{ kind: 'done'; value: Awaited<T> } | SendFailure> {
+  try {
+    return { kind: 'done', value: await sending }
+  } catch (error) {
+    if (error instanceof Throttled) return { kind: 'throttled', retryAfterMs: error.retryAfterMs }
+    if (error instanceof Gone) return { kind: 'gone', reason: error.message }
+    throw error
+  }
+}
+
+const presentCard = async (card: StoredCard, { present }: DeliveryOptions): Promise<StoredCard> =>
+  present ? { ...card, message: await present(card) } : card
+
+/** A first post is never skipped, even if it shows progress: later cards would appear above it or outside its thread. */
+export const isProgressEdit = (card: StoredCard): boolean => card.posted !== undefined && isTransientState(card)

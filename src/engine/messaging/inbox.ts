@@ -1,5 +1,5 @@
 /**
- * The inbox: a BullMQ queue of the messages and clicks of people, between the chat platforms and the code that answers.
+ * The inbox, a BullMQ queue. Chats add lines and clicks through `Inbox`, and `startInbox` passes them to the dispatcher.
  *
  * An event is stored before the platform is told that it has arrived, so a crash loses none. Its job id is derived from
  * the platform's event id, so an event that is delivered twice is stored once. After a crash an event is handled again
@@ -12,41 +12,42 @@ import type { WriteAudit } from '../../core/audit.ts'
 import type { Log } from '../../core/log.ts'
 import { replaceTimestampMarks } from '../../core/time.ts'
 import type { Click, TypedLine } from '../../orders/events.ts'
-import { openQueue, type Queue, repeatAfterReconnect, startQueueWorker, type Worker } from '../store/queues.ts'
+import {
+  type Job,
+  openQueue,
+  type Queue,
+  repeatAfterReconnect,
+  startQueueWorker,
+  type Worker,
+} from '../store/queues.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
 import { burstGate } from './burst-gate.ts'
 
-/** A message or click in the inbox that is older is ignored. */
-export const eventLifetimeMs = 24 * 3600_000
-
-type Event = { kind: 'said'; event: TypedLine } | { kind: 'clicked'; event: Click }
-/** The time is signed too, so that nobody can put an old event back into Redis later. */
-type Entry = Event & { at: number }
+type ChatEvent = { kind: 'said'; event: TypedLine } | { kind: 'clicked'; event: Click }
+type Entry = ChatEvent & { at: number }
+/** `sealed` is an `Entry`, signed together with its job id. */
+type JobData = { sealed: string }
 
 const queueName = 'inbox'
-/** An event that has crashed so many processes is ignored: one message must not stop every bot, one after the other. */
+export const eventLifetimeMs = 24 * 3600_000
+/** BullMQ deduplicates only against jobs that it still has, so ended ones are kept for as long as their event is valid. */
+const retention = { age: eventLifetimeMs / 1000, count: 20_000 }
+/** The retries of an event whose handling throws span about half a minute. */
+const retries = { attempts: 8, backoff: { type: 'exponential', delay: 250 } }
+/** Without a limit, one message that crashes its process would stop every bot, one after the other. */
 const maxCrashes = 5
 
 export class Inbox {
-  readonly #queue: Queue<{ sealed: string }>
+  readonly #queue: Queue<JobData>
   readonly #recordCrypto: RecordCrypto
   readonly #now: () => number
 
   constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto, now: () => number = Date.now) {
+    const jobOptions = { ...retries, removeOnComplete: retention, removeOnFail: retention }
+    this.#queue = openQueue(queueName, { redis, prefix }, jobOptions)
     this.#recordCrypto = recordCrypto
     this.#now = now
-    this.#queue = openQueue(
-      queueName,
-      { redis, prefix },
-      {
-        // Kept for a day, so that an event that is delivered again late is recognized.
-        removeOnComplete: { age: 24 * 3600, count: 20_000 },
-        removeOnFail: { age: 24 * 3600, count: 20_000 },
-        attempts: 8,
-        backoff: { type: 'exponential', delay: 250 },
-      },
-    )
   }
 
   async said(event: TypedLine): Promise<void> {
@@ -57,22 +58,23 @@ export class Inbox {
     await this.#add({ kind: 'clicked', event })
   }
 
+  /** A timer that survives a restart, such as the end of a countdown. */
   async clickLater(event: Click, delayMs: number): Promise<void> {
     await this.#add({ kind: 'clicked', event }, delayMs)
   }
 
-  async #add(event: Event, delayMs = 0): Promise<void> {
+  async #add(received: ChatEvent, delayMs = 0): Promise<void> {
     burstGate.countEvent()
 
-    const id = `i-${this.#recordCrypto.name(event.event.event)}`
-    // The lifetime of a delayed event begins when it is due, or a delay of a day would outlast it.
-    const at = this.#now() + delayMs
-    const entry: Entry = { ...(JSON.parse(replaceTimestampMarks(JSON.stringify(event))) as Event), at }
-    await this.#queue.add(
-      entry.kind,
-      { sealed: this.#recordCrypto.wrap('inbox', id, entry) },
-      { jobId: id, delay: delayMs },
-    )
+    // Cards mark their times with reserved characters. A line that contained those could put a false time on a card.
+    const sanitized = JSON.parse(replaceTimestampMarks(JSON.stringify(received))) as ChatEvent
+    // The lifetime of a delayed event begins when it is due, or it would expire during a delay of a day.
+    const entry: Entry = { ...sanitized, at: this.#now() + delayMs }
+
+    const { event: platformEventId } = received.event
+    const jobId = `i-${this.#recordCrypto.name(platformEventId)}`
+    const sealed = this.#recordCrypto.wrap('inbox', jobId, entry)
+    await this.#queue.add(entry.kind, { sealed }, { jobId, delay: delayMs })
   }
 
   async close(): Promise<void> {
@@ -80,48 +82,48 @@ export class Inbox {
   }
 }
 
-/** Gives the stored events to `dispatch`. One that fails is tried again, which is safe: dispatch does nothing twice. */
-export function startInbox(options: {
+interface InboxOptions {
   redis: Redis
   prefix: string
   recordCrypto: RecordCrypto
   audit: WriteAudit
   now?: () => number
-  dispatch: { handleLine(said: TypedLine): Promise<void>; click(clicked: Click): Promise<void> }
+  dispatch: { handleLine(line: TypedLine): Promise<void>; click(click: Click): Promise<void> }
   log: Pick<Log, 'error'>
-}): Worker<{ sealed: string }> {
-  const worker = startQueueWorker<{ sealed: string }>(
-    queueName,
-    options,
-    async (job) => {
-      await burstGate.waitUntilOpen()
+}
 
-      const entry = options.recordCrypto.unwrap<Entry>('inbox', job.id!, job.data.sealed)
-      if (!entry) {
-        options.log.error({ job: job.id }, 'an event in the inbox was not signed by this installation; ignored')
-        await options.audit({ kind: 'forged', card: job.id, result: 'forged-event' })
-        return
-      }
-      if ((options.now ?? Date.now)() - entry.at > eventLifetimeMs) {
-        options.log.error({ job: job.id }, 'an event waited in the inbox for more than a day; ignored')
-        return
-      }
-      if (job.stalledCounter >= maxCrashes) {
-        options.log.error({ job: job.id }, 'an event killed every process that took it up; ignored')
-        return
-      }
-      const { at } = entry
-      if (entry.kind === 'said') await options.dispatch.handleLine({ ...entry.event, at })
-      else await options.dispatch.click({ ...entry.event, at })
-    },
-    {
-      concurrency: 100,
-      onError: (error) => options.log.error({ error: error.message }, 'inbox worker'),
-    },
-  )
-  repeatAfterReconnect(worker, options.redis)
+export function startInbox(options: InboxOptions): Worker<JobData> {
+  const { redis, log } = options
+  const worker = startQueueWorker<JobData>(queueName, options, (job) => handleEvent(job, options), {
+    // Events mostly wait for Proxmox, and a slow one must not hold up those of other people.
+    concurrency: 100,
+    onError: (error) => log.error({ error: error.message }, 'inbox worker'),
+  })
+  // A Redis that restarts while an event is handled may lose the answer, and still store the event as completed.
+  repeatAfterReconnect(worker, redis)
   worker.on('failed', (job, error) =>
-    options.log.error({ job: job?.id, error: error.message }, 'an event could not be handled'),
+    log.error({ job: job?.id, error: error.message }, 'an event could not be handled'),
   )
   return worker
+}
+
+/** An ignored event returns normally, because an error would have it retried. */
+async function handleEvent(job: Job<JobData>, options: InboxOptions): Promise<void> {
+  const { recordCrypto, dispatch, audit, log, now = Date.now } = options
+  const ignore = (reason: string): void => log.error({ job: job.id }, `${reason}; ignored`)
+
+  // During a burst of events, answering would delay their acknowledgements beyond the 3 s that the chats allow.
+  await burstGate.waitUntilOpen()
+
+  const entry = recordCrypto.unwrap<Entry>('inbox', job.id!, job.data.sealed)
+  if (!entry) {
+    ignore('an event in the inbox was not signed by this installation')
+    await audit({ kind: 'forged', card: job.id, result: 'forged-event' })
+    return
+  }
+  if (now() - entry.at > eventLifetimeMs) return ignore('an event waited in the inbox for more than a day')
+  if (job.stalledCounter >= maxCrashes) return ignore('an event killed every process that took it up')
+
+  if (entry.kind === 'said') await dispatch.handleLine({ ...entry.event, at: entry.at })
+  else await dispatch.click({ ...entry.event, at: entry.at })
 }

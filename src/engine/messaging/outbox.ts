@@ -1,13 +1,13 @@
 /**
- * The outbox: stores cards in Redis until they are delivered. A card is a chat message that is edited as its state
- * changes.
+ * The outbox. Any process stores a card in Redis with `BullOutbox.put`, and the process that is connected to the chat
+ * sends it (delivery.ts). Only the newest state is kept: 10 %, 20 % and 30 % during a rate limit cause one edit.
  *
- * Any process can store a card, but only the one that is connected to the chat platform sends it (delivery.ts). Only
- * the newest state is kept. For example, a job that reports 10 %, 20 % and 30 % during a rate limit causes one edit.
+ *     card:KEY         hash: the signed content (`sealed`), and the fields of `StoredCard`
+ *     lane:LANE        sorted set: the unsent cards of one thread or pasted block, which must appear in order
+ *     lanes:PLATFORM   set: the lanes with unsent cards, so that they are found again after a crash
+ *     lanes-held       set: the lanes whose delivery is delayed because only progress waits in them
  *
- * Each card is a hash. Its `order` rejects a state that arrives after a later one, and `version` and `sent` tell
- * whether people see the newest. Cards that wait are in a lane, a sorted set for each thread, so that they appear in
- * order. The Lua scripts keep a state that is stored during a delivery from being lost.
+ * Each check and its write are one Lua script, so that a state that is stored during a delivery is not lost.
  */
 import { firstCardOfBlock } from '../../core/cards/card-keys.ts'
 import type { Card, Outbox } from '../../core/cards/outbox.ts'
@@ -27,7 +27,7 @@ export interface StoredCard extends Card {
   posted?: string
   /** Posting has begun. After a crash the message may exist although its id is not stored. */
   posting: boolean
-  /** Every try to post it has met a rate limit. */
+  /** Every attempt to post it has met a rate limit, so no message exists in spite of `posting`. */
   wasThrottled?: boolean
   /** The message that could not be edited any more, and the version of the card at that time. */
   replaced?: { posted: string; version: number } | undefined
@@ -35,13 +35,78 @@ export interface StoredCard extends Card {
   attached: boolean
 }
 
+type PutResult = 'stored' | 'unchanged' | 'outdated'
+
 /** How long a card is kept after its last change, or after its `neededAtMs`. Buttons of older cards do nothing. */
 const keepForSeconds = 14 * 24 * 3600
+/** Files need the id of their card's message, which is usually stored by then. */
+const filesDelayMs = 250
+/** Attempts are practically unlimited, so that the newest state of each card is sent even after an outage of hours. */
+const jobOptions = { attempts: 100_000, backoff: { type: 'delivery' }, removeOnComplete: true, removeOnFail: true }
+
+export const laneOf = (card: Pick<Card, 'key' | 'target' | 'thread'>) =>
+  `${card.target}|${firstCardOfBlock(card.thread ?? card.key)}`
+export const platformOf = (target: string) => target.slice(0, target.indexOf(':'))
+export const deliveryQueue = (platform: string) => `deliver-${platform}`
+
+/** Stores cards, and queues the BullMQ jobs that deliver them. */
+export class BullOutbox implements Outbox {
+  readonly #cards: CardStore
+  readonly #queues = new Map<string, Queue>()
+  readonly #installation: { redis: Redis; prefix: string }
+
+  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
+    this.#cards = new CardStore(redis, prefix, recordCrypto)
+    this.#installation = { redis, prefix }
+  }
+
+  /** Returns false if a later state of the card is stored already. */
+  async put(card: Card): Promise<boolean> {
+    const result = await this.#cards.put(card)
+    if (result === 'stored') {
+      const jobId = await this.queueLane(laneOf(card))
+      if (!isTransientState(card)) await this.resumeHeldLane(laneOf(card), jobId)
+    }
+    return result !== 'outdated'
+  }
+
+  find = (key: string): Promise<Card | undefined> => this.#cards.get(key)
+
+  /** At most one delivery of a lane runs, which keeps the order. One more waits, for states that the first has missed. */
+  async queueLane(lane: string): Promise<string> {
+    const queue = this.#queue(platformOf(lane))
+    const { id } = await queue.add('lane', { lane }, { deduplication: { id: lane, keepLastIfActive: true } })
+    return id!
+  }
+
+  /** Files have a delivery of their own, so that a failing upload does not hold up the lane. */
+  async queueFiles({ key, target }: Card): Promise<void> {
+    const queue = this.#queue(platformOf(target))
+    await queue.add('files', { filesOf: key }, { deduplication: { id: `files-${key}` }, delay: filesDelayMs })
+  }
+
+  /** A result must not sit out a delay that was meant for progress. Any other delay, such as a backoff, stays. */
+  async resumeHeldLane(lane: string, jobId: string): Promise<void> {
+    if ((await this.#cards.releaseHold(lane)) === 'not-held') return
+    const job = await this.#queue(platformOf(lane)).getJob(jobId)
+    // Promoting fails if the delay has ended by itself meanwhile.
+    await job?.promote().catch(() => {})
+  }
+
+  #queue(platform: string): Queue {
+    const queue = this.#queues.get(platform) ?? openQueue(deliveryQueue(platform), this.#installation, jobOptions)
+    this.#queues.set(platform, queue)
+    return queue
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#queues.values()].map((queue) => queue.close()))
+  }
+}
 
 /**
- * Stores the state of a card, unless the stored one is newer or the same, and puts the card at the end of its lane. A lane
- * is a thread or a pasted block: its messages are sent one after the other.
- * KEYS card lane lanes counter; ARGV key sealed order laneName seconds
+ * KEYS card lane lanes counter; ARGV key sealed order laneName seconds. A lower `order` is a late write, such as "running"
+ * after "done", and is dropped. A card that waits already keeps its position in the lane (NX).
  */
 const putScript = `
 local order = redis.call('HGET', KEYS[1], 'order')
@@ -62,7 +127,7 @@ const keepScript = `if redis.call('TTL', KEYS[1]) < tonumber(ARGV[1]) then redis
 
 /**
  * KEYS card lane; ARGV key version posted. The card leaves its lane unless a newer state was stored meanwhile. A forged
- * version never equals the number that was read from it, so the card would be sent forever.
+ * version such as "01" never equals the number that was parsed from it, so its card leaves too, or it would be sent forever.
  */
 const sentScript = `
 redis.call('HSET', KEYS[1], 'sent', ARGV[2], 'posted', ARGV[3])
@@ -77,18 +142,7 @@ if (redis.call('HGET', KEYS[1], 'sealed') or '') ~= ARGV[2] then return 0 end
 redis.call('DEL', KEYS[1])
 return redis.call('ZREM', KEYS[2], ARGV[1])`
 
-/** By then the text of the card is usually stored as sent. */
-const filesDelayMs = 250
-
-export const laneOf = (card: Pick<Card, 'key' | 'target' | 'thread'>) =>
-  `${card.target}|${firstCardOfBlock(card.thread ?? card.key)}`
-export const platformOf = (target: string) => target.slice(0, target.indexOf(':'))
-export const deliveryQueue = (platform: string) => `deliver-${platform}`
-
-/**
- * Cards in Redis. They are signed, so
- * that nobody who can write to Redis can show people another text above a button.
- */
+/** Cards are signed, so that somebody who can write to Redis cannot show people another text above a button. */
 export class CardStore {
   readonly #redis: Redis
   readonly #prefix: string
@@ -100,46 +154,32 @@ export class CardStore {
     this.#redis = redis
     this.#prefix = prefix
     this.#recordCrypto = recordCrypto
+    // The monitor compares the versions that this process wrote with those in Redis, to notice lost writes.
     this.#track = recordCrypto.monitor.register('card', (key) => this.#readRevision(key))
   }
 
   #cardKey = (key: string) => `${this.#prefix}:card:${key}`
   #laneKey = (lane: string) => `${this.#prefix}:lane:${lane}`
-  get #heldLanesKey(): string {
-    return `${this.#prefix}:lanes-held`
-  }
-
+  #heldLanesKey = () => `${this.#prefix}:lanes-held`
   #lanesKey = (platform: string) => `${this.#prefix}:lanes:${platform}`
 
-  /** `stored` is false when a newer state is stored already. `lane` is there when it has something new to deliver. */
-  async put(card: Card): Promise<{ stored: boolean; lane?: string }> {
-    const lane = laneOf(card)
-    const platform = platformOf(card.target)
+  async put(card: Card): Promise<PutResult> {
     const { key, order, neededAtMs = 0, ...content } = card
+    const lane = laneOf(card)
 
+    // The card of a change that is scheduled for next month must last until then, and so must the head of its thread.
     const waitSeconds = Math.max(0, Math.ceil((neededAtMs - Date.now()) / 1000))
     const keepSeconds = keepForSeconds + waitSeconds
     if (waitSeconds > 0 && card.thread !== undefined) {
       await this.#redis.eval(keepScript, 1, this.#cardKey(card.thread), keepSeconds)
     }
 
-    const reply = await this.#redis.eval(
-      putScript,
-      4,
-      this.#cardKey(key),
-      this.#laneKey(lane),
-      this.#lanesKey(platform),
-      `${this.#prefix}:lane-counter`,
-      key,
-      this.#recordCrypto.wrap('card', key, content),
-      order,
-      lane,
-      keepSeconds,
-    )
-    const [result, version] = reply as ['outdated' | 'unchanged' | 'stored', number]
-    if (result !== 'stored') return { stored: result === 'unchanged' }
-    this.#track(key, { revision: version })
-    return { stored: true, lane }
+    const counterKey = `${this.#prefix}:lane-counter`
+    const keys = [this.#cardKey(key), this.#laneKey(lane), this.#lanesKey(platformOf(card.target)), counterKey]
+    const args = [key, this.#recordCrypto.wrap('card', key, content), order, lane, keepSeconds]
+    const [result, version] = (await this.#redis.eval(putScript, keys.length, ...keys, ...args)) as [PutResult, number]
+    if (result === 'stored') this.#track(key, { revision: version })
+    return result
   }
 
   async #readRevision(key: string): Promise<RecordState | undefined> {
@@ -182,25 +222,21 @@ export class CardStore {
     return this.#redis.zrange(this.#laneKey(lane), '0', '-1')
   }
 
-  /** Marks a lane in which only passing states wait, so that a final state may end the wait. */
   async hold(lane: string): Promise<void> {
-    await this.#redis.sadd(this.#heldLanesKey, lane)
+    await this.#redis.sadd(this.#heldLanesKey(), lane)
   }
 
-  /** Removes that mark. True for the process that has removed it. */
-  async releaseHold(lane: string): Promise<boolean> {
-    return (await this.#redis.srem(this.#heldLanesKey, lane)) === 1
+  async releaseHold(lane: string): Promise<'released' | 'not-held'> {
+    return (await this.#redis.srem(this.#heldLanesKey(), lane)) === 1 ? 'released' : 'not-held'
   }
 
   async lanes(platform: string): Promise<string[]> {
     return this.#redis.smembers(this.#lanesKey(platform))
   }
 
-  /** Removes an empty lane. */
-  async close(lane: string): Promise<void> {
+  async closeLaneIfEmpty(lane: string): Promise<void> {
     const script = `if redis.call('EXISTS', KEYS[1]) == 0 then redis.call('SREM', KEYS[2], ARGV[1]) end`
-    const platform = platformOf(lane)
-    await this.#redis.eval(script, 2, this.#laneKey(lane), this.#lanesKey(platform), lane)
+    await this.#redis.eval(script, 2, this.#laneKey(lane), this.#lanesKey(platformOf(lane)), lane)
   }
 
   async markPosting(key: string, state: '1' | 'throttled' = '1'): Promise<void> {
@@ -229,15 +265,9 @@ export class CardStore {
     const platform = platformOf(card.target)
     this.#sentCounts.set(platform, this.countSent(platform) + 1)
 
-    await this.#redis.eval(
-      sentScript,
-      2,
-      this.#cardKey(card.key),
-      this.#laneKey(laneOf(card)),
-      card.key,
-      String(card.version),
-      this.#recordCrypto.wrap('posted', card.key, posted),
-    )
+    const keys = [this.#cardKey(card.key), this.#laneKey(laneOf(card))]
+    const args = [card.key, String(card.version), this.#recordCrypto.wrap('posted', card.key, posted)]
+    await this.#redis.eval(sentScript, keys.length, ...keys, ...args)
   }
 
   /** Puts a card back at the front of its lane. */
@@ -249,7 +279,7 @@ export class CardStore {
       .exec()
   }
 
-  /** Removes a card that `get` cannot read. `forged`: it was there, but this installation had not signed it. */
+  /** Removes a card that `get` cannot read. `readable`: a valid state was stored meanwhile, and stays. */
   async drop(lane: string, key: string): Promise<'forged' | 'absent' | 'readable'> {
     const sealed = (await this.#redis.hget(this.#cardKey(key), 'sealed')) ?? ''
     if (this.#recordCrypto.unwrap('card', key, sealed)) return 'readable'
@@ -259,76 +289,5 @@ export class CardStore {
 
   async removeFromLane(lane: string, key: string): Promise<void> {
     await this.#redis.zrem(this.#laneKey(lane), key)
-  }
-
-  /** Removes a card that nobody can see any more: its message was deleted, or its channel archived. */
-  async removeGoneCard(card: StoredCard): Promise<void> {
-    await this.removeFromLane(laneOf(card), card.key)
-  }
-}
-
-/** Stores cards and starts the delivery of their lanes (delivery.ts). */
-export class BullOutbox implements Outbox {
-  readonly #cards: CardStore
-  readonly #queues = new Map<string, Queue>()
-  readonly #redis: Redis
-  readonly #prefix: string
-
-  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
-    this.#cards = new CardStore(redis, prefix, recordCrypto)
-    this.#redis = redis
-    this.#prefix = prefix
-  }
-
-  async put(card: Card): Promise<boolean> {
-    const { stored, lane } = await this.#cards.put(card)
-    if (lane !== undefined) {
-      const job = await this.wake(lane)
-      if (!isTransientState(card)) await this.hurry(lane, job)
-    }
-    return stored
-  }
-
-  find = (key: string): Promise<Card | undefined> => this.#cards.get(key)
-
-  /** Starts a delivery of this lane and returns its id. At most one runs and one waits, whatever the number of new states. */
-  async wake(lane: string): Promise<string> {
-    const queue = this.#queue(platformOf(lane))
-    const { id } = await queue.add('lane', { lane }, { deduplication: { id: lane, keepLastIfActive: true } })
-    return id!
-  }
-
-  /** Sends the files of a card, shortly after its text. They do not hold up the lane, however long the platform refuses them. */
-  async attach({ key, target }: Card): Promise<void> {
-    const queue = this.#queue(platformOf(target))
-    await queue.add('files', { filesOf: key }, { deduplication: { id: `files-${key}` }, delay: filesDelayMs })
-  }
-
-  /** Ends the wait of a delivery that was held back for passing states. */
-  async hurry(lane: string, id: string): Promise<void> {
-    if (!(await this.#cards.releaseHold(lane))) return
-    const job = await this.#queue(platformOf(lane)).getJob(id)
-    // Fails if the delivery has begun by itself meanwhile.
-    await job?.promote().catch(() => {})
-  }
-
-  #queue(platform: string): Queue {
-    let queue = this.#queues.get(platform)
-    if (!queue) {
-      const installation = { redis: this.#redis, prefix: this.#prefix }
-      queue = openQueue(deliveryQueue(platform), installation, {
-        removeOnComplete: true,
-        removeOnFail: true,
-        // After an outage of hours, the newest state of each card is still sent.
-        attempts: 100_000,
-        backoff: { type: 'delivery' },
-      })
-      this.#queues.set(platform, queue)
-    }
-    return queue
-  }
-
-  async close(): Promise<void> {
-    await Promise.all([...this.#queues.values()].map((queue) => queue.close()))
   }
 }

@@ -152,7 +152,7 @@ describe.concurrent('the outbox', () => {
     await until(() => chat.shown.size === 1, 'the card')
     expect(await put('a', 'same')).toBe(true)
     expect(await put('a', 'same', { order: CardStage.final })).toBe(true)
-    await outbox.wake('toy:room|a')
+    await outbox.queueLane('toy:room|a')
     await put('b', 'after it', { thread: 'a' })
     await until(() => chat.shown.size === 2, 'the line after it')
     expect(chat.sends.map(({ title }) => title)).toEqual(['same', 'after it'])
@@ -287,7 +287,8 @@ describe.concurrent('the outbox', () => {
     await put('a', 'delivery runs')
     await until(() => chat.shown.size === 1, 'the first card')
     const card = { key: 'b', target: 'toy:room', order: 0, message: { title: 'left', state: 'info' as const } }
-    expect(await cards.put(card)).toEqual({ stored: true, lane: 'toy:room|b' })
+    expect(await cards.put(card)).toBe('stored')
+    expect(await cards.listWaiting('toy:room|b')).toEqual(['b'])
     await until(() => chat.titles().includes('left'), 'the sweep')
   })
 

@@ -31,7 +31,7 @@ export class Installation {
     const now = () => this.now
     const store = new IncidentStore(redis, prefix, recordCrypto, now)
     const cards = new CardStore(redis, prefix, recordCrypto)
-    const outbox: Outbox = { put: async (card) => (await cards.put(card)).stored }
+    const outbox: Outbox = { put: async (card) => (await cards.put(card)) !== 'outdated' }
     const audit = async (entry: AuditEntry) => void this.audited.push(entry)
     const posts = () => this.#posts
     const samePerson = (a: string, b: string) => this.#access.samePerson(a, b)
