@@ -7,7 +7,6 @@
  */
 
 import { answerCardKey } from '../core/cards/card-keys.ts'
-import { CardStage } from '../core/cards/outbox.ts'
 import { UserError } from '../core/errors.ts'
 import { pause } from '../core/pause.ts'
 import { redact } from '../core/redact.ts'
@@ -29,6 +28,7 @@ import { type NotePlace, startWaitingNote } from '../orders/waiting-note.ts'
 import { errorMessage } from '../syntax/error-message.ts'
 import { readArguments } from '../syntax/parse.ts'
 import { maxBlockLines, splitBlock } from '../syntax/pasted-block.ts'
+import { putAnswer } from './answers.ts'
 
 const checkIntervalMs = 20
 /** Longer than a plan on a slow cluster, or than another bot needs to take over a line. */
@@ -118,14 +118,14 @@ export class LineOrder {
   async #refuseLongBlock(typed: TypedLine, lines: readonly string[]): Promise<void> {
     const services = this.#services
     const { identity, target, thread } = typed
-    const { language } = await readLocale(typed, services)
+    const locale = await readLocale(typed, services)
     const error = new UserError('long-block', { count: lines.length, most: maxBlockLines })
-    const message = errorMessage(services.strings[language], {}, error, { title: shortTitle(redact(`${lines[0]} …`)) })
+    const line = shortTitle(redact(`${lines[0]} …`))
+    const message = errorMessage(services.strings[locale.language], {}, error, { title: line })
 
-    const inThread = thread === undefined ? {} : { thread }
-    const card = { key: answerCardKey(typed, services), target, language, onlyTo: identity, ...inThread }
+    const card = answerCardKey(typed, services)
     await services.audit({ kind: 'refused', who: identity, target, result: error.code })
-    await services.outbox.put({ ...card, message: { ...message, ...inThread }, order: CardStage.waiting })
+    await putAnswer({ message, onlyTo: identity }, { identity, target, thread, card, line, locale }, services)
   }
 }
 
