@@ -14,6 +14,7 @@ import type { AttachedFile, Field, FormField, Message, Progress } from '../core/
 import { isShellLine } from '../core/shell.ts'
 import { en } from '../text/en.ts'
 import { es } from '../text/es.ts'
+import { translate } from './texts.ts'
 
 const progressBarLength = 20
 
@@ -21,6 +22,13 @@ const progressBarLength = 20
 export interface ShownCard extends Omit<Card, 'order'> {
   /** An earlier message of the card, which could not be edited any more. */
   replaced?: { posted: string } | undefined
+}
+
+export interface PostAttempt {
+  /** An earlier attempt may have posted the card, although its response was lost. */
+  isRetry: boolean
+  /** The place of the card that heads this card's thread. */
+  rootPosted?: string | undefined
 }
 
 /** Finds the identity of the person who ordered a job, as long as the job is stored. */
@@ -111,11 +119,14 @@ export async function findWaitingPerson(
   findRequester: FindRequester | undefined,
 ): Promise<string | undefined> {
   const { job } = card.message
-  if (job === undefined || !isAnswer(card)) return undefined
-
-  const identity = await findRequester?.(job)
-  return identity?.startsWith(`${platform}:`) ? identity.slice(platform.length + 1) : undefined
+  return job !== undefined && isAnswer(card) ? userIdOn(platform, await findRequester?.(job)) : undefined
 }
+
+/** `C1` for `slack:C1`. */
+export const idOf = (target: string): string => target.slice(target.indexOf(':') + 1)
+
+export const userIdOn = (platform: 'slack' | 'discord', identity: string | undefined): string | undefined =>
+  identity?.startsWith(`${platform}:`) ? idOf(identity) : undefined
 
 /** Makes links of the channels that Quorum itself names in a refusal. In any other text they stay text. */
 export function linkChannels(escapedText: string, error: Message['error']): string {
@@ -128,6 +139,13 @@ export const withNote = (message: Message, note: string): Message => ({
   ...message,
   text: [note, message.text].filter(Boolean).join('\n'),
 })
+
+export function withMovedNote(card: ShownCard, getStyle: GetCardStyle): ShownCard {
+  return { ...card, message: withNote(card.message, translate('movedHere', [getStyle(card).language])) }
+}
+
+export const listOptions = ({ type, options }: FormField): readonly { value: string; label: string }[] =>
+  options ?? (type === 'boolean' ? ['true', 'false'].map((value) => ({ value, label: value })) : [])
 
 /** A dialog can mark only a field that was just sent. In one that is drawn again, the fault takes the place of the hint. */
 export function withFaultAsHint(field: FormField, faults: Readonly<Record<string, string>>): FormField {

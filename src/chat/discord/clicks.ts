@@ -18,7 +18,7 @@ import type { Click } from '../../orders/events.ts'
 import { clickOn, withFaultAsHint } from '../cards.ts'
 import { translate } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
-import { acknowledgeAndStore, callerOf, eventOf, localesOf, lookupTimeoutMs, typedLineOf } from './interaction.ts'
+import { acknowledgeAndStore, callerOf, eventOf, localesOf, lookupTimeoutMs, storeLine } from './interaction.ts'
 import { completedLine, lineForm } from './line.ts'
 import type { ListenPorts } from './listen.ts'
 import { modal, submittedValues, withOpeningId, withoutOpeningId } from './modal.ts'
@@ -127,11 +127,7 @@ export async function handleModalSubmit(interaction: ModalSubmitInteraction, por
     return
   }
 
-  const event = eventOf(interaction)
-  const text = completedLine(customId.slice(lineForm.length), values)
-  await acknowledgeAndStore(interaction, [ports.cardKeys.forLine(event)], ports, () =>
-    ports.inbox.said(typedLineOf(interaction, text)),
-  )
+  await storeLine(interaction, completedLine(customId.slice(lineForm.length), values), ports)
 }
 
 async function storeClick(

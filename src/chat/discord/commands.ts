@@ -9,7 +9,7 @@ import type { AutocompleteInteraction, ChatInputCommandInteraction } from 'disco
 import { bestEffort } from '../../core/observed.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
 import { withTimeLimit } from '../time-limit.ts'
-import { acknowledgeAndStore, callerOf, eventOf, isAnswered, lookupTimeoutMs, typedLineOf } from './interaction.ts'
+import { callerOf, isAnswered, lookupTimeoutMs, storeLine } from './interaction.ts'
 import { formatLine, freeText, lineForm, pathOf } from './line.ts'
 import type { ListenPorts } from './listen.ts'
 import { modal, withOpeningId } from './modal.ts'
@@ -58,11 +58,8 @@ export async function handleSlashCommand(interaction: ChatInputCommandInteractio
     entry !== undefined && !('more' in values) && listMissingArguments({ values }, entry.command).length > 0
   if (isIncomplete && (await openForm(interaction, ports, path, values)) === 'answered') return
 
-  const event = eventOf(interaction)
   const text = path === freeText.command ? (values[freeText.option] ?? 'help') : formatLine(path, values)
-  await acknowledgeAndStore(interaction, [ports.cardKeys.forLine(event)], ports, () =>
-    ports.inbox.said(typedLineOf(interaction, text)),
-  )
+  await storeLine(interaction, text, ports)
 }
 
 /** Opens a form for the missing arguments. If there is no form, the answer to the command says what is missing. */

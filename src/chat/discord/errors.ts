@@ -32,7 +32,7 @@ const tooLargeStatus = 413
 const notFoundStatus = 404
 
 /** Reads the code of an error that Discord has answered with. Other errors have none. */
-export const codeOf = (error: unknown): number | undefined =>
+const codeOf = (error: unknown): number | undefined =>
   error instanceof DiscordAPIError && typeof error.code === 'number' ? error.code : undefined
 
 export const isCode = (error: unknown, ...codes: readonly number[]): boolean => codes.includes(codeOf(error) ?? -1)
@@ -51,12 +51,30 @@ export const mayAcceptSimpler = (error: unknown): boolean => isGone(error) && er
 export const isPlaceClosed = (error: unknown): boolean =>
   isGone(error) && error.status !== tooLargeStatus && !isCode(error, Code.invalidBody, Code.tooLarge)
 
-export const describeRefusal = (error: DiscordAPIError): string => `${codeOf(error) ?? error.status} ${error.message}`
+const describeRefusal = (error: DiscordAPIError): string => `${codeOf(error) ?? error.status} ${error.message}`
+
+export type SendResult =
+  | { kind: 'shown'; posted: string }
+  | { kind: 'rejected'; reason: string; isPlaceClosed?: boolean }
+
+/** Turns a permanent refusal into a result. Any other error is thrown, so that the delivery retries. */
+export function toRejection(error: unknown): SendResult {
+  if (!isGone(error)) throw error
+  return { kind: 'rejected', reason: describeRefusal(error), isPlaceClosed: isPlaceClosed(error) }
+}
+
+export const trySend = (sending: Promise<string>): Promise<SendResult> =>
+  sending.then((posted) => ({ kind: 'shown', posted }), toRejection)
+
+export function requirePosted(result: SendResult): string {
+  if (result.kind === 'rejected') throw new Gone(result.reason)
+  return result.posted
+}
 
 /** Translates an error for the delivery of cards. */
-export function toDeliveryError(error: unknown): unknown {
+export function throwDeliveryError(error: unknown): never {
   if (error instanceof RateLimitError) {
-    return new Throttled(Math.ceil(Math.max(error.retryAfter, error.timeToReset, error.sublimitTimeout)))
+    throw new Throttled(Math.ceil(Math.max(error.retryAfter, error.timeToReset, error.sublimitTimeout)))
   }
-  return isGone(error) ? new Gone(describeRefusal(error)) : error
+  throw isGone(error) ? new Gone(describeRefusal(error)) : error
 }

@@ -21,6 +21,8 @@ import { lineForm } from './line.ts'
 import type { ListenPorts } from './listen.ts'
 import { threadKey } from './place.ts'
 
+type StoredInteraction = ChatInputCommandInteraction | ButtonInteraction | ModalSubmitInteraction
+
 /** The share of Discord's 3 s that a lookup before the first response may take. */
 export const lookupTimeoutMs = 1500
 
@@ -41,10 +43,11 @@ export function callerOf(interaction: Interaction): Pick<TypedLine, 'identity' |
   }
 }
 
-/** A command as the inbox stores it. One from a thread is answered in that thread. */
-export function typedLineOf(interaction: Interaction, text: string): TypedLine {
-  const line = { event: eventOf(interaction), ...callerOf(interaction), text }
-  return interaction.channel?.isThread() ? { ...line, thread: threadKey(interaction.channel.id) } : line
+/** Acknowledges a command, and stores it as a line. One from a thread is answered in that thread. */
+export async function storeLine(interaction: StoredInteraction, text: string, ports: ListenPorts): Promise<void> {
+  const line: TypedLine = { event: eventOf(interaction), ...callerOf(interaction), text }
+  if (interaction.channel?.isThread()) line.thread = threadKey(interaction.channel.id)
+  await acknowledgeAndStore(interaction, [ports.cardKeys.forLine(line.event)], ports, () => ports.inbox.said(line))
 }
 
 /** Another delivery of the same interaction was answered already, or Discord waits no longer. */
@@ -56,7 +59,7 @@ export const isAnswered = (error: unknown): boolean => isCode(error, Code.alread
  * @param cards the keys of the cards that may answer it
  */
 export async function acknowledgeAndStore(
-  interaction: ChatInputCommandInteraction | ButtonInteraction | ModalSubmitInteraction,
+  interaction: StoredInteraction,
   cards: readonly string[],
   { tokens, log }: ListenPorts,
   store: () => Promise<void>,

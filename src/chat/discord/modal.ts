@@ -16,6 +16,7 @@ import {
 } from 'discord.js'
 import { interpolate, type Language } from '../../core/language.ts'
 import { type FormField, joinChosen, listChosen } from '../../core/message.ts'
+import { listOptions } from '../cards.ts'
 import { translate } from '../texts.ts'
 import { cut, plain } from './texts.ts'
 
@@ -96,9 +97,6 @@ function describeField(field: FormField): { label: string; description?: string 
   const description = cut(plain(field.hint ?? '').trim() || text, limits.description)
   return description === label ? { label } : { label, description }
 }
-
-const listOptions = ({ type, options }: FormField) =>
-  type === 'boolean' && !options ? ['true', 'false'].map((value) => ({ value, label: value })) : (options ?? [])
 
 const isMenu = (field: FormField): boolean => {
   const options = listOptions(field)

@@ -37,8 +37,8 @@ export async function inviteLink(access: Access): Promise<string> {
 }
 
 /** The servers that the bot is in, with its permissions there. */
-const readServers = async (access: Access) =>
-  (await createRest(access).get(Routes.userGuilds())) as { id: string; permissions: string }[]
+export const readServers = async (access: Access) =>
+  (await createRest(access).get(Routes.userGuilds())) as { id: string; name: string; permissions: string }[]
 
 /** The ids of the servers that the bot is in. */
 export const joinedServers = async (access: Access): Promise<string[]> =>

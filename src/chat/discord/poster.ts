@@ -1,6 +1,6 @@
 /**
- * Posts one message in a channel, a thread or a person's direct messages, and opens the last two when needed. sender.ts
- * decides who may see a card, and where it goes after a refusal.
+ * Posts, edits and deletes messages in a channel, a thread or a person's direct messages, and opens the last two when
+ * needed. sender.ts decides who may see a card, and where it goes after a refusal.
  *
  * A post can succeed although its answer is lost, and the retry must not show the card twice. So each post has a nonce,
  * by which Discord recognises a repeat, and a retry first searches the last 50 messages for the card's marker id.
@@ -8,11 +8,11 @@
  * Ids do not show their kind. A target is tried as a channel first, and as a person if Discord does not know that
  * channel.
  */
-import { type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
+import { ChannelType, type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
 import type { Message } from '../../core/message.ts'
-import type { ShownCard } from '../cards.ts'
-import { type Drawing, sendFirstAccepted } from './drawings.ts'
-import { Code, isCode, isGone } from './errors.ts'
+import { idOf, type ShownCard } from '../cards.ts'
+import { asEdit, type Drawing, sendFirstAccepted } from './drawings.ts'
+import { Code, isCode, isGone, isPlaceClosed } from './errors.ts'
 import { withMentions } from './mentions.ts'
 import { ephemeral, type MessageLocation, parsePlace, threadIdOf } from './place.ts'
 import { markerId } from './render.ts'
@@ -50,7 +50,7 @@ export class DiscordPoster {
   }
 
   /** Posts in the thread where the command was typed, else below the card that it belongs to, else to its target. */
-  async postInPlace(post: Post, rootPosted: string | undefined): Promise<string> {
+  async postInPlace(post: Post, rootPosted?: string): Promise<string> {
     const commandThreadId = threadIdOf(post.card.thread)
     if (commandThreadId !== undefined) return this.postOnce(post, commandThreadId)
 
@@ -119,6 +119,30 @@ export class DiscordPoster {
     return `${channel}/${id}`
   }
 
+  async update({ mentions }: ShownCard, { channel, message }: MessageLocation, drawings: Drawing[]): Promise<string> {
+    await sendFirstAccepted(drawings, (drawing) =>
+      this.#options.rest.patch(Routes.channelMessage(channel, message), asEdit(withMentions(drawing, mentions))),
+    )
+    return `${channel}/${message}`
+  }
+
+  async delete({ channel, message }: MessageLocation): Promise<void> {
+    await this.#options.rest.delete(Routes.channelMessage(channel, message)).catch((error: unknown) => {
+      if (!isCode(error, Code.unknownMessage)) throw error
+    })
+  }
+
+  /** A channel or thread that the bot may not see counts as private. Discord does not say what a deleted one was. */
+  async inspectChannel(channel: string): Promise<'public' | 'private' | 'absent'> {
+    try {
+      const { type } = (await this.#options.rest.get(Routes.channel(channel))) as { type: ChannelType }
+      return type === ChannelType.PrivateThread || type === ChannelType.DM ? 'private' : 'public'
+    } catch (error) {
+      if (!isPlaceClosed(error)) throw error
+      return isCode(error, Code.unknownChannel) ? 'absent' : 'private'
+    }
+  }
+
   /** The id of the message with the mark of this card, if an earlier try has posted it. */
   async #findPosted({ key, replaced }: ShownCard, channel: string): Promise<string | undefined> {
     const query = new URLSearchParams({ limit: String(searchedMessageCount) })
@@ -131,5 +155,3 @@ export class DiscordPoster {
     return messages.find(({ id, components }) => BigInt(id) > afterId && components?.[0]?.id === markerId(key))?.id
   }
 }
-
-export const idOf = (target: string): string => target.slice('discord:'.length)

@@ -7,25 +7,24 @@
 import { MessageFlags, type REST, Routes } from 'discord.js'
 import { clickOn } from '../cards.ts'
 import { asEdit, type Drawing, sendFirstAccepted } from './drawings.ts'
-import { Code, isCode } from './errors.ts'
+import { Code, isCode, type SendResult, toRejection } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
 import { ephemeral } from './place.ts'
 
-interface Options {
+export interface ReplyOptions {
   rest: Pick<REST, 'post' | 'patch' | 'delete'>
   applicationId: string
   tokens: InteractionTokens
 }
 
-export type ReplyResult = { kind: 'shown'; posted: string } | { kind: 'no-token' }
+export type ReplyResult = SendResult | { kind: 'no-token' }
 
 const invalidTokenCodes = [Code.unknownWebhook, Code.invalidToken, Code.unknownInteraction, Code.unknownMessage]
 
-/** Shows messages that only one person sees. Discord allows that only in answer to an interaction, while its token is valid. */
 export class PrivateReplies {
-  readonly #options: Options
+  readonly #options: ReplyOptions
 
-  constructor(options: Options) {
+  constructor(options: ReplyOptions) {
     this.#options = options
   }
 
@@ -42,8 +41,7 @@ export class PrivateReplies {
       const id = await sendFirstAccepted(draw(), (drawing) => this.#send(drawing, interaction))
       return { kind: 'shown', posted: `${ephemeral}/${id}` }
     } catch (error) {
-      if (isCode(error, ...invalidTokenCodes)) return { kind: 'no-token' }
-      throw error
+      return isCode(error, ...invalidTokenCodes) ? { kind: 'no-token' } : toRejection(error)
     }
   }
 
@@ -75,10 +73,11 @@ export class PrivateReplies {
   }
 
   /** Removes "is thinking…", when the answer is a message that everybody sees. */
-  removeThinking(cardKey: string, { token }: OpenInteraction): void {
+  removeThinking(cardKey: string, interaction: OpenInteraction | undefined): void {
+    if (interaction?.kind !== 'reply') return
     const { rest, applicationId, tokens } = this.#options
     tokens.replied(cardKey)
-    rest.delete(Routes.webhookMessage(applicationId, token), { auth: false }).catch(() => {})
+    rest.delete(Routes.webhookMessage(applicationId, interaction.token), { auth: false }).catch(() => {})
   }
 
   #send({ body, files = [] }: Drawing, { kind, token }: OpenInteraction): Promise<unknown> {

@@ -1,61 +1,51 @@
 /**
- * Decides where and how each card appears in Discord. A card is a message that Quorum edits as its state changes.
+ * Decides where and in which form each card appears in Discord. The delivery of cards calls `post` once and `edit` for
+ * each later state. It stores the returned place, and retries after any error but `Gone`. After a crash it repeats `post`
+ * with `isRetry`, and poster.ts then searches for the message before it sends another.
  *
- * The delivery of cards calls `post` once and then `edit`, and stores the returned place. After a crash or a lost
- * answer it calls `post` again with `isRetry`, and the poster then looks for the earlier message in the channel before
- * it sends.
- *
- * Most branches concern cards for one person (`onlyTo`). Discord shows a private message only through the token of that
- * person's command or click, which lasts 15 minutes. Without it, an answer goes to their direct messages, and only a
- * refusal may appear in the channel, in a short form. The offer of a plan appears there whole, like a confirmation.
- *
- * A card that nobody asked for, such as an incident, is first posted as plain text and then edited into its layout,
- * because push notifications show nothing of that layout.
+ * The `choose…` functions at the end name a case, and the class carries it out. Most cases concern cards for one person
+ * (`onlyTo`). Discord shows an ephemeral message only through the token of that person's interaction (their command or
+ * click), which lasts 15 minutes and is lost in a restart. So each such card needs a second way to reach them.
  */
 import { createHash } from 'node:crypto'
-import { ChannelType, Routes } from 'discord.js'
 import { isAnswer } from '../../core/cards/card-keys.ts'
 import { pushTitleOf } from '../../core/cards/push.ts'
-import { Gone, isTransientState } from '../../core/cards/sending.ts'
-import { type FindRequester, findWaitingPerson, type GetCardStyle, type ShownCard, toStub, withNote } from '../cards.ts'
-import { describeRefusedAnswer, describeUnsentAnswer, translate } from '../texts.ts'
-import { asEdit, buildDrawings, type Drawing, sendFirstAccepted } from './drawings.ts'
-import { Code, describeRefusal, isCode, isGone, isPlaceClosed, toDeliveryError } from './errors.ts'
-import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
-import { withMentions } from './mentions.ts'
+import { isTransientState } from '../../core/cards/sending.ts'
+import {
+  type FindRequester,
+  findWaitingPerson,
+  type GetCardStyle,
+  idOf,
+  type PostAttempt,
+  type ShownCard,
+  toStub,
+  userIdOn,
+  withMovedNote,
+} from '../cards.ts'
+import { describeRefusedAnswer, describeUnsentAnswer } from '../texts.ts'
+import { buildDrawings, type Drawing } from './drawings.ts'
+import { requirePosted, type SendResult, throwDeliveryError, trySend } from './errors.ts'
+import type { OpenInteraction } from './interaction-tokens.ts'
 import { asNotice, ephemeral, type MessageLocation, parsePlace, threadIdOf } from './place.ts'
-import { DiscordPoster, idOf, type Post, type PosterOptions } from './poster.ts'
-import { PrivateReplies, type ReplyResult } from './private-replies.ts'
+import { DiscordPoster, type Post, type PosterOptions } from './poster.ts'
+import { PrivateReplies, type ReplyOptions, type ReplyResult } from './private-replies.ts'
 import { filesOf, keepsButtonsWhenShort, renderNotice, renderPush, renderShort } from './render.ts'
 import type { SlashSyntax } from './syntax.ts'
 
-const maxNonceLength = 25
-
-/** The place of a card without a message. Its replies go to its channel. */
-const nowhere = `${ephemeral}/0`
-
-interface Options extends PosterOptions {
-  applicationId: string
-  tokens: InteractionTokens
+interface Options extends PosterOptions, Omit<ReplyOptions, 'rest'> {
   getStyle: GetCardStyle
   syntax: SlashSyntax
   findRequester?: FindRequester | undefined
 }
 
-interface PostAttempt {
-  /** An earlier try may have posted the card. */
-  isRetry: boolean
-  /** Where the card of its thread is, if it belongs to one. */
-  rootPosted: string | undefined
-  /** Where the message is that this one replaces. It makes the nonce another one. */
-  replacedPosted: string | undefined
-}
+/** `replacedPosted`: the place of the card's previous message, if this post takes over from one. */
+type Attempt = PostAttempt & { replacedPosted?: string | undefined }
+type Origin = NonNullable<ShownCard['origin']>
 
-/**
- * Shows cards in Discord with the bot token. A card is one message, which is edited. Its replies are in the thread below it,
- * or answer it where no thread is possible. A refusal is shown to its asker alone while the token of their interaction is
- * valid. What a thread refuses goes to its channel, and what a channel refuses to the person who ordered the job.
- */
+const maxNonceLength = 25
+/** The place of a card without a message. Its replies go to its channel. */
+const nowhere = `${ephemeral}/0`
+
 export class DiscordSender {
   readonly platform = 'discord'
   readonly #options: Options
@@ -68,325 +58,255 @@ export class DiscordSender {
     this.#privateReplies = new PrivateReplies(options)
   }
 
-  async post(card: ShownCard, isRetry: boolean, rootPosted: string | undefined): Promise<string> {
-    try {
-      const attempt = { isRetry, rootPosted, replacedPosted: card.replaced?.posted }
-      if (card.message.replacedBy !== undefined) return await this.#skip(card, attempt)
-
-      const posted = await this.#post(card, attempt).catch((error) => this.#postInstead(card, attempt, error))
-      await this.#deleteReplaced(card)
-      return posted
-    } catch (error) {
-      throw toDeliveryError(error)
-    }
+  post(card: ShownCard, isRetry: boolean, rootPosted: string | undefined): Promise<string> {
+    return this.#post(card, { isRetry, rootPosted, replacedPosted: card.replaced?.posted }).catch(throwDeliveryError)
   }
 
-  async edit(card: ShownCard, posted: string, rootPosted: string | undefined): Promise<string> {
-    try {
-      if (card.message.replacedBy !== undefined) return await this.#remove(card, posted)
-      return await this.#edit(card, posted, rootPosted)
-    } catch (error) {
-      throw toDeliveryError(error)
-    }
+  edit(card: ShownCard, posted: string, rootPosted: string | undefined): Promise<string> {
+    return this.#edit(card, posted, { isRetry: false, rootPosted, replacedPosted: posted }).catch(throwDeliveryError)
   }
 
-  /** Leaves nothing of a card that was replaced before its place was stored. */
-  async #skip(card: ShownCard, attempt: PostAttempt): Promise<string> {
-    // Posting finds the message of an earlier try.
-    if (attempt.isRetry && (card.onlyTo === undefined || mayBePublic(card)))
-      return this.#remove(card, await this.#post(card, attempt))
+  async #post(card: ShownCard, attempt: Attempt): Promise<string> {
+    if (card.message.replacedBy !== undefined) return this.#removeEarlierPost(card, attempt)
 
-    const interaction = await this.#privateReplies.findInteraction(card.key)
-    if (interaction?.kind === 'reply') this.#privateReplies.removeThinking(card.key, interaction)
-    return nowhere
-  }
-
-  /** Removes the message of a card that another has replaced. The first message of a thread keeps its title. */
-  async #remove(card: ShownCard, posted: string): Promise<string> {
-    if (posted === nowhere) return posted
-
-    const place = parsePlace(posted)
-    if (place.channel === ephemeral) await this.#privateReplies.remove(card.key, place.message)
-    else if (place.isNotice || !(await this.#mayHaveReplies(card, place))) await this.#delete(place)
-    else {
-      await this.#redraw(toStub(card), place)
-      return posted
+    let result = await this.#send(card, attempt)
+    if (result.kind === 'rejected') {
+      if (card.origin) result = await this.#postNotice(card, card.origin, attempt)
+      else await this.#showRejectedCard(card, result.reason)
     }
-    return nowhere
-  }
+    // A rejected card counts as not posted even if its asker has seen it, so its next state tries the channel again.
+    const posted = requirePosted(result)
 
-  /** A thread has the id of its first message. Where none can be made, the successor quotes that message instead. */
-  async #mayHaveReplies({ key, message }: ShownCard, place: MessageLocation): Promise<boolean> {
-    const successor = await this.#options.card(message.replacedBy!)
-    if (successor?.message.thread === key) return true
-
-    try {
-      await this.#options.rest.get(Routes.channel(place.message))
-      return true
-    } catch (error) {
-      if (!isPlaceClosed(error)) throw error
-      return !isCode(error, Code.unknownChannel)
-    }
-  }
-
-  async #post(card: ShownCard, { isRetry, rootPosted, replacedPosted = '' }: PostAttempt): Promise<string> {
-    const person = findOnlyReader(card)
-    const nonce = computeNonce(card.key + replacedPosted)
-    if (person !== undefined && !mayBePublic(card))
-      return this.#postPrivateAnswer({ card, drawings: this.#buildDrawings(card), nonce, isRetry }, person)
-
-    const interaction = await this.#privateReplies.findInteraction(card.key)
-    if (person !== undefined) {
-      const reply = await this.#showPrivately(card, interaction)
-      if (reply.kind === 'shown') return reply.posted
-    }
-
-    const postAs = (drawings: Drawing<object>[]): Promise<string> => {
-      const post = { card, drawings, nonce, isRetry }
-      return this.#poster.postInPlace(post, rootPosted).catch((error) => this.#postElsewhere(post, rootPosted, error))
-    }
-    const style = this.#options.getStyle(card)
-
-    // Nobody is watching for an unexpected card, so people first see it as a notification.
-    const isUnexpected = !isAnswer(card) || card.mentions !== undefined
-    const isAttachment = card.thread !== undefined && filesOf(card.message).length > 0
-    if (person === undefined && isUnexpected && !isAttachment) {
-      const push = { ...card.message, title: pushTitleOf(card.message) }
-      const pushPosted = await postAs([{ body: renderPush(push, card.key, style) }])
-      await this.#redraw(card, parsePlace(pushPosted))
-      return pushPosted
-    }
-
-    // A typed "yes" agrees to a plan, so its warnings must not be left out.
-    const drawings =
-      person === undefined || card.offer
-        ? this.#buildDrawings(card)
-        : [{ body: renderShort(this.#options.syntax.rewrite(card.message), card.key, person, style) }]
-    const posted = await postAs(drawings)
-    if (interaction?.kind === 'reply') this.#privateReplies.removeThinking(card.key, interaction)
+    // The card's old message, which could not be edited, would show stale progress. It stays if this fails too.
+    const oldPlace = parsePlace(attempt.replacedPosted ?? nowhere)
+    if (oldPlace.channel !== ephemeral) await this.#poster.delete(oldPlace).catch(() => {})
     return posted
   }
 
-  async #edit(card: ShownCard, posted: string, rootPosted: string | undefined): Promise<string> {
-    const isForOnePerson = findOnlyReader(card) !== undefined
+  async #edit(card: ShownCard, posted: string, attempt: Attempt): Promise<string> {
     const place = parsePlace(posted)
-
-    // The card itself must never replace its notice, which everybody reads.
-    if (place.isNotice) {
-      if (card.message.state !== 'waiting') await this.#delete(place)
-      return posted
-    }
-
-    if (place.channel === ephemeral) {
-      if (!isForOnePerson) {
-        // A private form has become a change, which the channel sees.
+    switch (chooseEdit(card, place)) {
+      case 'update':
+        return this.#update(card, place)
+      case 'update-ephemeral':
+        await this.#privateReplies.edit(card.key, place.message, this.#draw(card))
+        return posted
+      case 'make-public':
         if (posted !== nowhere) await this.#privateReplies.remove(card.key, place.message)
-        return this.#post(card, { isRetry: false, rootPosted, replacedPosted: posted })
+        return requirePosted(await this.#send(card, attempt))
+      case 'make-private':
+        await this.#poster.delete(place)
+        return requirePosted(await this.#send(card, attempt))
+      case 'prefer-ephemeral': {
+        const reply = await this.#showEphemeral(card, await this.#privateReplies.findInteraction(card.key))
+        if (reply.kind === 'no-token') return this.#update(card, place)
+        if (reply.kind === 'shown') await this.#poster.delete(place)
+        return requirePosted(reply)
       }
-
-      await this.#privateReplies.edit(card.key, place.message, this.#buildDrawings(card))
-      return posted
+      case 'keep-notice':
+        return posted
+      case 'delete-notice':
+        await this.#poster.delete(place)
+        return posted
+      case 'remove':
+        return this.#remove(card, posted)
     }
-
-    // The interim state was public, but the result is for the requester alone, so the public message is replaced.
-    if (isForOnePerson && !mayBePublic(card)) {
-      await this.#delete(place)
-      return this.#post(card, { isRetry: false, rootPosted, replacedPosted: posted })
-    }
-    if (isForOnePerson) {
-      const reply = await this.#showPrivately(card, await this.#privateReplies.findInteraction(card.key))
-      if (reply.kind === 'shown') {
-        await this.#delete(place)
-        return reply.posted
-      }
-    }
-
-    // A refused edit has the card posted again, which is better than a question without its buttons.
-    const drawings = this.#buildDrawings(card)
-    await this.#redraw(card, place, keepsButtonsWhenShort(card.message) ? drawings : drawings.slice(0, -1))
-    return posted
   }
 
-  /** Answers the person's interaction, else sends a direct message, else tells them in the channel that nothing was sent. */
-  async #postPrivateAnswer(post: Post, person: string): Promise<string> {
-    const { card } = post
+  /** Sends a new message: an ephemeral one if the card is for one person, or else as `choosePost` says. */
+  async #send(card: ShownCard, attempt: Attempt): Promise<SendResult> {
+    const choice = choosePost(card)
+    const reader = findOnlyReader(card)
     const interaction = await this.#privateReplies.findInteraction(card.key)
-    try {
-      const reply = await this.#showPrivately(card, interaction)
-      if (reply.kind === 'shown') return reply.posted
-    } catch (error) {
-      if (!isGone(error)) throw error
+    if (reader !== undefined) {
+      const reply = await this.#showEphemeral(card, interaction)
+      if (reply.kind === 'shown') return reply
+      // Only a missing token justifies showing a private card in the channel.
+      if (reply.kind === 'rejected' && choice !== 'direct-message') return reply
     }
+    if (choice === 'text-first') return this.#postTextFirst(card, attempt)
 
-    const posted = await this.#poster
-      .postToTarget({ ...post, card: { ...card, target: `discord:${person}` } })
-      .catch((error) => {
-        if (!isGone(error)) throw error
-
-        // The notice has its own key, so that an interim message of the card is not taken for it.
-        const key = `${card.key}~unsent`
-        const style = this.#options.getStyle(card)
-        const drawings = [{ body: renderShort(describeUnsentAnswer(style.language), key, person, style) }]
-        return this.#poster.postInPlace(
-          { ...post, card: { ...card, key }, drawings, nonce: computeNonce(key) },
-          undefined,
-        )
-      })
-
-    if (interaction?.kind === 'reply') this.#privateReplies.removeThinking(card.key, interaction)
-
-    // Such a place is never edited with the bot token, so the answer cannot replace the notice later.
-    return `${ephemeral}/${parsePlace(posted).message}`
+    const post = toPost(card, choice === 'short' ? this.#drawShort(card, reader) : this.#draw(card), attempt)
+    const result = await (choice === 'direct-message' ? this.#postDirectly(post) : this.#postPublicly(post, attempt))
+    if (result.kind === 'shown') this.#privateReplies.removeThinking(card.key, interaction)
+    return result
   }
 
-  /** After a refused post, the person who waits for the card still gets it. */
-  async #postInstead(card: ShownCard, attempt: PostAttempt, error: unknown): Promise<string> {
-    if (!isGone(error)) throw error
-    if (card.origin) return this.#postNotice(card, card.origin, attempt)
+  /** Push notifications show nothing of a card's layout, so it is posted as plain text and then edited into the layout. */
+  async #postTextFirst(card: ShownCard, attempt: Attempt): Promise<SendResult> {
+    const push = { ...card.message, title: pushTitleOf(card.message) }
+    const body = renderPush(push, card.key, this.#options.getStyle(card))
+    const result = await this.#postPublicly(toPost(card, [{ body }], attempt), attempt)
+    if (result.kind === 'rejected') return result
+    return trySend(this.#poster.update(card, parsePlace(result.posted), this.#draw(card)))
+  }
 
+  /** If the reader accepts no direct messages, the channel learns only that nothing was sent. */
+  async #postDirectly(post: Post): Promise<SendResult> {
+    const { card, isRetry } = post
+    const reader = findOnlyReader(card)!
+    let result = await trySend(this.#poster.postToTarget(toPerson(post, reader)))
+    if (result.kind === 'rejected') {
+      // With the card's own key, a retry would mistake the card's progress message for this note.
+      const note = { ...card, key: `${card.key}~unsent` }
+      const style = this.#options.getStyle(card)
+      const body = renderShort(describeUnsentAnswer(style.language), note.key, reader, style)
+      result = await trySend(this.#poster.postInPlace(toPost(note, [{ body }], { isRetry })))
+    }
+    if (result.kind === 'rejected') return result
+
+    // The place is stored as ephemeral, so that no later edit writes the private answer over the public note.
+    return { kind: 'shown', posted: `${ephemeral}/${parsePlace(result.posted).message}` }
+  }
+
+  /** Posts in the card's thread or channel. If that is locked, deleted or closed to the bot, other places are tried. */
+  async #postPublicly(post: Post, { rootPosted }: Attempt): Promise<SendResult> {
+    const result = await trySend(this.#poster.postInPlace(post, rootPosted))
+    // A card with an `origin` is a direct message, which must appear nowhere else.
+    if (!needsOtherPlace(result) || post.card.origin) return result
+
+    for (const fallback of await this.#listFallbacks(post, rootPosted)) {
+      const fallbackResult = await trySend(this.#poster.postToTarget(fallback))
+      if (!needsOtherPlace(fallbackResult)) return fallbackResult
+    }
+    return result
+  }
+
+  /** The channel of the closed thread, and the direct messages of whoever ordered the job, in the order to try them. */
+  async #listFallbacks(post: Post, rootPosted = nowhere): Promise<Post[]> {
+    const card = withMovedNote(post.card, this.#options.getStyle)
+    const requester = await findWaitingPerson(card, 'discord', this.#options.findRequester)
+    const toChannel = { ...post, drawings: this.#draw(card) }
+    const toRequester = requester === undefined ? [] : [toPerson(toChannel, requester)]
+
+    const thread = threadIdOf(card.thread) ?? parsePlace(rootPosted).channel
+    const isChannelClosed = thread === ephemeral
+    if (isChannelClosed) return toRequester
+
+    // The channel has more readers than a private thread, so it comes last and gets only the short form.
+    const isConfidential = card.onlyTo !== undefined || (await this.#poster.inspectChannel(thread)) === 'private'
+    if (!isConfidential) return [toChannel, ...toRequester]
+    return [...toRequester, { ...post, drawings: this.#drawShort(card, findOnlyReader(card) ?? requester) }]
+  }
+
+  /** Shows a rejected card to its asker alone. If that fails too, they learn why, or they would go on waiting. */
+  async #showRejectedCard(card: ShownCard, reason: string): Promise<void> {
     const interaction = await this.#privateReplies.findInteraction(card.key)
-    const reply = await unlessRefused(this.#showPrivately(card, interaction))
+    const reply = await this.#showEphemeral(card, interaction)
     const isAwaited = isAnswer(card) && !isTransientState(card)
-    if (reply.kind !== 'shown' && isAwaited) await this.#tellOfRefusal(card, describeRefusal(error), interaction)
+    if (reply.kind === 'shown' || !isAwaited) return
 
-    // The card counts as not posted, so that its next state is tried in the channel again.
-    throw error
-  }
-
-  /** If Discord takes no form of an answer, its asker learns at least that: in private, or else where they asked. */
-  async #tellOfRefusal(card: ShownCard, reason: string, interaction: OpenInteraction | undefined): Promise<void> {
     const message = describeRefusedAnswer(reason, this.#options.getStyle(card).language)
-    const notice = { ...card, key: `${card.key}~refused`, message }
-    const reply = await unlessRefused(this.#showPrivately(notice, interaction))
-    if (reply.kind === 'shown') return
-
-    const post = {
-      card: notice,
-      drawings: this.#buildDrawings(notice),
-      nonce: computeNonce(notice.key),
-      isRetry: false,
-    }
-    await unlessRefused(this.#poster.postInPlace(post, undefined))
-  }
-
-  /** Offers a refused direct message where its recipient gave the order, and shows it at once if their token still works. */
-  async #postNotice(
-    card: ShownCard,
-    { target, thread = '' }: NonNullable<ShownCard['origin']>,
-    { isRetry }: PostAttempt,
-  ): Promise<string> {
-    if (card.message.state !== 'waiting') throw new Gone('the direct message needs no answer any more')
-
-    const recipient = idOf(card.target)
-    const drawings = [{ body: renderNotice(card.key, recipient, this.#options.getStyle(card)) }]
-    const post = { card, drawings, nonce: computeNonce(card.key), isRetry }
-    const posted = await this.#poster.postOnce(post, threadIdOf(thread) ?? idOf(target))
-
-    // The card of the thread may answer somebody else's command.
-    const interaction = await this.#privateReplies.findInteraction(thread)
-    const isRecipientsClick = interaction?.kind === 'update' && interaction.userId === recipient
-    if (isRecipientsClick) await this.#showPrivately(card, interaction)
-
-    return asNotice(posted)
-  }
-
-  #showPrivately(card: ShownCard, interaction: OpenInteraction | undefined): Promise<ReplyResult> {
-    return this.#privateReplies.show(() => this.#buildDrawings(card), interaction)
-  }
-
-  async #redraw(
-    card: ShownCard,
-    { channel, message }: MessageLocation,
-    drawings = this.#buildDrawings(card),
-  ): Promise<void> {
-    await sendFirstAccepted(drawings, (drawing) =>
-      this.#options.rest.patch(Routes.channelMessage(channel, message), asEdit(withMentions(drawing, card.mentions))),
-    )
-  }
-
-  async #delete({ channel, message }: MessageLocation): Promise<void> {
-    await this.#options.rest.delete(Routes.channelMessage(channel, message)).catch((error: unknown) => {
-      if (!isCode(error, Code.unknownMessage)) throw error
-    })
-  }
-
-  /** The old message would show its last progress for good. It stays where Discord refuses to delete it. */
-  async #deleteReplaced({ replaced }: ShownCard): Promise<void> {
-    const place = parsePlace(replaced?.posted ?? ephemeral)
-    if (place.channel !== ephemeral) await this.#delete(place).catch(() => {})
-  }
-
-  #buildDrawings(card: ShownCard): Drawing[] {
-    return buildDrawings(this.#options.syntax.rewrite(card.message), card.key, this.#options.getStyle(card))
+    const note = { ...card, key: `${card.key}~refused`, message }
+    if ((await this.#showEphemeral(note, interaction)).kind === 'shown') return
+    await trySend(this.#poster.postInPlace(toPost(note, this.#draw(note), { isRetry: false })))
   }
 
   /**
-   * Posts a card whose own place is locked, deleted or closed to the bot: in the channel of its thread, else to the person who
-   * waits for it. What comes from a private place goes to that person first, and the channel gets only its short form.
-   * @throws `refusal` if no other place takes it
+   * A job asks for something, such as a password, and its direct message was rejected. A notice appears where the job was
+   * ordered, with a button that shows the message to its recipient alone.
    */
-  async #postElsewhere(post: Post, rootPosted: string | undefined, refusal: unknown): Promise<string> {
-    const { card } = post
-    if (!isPlaceClosed(refusal) || card.origin) throw refusal
+  async #postNotice(card: ShownCard, { target, thread = '' }: Origin, { isRetry }: Attempt): Promise<SendResult> {
+    if (card.message.state !== 'waiting')
+      return { kind: 'rejected', reason: 'the direct message needs no answer any more' }
 
-    const style = this.#options.getStyle(card)
-    const movedCard = { ...card, message: withNote(card.message, translate('movedHere', [style.language])) }
-    const person = await findWaitingPerson(card, 'discord', this.#options.findRequester)
-    const directMessagePosts =
-      person === undefined
-        ? []
-        : [{ ...post, card: { ...card, target: `discord:${person}` }, drawings: this.#buildDrawings(movedCard) }]
+    const recipient = idOf(card.target)
+    const post = toPost(card, [{ body: renderNotice(card.key, recipient, this.#options.getStyle(card)) }], { isRetry })
+    const posted = await this.#poster.postOnce(post, threadIdOf(thread) ?? idOf(target))
 
-    const thread = threadIdOf(card.thread) ?? parsePlace(rootPosted ?? ephemeral).channel
-    let alternatives: Post[] = directMessagePosts
-    if (thread !== ephemeral) {
-      const shortDrawing = {
-        body: renderShort(
-          this.#options.syntax.rewrite(movedCard.message),
-          card.key,
-          findOnlyReader(card) ?? person,
-          style,
-        ),
-      }
-      const isConfidential = card.onlyTo !== undefined || (await this.#isPrivate(thread))
-      if (isConfidential) alternatives = [...directMessagePosts, { ...post, drawings: [shortDrawing] }]
-      else alternatives = [{ ...post, drawings: this.#buildDrawings(movedCard) }, ...directMessagePosts]
+    // A token that still works saves them the click. It may be somebody else's, who must not see the message.
+    const interaction = await this.#privateReplies.findInteraction(thread)
+    if (interaction?.kind === 'update' && interaction.userId === recipient) {
+      const reply = await this.#showEphemeral(card, interaction)
+      if (reply.kind === 'rejected') return reply
     }
-
-    for (const alternative of alternatives) {
-      try {
-        return await this.#poster.postToTarget(alternative)
-      } catch (error) {
-        if (!isPlaceClosed(error)) throw error
-      }
-    }
-    throw refusal
+    return { kind: 'shown', posted: asNotice(posted) }
   }
 
-  /** Discord does not say what a deleted thread was; it counts as public, like most. */
-  async #isPrivate(channel: string): Promise<boolean> {
-    try {
-      const { type } = (await this.#options.rest.get(Routes.channel(channel))) as { type: ChannelType }
-      return type === ChannelType.PrivateThread || type === ChannelType.DM
-    } catch (error) {
-      if (!isPlaceClosed(error)) throw error
-      return !isCode(error, Code.unknownChannel)
-    }
+  /** The last drawing is the short form. If that would lose a question's buttons, the edit fails and the card is reposted. */
+  #update(card: ShownCard, place: MessageLocation): Promise<string> {
+    const drawings = this.#draw(card)
+    return this.#poster.update(card, place, keepsButtonsWhenShort(card.message) ? drawings : drawings.slice(0, -1))
+  }
+
+  /** A card was superseded before its place was stored. If an earlier attempt has posted it, `#send` finds that message. */
+  async #removeEarlierPost(card: ShownCard, attempt: Attempt): Promise<string> {
+    const mayBeInChannel = attempt.isRetry && (card.onlyTo === undefined || mayBePublic(card))
+    if (mayBeInChannel) return this.#remove(card, requirePosted(await this.#send(card, attempt)))
+
+    this.#privateReplies.removeThinking(card.key, await this.#privateReplies.findInteraction(card.key))
+    return nowhere
+  }
+
+  /** Removes the message of a superseded card. A message that heads a thread is cut down to its title instead. */
+  async #remove(card: ShownCard, posted: string): Promise<string> {
+    if (posted === nowhere) return nowhere
+
+    const place = parsePlace(posted)
+    if (place.channel === ephemeral) await this.#privateReplies.remove(card.key, place.message)
+    else if (await this.#mayHaveReplies(card, place)) return this.#poster.update(card, place, this.#draw(toStub(card)))
+    else await this.#poster.delete(place)
+    return nowhere
+  }
+
+  /** A thread has the id of its first message. Where none can be opened, the successor quotes that message instead. */
+  async #mayHaveReplies({ key, message }: ShownCard, place: MessageLocation): Promise<boolean> {
+    if (place.isNotice) return false
+    const successor = await this.#options.card(message.replacedBy!)
+    return successor?.message.thread === key || (await this.#poster.inspectChannel(place.message)) !== 'absent'
+  }
+
+  #showEphemeral(card: ShownCard, interaction: OpenInteraction | undefined): Promise<ReplyResult> {
+    return this.#privateReplies.show(() => this.#draw(card), interaction)
+  }
+
+  /** The card in full, then in simpler forms. The first drawing that Discord accepts is shown. */
+  #draw(card: ShownCard): Drawing[] {
+    return buildDrawings(this.#options.syntax.rewrite(card.message), card.key, this.#options.getStyle(card))
+  }
+
+  #drawShort(card: ShownCard, addressee: string | undefined): Drawing[] {
+    const { syntax, getStyle } = this.#options
+    return [{ body: renderShort(syntax.rewrite(card.message), card.key, addressee, getStyle(card)) }]
   }
 }
 
-const unlessRefused = <T>(request: Promise<T>): Promise<T | { kind: 'refused' }> =>
-  request.catch((error: unknown) => {
-    if (!isGone(error)) throw error
-    return { kind: 'refused' }
-  })
+/** How a card is posted unless it is shown as an ephemeral message. All cases but `direct-message` are public. */
+export function choosePost(card: ShownCard): 'full' | 'short' | 'text-first' | 'direct-message' {
+  if (findOnlyReader(card) !== undefined) {
+    if (!mayBePublic(card)) return 'direct-message'
+    // A typed "yes" agrees to the plan of an offer, so its warnings must not be left out.
+    return card.offer ? 'full' : 'short'
+  }
 
-const findOnlyReader = ({ onlyTo }: ShownCard): string | undefined =>
-  onlyTo?.startsWith('discord:') ? idOf(onlyTo) : undefined
+  // Nobody is watching for an unexpected card, such as an incident, so people first see it as a push notification.
+  const isUnexpected = !isAnswer(card) || card.mentions !== undefined
+  const isAttachment = card.thread !== undefined && filesOf(card.message).length > 0
+  return isUnexpected && !isAttachment ? 'text-first' : 'full'
+}
 
-/** Of the cards for one person, only a refusal or an offer may stand in a channel when it cannot be shown in private. */
+export function chooseEdit(card: ShownCard, place: MessageLocation) {
+  if (card.message.replacedBy !== undefined) return 'remove'
+  // Everybody reads the notice of a rejected direct message, so the card itself must never be written over it.
+  if (place.isNotice) return card.message.state === 'waiting' ? 'keep-notice' : 'delete-notice'
+
+  // An ephemeral card turns public when, for example, a form has become a change, which the channel must see.
+  const isForEverybody = findOnlyReader(card) === undefined
+  if (place.channel === ephemeral) return isForEverybody ? 'make-public' : 'update-ephemeral'
+  if (isForEverybody) return 'update'
+
+  // The progress was public, but the result is for the requester alone.
+  return mayBePublic(card) ? 'prefer-ephemeral' : 'make-private'
+}
+
+/** Discord deduplicates posts by their nonce. So a retry must have the same nonce, and a replacement another. */
+function toPost(card: ShownCard, drawings: Post['drawings'], { isRetry, replacedPosted = '' }: Attempt): Post {
+  const hash = createHash('sha256').update(card.key + replacedPosted)
+  return { card, drawings, isRetry, nonce: hash.digest('base64url').slice(0, maxNonceLength) }
+}
+
+/** Of the cards for one person, only a refusal or an offer may appear in a channel when there is no token. */
 const mayBePublic = ({ message, offer }: ShownCard): boolean => message.error !== undefined || offer !== undefined
-
-/** Derives the nonce from the card, so that a retry has the same one. */
-const computeNonce = (text: string): string =>
-  createHash('sha256').update(text).digest('base64url').slice(0, maxNonceLength)
+const needsOtherPlace = (result: SendResult): boolean => result.kind === 'rejected' && result.isPlaceClosed === true
+const toPerson = (post: Post, user: string): Post => ({ ...post, card: { ...post.card, target: `discord:${user}` } })
+const findOnlyReader = ({ onlyTo }: ShownCard): string | undefined => userIdOn('discord', onlyTo)

@@ -1,6 +1,6 @@
 /** The requests with which `quorum setup` and `team add` find servers, channels and people in Discord. */
 import { type APIGuildMember, ChannelType, Routes } from 'discord.js'
-import { type Access, createRest } from './permissions.ts'
+import { type Access, createRest, readServers } from './permissions.ts'
 
 /** A server, channel or member, with the names that Discord shows for it. */
 interface Named {
@@ -9,7 +9,7 @@ interface Named {
 }
 
 export async function listServers(access: Access): Promise<Named[]> {
-  const servers = (await createRest(access).get(Routes.userGuilds())) as { id: string; name: string }[]
+  const servers = await readServers(access)
   return servers.map(({ id, name }) => ({ id, names: [name] }))
 }
 

@@ -12,7 +12,7 @@ import { clickOn } from '../cards.ts'
 import { translate } from '../texts.ts'
 import { openDialog } from './dialogs.ts'
 import type { ListenPorts } from './listen.ts'
-import { identityOf, targetOf } from './place.ts'
+import { identityOf, inThread, targetOf } from './place.ts'
 
 /** Buttons on cards. Their `action_id` is written by `buttonId`, and their value is the card again. */
 export function listenToButtons(app: App, ports: ListenPorts): void {
@@ -35,14 +35,9 @@ export function listenToButtons(app: App, ports: ListenPorts): void {
     }
     keepResponseUrl(click, body, ports)
 
-    const replyPrivately = async (text: 'tooLate' | 'notStored'): Promise<void> => {
-      const reply = {
-        text: translate(text, click.locales),
-        response_type: 'ephemeral',
-        replace_original: false,
-      } as const
-      const thread_ts = findOpenThread(body)
-      await respond(thread_ts === undefined ? reply : { ...reply, thread_ts })
+    const replyPrivately = async (reason: 'tooLate' | 'notStored'): Promise<void> => {
+      const text = translate(reason, click.locales)
+      await respond({ text, response_type: 'ephemeral', replace_original: false, ...inThread(findOpenThread(body)) })
     }
 
     if (opensForm(button.action)) {

@@ -44,6 +44,10 @@ export function clientOptions(apiUrl: string | undefined, timeout: number) {
   return apiUrl === undefined ? options : { slackApiUrl: apiUrl, ...options }
 }
 
+/** A client for the setup and its checks, which have no running bot and no log. */
+export const createQuietClient = (token: Secret, apiUrl: string | undefined, timeoutMs = callTimeoutMs) =>
+  new webApi.WebClient(token.reveal(), { ...clientOptions(apiUrl, timeoutMs), logLevel: webApi.LogLevel.ERROR })
+
 /** @param names which groups the configuration names: for the others Slack is not asked, so their scope is not needed */
 export function openClients(options: SlackAccess & { names: { members: boolean; groups: boolean } }): SlackClients {
   const { botToken, apiUrl, log, names } = options

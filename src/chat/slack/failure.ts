@@ -5,6 +5,7 @@
  * A code that is not listed may be temporary, like `update_failed`. The sender tries again a few times, and only then
  * takes it for `gone`. The card is then shown elsewhere, with its buttons.
  */
+import { Gone, Throttled } from '../../core/cards/sending.ts'
 
 /** What a failed call means for the message or the dialog that it is about. */
 type FailureKind =
@@ -36,15 +37,13 @@ const codesByKind: readonly [FailureKind, RegExp][] = [
 ]
 
 /** Slack refuses a reply in the thread, and may still take a message in its channel. */
-const closedThreadCodes = [
+export const closedThreadCodes = [
   'thread_not_found',
   'message_not_found',
   'cannot_reply_to_message',
   'restricted_action_thread_locked',
   'restricted_action_non_threadable_channel',
-]
-
-export const isThreadClosed = (error: unknown): boolean => closedThreadCodes.includes(classifyFailure(error).code ?? '')
+] as const
 
 export interface Failure {
   kind: FailureKind
@@ -74,4 +73,25 @@ export function classifyFailure(error: unknown): Failure {
 
   const [kind] = codesByKind.find(([, codes]) => codes.test(slackCode)) ?? []
   return { kind: kind ?? 'gone', isUnfamiliar: kind === undefined, code: slackCode, retryAfterMs, scope: data?.needed }
+}
+
+export type CallResult<T> = { kind: 'accepted'; value: T } | { kind: 'rejected'; code: string }
+type Rejection = 'gone' | 'refused' | 'missing-scope' | (typeof closedThreadCodes)[number]
+
+/** Turns the failures that the caller can work around, given by kind or by code, into a result. Any other is thrown. */
+export async function tryCall<T>(call: Promise<T>, expected: readonly Rejection[]): Promise<CallResult<T>> {
+  try {
+    return { kind: 'accepted', value: await call }
+  } catch (error) {
+    const { kind, code } = classifyFailure(error)
+    if (expected.some((name) => name === kind || name === code)) return { kind: 'rejected', code: code! }
+    throw error
+  }
+}
+
+/** Translates an error for the delivery of cards. Refused content is given up, so that it does not block its thread. */
+export function throwDeliveryError(error: unknown): never {
+  const { kind, code, retryAfterMs } = classifyFailure(error)
+  if (kind === 'throttled') throw new Throttled(retryAfterMs)
+  throw kind === 'gone' || kind === 'refused' ? new Gone(code) : error
 }

@@ -1,11 +1,10 @@
 /**
- * Registers the handlers for everything that people do in Slack, and handles the slash command `/pve` itself.
+ * Registers the handlers for everything that people do in Slack, once at the bot's start, and handles `/pve` itself.
  *
- * Handlers do not run commands. They store the event in Quorum's inbox in Redis, from which it is handled even after a
- * crash. Slack shows an error unless it gets an acknowledgement within 3 s, so there are also catch-alls for events
- * that Quorum has no use for.
+ * Handlers do not run commands. They store the event in the inbox, from which it is handled even after a crash. Slack
+ * shows the person an error unless the event is acknowledged within 3 s, so even ignored events are acknowledged.
  */
-import type { App, webApi } from '@slack/bolt'
+import type { App, SlackCommandMiddlewareArgs, webApi } from '@slack/bolt'
 import type { CardKeys } from '../../core/cards/card-keys.ts'
 import type { Log } from '../../core/log.ts'
 import type { Forms, OpenForm } from '../../dialog/forms.ts'
@@ -33,69 +32,65 @@ export interface ListenPorts {
   log: Log
 }
 
-/**
- * Receives what people type and click. Commands, submitted forms and clicks that open no dialog are stored before they
- * are acknowledged; Bolt acknowledges messages at once.
- */
 export function listen(app: App, ports: ListenPorts): void {
   ignoreOtherWorkspaces(app, ports)
-  listenToCommands(app, ports)
+  app.command(/.*/, (request) => handleSlashCommand(request, ports))
   listenToMessages(app, ports)
   listenToButtons(app, ports)
   listenToDialogs(app, ports)
   app.shortcut(/.*/, ({ ack }) => ack())
 }
 
-interface WorkspaceIds {
+async function handleSlashCommand({ ack, command }: SlackCommandMiddlewareArgs, ports: ListenPorts): Promise<void> {
+  const line: TypedLine = {
+    // Slack repeats the `trigger_id` when it delivers a command twice, so the inbox can deduplicate by this id.
+    event: `slack:${command.team_id}:${command.trigger_id}`,
+    identity: identityOf(command.user_id),
+    target: targetOf(command.channel_id),
+    text: readTyped(command.text) || 'help',
+    locales: await ports.membership.localesOf(command.user_id),
+  }
+  // Where the bot may not post, the answer goes to this URL. It is kept first, since a stored line is answered at once.
+  ports.responses.keep(ports.cardKeys.forLine(line.event), command.response_url, command.user_id)
+
+  // The line is stored before it is acknowledged. Otherwise a crash in between would lose it without any error.
+  try {
+    await ports.inbox.said(line)
+  } catch (error) {
+    ports.log.error({ error: (error as Error).message }, 'a command from Slack could not be stored')
+    return ack({ response_type: 'ephemeral', text: translate('notStored', line.locales) })
+  }
+  await ack()
+
+  // A line that lacks arguments gets a dialog. The `trigger_id` expires after 3 s, so this cannot wait for the inbox.
+  // If the dialog comes too late, the line's card has a button that opens it.
+  await openDialog(ports, command.trigger_id, line.target, () => ports.forms.prepare(line))
+}
+
+/** The app may be installed in other workspaces too, whose people must not reach this installation's clusters. */
+function ignoreOtherWorkspaces(app: App, { membership, log }: ListenPorts): void {
+  app.use(async (request) => {
+    const teams = listWorkspaces(request.body as EventBody)
+    const ourTeam = membership.self?.team
+
+    // If Slack was down at the start, our own id is not known yet. The event passes, and roles still apply to it.
+    const cannotTell = ourTeam === undefined || teams.length === 0
+    if (cannotTell || teams.includes(ourTeam)) return request.next()
+
+    log.warn({ teams }, 'an event from another Slack workspace was ignored')
+    await (request as { ack?: () => Promise<void> }).ack?.()
+  })
+}
+
+interface EventBody {
   team_id?: string
   team?: { id?: string } | null
   view?: { app_installed_team_id?: string }
   authorizations?: { team_id?: string | null }[]
 }
 
-/** The app may be installed in other workspaces too, and shared channels have members of others. */
-function ignoreOtherWorkspaces(app: App, { membership, log }: ListenPorts): void {
-  app.use(async (args) => {
-    const { team_id, team, view, authorizations = [] } = args.body as WorkspaceIds
-    const ids = [
-      team_id,
-      team?.id,
-      view?.app_installed_team_id,
-      ...authorizations.map((authorization) => authorization.team_id),
-    ]
-    const teams = ids.filter((id) => typeof id === 'string')
-
-    const ourTeam = membership.self?.team
-    const isUnknown = ourTeam === undefined || teams.length === 0
-    if (isUnknown || teams.includes(ourTeam)) return args.next()
-
-    log.warn({ teams }, 'an event from another Slack workspace was ignored')
-    await (args as { ack?: () => Promise<void> }).ack?.()
-  })
-}
-
-function listenToCommands(app: App, ports: ListenPorts): void {
-  const { inbox, membership, log, responses } = ports
-  app.command(/.*/, async ({ ack, command }) => {
-    const locales = await membership.localesOf(command.user_id)
-    const typedLine: TypedLine = {
-      event: `slack:${command.team_id}:${command.trigger_id}`,
-      identity: identityOf(command.user_id),
-      target: targetOf(command.channel_id),
-      text: readTyped(command.text) || 'help',
-      locales,
-    }
-    responses.keep(ports.cardKeys.forLine(typedLine.event), command.response_url, command.user_id)
-
-    try {
-      await inbox.said(typedLine)
-    } catch (error) {
-      log.error({ error: (error as Error).message }, 'a command from Slack could not be stored')
-      return ack({ response_type: 'ephemeral', text: translate('notStored', locales) })
-    }
-
-    await ack()
-    // If this fails, the card has a button that opens the same dialog.
-    await openDialog(ports, command.trigger_id, typedLine.target, () => ports.forms.prepare(typedLine))
-  })
+/** Each kind of event names its workspace ("team") in another field. An event from a shared channel can name several. */
+function listWorkspaces({ team_id, team, view, authorizations = [] }: EventBody): string[] {
+  const authorizedIds = authorizations.map((authorization) => authorization.team_id)
+  return [team_id, team?.id, view?.app_installed_team_id, ...authorizedIds].filter((id) => typeof id === 'string')
 }

@@ -11,7 +11,7 @@ import type { MessageEvent } from '@slack/types'
 import type { TypedLine } from '../../orders/events.ts'
 import { translate } from '../texts.ts'
 import type { ListenPorts } from './listen.ts'
-import { identityOf, targetOf, threadKey } from './place.ts'
+import { identityOf, inThread, targetOf, threadKey } from './place.ts'
 import { readDirectMessage, readMention } from './texts.ts'
 
 interface PersonMessage {
@@ -91,6 +91,6 @@ async function notifyAuthor(
 ): Promise<void> {
   const note = { channel, user, text: translate(reason, await ports.membership.localesOf(user)) }
   await ports.interactive.chat
-    .postEphemeral(thread_ts === undefined ? note : { ...note, thread_ts })
+    .postEphemeral({ ...note, ...inThread(thread_ts) })
     .catch((error: Error) => ports.log.warn({ error: error.message }, 'the author of an ignored message was not told'))
 }

@@ -21,6 +21,7 @@ import type {
 import { interpolate } from '../../core/language.ts'
 import { type FormField, joinChosen, listChosen } from '../../core/message.ts'
 import type { OpenForm } from '../../dialog/forms.ts'
+import { listOptions } from '../cards.ts'
 import { translate } from '../texts.ts'
 import { section } from './budget.ts'
 import { cutEscaped, plainText } from './texts.ts'
@@ -136,7 +137,7 @@ function inputBlock(field: FormField, form: OpenForm): InputBlock {
 /** The kind of input that suits a field. */
 function inputElement(field: FormField, form: OpenForm): InputBlock['element'] {
   const action_id = fieldAction + field.name
-  const options = listChoices(field).map(toOption).filter(isValidOption)
+  const options = listOptions(field).map(toOption).filter(isValidOption)
   const selectedOption = options.find(({ value }) => value === field.value)
 
   if (field.isMultiple) {
@@ -175,11 +176,6 @@ function inputElement(field: FormField, form: OpenForm): InputBlock['element'] {
   return input
 }
 
-function listChoices({ type, options }: FormField): readonly { value: string; label: string }[] {
-  if (options) return options
-  return type === 'boolean' ? ['true', 'false'].map((value) => ({ value, label: value })) : []
-}
-
 const toOption = ({ value, label }: { value: string; label: string }): PlainTextOption & { value: string } => ({
   text: plainText(label, limits.option),
   value,
@@ -201,20 +197,8 @@ export function selectOptions(
   return shown.map(toOption).filter(isValidOption)
 }
 
-type ViewStateValues = Record<
-  string,
-  Record<
-    string,
-    {
-      value?: string | null | undefined
-      selected_option?: { value: string } | null | undefined
-      selected_options?: { value: string }[] | undefined
-    }
-  >
->
-
 /** The values of a dialog by field; that of an empty field is an empty text. */
-export function submittedValues(values: ViewStateValues): Record<string, string> {
+export function submittedValues(values: ViewOutput['state']['values']): Record<string, string> {
   return Object.fromEntries(
     Object.entries(values).map(([name, block]) => {
       const [inputState] = Object.values(block)

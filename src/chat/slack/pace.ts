@@ -69,10 +69,6 @@ class Schedule {
   }
 }
 
-/**
- * Keeps the calls to Slack within its limits. A final state gets the next free time; a transient state, such as progress,
- * is soon replaced and is sent only while no final state waits.
- */
 export class Pace {
   readonly #now: () => number
   readonly #edits = new Schedule(editRate)

@@ -28,6 +28,9 @@ export function parsePlace(posted: string): MessageLocation {
   return { channel, ts, root: root || undefined, isPrivate: mark === 'p' }
 }
 
+/** The argument that puts a message into a thread, if there is one. */
+export const inThread = (root: string | undefined) => (root === undefined ? {} : { thread_ts: root })
+
 const personThreadPrefix = 'slack-ts:'
 
 /** The thread below a message of a person, in the form of a card's key. */

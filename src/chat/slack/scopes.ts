@@ -2,9 +2,9 @@
  * Compares the scopes (permissions) of the Slack tokens with those that Quorum uses. A token keeps the scopes with
  * which its app was installed, so it can lack one that a later release of Quorum needs.
  */
-import { webApi } from '@slack/bolt'
+import type { webApi } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
-import { clientOptions } from './clients.ts'
+import { createQuietClient } from './clients.ts'
 import { botScopes } from './manifest.ts'
 
 interface Scopes {
@@ -33,13 +33,11 @@ export async function inspectTokens(tokens: {
   apiUrl?: string | undefined
 }): Promise<Scopes> {
   const { botToken, appToken, apiUrl } = tokens
-  const options = { ...clientOptions(apiUrl, 5000), logLevel: webApi.LogLevel.ERROR }
-
-  const botClient = new webApi.WebClient(botToken.reveal(), options)
-  const scopes = await inspectScopes(botClient).catch(rejectForToken('botToken'))
+  const createClient = (token: Secret) => createQuietClient(token, apiUrl, 5000)
+  const scopes = await inspectScopes(createClient(botToken)).catch(rejectForToken('botToken'))
   if (!appToken) return scopes
 
-  const appClient = new webApi.WebClient(appToken.reveal(), options)
+  const appClient = createClient(appToken)
   const canConnect = await appClient.apps.connections.open({}).then(
     () => true,
     (error) => (error.data?.error === 'missing_scope' ? false : rejectForToken('appToken')(error)),

@@ -1,7 +1,7 @@
 /** The requests with which Quorum's setup finds people in a Slack workspace and posts a first message. */
-import { webApi } from '@slack/bolt'
+import type { webApi } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
-import { callTimeoutMs, clientOptions } from './clients.ts'
+import { createQuietClient } from './clients.ts'
 
 export interface SlackWorkspace {
   botToken: Secret
@@ -16,9 +16,6 @@ interface Member {
 
 type SlackUser = NonNullable<webApi.UsersListResponse['members']>[number]
 
-const createClient = ({ botToken, apiUrl }: SlackWorkspace): webApi.WebClient =>
-  new webApi.WebClient(botToken.reveal(), { ...clientOptions(apiUrl, callTimeoutMs), logLevel: webApi.LogLevel.ERROR })
-
 const toActiveMembers = (users: SlackUser[]): Member[] =>
   users
     .filter((user) => !user.deleted && !user.is_bot && user.id !== 'USLACKBOT')
@@ -29,7 +26,7 @@ const toActiveMembers = (users: SlackUser[]): Member[] =>
 
 /** The person with this member ID. Slack cannot search by name, so for a name the result is everybody. */
 export async function listCandidates(workspace: SlackWorkspace, nameOrId: string): Promise<Member[]> {
-  const client = createClient(workspace)
+  const client = createQuietClient(workspace.botToken, workspace.apiUrl)
   const isMemberId = /^[UW](?=.*\d)[A-Z\d]{8,}$/.test(nameOrId)
   if (isMemberId) {
     const { user } = await client.users.info({ user: nameOrId })
@@ -45,6 +42,6 @@ export async function listCandidates(workspace: SlackWorkspace, nameOrId: string
 
 /** Returns the ID of the channel. Slack also accepts its name here, so the app needs no scope to list channels. */
 export async function postText(workspace: SlackWorkspace, channel: string, text: string): Promise<string> {
-  const posted = await createClient(workspace).chat.postMessage({ channel, text })
+  const posted = await createQuietClient(workspace.botToken, workspace.apiUrl).chat.postMessage({ channel, text })
   return posted.channel ?? channel
 }

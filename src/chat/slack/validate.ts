@@ -5,13 +5,13 @@
  * when somebody needs it. So a sample of each kind of message and view goes through the real renderers to
  * `blocks.validate`, which posts nothing.
  */
-import { webApi } from '@slack/bolt'
+import type { webApi } from '@slack/bolt'
 import type { Message } from '../../core/message.ts'
 import type { Secret } from '../../core/secret.ts'
 import { tableOf } from '../../core/table.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import type { OpenForm } from '../../dialog/forms.ts'
-import { clientOptions } from './clients.ts'
+import { createQuietClient } from './clients.ts'
 import { homeView } from './home.ts'
 import { modal } from './modal.ts'
 import { render } from './render.ts'
@@ -99,8 +99,7 @@ function drawSamples() {
 
 /** The calls follow each other, because Slack does not publish their rate limit. After one without a verdict, none is made. */
 export async function validateCards(access: { botToken: Secret; apiUrl?: string | undefined }): Promise<Validation[]> {
-  const options = { ...clientOptions(access.apiUrl, requestTimeoutMs), logLevel: webApi.LogLevel.ERROR }
-  const client = new webApi.WebClient(access.botToken.reveal(), options)
+  const client = createQuietClient(access.botToken, access.apiUrl, requestTimeoutMs)
   const validations: Validation[] = []
 
   for (const [kind, sample] of Object.entries(drawSamples())) {

@@ -1,0 +1,195 @@
+/**
+ * Makes the calls of Slack's Web API that show a card, within the rate limits. sender.ts decides where the card goes.
+ *
+ * A post can succeed although its response is lost, or the process can crash before its place is stored. So each message
+ * carries the card's key as metadata, and a retry searches for that key before posting again.
+ */
+import { pushTitleOf } from '../../core/cards/push.ts'
+import { isTransientState, Throttled } from '../../core/cards/sending.ts'
+import { iconOf } from '../../core/message.ts'
+import { type GetCardStyle, idOf, type ShownCard, withMovedNote } from '../cards.ts'
+import type { SlackClients } from './clients.ts'
+import { classifyFailure, closedThreadCodes, tryCall } from './failure.ts'
+import { listUploads, uploadFiles } from './files.ts'
+import { withMentions } from './mentions.ts'
+import type { Pace } from './pace.ts'
+import { inThread, type MessageLocation, parsePlace, threadOf } from './place.ts'
+import { type Rendered, render, renderFallbacks } from './render.ts'
+import { Retries } from './retries.ts'
+import { cutCode } from './texts.ts'
+
+export interface PosterOptions {
+  clients: SlackClients
+  pace: Pace
+  getStyle: GetCardStyle
+}
+
+type Method = 'chat.postMessage' | 'chat.postEphemeral' | 'chat.update'
+type ThreadAttempt = { thread?: string | undefined; isRetry: boolean }
+
+interface ListedMessage {
+  ts?: string
+  metadata?: { event_payload?: { key?: string } }
+  files?: { title?: string | null }[]
+}
+
+const searchedMessageCount = 50
+const maxPushLength = 300
+
+export class SlackPoster {
+  readonly #clients: SlackClients
+  readonly #pace: Pace
+  readonly #getStyle: GetCardStyle
+  readonly #retries = new Retries()
+
+  constructor({ clients, pace, getStyle }: PosterOptions) {
+    this.#clients = clients
+    this.#pace = pace
+    this.#getStyle = getStyle
+  }
+
+  /** Posts an ordinary message to the card's target. If its thread is deleted or locked, it goes to the channel. */
+  async post(card: ShownCard, { thread, isRetry }: ThreadAttempt): Promise<MessageLocation> {
+    const earlier = await this.findEarlierPost(card, { thread, isRetry })
+    if (earlier) return earlier
+
+    const waitMs = this.#pace.post(card.key, idOf(card.target))
+    if (waitMs > 0) throw new Throttled(waitMs)
+    if (thread === undefined) return this.#postMessage(card)
+
+    const reply = await tryCall(this.#postMessage(card, thread), closedThreadCodes)
+    if (reply.kind === 'accepted') return reply.value
+    return (await this.findEarlierPost(card, { isRetry })) ?? this.#postMessage(withMovedNote(card, this.#getStyle))
+  }
+
+  async #postMessage(card: ShownCard, thread?: string): Promise<MessageLocation> {
+    const channel = idOf(card.target)
+    const metadata = { event_type: 'quorum_card', event_payload: { key: card.key } }
+    const settings = { metadata, unfurl_links: false, unfurl_media: false, ...inThread(thread) }
+    const posted = await this.#send(card, 'chat.postMessage', channel, (body) =>
+      this.#clients.main.chat.postMessage({ channel, ...body, ...settings }),
+    )
+
+    // A message to a person lands in their direct messages, and can be edited only by the id of that channel.
+    return { channel: posted.channel ?? channel, ts: posted.ts!, root: thread, isPrivate: false }
+  }
+
+  /** Slack hides an ephemeral message in a thread without replies, so only a thread that the person has used counts. */
+  async postEphemeral(card: ShownCard, user: string): Promise<MessageLocation> {
+    const channel = idOf(card.target)
+    const root = threadOf(card.thread, undefined) ?? this.#clients.responses.threadOfClick(card.key)
+    const { message_ts } = await this.#send(card, 'chat.postEphemeral', channel, (body) =>
+      this.#clients.main.chat.postEphemeral({ channel, user, ...body, ...inThread(root) }),
+    )
+    return { channel, ts: message_ts!, root, isPrivate: true }
+  }
+
+  async postReply(card: ShownCard, { channel, ts, root }: MessageLocation, body: Rendered): Promise<void> {
+    const reply = { channel, thread_ts: root ?? ts, ...body }
+    await this.#call(card, 'chat.postMessage', channel, () => this.#clients.main.chat.postMessage(reply))
+  }
+
+  async update(card: ShownCard, { channel, ts }: MessageLocation): Promise<void> {
+    const waitMs = this.#pace.edit(card.key, isTransientState(card))
+    if (waitMs > 0) throw new Throttled(waitMs)
+
+    const client = isTransientState(card) ? this.#clients.progress : this.#clients.main
+    await this.#send(card, 'chat.update', channel, (body) => client.chat.update({ channel, ts, ...body }))
+  }
+
+  async delete({ channel, ts }: MessageLocation): Promise<'deleted' | 'forbidden'> {
+    try {
+      await this.#retries.run(`${channel} ${ts} delete`, () => this.#clients.main.chat.delete({ channel, ts }))
+      return 'deleted'
+    } catch (error) {
+      const { code, isUnfamiliar } = classifyFailure(error)
+      if (code === 'message_not_found') return 'deleted'
+      if (code === 'cant_delete_message' || isUnfamiliar) return 'forbidden'
+      throw error
+    }
+  }
+
+  async upload(card: ShownCard, { channel, ts }: MessageLocation, { thread, isRetry }: ThreadAttempt): Promise<void> {
+    const { health, main } = this.#clients
+    const uploads = listUploads(card.message)
+
+    // An earlier picture of the same screen has the same title, so only messages after the card count.
+    const laterMessages = isRetry ? await this.#readMessages(channel, thread, ts) : []
+    if (laterMessages.some(({ files }) => files?.some(({ title }) => title === uploads[0]!.title))) return
+
+    await this.#retries.run(`${card.key} upload`, () =>
+      health.watch('files.uploadV2', channel, () => uploadFiles(main, uploads, { channel, thread })),
+    )
+  }
+
+  async mayHaveReplies({ channel, ts, root }: MessageLocation): Promise<boolean> {
+    if (root !== undefined) return false
+    const thread = await tryCall(this.#readMessages(channel, ts), ['missing-scope', 'gone'])
+    return thread.kind === 'rejected' || thread.value.some((message) => message.ts !== ts)
+  }
+
+  /** Finds nothing where the bot may post but not read, because a duplicate is better than no message. */
+  async findEarlierPost(card: ShownCard, { thread, isRetry }: ThreadAttempt): Promise<MessageLocation | undefined> {
+    if (!isRetry) return undefined
+    const search = await tryCall(this.#search(card, thread), ['missing-scope', 'gone'])
+    return search.kind === 'accepted' ? search.value : undefined
+  }
+
+  async #search({ key, target, replaced }: ShownCard, thread?: string): Promise<MessageLocation | undefined> {
+    const channel = await this.#findChannel(idOf(target))
+    const messages = await this.#readMessages(channel, thread, replaced && parsePlace(replaced.posted).ts)
+    const ts = messages.find(({ metadata }) => metadata?.event_payload?.key === key)?.ts
+    return ts === undefined ? undefined : { channel, ts, root: thread, isPrivate: false }
+  }
+
+  /** Slack posts to a person by their id (`U…` or `W…`), but lists messages only by the id of the conversation. */
+  async #findChannel(id: string): Promise<string> {
+    if (!/^[UW]/.test(id)) return id
+    const { health, main } = this.#clients
+    const opened = await health.watch('conversations.open', undefined, () => main.conversations.open({ users: id }))
+    return opened.channel!.id!
+  }
+
+  /** Of the messages after `afterTs`, the newest in a channel or the first in a thread. */
+  async #readMessages(channel: string, thread: string | undefined, afterTs = '0'): Promise<ListedMessage[]> {
+    const { health, main } = this.#clients
+    const page = { channel, limit: searchedMessageCount, include_all_metadata: true }
+    const { messages } = await (thread === undefined
+      ? health.watch('conversations.history', channel, () => main.conversations.history(page))
+      : health.watch('conversations.replies', channel, () =>
+          main.conversations.replies({ ...page, ts: thread, oldest: afterTs }),
+        ))
+    return ((messages ?? []) as ListedMessage[]).filter(({ ts }) => Number(ts) > Number(afterTs))
+  }
+
+  render(card: ShownCard): Rendered {
+    const { message, key, mentions } = card
+    const text = cutCode(`${iconOf(message)} ${pushTitleOf(message)}`, maxPushLength)
+    return withMentions({ ...render(message, key, this.#getStyle(card)), text }, mentions)
+  }
+
+  /** Sends a card. If Slack refuses its content, simpler forms follow, down to plain text. */
+  async #send<T>(card: ShownCard, method: Method, channel: string, call: (body: Rendered) => Promise<T>): Promise<T> {
+    const send = (body: Rendered): Promise<T> => this.#call(card, method, channel, () => call(body))
+    const full = await tryCall(send(this.render(card)), ['refused'])
+    if (full.kind === 'accepted') return full.value
+
+    const fallbacks = renderFallbacks(card.message, card.key).map((body) => withMentions(body, card.mentions))
+    for (const body of fallbacks.slice(0, -1)) {
+      const simpler = await tryCall(send(body), ['refused'])
+      if (simpler.kind === 'accepted') return simpler.value
+    }
+    return send(fallbacks.at(-1)!)
+  }
+
+  async #call<T>({ key }: ShownCard, method: Method, channel: string, call: () => Promise<T>): Promise<T> {
+    const { health } = this.#clients
+    try {
+      return await this.#retries.run(`${key} ${method} ${channel}`, () => health.watch(method, channel, call))
+    } catch (error) {
+      const { kind, retryAfterMs } = classifyFailure(error)
+      if (kind === 'throttled') this.#pace.pause(method === 'chat.update' ? 'edit' : 'post', channel, retryAfterMs)
+      throw error
+    }
+  }
+}
