@@ -1,6 +1,7 @@
 /**
  * Turns two successive views of a Proxmox cluster into events such as `node.lost` or `guest.recovered`. The API shows
- * only the current state, so every change is inferred by comparing a new snapshot with what was stored.
+ * only the current state, so every change is inferred by comparing a new snapshot with what was stored. The watcher
+ * calls this after each poll. It is pure, so a comparison that is repeated after a crash gives the same events and keys.
  *
  * The order of the comparisons follows Proxmox's design. Only nodes with quorum (a majority of votes) have current
  * data. High availability (HA) is run by one manager, the master, and carried out by a local resource manager (LRM) on
@@ -21,7 +22,8 @@ import {
 import { compareGuestFaults } from './guest-faults.ts'
 import { compareManager } from './ha-manager.ts'
 import { updateInventory } from './inventory.ts'
-import { compareLrms, compareNodes, noteOutage } from './nodes.ts'
+import { compareLrms } from './lrms.ts'
+import { compareNodes, noteOutage, type PollFacts } from './nodes.ts'
 import { rememberOpenStarts } from './open-starts.ts'
 import { reportRecoveredGuests } from './recovery.ts'
 import { compareStartTimes } from './restarts.ts'
@@ -46,22 +48,9 @@ export interface Comparison {
 }
 
 /**
- * Compares a snapshot of the cluster with what was known before and returns the events in between. Pure: the same state
- * and snapshot always give the same events with the same keys, so a watcher that crashed can repeat the comparison.
- *
- * 1. Freshness: does a node with quorum answer? If not, the data may be old, so nothing else is compared.
- * 2. HA manager: which node is master, does it work, is HA armed? An outdated answer of the manager is ignored.
- * 3. Nodes: online according to corosync and the HA manager; fencing, maintenance and boots.
- * 4. Guests under HA: state and node. Uses step 3 to tell a recovery after a failure from a migration.
- * 5. What needs the result of step 4: crashed guests, downtime of recovered guests, guests that are stuck.
- * 6. LRMs, guests that died or froze, the inventory of guests, silent guests, failed tasks, storages, votes, replication jobs and Ceph.
- *
- * The first snapshot of a cluster is the starting point. Of what it shows, these are reported: no quorum, offline nodes, guests
- * that HA has given up or finds no node for, frozen VMs, lost storages, a lost margin of votes, failing replication jobs
- * and problems of Ceph.
- *
- * @param state undefined: nothing is known of this cluster yet
- * @param earlierEvents events in the log of this cluster; used only when a new state begins
+ * The first snapshot of a cluster, for which there is no `state`, is the baseline. Only its lasting faults are reported,
+ * such as offline nodes, frozen VMs and lost storages.
+ * @param earlierEvents the length of the event log. A new state puts it into its event keys, to keep them unique.
  */
 export function compareSnapshot(
   cluster: string,
@@ -69,88 +58,90 @@ export function compareSnapshot(
   rawSnapshot: ClusterSnapshot,
   earlierEvents = 0,
 ): Comparison {
+  // A node that has left the cluster lists only itself. That counts as no answer, or all others would seem removed.
   const { at, watchedMs, gapMs } = rawSnapshot
   const snapshot = isAnswerFromNonMember(state, rawSnapshot) ? { at, watchedMs, gapMs } : rawSnapshot
 
+  // `next` begins as a copy. Each step compares the snapshot with its own part of `next`, and then replaces that part.
   const before = chooseBaseState(state, snapshot, earlierEvents)
   const next: WatchState = { ...before, clockSkewMs: measureClockSkew(before, snapshot) }
   const collector = new EventCollector(cluster, next, snapshot)
 
   next.unwatched = noteUnwatched(before.unwatched, rawSnapshot, collector.now)
   next.freshness = compareFreshness(before, snapshot, collector)
-  if (next.freshness.state === 'fresh') {
-    next.nodes = noteOutage(before, snapshot)
-
-    // No node can take over as master without quorum, so that time does not count.
-    const isQuorumBack = before.freshness.state !== 'fresh'
-    if (isQuorumBack && next.ha.deadSince !== undefined) next.ha = { ...next.ha, deadSince: watchedMs }
-
-    compareCluster(next, snapshot, measureUnseenMs(before.freshness, snapshot), collector)
-  }
+  // A node without quorum answers with stale data, from which no other change may be inferred.
+  if (next.freshness.state === 'fresh') compareCluster(before, next, snapshot, collector)
   next.eventCounts = collector.counts
-  next.unwatched &&= findRestarts(next.unwatched, before, snapshot, collector.now)
+
+  // After a period without a watcher, only uptimes show what has restarted, and events may date from any time in it.
+  if (next.unwatched) next.unwatched = findRestarts(next.unwatched, before, snapshot, collector.now)
   const events = collector.events.map((event) => markIfUnwatched(event, next.unwatched))
+  // The steps report by topic, so sort by time: a guest's recovery must come before the return of its node.
+  events.sort((a, b) => Date.parse(a.at) - Date.parse(b.at))
 
   const view = describeView(next.freshness, snapshot, collector.now)
   const awaitedBoots = listAwaitedBoots(next)
   if (awaitedBoots.length > 0) view.awaitedBoots = awaitedBoots
 
+  // A step returns the same object if its part is unchanged. `watchedMs` is set afterwards, as it differs in every poll.
   const keys = Object.keys(next) as (keyof WatchState)[]
   const isUnchanged = state !== undefined && keys.every((key) => next[key] === state[key])
-  return {
-    state: isUnchanged ? state : { ...next, watchedMs },
-    // The steps report by topic, so sort by time: a guest's recovery must come before the return of its node.
-    events: events.toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at)),
-    view,
-  }
+  return { state: isUnchanged ? state : { ...next, watchedMs }, events, view }
 }
 
-/** Steps 2 to 6. Writes the new values into `next`; until then it holds the old ones, which the steps compare with. */
-function compareCluster(
-  next: WatchState,
-  rawSnapshot: ClusterSnapshot,
-  unseenMs: number,
-  collector: EventCollector,
-): void {
-  if (next.startedAt === 0) next.startedAt = Math.floor(collector.now / 1000)
-  if (rawSnapshot.status) next.clusterName = rawSnapshot.status.cluster?.name
+/** Compares everything that needs quorum, and writes the results into `next`. */
+function compareCluster(before: WatchState, next: WatchState, answer: ClusterSnapshot, collector: EventCollector) {
+  // Tasks that ended before the first snapshot with quorum are history, and are not reported.
+  const isFirstSnapshot = next.startedAt === 0
+  if (isFirstSnapshot) next.startedAt = Math.floor(collector.now / 1000)
+  if (answer.status) next.clusterName = answer.status.cluster?.name
 
-  const { ha, isCurrent } = compareManager(next, rawSnapshot, collector)
-  const snapshot = isCurrent ? rawSnapshot : withoutManager(rawSnapshot)
-  const isManagerAlive = isCurrent && ha.deadSince === undefined
+  next.nodes = noteOutage(before, answer)
+  // No node can take over as master without quorum, so the timeout for a dead master restarts when quorum is back.
+  const isQuorumBack = before.freshness.state !== 'fresh'
+  if (isQuorumBack && next.ha.deadSince !== undefined) next.ha = { ...next.ha, deadSince: answer.watchedMs }
 
-  let haNodes: Readonly<Record<string, string>> | undefined
-  if (isManagerAlive) haNodes = snapshot.manager!.nodes
-  else if (isCurrent) haNodes = {}
-  const nodes = compareNodes(next, snapshot, haNodes, unseenMs, collector)
-  compareBoots(snapshot, nodes, collector)
+  // A node that has just rejoined may serve the manager's status from before its failure: guests would seem to move back.
+  const { ha, manager } = compareManager(next, answer, collector)
+  const snapshot = { ...answer }
+  if (manager === 'outdated') delete snapshot.manager
 
-  const serviceChanges = isCurrent ? compareServices(next, snapshot, nodes, collector) : keepServices(next)
-  // From here on `ha` is the new state: HA that was just disarmed reports no stuck guests.
-  next.ha = ha
+  const unseenMs = measureUnseenMs(before.freshness, snapshot)
+  const services = compareNodesAndHaGuests(next, ha, { snapshot, manager, unseenMs, collector })
 
-  next.openStarts = rememberOpenStarts(next, snapshot)
-  const guests = compareStartTimes(next, snapshot, serviceChanges, nodes.value, collector)
-  reportRecoveredGuests(next, serviceChanges, snapshot, guests, collector)
-  reportStuckServices(next, snapshot, serviceChanges, collector)
-  next.services = serviceChanges.services.value
-  next.guests = guests.value
-
-  if (isManagerAlive) compareLrms(snapshot, nodes, collector)
-  next.nodes = nodes.value
-
+  // Faults come before the inventory: a guest has died if the old inventory has it as running and the snapshot does not.
   next.faults = compareGuestFaults(next, snapshot, collector)
   next.inventory = updateInventory(next, snapshot)
   next.silence = compareSilence(next, snapshot, collector)
-  next.tasks = compareTasks(next, snapshot, serviceChanges.services, collector)
+  next.tasks = compareTasks(next, snapshot, services, collector)
   next.storages = compareStorages(next, snapshot, collector)
   next.votes = compareVotes(next, snapshot, collector)
   next.replication = compareReplication(next, snapshot, collector)
   if (snapshot.ceph) next.ceph = compareCeph(next, snapshot.ceph, collector)
 }
 
-function withoutManager({ manager: _, ...rest }: ClusterSnapshot): ClusterSnapshot {
-  return rest
+/** Returns the new state of the "services", as Proxmox calls the guests under HA. */
+function compareNodesAndHaGuests(next: WatchState, newHa: WatchState['ha'], poll: PollFacts) {
+  const { snapshot, manager, collector } = poll
+  const nodes = compareNodes(next, poll)
+  compareBoots(snapshot, nodes, collector)
+
+  // Services need the old `ha`, to ignore moves made while HA was disarmed. The later steps need the new one, so that
+  // HA that was just disarmed reports no stuck guests.
+  const changes = manager === 'outdated' ? keepServices(next) : compareServices(next, snapshot, nodes, collector)
+  next.ha = newHa
+
+  next.openStarts = rememberOpenStarts(next, snapshot)
+  const guests = compareStartTimes(next, snapshot, changes, nodes.value, collector)
+  reportRecoveredGuests(next, changes, snapshot, guests, collector)
+  reportStuckServices(next, snapshot, changes, collector)
+  if (manager === 'working') compareLrms(snapshot, nodes, collector)
+
+  // These are replaced last, because the steps above read the old values and edit the drafts.
+  next.services = changes.services.value
+  next.guests = guests.value
+  next.nodes = nodes.value
+  return changes.services
 }
 
 /** The state to compare with: a new one at the beginning, after an upgrade, and when the endpoint shows another cluster. */
@@ -158,6 +149,7 @@ function chooseBaseState(state: WatchState | undefined, snapshot: ClusterSnapsho
   if (state?.version !== stateVersion) return newState(earlierEvents, snapshot.watchedMs, snapshot.at)
   if (!isOtherCluster(state, snapshot)) return state
 
+  // Event keys contain these counts. If they began at 1 again, new events would be dropped as duplicates.
   const initialState = newState(state.earlierEvents, snapshot.watchedMs, snapshot.at)
   return { ...initialState, eventCounts: state.eventCounts }
 }
@@ -170,7 +162,7 @@ function isOtherCluster({ clusterName, nodes }: WatchState, { status }: ClusterS
   return status.cluster.name !== clusterName && !hasKnownNode
 }
 
-/** Measured only when the HA manager has just written a new timestamp: an older one does not say what time it is now. */
+/** How far Proxmox's clock is ahead of ours, by the HA manager's timestamp. Events are dated on Proxmox's clock. */
 function measureClockSkew(before: WatchState, snapshot: ClusterSnapshot): number {
   const { clockSkewMs, ha, freshness } = before
   const { manager, at, gapMs } = snapshot
@@ -178,9 +170,12 @@ function measureClockSkew(before: WatchState, snapshot: ClusterSnapshot): number
   // Without quorum the manager writes nothing, so its last timestamp would stop the clock for the whole outage.
   if (freshness.state !== 'fresh' || !isQuorate(snapshot)) return clockSkewMs
 
+  // Only a timestamp that has advanced since the last poll tells the time. The first one seen may be a dead manager's.
   const seconds = manager?.timestamp
-  if (seconds === undefined || seconds <= ha.timestamp || ha.timestamp === 0) return clockSkewMs
+  const hasAdvanced = seconds !== undefined && ha.timestamp !== 0 && seconds > ha.timestamp
+  if (!hasAdvanced) return clockSkewMs
 
+  // The timestamp was written at any moment since the last poll. That jitter must not shift the times of events.
   const measuredMs = seconds * 1000 - at
   const toleranceMs = sameClockMs + gapMs
   if (Math.abs(measuredMs - clockSkewMs) <= toleranceMs) return clockSkewMs

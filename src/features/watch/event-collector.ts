@@ -11,6 +11,11 @@ import { severityOf } from './severity.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { WatchState } from './state.ts'
 
+/** The `cause` of a fault that was already there when watching began. Its event has the time of the report. */
+export const preexistingCause = 'found'
+/** Several snapshots must show such a fault, since the first may catch a node that is just returning. */
+export const preexistingFaultAfterMs = 4_000
+
 const maxManagerClockOffsetMs = 60_000
 
 /** What is undefined is left out of the event. */

@@ -1,6 +1,6 @@
 /**
  * Stores one cluster's events in a Redis stream, together with the watcher's state from which they were derived, and
- * the lease that decides which process may watch.
+ * the lease that decides which process may watch. The watcher writes; incidents, drills and commands read.
  *
  * One Lua script writes state and events, after checking the lease and the state's revision. So a crash stores both or
  * neither. If a process freezes, loses its lease and wakes up, its `append` is rejected and cannot duplicate the events
@@ -32,7 +32,7 @@ export interface StoredState<S> {
   isForged?: true
 }
 
-/** The newest poll, stored even if nothing changed. */
+/** The watcher's heartbeat: its newest poll, stored even if nothing changed. */
 export interface Poll {
   /** Milliseconds, wall clock. */
   at: number
@@ -50,19 +50,22 @@ export interface LoggedEvent {
   event: ClusterEvent
 }
 
-/** Older events are deleted. */
+/** Older events are deleted, so a reader that falls further behind misses them. */
 const maxEvents = 20_000
 /** A shared snapshot, and the request for it, expire after this time. */
 const sharedSnapshotTtlMs = 20_000
 /** A notification can be lost with the connection, so waiting readers also check this often. */
 const checkIntervalMs = 2000
 
-/** KEYS lease counter; ARGV holder ttlMs. Returns the lease's token, or '' when another process holds it. */
+/**
+ * KEYS lease counter; ARGV holder ttlMs. Returns the token, `COUNT:HOLDER`, or nil while another process holds the lease.
+ * The count lets a holder notice that its lease had expired. `capLeaseLua` shortens a lease that a clock step prolonged.
+ */
 const acquireScript = `
 ${capLeaseLua}
 local lease = redis.call('GET', KEYS[1])
 if lease then
-  if string.sub(lease, -#ARGV[1] - 1) ~= ':' .. ARGV[1] then return '' end
+  if string.sub(lease, -#ARGV[1] - 1) ~= ':' .. ARGV[1] then return nil end
   redis.call('PEXPIRE', KEYS[1], ARGV[2])
   return lease
 end
@@ -70,28 +73,26 @@ lease = redis.call('INCR', KEYS[2]) .. ':' .. ARGV[1]
 redis.call('SET', KEYS[1], lease, 'PX', ARGV[2])
 return lease`
 
+/** KEYS lease; ARGV token. A holder whose lease has expired must not delete its successor's. */
 const releaseScript = `
 if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end
 return 0`
 
-/**
- * Stores state and events together. Returns 0 and stores nothing if the lease or the revision is no longer the current one.
- * KEYS lease state events channel; ARGV lease revision state lastCursor maxEvents event…
- */
+/** The revision makes a retry safe: if the reply to an append was lost, the same events are not added again. */
 const appendScript = `
-if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
-local revision = redis.call('HGET', KEYS[2], 'revision') or '0'
-if revision ~= ARGV[2] then return 0 end
-local last = tonumber(ARGV[4])
+local leaseKey, stateKey, streamKey, channel = unpack(KEYS)
+local token, revision, state, cursor, maxEvents = unpack(ARGV, 1, 5) -- The events follow.
+if redis.call('GET', leaseKey) ~= token then return 0 end
+if (redis.call('HGET', stateKey, 'revision') or '0') ~= revision then return 0 end
 for i = 6, #ARGV do
-  last = last + 1
-  redis.call('XADD', KEYS[3], 'MAXLEN', '~', ARGV[5], last .. '-0', 'sealed', ARGV[i])
+  cursor = cursor + 1
+  redis.call('XADD', streamKey, 'MAXLEN', '~', maxEvents, cursor .. '-0', 'sealed', ARGV[i])
 end
-redis.call('HSET', KEYS[2], 'revision', revision + 1, 'memory', ARGV[3], 'last', last)
-if #ARGV > 5 then redis.call('PUBLISH', KEYS[4], last) end
+redis.call('HSET', stateKey, 'revision', revision + 1, 'memory', state, 'last', cursor)
+if #ARGV > 5 then redis.call('PUBLISH', channel, cursor) end
 return 1`
 
-/** KEYS lease poll; ARGV lease poll. */
+/** KEYS lease poll; ARGV token poll. */
 const pollScript = `
 if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
 redis.call('SET', KEYS[2], ARGV[2])
@@ -99,177 +100,111 @@ return 1`
 
 interface Options {
   redis: Redis
-  /** A separate connection, because Redis accepts no other commands on one that subscribes. */
-  subscriber: Redis
   prefix: string
   cluster: string
   recordCrypto: RecordCrypto
 }
 
-const getKeyPrefix = (prefix: string, cluster: string): string => `${prefix}:watch:${cluster}`
-
-async function readPoll(redis: Redis, recordCrypto: RecordCrypto, keyPrefix: string): Promise<Poll | undefined> {
-  return recordCrypto.unwrap('watch-beat', keyPrefix, await redis.get(`${keyPrefix}:beat`))
-}
-
-/** The position that an entry is sealed with, so that its seal is invalid anywhere else. */
-const toSealContext = (keyPrefix: string, numbers: readonly number[]): string => `${keyPrefix}#${numbers.join('.')}`
-
-async function readState<S extends object>(
-  redis: Redis,
-  recordCrypto: RecordCrypto,
-  keyPrefix: string,
-): Promise<StoredState<S>> {
-  const [revision, sealed, last] = await redis.hmget(`${keyPrefix}:kept`, 'revision', 'memory', 'last')
-  const position = { revision: Number(revision ?? 0), lastCursor: Number(last ?? 0) }
-  if (!sealed) return position
-
-  const sealContext = toSealContext(keyPrefix, [position.revision, position.lastCursor])
-  const state = recordCrypto.unwrap<S>('watch-memory', sealContext, sealed)
-  return state ? { ...position, state } : { ...position, isForged: true }
-}
-
-/** For a reader that needs no events, and so no subscription. */
-export const readLastPoll = ({
-  redis,
-  recordCrypto,
-  prefix,
-  cluster,
-}: Omit<Options, 'subscriber'>): Promise<Poll | undefined> =>
-  readPoll(redis, recordCrypto, getKeyPrefix(prefix, cluster))
-
-/** Like `readLastPoll`, for the watcher's state. */
-export async function readLastState<S extends object>(options: Omit<Options, 'subscriber'>): Promise<S | undefined> {
-  const { redis, recordCrypto, prefix, cluster } = options
-  return (await readState<S>(redis, recordCrypto, getKeyPrefix(prefix, cluster))).state
+/** These names, like the purposes of the seals (`watch-…`), are in the stored data of earlier releases and must stay. */
+function buildKeys({ prefix, cluster }: Options) {
+  const base = `${prefix}:watch:${cluster}`
+  return {
+    base,
+    lease: `${base}:lease`,
+    leaseCounter: `${base}:leases`,
+    state: `${base}:kept`,
+    stream: `${base}:stream`,
+    lastPoll: `${base}:beat`,
+    snapshot: `${base}:look`,
+    snapshotWanted: `${base}:wanted`,
+    eventChannel: `${base}:events`,
+    wakeChannel: `${base}:wake`,
+    /** What an entry is sealed with, so that a copy is invalid at another position or in another cluster. */
+    position: (...numbers: number[]) => `${base}#${numbers.join('.')}`,
+  }
 }
 
 /** `S` is the type of the watcher's state. Processes that only read events can leave it out. */
 export class EventLog<S extends object = object> {
-  readonly #redis: Redis
-  readonly #recordCrypto: RecordCrypto
+  readonly #options: Options
+  readonly #keys: ReturnType<typeof buildKeys>
+  /** Tells the record monitor which revision exists, so that it raises an alarm if Redis loses that revision. */
   readonly #trackRecord: TrackRecord
-  readonly #keyPrefix: string
   readonly #eventListeners = new Set<() => void>()
   readonly #wakeListeners = new Set<() => void>()
 
-  constructor({ redis, subscriber, prefix, cluster, recordCrypto }: Options) {
-    this.#redis = redis
-    this.#recordCrypto = recordCrypto
-    this.#trackRecord = recordCrypto.monitor.register('cluster-events', () => this.#readRevision())
-    this.#keyPrefix = getKeyPrefix(prefix, cluster)
+  /** `subscriber` is a separate connection, because Redis accepts no other commands on one that subscribes. */
+  constructor({ subscriber, ...options }: Options & { subscriber: Redis }) {
+    this.#options = options
+    this.#keys = buildKeys(options)
+    this.#trackRecord = options.recordCrypto.monitor.register('cluster-events', () => this.#readRevision())
 
-    const listeners = new Map([
-      [this.#key('events'), this.#eventListeners],
-      [this.#key('wake'), this.#wakeListeners],
-    ])
-    subscriber.subscribe(...listeners.keys()).catch(() => {})
-    subscriber.on('message', (channel: string) => {
-      for (const callback of listeners.get(channel) ?? []) callback()
-    })
-
-    // Notifications were missed while the connection was down.
-    subscriber.on('ready', () => {
-      for (const callback of this.#eventListeners) callback()
-    })
+    const { eventChannel, wakeChannel } = this.#keys
+    const notify = (channel: string): void => {
+      if (channel === eventChannel) for (const listener of this.#eventListeners) listener()
+      if (channel === wakeChannel) for (const listener of this.#wakeListeners) listener()
+    }
+    // A failed subscription only costs time: readers and the watcher also run on timers.
+    subscriber.subscribe(eventChannel, wakeChannel).catch(() => {})
+    subscriber.on('message', notify)
+    // After a reconnect, readers must look for events whose notification they have missed.
+    subscriber.on('ready', () => notify(eventChannel))
   }
 
-  #key = (name: string) => `${this.#keyPrefix}:${name}`
-
-  /** Acquires or renews the lease; undefined while another process holds it. */
+  /** Acquires or renews the lease. There is none to return while another process holds it. */
   async acquireLease(holder: string, ttlMs: number): Promise<Lease | undefined> {
-    const lease = await this.#redis.eval(acquireScript, 2, this.#key('lease'), this.#key('leases'), holder, ttlMs)
-    return lease === '' ? undefined : { token: lease as string }
+    const { lease, leaseCounter } = this.#keys
+    const token = await this.#options.redis.eval(acquireScript, 2, lease, leaseCounter, holder, ttlMs)
+    return typeof token === 'string' ? { token } : undefined
   }
 
   async releaseLease(lease: Lease): Promise<void> {
-    await this.#redis.eval(releaseScript, 1, this.#key('lease'), lease.token)
+    await this.#options.redis.eval(releaseScript, 1, this.#keys.lease, lease.token)
   }
 
   async loadState(): Promise<StoredState<S>> {
-    const stored = await readState<S>(this.#redis, this.#recordCrypto, this.#keyPrefix)
-    if (stored.state) this.#trackRecord(this.#keyPrefix, { revision: stored.revision })
+    const stored = await readStoredState<S>(this.#options)
+    if (stored.state) this.#trackRecord(this.#keys.base, { revision: stored.revision })
     return stored
   }
 
-  /**
-   * Stores the state and its events atomically, and returns what to pass as `stored` next time.
-   * Stores nothing and returns undefined if the lease is lost or `stored` is not the newest revision.
-   */
+  /** Returns the next `stored`. On a `conflict` nothing is stored: the lease is lost, or `stored` is stale. */
   async append(
     lease: Lease,
     stored: StoredState<S>,
     state: S,
     events: readonly ClusterEvent[],
-  ): Promise<StoredState<S> | undefined> {
+  ): Promise<StoredState<S> | 'conflict'> {
+    const { redis, recordCrypto } = this.#options
+    const { position } = this.#keys
     const { revision, lastCursor } = stored
     const next = { state, revision: revision + 1, lastCursor: lastCursor + events.length }
-    const sealedState = this.#recordCrypto.wrap(
-      'watch-memory',
-      this.#sealContext(next.revision, next.lastCursor),
-      state,
-    )
-    const sealedEvents = events.map((event, i) =>
-      this.#recordCrypto.wrap('watch-event', this.#sealContext(lastCursor + i + 1), event),
-    )
+    const sealedState = recordCrypto.wrap('watch-memory', position(next.revision, next.lastCursor), state)
+    const sealedEvents = events.map((event, i) => recordCrypto.wrap('watch-event', position(lastCursor + i + 1), event))
 
-    const keys = ['lease', 'kept', 'stream', 'events'].map(this.#key)
+    const keys = [this.#keys.lease, this.#keys.state, this.#keys.stream, this.#keys.eventChannel]
     const values = [lease.token, revision, sealedState, lastCursor, maxEvents, ...sealedEvents]
-    const reply = await this.#redis.eval(appendScript, keys.length, ...keys, ...values)
-    if (reply !== 1) return undefined
+    const reply = await redis.eval(appendScript, keys.length, ...keys, ...values)
+    if (reply !== 1) return 'conflict'
 
-    this.#trackRecord(this.#keyPrefix, { revision: next.revision })
+    this.#trackRecord(this.#keys.base, { revision: next.revision })
     return next
-  }
-
-  /** Lets the record monitor notice lost data: there is no revision if the state or the newest event is missing. */
-  async #readRevision(): Promise<RecordState | undefined> {
-    const [revision, last] = await this.#redis.hmget(this.#key('kept'), 'revision', 'last')
-    if (!revision) return undefined
-
-    const hasNewest = last === '0' || (await this.read(Number(last) - 1, 1)).length > 0
-    return hasNewest ? { revision: Number(revision) } : undefined
-  }
-
-  /** Whether another process asked for snapshots lately. */
-  async isSnapshotWanted(): Promise<boolean> {
-    return (await this.#redis.exists(this.#key('wanted'))) === 1
-  }
-
-  async shareSnapshot(snapshot: object): Promise<void> {
-    await this.#redis.set(
-      this.#key('look'),
-      this.#recordCrypto.wrap('watch-look', this.#keyPrefix, snapshot),
-      'PX',
-      sharedSnapshotTtlMs,
-    )
-  }
-
-  /**
-   * The watcher's newest snapshot, so that no other process has to send the same requests. The watcher shares snapshots
-   * only while this is called, so the first calls return undefined.
-   */
-  async sharedSnapshot<T>(): Promise<T | undefined> {
-    const [sealed] = await Promise.all([
-      this.#redis.get(this.#key('look')),
-      this.#redis.set(this.#key('wanted'), '1', 'PX', sharedSnapshotTtlMs),
-    ])
-    return this.#recordCrypto.unwrap<T>('watch-look', this.#keyPrefix, sealed)
   }
 
   /** The events after a cursor (0: all that are stored), oldest first. Forged ones are skipped. */
   async read(after: number, limit = 100): Promise<LoggedEvent[]> {
+    const { redis, recordCrypto } = this.#options
     let afterId = `${after}-0`
     for (;;) {
-      const rows = await this.#redis.xrange(this.#key('stream'), `(${afterId}`, '+', 'COUNT', limit)
+      const rows = await redis.xrange(this.#keys.stream, `(${afterId}`, '+', 'COUNT', limit)
       const events = rows.flatMap(([id, fields]) => {
         const cursor = Number(id.split('-')[0])
-        const event = this.#recordCrypto.unwrap<ClusterEvent>('watch-event', this.#sealContext(cursor), fields[1])
+        const event = recordCrypto.unwrap<ClusterEvent>('watch-event', this.#keys.position(cursor), fields[1])
         return event ? [{ cursor, event }] : []
       })
       if (events.length > 0 || rows.length < limit) return events
 
-      // The whole page was forged, so genuine events may follow it.
+      // The whole page was forged, and an empty result would keep the reader from the genuine events after it.
       afterId = rows.at(-1)![0]
     }
   }
@@ -287,7 +222,8 @@ export class EventLog<S extends object = object> {
     signal.addEventListener('abort', giveUp)
 
     try {
-      const lastCursor = await this.#redis.hget(this.#key('kept'), 'last')
+      // The listener is added before this read, or an event that is appended in between would wake nobody.
+      const lastCursor = await this.#options.redis.hget(this.#keys.state, 'last')
       if (signal.aborted) return 'none'
       return Number(lastCursor ?? 0) > after ? 'event' : await woken
     } finally {
@@ -297,15 +233,16 @@ export class EventLog<S extends object = object> {
     }
   }
 
-  /** Stores the poll unless another process holds the lease, and returns whether it did. */
-  async recordPoll(lease: Lease, poll: Poll): Promise<boolean> {
-    const sealed = this.#recordCrypto.wrap('watch-beat', this.#keyPrefix, poll)
-    const reply = await this.#redis.eval(pollScript, 2, this.#key('lease'), this.#key('beat'), lease.token, sealed)
-    return reply === 1
+  /** On a `conflict` the lease is lost, and the successor's newer poll is not overwritten. */
+  async recordPoll(lease: Lease, poll: Poll): Promise<'stored' | 'conflict'> {
+    const { redis, recordCrypto } = this.#options
+    const sealed = recordCrypto.wrap('watch-beat', this.#keys.base, poll)
+    const reply = await redis.eval(pollScript, 2, this.#keys.lease, this.#keys.lastPoll, lease.token, sealed)
+    return reply === 1 ? 'stored' : 'conflict'
   }
 
   async lastPoll(): Promise<Poll | undefined> {
-    return readPoll(this.#redis, this.#recordCrypto, this.#keyPrefix)
+    return readLastPoll(this.#options)
   }
 
   /** Milliseconds, wall clock. */
@@ -319,7 +256,7 @@ export class EventLog<S extends object = object> {
 
   /** Makes the watcher poll early, in whichever process it runs. */
   async wake(): Promise<void> {
-    await this.#redis.publish(this.#key('wake'), '')
+    await this.#options.redis.publish(this.#keys.wakeChannel, '')
   }
 
   /** Returns the function that unsubscribes. */
@@ -328,5 +265,49 @@ export class EventLog<S extends object = object> {
     return () => this.#wakeListeners.delete(callback)
   }
 
-  #sealContext = (...numbers: number[]) => toSealContext(this.#keyPrefix, numbers)
+  /**
+   * The watcher's newest snapshot, so that a drill need not send the same requests. Snapshots are large, so the watcher
+   * shares them only while somebody calls this, and the first calls find none.
+   */
+  async sharedSnapshot<T>(): Promise<T | undefined> {
+    const { redis, recordCrypto } = this.#options
+    const { base, snapshot, snapshotWanted } = this.#keys
+    const [sealed] = await Promise.all([redis.get(snapshot), redis.set(snapshotWanted, '1', 'PX', sharedSnapshotTtlMs)])
+    return recordCrypto.unwrap<T>('watch-look', base, sealed)
+  }
+
+  async shareSnapshotIfWanted(snapshot: object): Promise<void> {
+    const { redis, recordCrypto } = this.#options
+    if (!(await redis.exists(this.#keys.snapshotWanted))) return
+
+    const sealed = recordCrypto.wrap('watch-look', this.#keys.base, snapshot)
+    await redis.set(this.#keys.snapshot, sealed, 'PX', sharedSnapshotTtlMs)
+  }
+
+  /** Lets the record monitor notice lost data: there is no revision if the state or the newest event is missing. */
+  async #readRevision(): Promise<RecordState | undefined> {
+    const [revision, last] = await this.#options.redis.hmget(this.#keys.state, 'revision', 'last')
+    if (!revision) return undefined
+
+    const hasNewest = last === '0' || (await this.read(Number(last) - 1, 1)).length > 0
+    return hasNewest ? { revision: Number(revision) } : undefined
+  }
+}
+
+/** This and `readStoredState` also serve readers that need no events, and so no subscription. */
+export async function readLastPoll(options: Options): Promise<Poll | undefined> {
+  const keys = buildKeys(options)
+  return options.recordCrypto.unwrap('watch-beat', keys.base, await options.redis.get(keys.lastPoll))
+}
+
+export async function readStoredState<S extends object>(options: Options): Promise<StoredState<S>> {
+  const keys = buildKeys(options)
+  const [revision, sealed, last] = await options.redis.hmget(keys.state, 'revision', 'memory', 'last')
+  const stored = { revision: Number(revision ?? 0), lastCursor: Number(last ?? 0) }
+  if (!sealed) return stored
+
+  // A forged state keeps its revision and cursor, without which no `append` could replace it.
+  const position = keys.position(stored.revision, stored.lastCursor)
+  const state = options.recordCrypto.unwrap<S>('watch-memory', position, sealed)
+  return state ? { ...stored, state } : { ...stored, isForged: true }
 }

@@ -9,8 +9,7 @@
  * which will reset the node.
  */
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
-import type { EventCollector } from './event-collector.ts'
-import { preexistingCause, preexistingFaultAfterMs } from './found-faults.ts'
+import { type EventCollector, preexistingCause, preexistingFaultAfterMs } from './event-collector.ts'
 import { answeredBy, type ClusterSnapshot, isQuorate } from './snapshot.ts'
 import type { Freshness, WatchState } from './state.ts'
 

@@ -16,15 +16,15 @@ const ignoreOutdatedMs = 15_000
 /** Another node takes over about two minutes after the last sign of a master. */
 const masterTakeoverMs = 150_000
 
-/**
- * Reports a new master, a dead one, and HA that was disarmed or armed.
- * `isCurrent` is false if the manager's status is missing, empty, or older than before.
- */
+/** `outdated`: its status is missing, empty, or older than before. `dead`: the status is the newest, but no master works. */
+export type ManagerCondition = 'working' | 'dead' | 'outdated'
+
+/** Reports a new master, a dead one, and HA that was disarmed or armed. */
 export function compareManager(
   before: WatchState,
   snapshot: ClusterSnapshot,
   collector: EventCollector,
-): { ha: ManagerState; isCurrent: boolean } {
+): { ha: ManagerState; manager: ManagerCondition } {
   const ha = { ...before.ha }
 
   const isCurrent = acceptTimestamp(ha, snapshot)
@@ -43,7 +43,8 @@ export function compareManager(
   }
 
   const isUnchanged = JSON.stringify(ha) === JSON.stringify(before.ha)
-  return { ha: isUnchanged ? before.ha : ha, isCurrent }
+  const liveness = ha.deadSince === undefined ? 'working' : 'dead'
+  return { ha: isUnchanged ? before.ha : ha, manager: isCurrent ? liveness : 'outdated' }
 }
 
 /**

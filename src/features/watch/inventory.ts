@@ -74,3 +74,11 @@ function delayStop(guest: KnownGuest, previous: KnownGuest | undefined, watchedM
 /** All guests that the watcher has seen, by `vm:100`. */
 export const listKnownGuests = ({ inventory = emptyTable }: Partial<WatchState>): Map<string, KnownGuest> =>
   new Map(inventory.pages.flatMap((page) => Object.entries(page)))
+
+/** Five minutes after a node has failed, Proxmox lists its templates like any guest in an unknown state. */
+export function listTemplateVmids({ resources }: ClusterSnapshot, earlier: readonly number[]): readonly number[] {
+  if (!resources) return earlier
+  return resources.guests
+    .filter(({ template, status, vmid }) => template || (status === 'unknown' && earlier.includes(vmid)))
+    .map(({ vmid }) => vmid)
+}

@@ -1,5 +1,6 @@
 /**
- * Reports what happens to a cluster's nodes: loss and return, fencing, maintenance, and a dead HA agent.
+ * Reports what happened to a cluster's nodes between two polls: loss and return, removal, fencing and maintenance.
+ * compare.ts calls it for each snapshot with quorum. It only computes events and the nodes' new state, and stores nothing.
  *
  * Two sources describe a node. Corosync, the membership layer, notices a loss within seconds. The high-availability
  * (HA) manager follows with its own states: `online`, `unknown`, then `fence` while it waits until the node must have
@@ -9,12 +10,12 @@
  * `shutdown` was shut down on request, so its events are marked `planned` and are less severe.
  */
 import type { EventKind } from '../../core/cluster-events.ts'
-import { isManagerReporting, judgeLrm } from '../../core/evidence/ha-protection.ts'
+import { isManagerReporting } from '../../core/evidence/ha-protection.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
-import { expectBoot, isBootAwaited } from './boots.ts'
+import { expectBoot } from './boots.ts'
 import { Draft } from './copy-on-write.ts'
-import type { EventCollector } from './event-collector.ts'
-import { preexistingCause, preexistingFaultAfterMs } from './found-faults.ts'
+import { type EventCollector, preexistingCause, preexistingFaultAfterMs } from './event-collector.ts'
+import type { ManagerCondition } from './ha-manager.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { NodeState, WatchState } from './state.ts'
 
@@ -24,27 +25,20 @@ const leavingModes = new Set(['shutdown', 'restart', 'maintenance'])
 const corosync = { tokenMs: 3000, tokenCoefficientMs: 650, consensusFactor: 1.2 }
 /** Guests under HA stop at the beginning of an outage, or up to this much later, when their node resets itself. */
 const selfFencingMs = 70_000
-/** An update restarts the LRM, so a silent one is reported only after this time. */
-const lrmRestartMs = 60_000
 
-/** Whether the HA manager's state of a node says that it is lost, or not yet accepted again. */
-export const isLostForHa = (haState: string | undefined): boolean =>
-  haState === 'unknown' || haState === 'fence' || haState === 'gone'
+export interface PollFacts {
+  snapshot: ClusterSnapshot
+  manager: ManagerCondition
+  /** For how long before this snapshot a change may have gone unnoticed. */
+  unseenMs: number
+  collector: EventCollector
+}
 
-/**
- * Reports nodes that went offline, came back or left the cluster, fencing and maintenance. A node is offline as soon as corosync or the HA
- * manager says so, and online when both do.
- * @param haStates the HA manager's state of each node. Empty: no manager works, so corosync alone decides. Undefined: the
- * manager's answer was outdated, so each node keeps its HA state.
- */
-export function compareNodes(
-  before: WatchState,
-  snapshot: ClusterSnapshot,
-  haStates: Readonly<Record<string, string>> | undefined,
-  unseenMs: number,
-  collector: EventCollector,
-): Draft<NodeState> {
+/** A node is offline as soon as corosync or the HA manager says so, and online when both do. */
+export function compareNodes(before: WatchState, poll: PollFacts): Draft<NodeState> {
+  const { snapshot, collector } = poll
   const nodes = new Draft(before.nodes)
+  // If the request for the members failed, the nodes keep their state. An empty list would report them all as removed.
   const members = snapshot.status?.members
   if (!members) return nodes
 
@@ -55,23 +49,27 @@ export function compareNodes(
   const isFirstSnapshot = Object.keys(before.nodes).length === 0
   for (const member of members) {
     const { name } = member
-    const isInCorosync = isUp(member)
     const old = nodes.get(name)
-    const haState = haStates ? haStates[name] : old?.ha
-    const isOnline = isInCorosync && !isLostForHa(haState)
+    const haState = chooseHaState(name, old, poll)
+    const isOnline = isUp(member) && !isLostForHa(haState)
     const mode = snapshot.manager?.lrms[name]?.mode
 
     const node = old ? { ...old } : createNodeState({ isOnline, haState }, snapshot)
     if (haState !== undefined) node.ha = haState
     if (mode !== undefined) node.mode = mode
 
-    if (isFirstSnapshot && !isInCorosync) node.isFoundOffline = true
-    if (node.isFoundOffline) checkInitiallyOffline(name, node, isInCorosync, snapshot, collector)
+    // A node that is down in the first snapshot never goes from online to offline, so it needs a report of its own.
+    // Only corosync counts here, because HA takes a while to accept a node that has just started.
+    if (isUp(member)) delete node.isFoundOffline
+    else if (isFirstSnapshot) node.isFoundOffline = true
+    else if (node.isFoundOffline) reportFoundOffline(name, node, poll)
 
     if (old) {
-      if (old.isOnline && !isOnline) markOffline(name, node, snapshot, unseenMs, collector)
-      if (haState !== undefined && old.ha !== undefined) compareHaState(name, old, node, collector)
-      if (!old.isOnline && isOnline) markOnline(name, node, snapshot, collector)
+      // The loss comes before the fencing, whose events copy the `planned` that `markOffline` sets.
+      if (old.isOnline && !isOnline) markOffline(name, node, poll)
+      compareHaState(name, old, node, collector)
+      if (!old.isOnline && isOnline) markOnline(name, node, poll)
+      // A later loss of this node is a new failure, and must not be dated to the outage.
       delete node.isUnseenSinceOutage
     }
     nodes.set(name, node)
@@ -79,6 +77,18 @@ export function compareNodes(
   return nodes
 }
 
+function chooseHaState(name: string, old: NodeState | undefined, { manager, snapshot }: PollFacts): string | undefined {
+  if (manager === 'working') return snapshot.manager!.nodes[name]
+  if (manager === 'outdated') return old?.ha
+  // A dead manager would list a node that has returned as lost for ever, so corosync alone decides.
+  return undefined
+}
+
+/** Whether the HA manager's state of a node says that it is lost, or not yet accepted again. */
+export const isLostForHa = (haState: string | undefined): boolean =>
+  haState === 'unknown' || haState === 'fence' || haState === 'gone'
+
+/** Only the return of a node that `wasOnline` is reported: a node that is just joining the cluster is not "back". */
 function createNodeState(
   { isOnline, haState }: { isOnline: boolean; haState: string | undefined },
   snapshot: ClusterSnapshot,
@@ -88,67 +98,23 @@ function createNodeState(
   return { isOnline, wasOnline: isOnline || isMissing, since: snapshot.watchedMs }
 }
 
-/**
- * Reports a node that was offline when watching began. Only corosync counts, because HA takes a while to accept a node
- * that has just started.
- */
-function checkInitiallyOffline(
-  name: string,
-  node: NodeState,
-  isInCorosync: boolean,
-  { watchedMs }: ClusterSnapshot,
-  collector: EventCollector,
-): void {
-  const isDue = watchedMs - node.since >= preexistingFaultAfterMs
-  if (isInCorosync || isDue) delete node.isFoundOffline
-  if (isInCorosync || !isDue) return
+function reportFoundOffline(name: string, node: NodeState, { snapshot, collector }: PollFacts): void {
+  // The first snapshot may have caught a node that is just returning, so it gets a few seconds.
+  if (snapshot.watchedMs - node.since < preexistingFaultAfterMs) return
 
+  delete node.isFoundOffline
   node.wasOnline = true
   collector.report('node.lost', name, { node: name, cause: preexistingCause })
 }
 
-/** After a loss of quorum or of all connections, any node may have been off or reset since its beginning. */
-export function noteOutage({ nodes, freshness }: WatchState, { watchedMs }: ClusterSnapshot): WatchState['nodes'] {
-  const { lostAt, isLossReported, isUnseenReported, isSeenWithoutQuorum } = freshness
-  const isOutageReported = isLossReported || isUnseenReported || isSeenWithoutQuorum
-  if (lostAt === undefined || !isOutageReported) return nodes
-
-  const next = new Draft(nodes)
-  for (const [name, node] of Object.entries(nodes)) {
-    if (!node.isOnline) continue
-
-    const boot = node.boot?.isStallReported ? node.boot : expectBoot(node, lostAt)
-    next.set(name, {
-      ...node,
-      boot,
-      since: watchedMs,
-      lostAt,
-      lostUncertaintyMs: selfFencingMs,
-      isUnseenSinceOutage: true,
-    })
-  }
-  return next.value
-}
-
-/** Corosync lists a lost node as online until its token and consensus timeouts have passed: 8 s with three nodes. */
-function estimateCorosyncDelayMs({ status }: ClusterSnapshot): number {
-  const furtherNodes = Math.max(0, (status?.members.length ?? 0) - 2)
-  const tokenMs = corosync.tokenMs + furtherNodes * corosync.tokenCoefficientMs
-  return Math.round(tokenMs * (1 + corosync.consensusFactor))
-}
-
-function markOffline(
-  name: string,
-  node: NodeState,
-  snapshot: ClusterSnapshot,
-  unseenMs: number,
-  collector: EventCollector,
-): void {
+function markOffline(name: string, node: NodeState, { snapshot, unseenMs, collector }: PollFacts): void {
   node.isOnline = false
   node.since = snapshot.watchedMs
+  // These two describe the previous loss.
   delete node.planned
   delete node.isFencingReported
 
+  // Guests' downtimes count from `lostAt`. A node that is missing after an outage of the cluster went down with it.
   const outageAt = node.isUnseenSinceOutage ? node.lostAt : undefined
   node.lostAt = outageAt ?? collector.now
   node.lostUncertaintyMs = outageAt === undefined ? unseenMs + estimateCorosyncDelayMs(snapshot) : selfFencingMs
@@ -163,10 +129,18 @@ function markOffline(
   })
 }
 
+/** Corosync lists a lost node as online until its token and consensus timeouts have passed: 8 s with three nodes. */
+function estimateCorosyncDelayMs({ status }: ClusterSnapshot): number {
+  const furtherNodes = Math.max(0, (status?.members.length ?? 0) - 2)
+  const tokenMs = corosync.tokenMs + furtherNodes * corosync.tokenCoefficientMs
+  return Math.round(tokenMs * (1 + corosync.consensusFactor))
+}
+
 /** `lostAt` and `planned` stay until the next loss, because HA may recover guests of a node that is back already. */
-function markOnline(name: string, node: NodeState, snapshot: ClusterSnapshot, collector: EventCollector): void {
+function markOnline(name: string, node: NodeState, { snapshot, collector }: PollFacts): void {
   node.isOnline = true
   node.since = snapshot.watchedMs
+  // The LRM starts after its node, and gets the full time for that before it is reported as dead.
   delete node.lrmDeadSince
   delete node.isLrmReported
 
@@ -175,7 +149,7 @@ function markOnline(name: string, node: NodeState, snapshot: ClusterSnapshot, co
   node.onlineAt = collector.now
 }
 
-/** A mode that was written before the node's last boot is out of date and explains no new loss. */
+/** After a reboot the mode stays `shutdown` until the LRM writes again. That stale mode must not make a crash `planned`. */
 function isLeaving(name: string, { mode, onlineAt = 0 }: NodeState, { manager }: ClusterSnapshot): boolean {
   const writtenAt = manager?.lrms[name]?.timestamp
   const isModeCurrent = writtenAt === undefined || writtenAt * 1000 >= onlineAt
@@ -183,11 +157,12 @@ function isLeaving(name: string, { mode, onlineAt = 0 }: NodeState, { manager }:
 }
 
 function compareHaState(name: string, old: NodeState, node: NodeState, collector: EventCollector): void {
-  if (old.ha === node.ha) return
+  if (old.ha === undefined || old.ha === node.ha) return
 
   const report = (kind: EventKind, details: object = {}) =>
     collector.report(kind, name, { node: name, ...details }, collector.managerTime)
 
+  // HA has no state "fenced": a node leaves `fence` when the fencing is complete.
   if (old.ha === 'fence') {
     node.wasOnline = true
     report('node.fenced', plannedFlag(node))
@@ -218,50 +193,24 @@ export function inferFencing(name: string, nodes: Draft<NodeState>, collector: E
 export const plannedFlag = (node: Pick<NodeState, 'planned'> | undefined): { planned?: true } =>
   node?.planned ? { planned: true } : {}
 
-/** Reports LRMs that are dead or lost their lock although their node is online, and those that work again. */
-export function compareLrms(snapshot: ClusterSnapshot, nodes: Draft<NodeState>, collector: EventCollector): void {
-  for (const entry of snapshot.ha ?? []) {
-    const { type, node: name, status } = entry
-    const node = type === 'lrm' ? nodes.get(name) : undefined
-    if (!node) continue
+/**
+ * Called before `compareNodes`. While the cluster had no quorum or did not answer, any node may have been off or reset,
+ * so each counts as lost at the beginning of that outage, and as booting until its uptime shows otherwise.
+ */
+export function noteOutage({ nodes, freshness }: WatchState, { watchedMs }: ClusterSnapshot): WatchState['nodes'] {
+  const { lostAt, isLossReported, isUnseenReported, isSeenWithoutQuorum } = freshness
+  // A poll or two without an answer are never reported, and are no outage.
+  const isOutageReported = isLossReported || isUnseenReported || isSeenWithoutQuorum
+  if (lostAt === undefined || !isOutageReported) return nodes
 
-    const lrmHealth = judgeLrm(entry)
-    const isUnreadable = lrmHealth.verdict === 'unknown' && lrmHealth.reason.kind === 'error'
-    if (isUnreadable) continue
+  const next = new Draft(nodes)
+  for (const [name, node] of Object.entries(nodes)) {
+    if (!node.isOnline) continue
 
-    const lrm = snapshot.manager?.lrms[name]
-    const hasLostLock = lrm?.state === 'lost_agent_lock'
-    const isDead = node.isOnline && (hasLostLock || lrmHealth.verdict !== 'alive')
-    // Without the state of the LRM, nothing says that it has its lock again.
-    const isUnknown = node.isOnline && !lrm
-
-    if (isDead) {
-      const unfamiliarCause = lrmHealth.verdict === 'unknown' ? 'unfamiliar' : undefined
-      const details = { cause: hasLostLock ? 'lost-lock' : unfamiliarCause, raw: status }
-      nodes.set(name, markLrmDead(name, node, details, snapshot, collector))
-    } else if (!isUnknown) {
-      nodes.set(name, clearDeadLrm(name, node, collector))
-    }
+    // A boot that was reported as stalled is kept, or its end would never be reported.
+    const boot = node.boot?.isStallReported ? node.boot : expectBoot(node, lostAt)
+    const loss = { since: watchedMs, lostAt, lostUncertaintyMs: selfFencingMs }
+    next.set(name, { ...node, boot, ...loss, isUnseenSinceOutage: true })
   }
-}
-
-function markLrmDead(
-  name: string,
-  node: NodeState,
-  { cause, raw }: { cause: string | undefined; raw: string },
-  { watchedMs }: ClusterSnapshot,
-  collector: EventCollector,
-): NodeState {
-  const lrmDeadSince = node.lrmDeadSince ?? watchedMs
-  const isDue = !node.isLrmReported && !isBootAwaited(node) && watchedMs - lrmDeadSince >= lrmRestartMs
-  if (!isDue) return { ...node, lrmDeadSince }
-
-  collector.report('lrm.dead', name, { node: name, cause, raw })
-  return { ...node, lrmDeadSince, isLrmReported: true }
-}
-
-function clearDeadLrm(name: string, node: NodeState, collector: EventCollector): NodeState {
-  const { lrmDeadSince: _, isLrmReported, ...cleared } = node
-  if (isLrmReported && node.isOnline) collector.report('lrm.back', name, { node: name })
-  return cleared
+  return next.value
 }

@@ -6,10 +6,10 @@
 
 import { markLostStorages, staleStorageMs } from '../../cluster/storage/lost-storages.ts'
 import { withLvmGuard } from '../../cluster/storage/storage-probes.ts'
+import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../core/observed.ts'
-import type { Proxmox, StorageOnNode } from '../../proxmox/port.ts'
+import type { Proxmox, Resources, StorageOnNode } from '../../proxmox/port.ts'
 import type { Poll } from './event-log.ts'
-import { markTemplates } from './templates.ts'
 
 /** The watcher itself must not use this client: it has to see when Proxmox's own list has caught up. */
 export function withLostStorages(
@@ -34,4 +34,15 @@ export function withLostStorages(
       return corrected
     },
   }
+}
+
+/** On a node that is up, an unknown guest is a new one, which may have got the VMID of a deleted template. */
+function markTemplates(resources: Resources, vmids: readonly number[] = []): Resources {
+  const upNodes = listUpNodes(resources.nodes)
+  const isUnmarked = ({ status, node, vmid }: Resources['guests'][number]): boolean =>
+    status === 'unknown' && !upNodes.includes(node) && vmids.includes(vmid)
+  if (!resources.guests.some(isUnmarked)) return resources
+
+  const guests = resources.guests.map((guest) => (isUnmarked(guest) ? { ...guest, template: true } : guest))
+  return { ...resources, guests }
 }

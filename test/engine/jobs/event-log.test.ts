@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, assert, beforeAll, describe, expect, test } from 'vitest'
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import { RecordCrypto } from '../../../src/engine/store/record-crypto.ts'
 import { EventLog } from '../../../src/features/watch/event-log.ts'
@@ -39,7 +39,8 @@ describe('the log of a cluster', () => {
     const { lease, stored } = await leading(log, 'a')
     expect(stored).toEqual({ revision: 0, lastCursor: 0 })
     const next = await log.append(lease, stored, { n: 1 }, [event('one'), event('two')])
-    await log.append(lease, next!, { n: 2 }, [])
+    assert(next !== 'conflict')
+    await log.append(lease, next, { n: 2 }, [])
     expect(await log.loadState()).toEqual({ state: { n: 2 }, revision: 2, lastCursor: 2 })
     expect(await log.read(0)).toEqual([
       { cursor: 1, event: event('one') },
@@ -57,8 +58,8 @@ describe('the log of a cluster', () => {
     expect(await first.acquireLease('a', 60_000)).toEqual(lease)
     await redis.del(`${prefix}:watch:main:lease`) // as if it had run out
     const other = await leading(second, 'b')
-    expect(await first.append(lease, stored, { n: 1 }, [event('late')])).toBeUndefined()
-    expect(await first.recordPoll(lease, { at: 1, watchedMs: 0, view: { state: 'fresh', since: '' } })).toBe(false)
+    expect(await first.append(lease, stored, { n: 1 }, [event('late')])).toBe('conflict')
+    expect(await first.recordPoll(lease, { at: 1, watchedMs: 0, view: { state: 'fresh', since: '' } })).toBe('conflict')
     await first.releaseLease(lease)
     expect(await first.acquireLease('a', 60_000)).toBeUndefined()
     await second.append(other.lease, other.stored, { n: 2 }, [event('right')])
@@ -70,7 +71,7 @@ describe('the log of a cluster', () => {
     const { lease, stored } = await leading(log, 'a')
     await log.append(lease, stored, { n: 1 }, [event('one')])
     // Again from the same memory: the answer to the first was lost.
-    expect(await log.append(lease, stored, { n: 1 }, [event('one')])).toBeUndefined()
+    expect(await log.append(lease, stored, { n: 1 }, [event('one')])).toBe('conflict')
     expect(await log.read(0)).toHaveLength(1)
   })
 
@@ -79,6 +80,7 @@ describe('the log of a cluster', () => {
     const ours = log()
     const { lease, stored } = await leading(ours, 'a')
     const next = await ours.append(lease, stored, { n: 1 }, [event('one')])
+    assert(next !== 'conflict')
     const [, [, sealed]] = (await redis.xrange(`${prefix}:watch:main:stream`, '-', '+'))[0]!
     await redis.xadd(`${prefix}:watch:main:stream`, '2-0', 'sealed', sealed!) // moved to another place
     await redis.xadd(`${prefix}:watch:main:stream`, '3-0', 'sealed', JSON.stringify(event('invented')))
@@ -86,7 +88,7 @@ describe('the log of a cluster', () => {
     await redis.hset(`${prefix}:watch:main:kept`, 'memory', theirs)
     expect((await ours.read(0, 1)).map(({ event }) => event.key)).toEqual(['one'])
     expect(await ours.read(1, 1)).toEqual([])
-    expect(await ours.loadState()).toEqual({ revision: next!.revision, lastCursor: 1, isForged: true })
+    expect(await ours.loadState()).toEqual({ revision: next.revision, lastCursor: 1, isForged: true })
   })
 
   test('wakes who waits, and who watches', async () => {
@@ -111,7 +113,7 @@ describe('the log of a cluster', () => {
     expect([await log.lastPolledAt(), await log.view()]).toEqual([undefined, undefined])
     const { lease } = await leading(log, 'a')
     const view = { state: 'stale', since: '2026-01-01T00:00:00.000Z', answeredBy: 'pve1' } as const
-    expect(await log.recordPoll(lease, { at: 1234, watchedMs: 5, view })).toBe(true)
+    expect(await log.recordPoll(lease, { at: 1234, watchedMs: 5, view })).toBe('stored')
     expect(await log.lastPoll()).toEqual({ at: 1234, watchedMs: 5, view })
     expect([await log.lastPolledAt(), await log.view()]).toEqual([1234, view])
   })

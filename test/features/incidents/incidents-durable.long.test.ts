@@ -50,7 +50,7 @@ class WatchedInstallation extends Installation {
       const severity = severityOf({ kind, ...more })
       return { kind, cluster: 'main', key: `k${++this.#count}`, severity, at, ...more }
     })
-    expect(await this.log.append(lease!, await this.log.loadState(), {}, all)).toBeDefined()
+    expect(await this.log.append(lease!, await this.log.loadState(), {}, all)).not.toBe('conflict')
   }
 
   process(redis?: Redis, restMs?: number) {

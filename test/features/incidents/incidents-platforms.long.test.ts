@@ -79,7 +79,7 @@ async function startIncidentWorker(prefix: string) {
     const at = new Date(Date.UTC(2026, 0, 1)).toISOString()
     const event = { kind, cluster: 'main', key: kind, severity: severityOf({ kind, ...more }), at, ...more }
     const lease = await log.acquireLease('test', 60_000)
-    expect(await log.append(lease!, await log.loadState(), newState(0, 0, 0), [event])).toBeDefined()
+    expect(await log.append(lease!, await log.loadState(), newState(0, 0, 0), [event])).not.toBe('conflict')
   }
   const close = async () => {
     await Promise.all([oncall.close(), ...updaters.map((one) => one.stop())])

@@ -12,7 +12,7 @@ import type { OwnWork } from '../../../core/work/own-work.ts'
 import { openCounterStore, withCounterReadings } from '../../../features/usage/counters.ts'
 import { ClusterPoller } from '../../../features/watch/cluster-poller.ts'
 import { compareSnapshot } from '../../../features/watch/compare.ts'
-import { EventLog, readLastPoll, readLastState } from '../../../features/watch/event-log.ts'
+import { EventLog, readLastPoll, readStoredState } from '../../../features/watch/event-log.ts'
 import { withKnownNames } from '../../../features/watch/known-names.ts'
 import type { SignalMonitor } from '../../../features/watch/signals/monitor.ts'
 import type { WatchState } from '../../../features/watch/state.ts'
@@ -36,7 +36,7 @@ export const openEventLog = (
 export function addWatchedFacts({ requestRedis: redis, prefix, recordCrypto }: Runtime, readers: Clusters): Clusters {
   const correct = (cluster: string): Proxmox => {
     const store = { redis, prefix, recordCrypto, cluster }
-    const named = withKnownNames(readers.get(cluster), () => readLastState<WatchState>(store))
+    const named = withKnownNames(readers.get(cluster), async () => (await readStoredState<WatchState>(store)).state)
     return withLostStorages(named, () => readLastPoll(store), Date.now)
   }
   return createClusters(readers.names.map(correct))
