@@ -11,8 +11,8 @@ import { defineTexts, type Language } from '../src/core/language.ts'
 import { commandButton, optionalField } from '../src/core/message.ts'
 import { formatDuration, timestampsAsText } from '../src/core/time.ts'
 import { arg } from '../src/core/values/args.ts'
-import { incidentTitle } from '../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
+import { incidentTitle } from '../src/features/incidents/cards/incident-title.ts'
 import { findIncident } from '../src/features/incidents/incident-commands.ts'
 import {
   findRecipient,

@@ -1,8 +1,9 @@
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { acknowledgedAnswer, describeState, incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
+import { acknowledgedAnswer, describeState } from '../../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
+import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 import { ackShortcut } from '../../src/features/power/answers/countdown-words.ts'
 

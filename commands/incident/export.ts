@@ -4,12 +4,13 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { formatDuration, formatTime, timestampsAsText } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { incidentTitle, measureResponseTimes } from '../../src/features/incidents/cards/incident-card.ts'
+import { measureResponseTimes } from '../../src/features/incidents/cards/incident-card.ts'
 import {
   createRenderContext,
   entryText,
   type RenderContext,
 } from '../../src/features/incidents/cards/incident-lines.ts'
+import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { findIncident } from '../../src/features/incidents/incident-commands.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
 

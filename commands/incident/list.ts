@@ -4,13 +4,9 @@ import { commandButton, type Tone } from '../../src/core/message.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import {
-  describeState,
-  incidentCardState,
-  incidentTitle,
-  isOffOnPurpose,
-} from '../../src/features/incidents/cards/incident-card.ts'
+import { describeState, incidentCardState, isOffOnPurpose } from '../../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
+import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { visibleIncidents } from '../../src/features/incidents/incident-commands.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
 

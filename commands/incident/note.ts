@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { withTextForPrograms } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
+import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 
 /** Adds a note to the timeline of an incident, open or resolved. */

@@ -7,8 +7,9 @@
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { describeState, incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
+import { describeState } from '../../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
+import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 import { isBroken } from '../../src/features/incidents/incidents.ts'
 

@@ -2,8 +2,9 @@ import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { acknowledgedAnswer, describeState, incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
+import { acknowledgedAnswer, describeState } from '../../src/features/incidents/cards/incident-card.ts'
 import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
+import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { changeIncident, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 
 /** Replaces a colleague's acknowledgement with one's own. The timeline names both people. */

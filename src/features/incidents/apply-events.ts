@@ -6,8 +6,8 @@
  * again, and `node.back` ends the problem. The incident resolves when all its guests are seen running at once. An event
  * that needs no action and joins no incident becomes a "notice", which is shown but alerts nobody.
  *
- * Nothing is stored here. An incident's id is derived from its first event, and an event whose key is already in a
- * timeline is skipped, so the same events can be applied again after a crash.
+ * This is pure: `IncidentUpdater` calls it and stores the result. An incident's id is derived from its first event, and an
+ * event whose key is already in a timeline is skipped, so the same events can be applied again after a crash.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isWorse, type Severities, withSeverity } from '../watch/severity.ts'
@@ -17,7 +17,7 @@ import { correctDowntime, markLost, updateCutOffNodes } from './cut-off.ts'
 import { getIncidentSubject, isHarmless, matchEndedProblems, toProblem } from './effects.ts'
 import { endsFault } from './faults/guest-fault.ts'
 import { findIncidentFor, isAlreadyOver, newestFirst } from './grouping.ts'
-import { type Incident, isActive, type Problem } from './incidents.ts'
+import { type Incident, isActive, isUnresolved, type Problem } from './incidents.ts'
 import { labelMaintenance } from './maintenance.ts'
 import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
 import { beginsOutage, findHaObstacles, followsGuests, updateBoots, updateOutage } from './outage.ts'
@@ -29,9 +29,9 @@ export interface Context extends Partial<ClusterReading> {
   /** Milliseconds, the clock of incidents. */
   now: number
   severities: Severities
-  /** Maintenance windows. */
+  /** Maintenance windows, in which an incident alerts nobody. */
   windows?: readonly OncallMaintenanceWindow[] | undefined
-  /** See `Incident`. */
+  /** The nodes that only a person can power on. */
   manualPowerNodes?: readonly string[] | undefined
   /** Makes a short id from a value, always the same for the same value. */
   makeId(value: unknown): string
@@ -48,10 +48,12 @@ export function applyEvents(
   for (const { kind } of events) counts.set(kind, (counts.get(kind) ?? 0) + 1)
 
   for (const event of events) {
+    // The recovery of 50 guests at once gets one reply in the thread, not 50.
     const sharesLine = counts.get(event.kind)! > maxOwnLines
     applyEvent(incidents, withSeverity(event, context.severities), { sharesLine }, context)
   }
 
+  // Incidents are never changed in place, so a new object is a changed one. Its higher version makes stale commits fail.
   const versions = new Map(before.map(({ id, version }) => [id, version]))
   return [...incidents.values()]
     .filter((incident) => !before.includes(incident))
@@ -61,66 +63,76 @@ export function applyEvents(
     }))
 }
 
-/** Finds the event's incident or begins one, adds the event to it, and ends the problems that it shows to be over. */
-function applyEvent(
-  incidents: Map<string, Incident>,
-  event: ClusterEvent,
-  appendOptions: AppendOptions,
-  context: Context,
-): void {
-  const { now, guests } = context
-  const all = [...incidents.values()]
-  const isApplied = all.some(({ timeline }) => timeline.some((entry) => entry.event?.key === event.key))
-  if (isApplied) return
+type Placement =
+  | { kind: 'duplicate' | 'nothing-to-end' | 'new-incident' }
+  | { kind: 'timeline-only' | 'joins' | 'reopens'; incident: Incident }
 
-  // A guest that does not start after the failure of its node needs no second incident.
-  const awaiting = event.cause === 'failed-start' && all.find((incident) => awaitsGuest(incident, event))
-  if (awaiting) {
-    incidents.set(awaiting.id, appendToTimeline(awaiting, { at: event.at, event }, appendOptions))
-    return
+function placeEvent(event: ClusterEvent, all: readonly Incident[]): Placement {
+  const isApplied = all.some(({ timeline }) => timeline.some((entry) => entry.event?.key === event.key))
+  if (isApplied) return { kind: 'duplicate' }
+
+  // A guest that does not start after the failure of its node needs no second incident, and no second alert.
+  if (event.cause === 'failed-start') {
+    const awaitsGuest = (open: Incident) => guestsStillDown(open).some(({ guest }) => guest === event.guest)
+    const incident = all.filter(isUnresolved).find(awaitsGuest)
+    if (incident) return { kind: 'timeline-only', incident }
   }
 
   const match = findIncidentFor(all, event)
-  // Somebody has resolved the incident long ago, or there never was one.
-  if (!match && endsFault(event)) return
+  if (match) return { kind: match.rule.reopens ? 'reopens' : 'joins', incident: match.incident }
+  // That a guest works again is no news if its incident was resolved long ago, or if there never was one.
+  return { kind: endsFault(event) ? 'nothing-to-end' : 'new-incident' }
+}
 
-  const before = match?.incident ?? inheritAcknowledgement(createIncident(event, all, context), event, all, now)
-  let incident = appendToTimeline(
-    { ...before, lastAt: later(before.lastAt, event.at) },
-    { at: event.at, event: correctDowntime(event, before) },
-    appendOptions,
-  )
-  if (match?.rule.reopens) incident = reopen(incident, now)
+/** Replaces the entries of `incidents` that the event changes. */
+function applyEvent(incidents: Map<string, Incident>, event: ClusterEvent, line: AppendOptions, context: Context) {
+  const { now, guests } = context
+  const { at } = event
+  const all = [...incidents.values()]
+  const placement = placeEvent(event, all)
+  if (placement.kind === 'duplicate' || placement.kind === 'nothing-to-end') return
+  if (placement.kind === 'timeline-only') {
+    incidents.set(placement.incident.id, appendToTimeline(placement.incident, { at, event }, line))
+    return
+  }
+
+  const isExisting = placement.kind === 'joins' || placement.kind === 'reopens'
+  const before = isExisting ? placement.incident : createIncident(event, all, context)
+  // Events can arrive out of order, such as that of a task which is listed late, so `lastAt` must not go back.
+  let incident = { ...before, lastAt: later(before.lastAt, at) }
+  incident = appendToTimeline(incident, { at, event: correctDowntime(event, before) }, line)
+  if (placement.kind === 'reopens') incident = reopen(incident, now)
   incident = updateGuest(incident, event, guests)
 
-  if (incident.state !== 'resolved' && event.severity !== 'info') {
+  if (isUnresolved(incident) && event.severity !== 'info') {
     const problem = findNewProblem(incident, event)
     if (problem) incident = addProblem(incident, problem, event, guests ?? [])
     const isMoreSevere = !isHarmless(event) && isWorse(event.severity, incident.severity)
     if (isMoreSevere) incident = { ...incident, severity: event.severity }
-    if (match && mustAlert(before, event, problem, now)) incident = alertAgain(incident, now)
+    // A new incident has its first alert already. `mustAlert` gets `before`, to notice a warning that turns critical.
+    if (isExisting && mustAlert(before, event, problem, now)) incident = alertAgain(incident, now)
   }
 
   if (event.kind === 'node.lost' || beginsOutage(event)) incident = continueDowntimes(incident, all)
-  if (followsGuests(incident)) {
-    const obstacles = findHaObstacles(all.filter(({ state }) => state !== 'resolved'))
-    incident = { ...incident, manualPowerNodes: context.manualPowerNodes, ...obstacles }
-  }
-  if (followsGuests(incident) && context.hiddenGuests) incident = { ...incident, hiddenGuests: context.hiddenGuests }
-  incidents.set(
-    incident.id,
-    updateOutage(updateCutOffNodes(updateBoots(incident, context), context), context, event.at),
-  )
+  if (followsGuests(incident)) incident = addRecoveryFacts(incident, all, context, at)
+  incidents.set(incident.id, incident)
 
+  // The event can also end problems of other incidents than its own, so each of those may be over now.
   for (const id of [incident.id, ...endProblems(incidents, event)]) {
-    incidents.set(id, resolveIfOver(incidents.get(id)!, context, event.at))
+    incidents.set(id, resolveIfOver(incidents.get(id)!, context, at))
   }
 }
 
-const awaitsGuest = (incident: Incident, event: ClusterEvent): boolean =>
-  incident.state !== 'resolved' && guestsStillDown(incident).some(({ guest }) => guest === event.guest)
+/** A card is rendered from its incident alone, so a failure of a node or cluster stores all that its forecast needs. */
+function addRecoveryFacts(before: Incident, all: readonly Incident[], context: Context, at: string): Incident {
+  const { manualPowerNodes, hiddenGuests } = context
+  const incident = { ...before, manualPowerNodes, ...findHaObstacles(all.filter(isUnresolved)) }
+  // Only some readings check whether the token sees all guests. The others must not erase the warning.
+  if (hiddenGuests) incident.hiddenGuests = hiddenGuests
+  return updateOutage(updateCutOffNodes(updateBoots(incident, context), context), context, at)
+}
 
-/** The id of the incident that an event begins. */
+/** Two processes that apply the same event derive the same id, so they cannot open two incidents. */
 export const deriveIncidentId = (
   { cluster, key }: Pick<ClusterEvent, 'cluster' | 'key'>,
   makeId: Context['makeId'],
@@ -132,7 +144,7 @@ function createIncident(event: ClusterEvent, others: readonly Incident[], contex
   const isNotice = severity === 'info'
   const now = new Date(context.now).toISOString()
   const previous = newestFirst(others).find((other) => other.subject === subject && !other.isNotice)
-  return {
+  const incident: Incident = {
     id: deriveIncidentId(event, context.makeId),
     cluster,
     subject,
@@ -152,6 +164,8 @@ function createIncident(event: ClusterEvent, others: readonly Incident[], contex
     affected: [],
     timeline: [],
   }
+  // Whoever has acknowledged an outage of the cluster is not alerted again for a node that is still booting after it.
+  return inheritAcknowledgement(incident, event, others, context.now)
 }
 
 /** The problem that the event begins, unless the incident has it already. */
@@ -183,7 +197,7 @@ function addProblem(
   return addGuests(incident, guests, (guest, { running }) => (running ? guest : markDown(guest, downSince)))
 }
 
-/** A guest that is down in another open incident has been down since the time that this one knows. */
+/** If pve1 fails at 10:00 and quorum is lost at 10:02, pve1's guests have been down since 10:00 in both incidents. */
 function continueDowntimes(incident: Incident, all: readonly Incident[]): Incident {
   const others = all.filter(({ id, state }) => id !== incident.id && state !== 'resolved')
   const downSince = new Map(others.flatMap(guestsStillDown).map((down) => [down.guest, down.downSince]))
@@ -222,9 +236,14 @@ export function resolveIfOver(
 
 /** A guest that was recovered earlier may have failed again, so all of them must be seen running at the same moment. */
 function showsRecovery({ isQuorate, nodes = [], guests = [] }: Partial<ClusterReading>, incident: Incident): boolean {
-  if (incident.cephOutage) return false
-  if (nodes.some(({ name, answers }) => answers && incident.awaitedBoots?.includes(name))) return false
-  if (isQuorate === false || nodes.some(({ name, answers }) => name === incident.node && !answers)) return false
+  // While Ceph serves no data, guests are listed as running although their disks hang.
+  if (incident.cephOutage || isQuorate === false) return false
+
+  const isNodeBooting = nodes.some(({ name, answers }) => answers && incident.awaitedBoots?.includes(name))
+  const isOwnNodeSilent = nodes.some(({ name, answers }) => name === incident.node && !answers)
+  if (isNodeBooting || isOwnNodeSilent) return false
+
+  // A guest that is `off` was stopped on request or deleted. Waiting for it would keep the incident open for ever.
   const running = new Set(guests.filter((observed) => observed.running).map(({ guest }) => guest))
   return incident.affected.every(({ guest, state }) => state === 'off' || running.has(guest))
 }
@@ -232,9 +251,10 @@ function showsRecovery({ isQuorate, nodes = [], guests = [] }: Partial<ClusterRe
 /** HA moves guests back to their preferred node within this time after it returned, or not at all. */
 const failbackWindowMs = 120_000
 
+/** The incident stays open for those moves, so that it is not called over while its guests are about to migrate. */
 function mayFailBack({ node, problems, affected, lastAt }: Incident, at: string): boolean {
-  const hasReturned = problems.some(({ key }) => key === `node ${node}`)
+  const isNodeFailure = problems.some(({ key }) => key === `node ${node}`)
   const haGuestsOfNode = affected.filter(({ haState, from }) => haState && from === node)
   const isElsewhere = haGuestsOfNode.some((guest) => guest.node && guest.node !== node)
-  return hasReturned && isElsewhere && msBetween(lastAt, at) < failbackWindowMs
+  return isNodeFailure && isElsewhere && msBetween(lastAt, at) < failbackWindowMs
 }

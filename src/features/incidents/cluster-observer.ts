@@ -8,26 +8,38 @@
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { observe } from '../../core/observed.ts'
 import { listAwaitedBoots } from '../watch/boots.ts'
+import type { EventLog } from '../watch/event-log.ts'
 import { listKnownGuests } from '../watch/inventory.ts'
 import type { KnownGuest, WatchState } from '../watch/state.ts'
 import { findTrouble, type ObservedGuest } from './affected.ts'
 import { isFaultEvent } from './faults/guest-fault.ts'
-import type { Incident } from './incidents.ts'
+import { type Incident, isUnresolved } from './incidents.ts'
 import { beginsOutage, hasProblem, isOutageEvent } from './outage.ts'
 import type { ClusterReading, ReadingOptions } from './read-cluster.ts'
+import { needsGuests, type Observation } from './refresh-incident.ts'
 
 export type ReadCluster = (options: ReadingOptions) => Promise<ClusterReading>
 
-interface Options {
+export interface ObserverOptions {
   readCluster: ReadCluster
-  /** What the watcher has stored. */
-  readWatchState(): Promise<Partial<WatchState>>
+  events: Pick<EventLog, 'read' | 'wait' | 'loadState' | 'lastPolledAt' | 'view'>
+  /** How often the watcher polls. */
+  pollMs: number
   /** Milliseconds: the wall clock, and the clock of incidents, which in the lab can run fast or stand still. */
   now(): number
   incidentNow(): number
-  signal: AbortSignal
+  /** The simulator's clock, in milliseconds. Without it, Proxmox's clock is ours plus the skew that the watcher measures. */
+  clusterTime?: (() => number) | undefined
 }
 
+type Options = ObserverOptions & { signal: AbortSignal }
+
+/** Incident cards show a lack of quorum or of answers only after this time. */
+const staleAfterMs = 6000
+/** Without a poll for this long, the watcher counts as stopped. */
+const watcherStoppedAfterMs = 30_000
+/** With a long polling interval, the watcher counts as stopped only after this many intervals. */
+const missedPollsUntilStopped = 5
 const refreshIntervalMs = 6000
 
 /** Reads the cluster for incidents, and only while one of them depends on it. */
@@ -39,8 +51,31 @@ export class ClusterObserver {
     this.#options = options
   }
 
+  /** Whether the data is current, and the guests if an incident depends on them. */
+  async observe(incidents: readonly Incident[]): Promise<Observation> {
+    const { events, now, incidentNow, pollMs } = this.#options
+    const [view, polledAt] = await Promise.all([events.view(), events.lastPolledAt()])
+    const observation: Observation = { now: incidentNow() }
+
+    const isWatcherStopped =
+      polledAt !== undefined && now() - polledAt > Math.max(watcherStoppedAfterMs, pollMs * missedPollsUntilStopped)
+    if (isWatcherStopped) return { ...observation, staleSince: new Date(polledAt).toISOString() }
+    if (view === undefined) return observation
+
+    const reading = view.state === 'unseen' ? {} : await this.#readIfDue(incidents.filter(needsGuests))
+    // Uptimes are subtracted from this time, so it must be that of the reading and not that of the last poll.
+    const clockSkewMs = view.clock === undefined || polledAt === undefined ? 0 : Date.parse(view.clock) - polledAt
+    const seenAt = new Date(this.#options.clusterTime?.() ?? now() + clockSkewMs).toISOString()
+    const observed = { ...observation, ...reading, seenAt, awaitedBoots: view.awaitedBoots ?? [] }
+
+    if (view.state === 'fresh') return observed
+    const isBriefGap = now() - Date.parse(view.lastSeen ?? view.since) <= staleAfterMs + pollMs
+    if (isBriefGap) return { ...observed, isQuorate: false }
+    return { ...observed, isQuorate: false, isUnseen: view.state === 'unseen', staleSince: view.since }
+  }
+
   /** Reads the guests of these incidents. The result is empty if they were read a moment ago or cannot be read. */
-  async readIfDue(incidents: readonly Incident[]): Promise<Partial<ClusterReading>> {
+  async #readIfDue(incidents: readonly Incident[]): Promise<Partial<ClusterReading>> {
     const { readCluster, signal } = this.#options
     const now = this.#options.now()
     const incidentNow = this.#options.incidentNow()
@@ -61,7 +96,7 @@ export class ClusterObserver {
     const lacksName = ({ guest, values }: ClusterEvent): boolean => guest !== undefined && values?.name === undefined
     if (!events.some(lacksName)) return events
 
-    const known = listKnownGuests(await this.#options.readWatchState())
+    const known = listKnownGuests(await this.#readWatchState())
     return events.map((event) => {
       const name = lacksName(event) ? known.get(event.guest!)?.name : undefined
       return name === undefined ? event : { ...event, values: { ...event.values, name } }
@@ -70,16 +105,16 @@ export class ClusterObserver {
 
   /** Every node that a card about these events may name, also if the cluster could not be read. */
   async listNodeNames(events: readonly ClusterEvent[], { nodes }: Partial<ClusterReading>): Promise<string[]> {
-    const names = nodes?.map(({ name }) => name) ?? Object.keys((await this.#options.readWatchState()).nodes ?? {})
+    const names = nodes?.map(({ name }) => name) ?? Object.keys((await this.#readWatchState()).nodes ?? {})
     return [...new Set([...names, ...events.flatMap(({ node }) => node ?? [])])]
   }
 
   /** Reads the cluster and which guests ran before these events, unless they are about neither guests nor nodes. */
   async readFor(events: readonly ClusterEvent[], incidents: readonly Incident[]): Promise<Partial<ClusterReading>> {
-    const { readCluster, readWatchState, signal } = this.#options
+    const { readCluster, signal } = this.#options
     if (!events.some(needsReading)) return {}
 
-    const openIncidents = incidents.filter(({ state }) => state !== 'resolved')
+    const openIncidents = incidents.filter(isUnresolved)
     const wantedGuests = new Set([
       ...events.flatMap(({ guest }) => guest ?? []),
       ...openIncidents.flatMap(listAffectedGuests),
@@ -87,7 +122,7 @@ export class ClusterObserver {
     const isOutage = events.some(beginsOutage)
     const isWanted = (guest: string): boolean => isOutage || wantedGuests.has(guest)
 
-    const state = await readWatchState()
+    const state = await this.#readWatchState()
     const known = listKnownGuests(state)
     try {
       const checksVisibility = isOutage || events.some(({ kind }) => kind === 'node.lost')
@@ -97,6 +132,10 @@ export class ClusterObserver {
     } catch {
       return buildReadingFromInventory(state, known, events)
     }
+  }
+
+  async #readWatchState(): Promise<Partial<WatchState>> {
+    return (await this.#options.events.loadState()).state ?? {}
   }
 }
 

@@ -14,14 +14,12 @@ import type { Services } from '../../core/services.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import { requireRole } from '../../orders/rights.ts'
 import { createRenderContext, type RenderContext } from './cards/incident-lines.ts'
-import type { Incident, PersonAction } from './incidents.ts'
+import { type Incident, isUnresolved, type PersonAction } from './incidents.ts'
 
 type Context = Pick<PlanContext<unknown, CommandStrings>, 'caller' | 'channel' | 'cluster' | 'path' | 'services'>
 
 /** Incidents are searched among this many of the newest. */
 const maxSearched = 200
-
-const isOpen = ({ state }: Incident) => state !== 'resolved'
 
 /** The newest incidents of the command's cluster, or of all, as far as the person may see them. */
 export async function visibleIncidents(context: Context, { live = false } = {}): Promise<Incident[]> {
@@ -50,7 +48,7 @@ export async function findIncident(context: Context, typedId: string | undefined
 
 async function findNewest(context: Context): Promise<Incident | undefined> {
   const incidents = await visibleIncidents(context)
-  return incidents.find(isOpen) ?? incidents[0]
+  return incidents.find(isUnresolved) ?? incidents[0]
 }
 
 /** People may leave out the `i-` and the end of an id, as long as only one incident fits. */

@@ -104,7 +104,7 @@ export class IncidentService implements Incidents {
     const isStored = await store.commit(after.cluster, [{ before, after }])
     if (!isStored) return false
 
-    await postIncident(after, posts(after.cluster), outbox, store)
+    await postIncident(after, { posts: posts(after.cluster), outbox, store })
     return true
   }
 }

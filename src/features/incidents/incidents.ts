@@ -217,6 +217,8 @@ export interface Incident {
 
 export const isActive = ({ over }: Pick<Problem, 'over'>): boolean => over === undefined
 
+export const isUnresolved = ({ state }: Pick<Incident, 'state'>): boolean => state !== 'resolved'
+
 /** Whether a problem is active, or a guest that ran before is still down. */
 export const isBroken = ({ problems, affected }: Incident): boolean =>
   problems.some(isActive) || affected.some(({ state }) => state === 'down')

@@ -29,6 +29,13 @@ export const hasProblem = ({ problems }: Incident, key: string): boolean =>
 export const newestEvent = ({ timeline }: Incident, kind: string): IncidentEvent | undefined =>
   timeline.findLast(({ event }) => event?.kind === kind)?.event
 
+/** The event that says what state the cluster of an outage is in now. */
+export function findCurrentOutageEvent(incident: Incident): IncidentEvent | undefined {
+  if (hasProblem(incident, 'unseen')) return newestEvent(incident, 'cluster.unseen')
+  if (hasProblem(incident, 'quorum')) return newestEvent(incident, 'quorum.lost')
+  return newestEvent(incident, 'quorum.back') ?? newestEvent(incident, 'cluster.seen')
+}
+
 /** The event that says that Ceph serves no data, if one of the incidents has that problem now. */
 export function findCephOutage(incidents: readonly Incident[]): IncidentEvent | undefined {
   const incident = incidents.find((candidate) => hasProblem(candidate, 'ceph.unavailable'))

@@ -55,7 +55,7 @@ class Cluster {
       },
       readIncidents: async () => this.all,
       commit: async (before, after) => {
-        if (!this.all.includes(before)) return 'other-worker-was-faster'
+        if (!this.all.includes(before)) return 'conflict'
         this.#store([after])
         return 'stored'
       },

@@ -20,8 +20,7 @@ import {
   drillScheduleKind,
   type NewSchedule,
 } from '../../../features/drills/schedules/drill-schedule.ts'
-import { eventCard } from '../../../features/incidents/cards/incident-card.ts'
-import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
+import { createRenderContext, eventCard } from '../../../features/incidents/cards/incident-lines.ts'
 import { toDataUrl } from '../../../features/png/data-url.ts'
 import type { ScheduleStore } from '../../../features/schedules/schedule-store.ts'
 import { openProbes } from '../../../features/watch/signals/probes.ts'

@@ -21,9 +21,10 @@ import { failbackLineOf } from '../failback/displaced-guests.ts'
 import { changeIncident } from '../incident-commands.ts'
 import { type Incident, isBroken, type PersonAction } from '../incidents.ts'
 import { isPowerCut } from '../power-cut.ts'
-import { incidentTitle, takeOverAction } from './incident-card.ts'
+import { takeOverAction } from './incident-card.ts'
 import { createRenderContext } from './incident-lines.ts'
 import { describeIncidentOutlook } from './incident-outlook.ts'
+import { incidentTitle } from './incident-title.ts'
 import { askToResolve, closeQuestion, isResolveQuestion } from './resolve-question.ts'
 
 /** The form field with the text of a note. */

@@ -9,7 +9,7 @@ import { summarizeVerdict, verdictMessage } from '../../../cluster/nodes/logs/de
 import { andMore } from '../../../core/cards/name-list.ts'
 import { interpolate, interpolateUnchecked, type Language, type Locale } from '../../../core/language.ts'
 import type { Message, State } from '../../../core/message.ts'
-import type { Values } from '../../../core/placeholders.ts'
+import type { Template, Values } from '../../../core/placeholders.ts'
 import type { Strings } from '../../../core/ports.ts'
 import type { Access, Identity } from '../../../core/roles.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
@@ -143,6 +143,21 @@ export function toMessageEvent(event: IncidentEvent): Pick<Message, 'event'> {
   if (textOnlyKinds.has(kind)) return {}
   const fields = Object.entries({ severity, node, guest, from, to, at }).filter(([, value]) => value !== undefined)
   return { event: { kind, cluster, ...Object.fromEntries(fields) } }
+}
+
+/** The card of a single event that belongs to no incident. */
+export const eventCard = (event: IncidentEvent, context: RenderContext): Message => ({
+  title: eventText(event, { affected: [] }, context),
+  state: 'info',
+  ...toMessageEvent({ ...event, severity: 'info' }),
+})
+
+/** An event that a job has announced. A join takes the quorum away for seconds, which must not read like a failure. */
+export function expectedEventCard(event: IncidentEvent, context: RenderContext): Message {
+  const card = eventCard(event, context)
+  const expected: Partial<Record<string, Template<'cluster'>>> = context.strings.incidents.expected
+  const template = expected[event.kind]
+  return template === undefined ? card : { ...card, title: interpolate(template, { cluster: event.cluster }) }
 }
 
 const findVerdict = ({ verdictIndex }: TimelineEntry, { verdicts }: Incident): IncidentVerdict | undefined =>

@@ -1,15 +1,15 @@
 /**
- * Shows an incident in the chat: a card (one message that is edited) in each channel of its cluster, and a reply in the
- * card's thread for each thing that happened.
+ * Shows an incident in the chat: a card in each channel of its cluster, and a reply in the card's thread for each thing
+ * that happened. Whoever has stored a change of an incident calls this next.
  *
- * Messages go through the outbox under keys that depend only on incident, channel and line. The incident is marked as
- * shown last, so after a crash all of this runs again and updates the same messages instead of posting new ones.
+ * It is idempotent. The outbox posts a message once for each key and edits it from then on, and keys depend only on
+ * incident, channel and line. If two processes race, the outbox keeps the message with the higher `order`.
  */
 import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import { type Reply, routeReply } from '../../../core/cards/replies.ts'
 import type { Target } from '../../../core/message.ts'
 import type { IncidentStore } from '../incident-store.ts'
-import type { Incident } from '../incidents.ts'
+import type { Incident, TimelineEntry } from '../incidents.ts'
 import { findButtonCluster } from '../power-cut.ts'
 import { findFirstLine, isImplied } from './event-steps.ts'
 import { incidentCard } from './incident-card.ts'
@@ -21,39 +21,47 @@ export interface IncidentChannel {
   renderContext: RenderContext
 }
 
-const separator = '.'
-
-/** The key of an incident's card in one channel. */
-export const cardKey = (id: string, target: Target): string => `${id}${separator}${target.replace(':', separator)}`
-
-/** The incident id in a card's key. */
-export const parseIncidentId = (card: string): string | undefined => /^(i-[a-z0-9]+)\./.exec(card)?.[1]
-
-/** Posts the card, and the timeline entries that have not been shown yet. */
 export async function postIncident(
   incident: Incident,
-  posts: readonly IncidentChannel[],
-  outbox: Outbox,
-  store: IncidentStore,
+  { posts: channels, outbox, store }: { posts: readonly IncidentChannel[]; outbox: Outbox; store: IncidentStore },
 ): Promise<void> {
   const lastPostedSeq = await store.shownUpTo(incident.id)
-  const entries = incident.timeline.filter(({ seq }) => seq > lastPostedSeq)
+  const newEntries = incident.timeline.filter(({ seq }) => seq > lastPostedSeq)
   const cluster = findButtonCluster(incident)
 
-  for (const { target, renderContext } of posts) {
-    const key = cardKey(incident.id, target)
-    await outbox.put({ key, target, cluster, message: incidentCard(incident, renderContext), order: incident.version })
-    for (const { line, message, order } of threadLines(incident, entries, renderContext)) {
-      const entry = entries.findLast((candidate) => candidate.line === line)!
-      const firstLine = findFirstLine(entry, incident.timeline)
-      const reply: Reply = { ...message, thread: key }
-      if (firstLine !== undefined) reply.topic = `${key}${separator}${firstLine}`
-      if (entry.event && entry.crowd === undefined && isImplied(entry.event)) reply.isForPrograms = true
-
-      const lineKey = `${key}${separator}${line}`
-      const card = routeReply({ key: lineKey, target, thread: key, message: reply, order: CardStage.final + order })
-      if (card) await outbox.put(card)
-    }
+  for (const channel of channels) {
+    const { target, renderContext } = channel
+    const message = incidentCard(incident, renderContext)
+    // The card comes first, because its replies need its thread.
+    await outbox.put({ key: cardKey(incident.id, target), target, cluster, message, order: incident.version })
+    for (const reply of buildReplies(incident, newEntries, channel)) await outbox.put(reply)
   }
+
+  // This comes last: after a crash above, the incident is still marked as not shown, and a worker process posts it again.
   await store.markShown(incident)
 }
+
+function buildReplies(incident: Incident, entries: TimelineEntry[], { target, renderContext }: IncidentChannel) {
+  const thread = cardKey(incident.id, target)
+  return threadLines(incident, entries, renderContext).flatMap(({ line, message, order }) => {
+    // Many similar events, such as the recovery of 50 guests, share one line, whose reply is edited as they arrive.
+    const entry = entries.findLast((candidate) => candidate.line === line)!
+    const isSharedLine = entry.crowd !== undefined
+    const reply: Reply = { ...message, thread }
+
+    // "Fencing pve1" and "pve1 is fenced" get the same topic, so that people see the second in place of the first.
+    const firstLine = findFirstLine(entry, incident.timeline)
+    if (firstLine !== undefined) reply.topic = `${thread}.${firstLine}`
+    // "A vote is back" tells people nothing beside "pve1 is back". `routeReply` drops it except for the web chat's API.
+    if (entry.event && !isSharedLine && isImplied(entry.event)) reply.isForPrograms = true
+
+    const key = `${thread}.${line}`
+    return routeReply({ key, target, thread, message: reply, order: CardStage.final + order }) ?? []
+  })
+}
+
+/** `i-4f2a9c01.web.ops`. Keys are stored, so with another format each open incident would get a second card. */
+export const cardKey = (id: string, target: Target): string => `${id}.${target.replace(':', '.')}`
+
+/** The incident that a card or reply with this key belongs to, if any. */
+export const parseIncidentId = (card: string): string | undefined => /^(i-[a-z0-9]+)\./.exec(card)?.[1]

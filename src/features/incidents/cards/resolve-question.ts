@@ -6,8 +6,8 @@ import { CardStage } from '../../../core/cards/outbox.ts'
 import { interpolate, type Locale } from '../../../core/language.ts'
 import type { Click, DispatchServices } from '../../../orders/events.ts'
 import type { Incident } from '../incidents.ts'
-import { incidentTitle } from './incident-card.ts'
 import { createRenderContext } from './incident-lines.ts'
+import { incidentTitle } from './incident-title.ts'
 
 /**
  * The key of the card that asks whether to resolve an incident whose problems are not over: `i-4f2a9c.resolve.web.ops`. It

@@ -23,7 +23,7 @@ export type Diagnose = (faults: readonly FaultProblem[], signal: AbortSignal) =>
 interface Options {
   diagnose(faults: readonly FaultProblem[]): ReturnType<Diagnose>
   readIncidents(): Promise<Incident[]>
-  commit(before: Incident, after: Incident): Promise<'stored' | 'other-worker-was-faster'>
+  commit(before: Incident, after: Incident): Promise<'stored' | 'conflict'>
   /** Milliseconds, the clock of incidents. */
   now(): number
 }

@@ -18,9 +18,10 @@ import type { CardStore } from '../../../engine/messaging/outbox.ts'
 import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 import { nameClusterInTitle } from '../../../orders/name-cluster.ts'
-import { incidentCard, incidentTitle } from '../cards/incident-card.ts'
+import { incidentCard } from '../cards/incident-card.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
-import type { IncidentChannel } from '../cards/post-incident.ts'
+import { incidentTitle } from '../cards/incident-title.ts'
+import { cardKey, type IncidentChannel } from '../cards/post-incident.ts'
 import type { Incident, Incidents } from '../incidents.ts'
 import { findButtonCluster } from '../power-cut.ts'
 import type { Oncall } from './oncall.ts'
@@ -189,7 +190,7 @@ export class OncallNotifier {
       })
       const title = nameClusterInTitle(reminder, incident.cluster, clusterNames)
       const message = { title, state, incident: incident.id } as const
-      await outbox.put({ key: toMessageKey(page, target), target, message, order: 0 })
+      await outbox.put({ key: cardKey(page, target), target, message, order: 0 })
     }
   }
 
@@ -199,7 +200,7 @@ export class OncallNotifier {
     const identity = accountsOf(person)[tried]
     if (identity === undefined) return this.#recordFailure(pending)
 
-    const card = { key: toMessageKey(page, identity), person, identity }
+    const card = { key: cardKey(page, identity), person, identity }
     await addPageCard(incident.id, card, this.#options)
     await this.#putMessage(card, incident)
     await this.#storePending({ ...pending, tried: tried + 1 })
@@ -239,7 +240,7 @@ export class OncallNotifier {
   async #recordIfDelivered({ page, person, tried, incident }: PendingPage): Promise<boolean> {
     const { accountsOf, cards, incidents } = this.#options
     for (const identity of accountsOf(person).slice(0, tried)) {
-      const card = await cards.get(toMessageKey(page, identity))
+      const card = await cards.get(cardKey(page, identity))
       if (!card?.posted) continue
 
       const to = `${person} (${identity.split(':')[0]})`
@@ -250,5 +251,3 @@ export class OncallNotifier {
     return false
   }
 }
-
-const toMessageKey = (page: string, target: string) => `${page}.${target.replace(':', '.')}`

@@ -177,14 +177,14 @@ export class VerdictPoster {
 
   /** After a crash between storing and posting, `IncidentUpdater` posts what was not shown. */
   async #post(id: string, verdict: Verdict, { absence }: OpenQuestion): Promise<void> {
-    const { store, posts, outbox, incidentNow } = this.#options
+    const { store, incidentNow } = this.#options
 
     for (let before = await store.get(id); before; before = await store.get(id)) {
       const after = addVerdict(before, verdict, absence, incidentNow())
       if (after === before) return
 
       const isStored = await store.commit(after.cluster, [{ before, after }])
-      if (isStored) return postIncident(after, posts, outbox, store)
+      if (isStored) return postIncident(after, this.#options)
     }
   }
 }

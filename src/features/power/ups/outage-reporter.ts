@@ -79,7 +79,7 @@ export class OutageReporter {
       const after = { ...incident, powerCut, version: (before?.version ?? 0) + 1 }
       if (!before) await this.#closeFormerCards(outage, record)
       if (!(await incidents.commit(cluster, [{ before, after }]))) return
-      await postIncident(after, posts, outbox, incidents)
+      await postIncident(after, { posts, outbox, store: incidents })
     }
 
     const isFinished = !hasProblem(incident, 'power') || record.outage !== undefined
