@@ -91,6 +91,13 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const checks = toRate(paths.filter((path) => !pollPath.test(path)))
   const agents = toRate(paths.filter((path) => signalPath.test(path)))
   const all = toRate(paths)
+  const health = toRate(paths.filter((path) => ![pollPath, storagePath, signalPath].some((kind) => kind.test(path))))
+
+  // Proxmox has no call that asks several agents, or the storages of several nodes, so each one reached costs a request.
+  const reached = toRate([...new Set(paths.filter((path) => signalPath.test(path) || storagePath.test(path)))])
+  const calls = paths.filter((path) => !pollPath.test(path)).map((path) => path.replace(/\d+/g, 'N'))
+  const byCall = [...new Set(calls)].map((call) => [call, toRate(calls.filter((other) => other === call))])
+  const distinct = toRate([...new Set(paths.filter((path) => !pollPath.test(path)))])
 
   await bot.chat.say('admin', 'health answers')
   const { message } = await bot.chat.card(({ state }) => state !== 'running', 'the coverage', 'general', 60_000)
@@ -104,10 +111,11 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       what: `requests of a worker during ${countedSeconds} s, ${size}; the checks are all but the watcher's polls`,
       unit: 'requests a second',
       samples: 1,
-      measured: { checks, agents, polls, storages, all },
+      measured: { checks, agents, storages, health, polls, all },
+      floor: { 'each path of the checks once': distinct, 'of those, agents and storages': reached },
       target: 'checks < 2, and `health` says what they cover',
       holds: agents > 0 && checks < 2 && message.text?.includes('By guest agent') === true,
-      details: { coverage: message.text },
+      details: { coverage: message.text, checks: Object.fromEntries(byCall) },
     },
     {
       name: 'signals-memory',

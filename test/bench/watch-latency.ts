@@ -2,9 +2,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { Agent, request } from 'undici'
 import { addGuest } from '../cluster/ha/recorded-site.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
-import { type Figure, named, percentiles, round } from './figures.ts'
+import { type Figure, median, named, percentiles, round } from './figures.ts'
 import type { BenchInstallation } from './installation.ts'
-import { onRequests } from './requests.ts'
+import { answering, onRequests, type Seen } from './requests.ts'
 
 const guests = 1000
 const changes = 12
@@ -17,6 +17,9 @@ const vmids = Array.from({ length: guests }, (_, i) => 1000 + i)
  * From a change that the API shows to the message that people can read: a worker process, a bot and the web chat, at the
  * default beat; beside somebody who asks for each guest of the same cluster at the same beat, and tells nobody. The
  * cluster's clock stands still, so that nothing but the change happens.
+ *
+ * The floor of a change is its wait for the next poll, plus the time in which the simulator was answering requests from
+ * then until the message: what would remain if worker, Redis and bot took no time.
  */
 export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const installation = await TestInstallation.start({ speed: 0 })
@@ -38,6 +41,9 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   bench.say('now a poller that asks for each guest')
   const theirs = await polled(installation, counted)
   const measured = percentiles(ours.spent)
+  const slowest = ours.breakdowns.toSorted((a, b) => b.total - a.total)[0]!
+  const parts = Object.keys(slowest) as (keyof Breakdown)[]
+  const medians = Object.fromEntries(parts.map((part) => [part, median(ours.breakdowns.map((one) => one[part]))]))
   const target = pollMs + overMs
   return [
     {
@@ -47,14 +53,17 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       samples: ours.spent.length,
       measured,
       floor: {
-        'poll, p50': pollMs / 2,
-        'poll, p95': pollMs * 0.95,
+        ...named('wait for the poll, and the answers', percentiles(ours.breakdowns.map(({ floor }) => floor))),
+        'the same for a change right after a poll': pollMs + medians.answering!,
         ...named('per-guest poller, until it has seen it', percentiles(theirs.spent)),
       },
       target: `p95 < ${target} ms`,
       holds: measured.p95 < target,
       details: {
         guests,
+        'first change': ours.breakdowns[0],
+        'slowest change': slowest,
+        medians,
         'requests a second': ours.requests,
         'requests a second, per-guest poller': theirs.requests,
       },
@@ -65,6 +74,31 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
 interface Run {
   spent: number[]
   requests: number
+}
+
+type Breakdown = ReturnType<typeof breakDown>
+
+/** Splits the time of a change into four stages, by the requests that the simulator got since the change. */
+function breakDown(requests: readonly Seen[], changedAt: number, shownAt: number) {
+  // A poll that was under way at the change can have seen it.
+  const polledAt = requests.find(({ path }) => path.endsWith('/manager_status'))?.at ?? changedAt
+  const sincePoll = requests.filter(({ at }) => at >= polledAt)
+
+  // Before an incident is stored, the cluster is read: its status, then its resources, then the node's own guests.
+  const guestList = sincePoll.find(({ path }) => path === '/nodes/pve1/qemu')
+  const status = guestList && sincePoll.findLast(({ path, at }) => path === '/cluster/status' && at < guestList.at)
+  const readFrom = status?.at ?? shownAt
+  const readUntil = guestList?.answeredAt ?? shownAt
+  const answeringMs = answering(sincePoll, shownAt)
+  return {
+    total: round(shownAt - changedAt),
+    '1. wait for the poll': round(polledAt - changedAt),
+    '2. poll, compare, store the event': round(readFrom - polledAt),
+    '3. read the guests': round(readUntil - readFrom),
+    '4. store the incident, deliver, fetch the message': round(shownAt - readUntil),
+    answering: round(answeringMs),
+    floor: round(polledAt - changedAt + answeringMs),
+  }
 }
 
 const service = (state: string) => ({ node: 'pve1', state, uid: 'u' })
@@ -82,7 +116,7 @@ function counter({ sim }: TestInstallation): () => number {
   }
 }
 
-async function watched(installation: TestInstallation, counted: () => number): Promise<Run> {
+async function watched(installation: TestInstallation, counted: () => number) {
   const more = { channels: [{ cluster: 'main', post: ['web:ops'] }] }
   const bot = await installation.bot('latency', more)
   const worker = await installation.worker('latency', more)
@@ -94,16 +128,22 @@ async function watched(installation: TestInstallation, counted: () => number): P
     after = Math.max(after, ...news.map(({ seq }) => seq))
     return JSON.stringify(news).includes(guest)
   }
+  const breakdowns: Breakdown[] = []
   await delay(pollMs * 3)
   counted()
   const spent = await changed(async (vmid) => {
+    const seen: Seen[] = []
+    const stopRecording = onRequests(installation.sim.endpoints, (one) => seen.push(one))
+    const changedAt = performance.now()
     ha.manager.service_status = { ...ha.manager.service_status, [`vm:${vmid}`]: service('error') }
     await until(() => isTold(`vm:${vmid}`), `news of ${vmid}`)
+    breakdowns.push(breakDown(seen, changedAt, performance.now()))
+    stopRecording()
   })
   const requests = counted()
   await worker.stop()
   await bot.close()
-  return { spent, requests }
+  return { spent, requests, breakdowns }
 }
 
 /** Somebody who asks for the state of each guest, ten at a time, and begins again every two seconds where that is enough. */
