@@ -11,6 +11,10 @@
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes, timingSafeEqual } from 'node:crypto'
 import { canonical } from '../../core/canonical.ts'
 import { RecordMonitor } from './record-monitor.ts'
+import type { Redis } from './redis.ts'
+
+/** Where an installation stores its records, and what signs them. */
+export type Keyspace = { redis: Redis; prefix: string; recordCrypto: RecordCrypto }
 
 const keyLength = 32
 const nameLength = 20

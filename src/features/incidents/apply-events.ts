@@ -13,14 +13,14 @@ import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isWorse, type Severities, withSeverity } from '../watch/severity.ts'
 import { addGuests, guestsStillDown, markDown, type ObservedGuest, updateGuest } from './affected.ts'
 import { alertAgain, inheritAcknowledgement, mustAlert, reopen } from './alerts.ts'
-import { correctDowntime, markLost, updateCutOffNodes } from './cut-off.ts'
+import { correctDowntime, markLost } from './cut-off.ts'
 import { getIncidentSubject, isHarmless, matchEndedProblems, toProblem } from './effects.ts'
 import { endsFault } from './faults/guest-fault.ts'
 import { findIncidentFor, isAlreadyOver, newestFirst } from './grouping.ts'
 import { type Incident, isActive, isUnresolved, type Problem } from './incidents.ts'
 import { labelMaintenance } from './maintenance.ts'
 import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
-import { beginsOutage, findHaObstacles, followsGuests, updateBoots, updateOutage } from './outage.ts'
+import { beginsOutage, findHaObstacles, followsGuests, updateNodeList, updateOutage } from './outage.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { type AppendOptions, appendToTimeline, later, maxOwnLines, msBetween } from './timeline.ts'
 
@@ -126,10 +126,12 @@ function applyEvent(incidents: Map<string, Incident>, event: ClusterEvent, line:
 /** A card is rendered from its incident alone, so a failure of a node or cluster stores all that its forecast needs. */
 function addRecoveryFacts(before: Incident, all: readonly Incident[], context: Context, at: string): Incident {
   const { manualPowerNodes, hiddenGuests } = context
-  const incident = { ...before, manualPowerNodes, ...findHaObstacles(all.filter(isUnresolved)) }
+  let incident: Incident = { ...before, manualPowerNodes, ...findHaObstacles(all.filter(isUnresolved)) }
   // Only some readings check whether the token sees all guests. The others must not erase the warning.
   if (hiddenGuests) incident.hiddenGuests = hiddenGuests
-  return updateOutage(updateCutOffNodes(updateBoots(incident, context), context), context, at)
+  incident = updateNodeList(incident, 'awaitedBoots', context.awaitedBoots)
+  incident = updateNodeList(incident, 'cutOffNodes', context.cutOffNodes)
+  return updateOutage(incident, context, at)
 }
 
 /** Two processes that apply the same event derive the same id, so they cannot open two incidents. */

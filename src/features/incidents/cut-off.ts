@@ -7,22 +7,11 @@
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { markDown, markRunning, type ObservedGuest } from './affected.ts'
 import type { AffectedGuest, Incident } from './incidents.ts'
-import { followsGuests, isOutage } from './outage.ts'
-import type { ClusterReading } from './read-cluster.ts'
 import { msBetween } from './timeline.ts'
 
 /** For a command that must not wait for a node which may be off. */
 export const listCutOffNodes = (incidents: readonly Incident[]): string[] =>
   incidents.flatMap(({ cutOffNodes = [] }) => cutOffNodes)
-
-/** Returns the same object if nothing changed. */
-export function updateCutOffNodes(incident: Incident, { cutOffNodes }: Partial<ClusterReading>): Incident {
-  if (!cutOffNodes || !followsGuests(incident) || incident.state === 'resolved') return incident
-
-  const own = cutOffNodes.filter((node) => isOutage(incident) || node === incident.node)
-  if (own.join() === (incident.cutOffNodes ?? []).join()) return incident
-  return { ...incident, cutOffNodes: own.length > 0 ? own : undefined }
-}
 
 /** For a guest whose node has left the cluster. @param at ISO 8601: when that was seen */
 export function markLost(guest: AffectedGuest, { cutOff }: ObservedGuest, at: string): AffectedGuest {

@@ -82,13 +82,17 @@ export function findResetNodes(incident: Incident): string[] {
   return [...new Set(incident.affected.filter(showsReset).map(({ node }) => node!))]
 }
 
-/** A boot belongs to the failure that it follows. Returns the same object if nothing changed. */
-export function updateBoots(incident: Incident, { awaitedBoots }: Partial<ClusterReading>): Incident {
-  if (!awaitedBoots || !followsGuests(incident) || incident.state === 'resolved') return incident
+/** Notes which nodes of this failure are cut off, or still booting. Returns the same object if nothing changed. */
+export function updateNodeList(
+  incident: Incident,
+  list: 'cutOffNodes' | 'awaitedBoots',
+  nodes: readonly string[] | undefined,
+): Incident {
+  if (!nodes || !followsGuests(incident) || incident.state === 'resolved') return incident
 
-  const own = awaitedBoots.filter((node) => isOutage(incident) || node === incident.node)
-  if (own.join() === (incident.awaitedBoots ?? []).join()) return incident
-  return { ...incident, awaitedBoots: own.length > 0 ? own : undefined }
+  const own = nodes.filter((node) => isOutage(incident) || node === incident.node)
+  if (own.join() === (incident[list] ?? []).join()) return incident
+  return { ...incident, [list]: own.length > 0 ? own : undefined }
 }
 
 /** Notes which nodes answer, and which of them are about to reset themselves. Returns the same object if nothing changed. */

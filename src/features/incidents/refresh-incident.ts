@@ -9,13 +9,12 @@
 import { guestsStillDown, isSettled } from './affected.ts'
 import { expireAcknowledgement, redateFutureAlert } from './alerts.ts'
 import { resolveIfOver } from './apply-events.ts'
-import { updateCutOffNodes } from './cut-off.ts'
 import { isGuestProblem } from './effects.ts'
 import { followGuests, forgetGuestStates } from './follow-guests.ts'
 import { type AffectedGuest, type Incident, isActive, type Problem } from './incidents.ts'
 import { labelMaintenance } from './maintenance.ts'
 import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
-import { followsGuests, hasProblem, isOutage, updateBoots, updateOutage } from './outage.ts'
+import { followsGuests, hasProblem, isOutage, updateNodeList, updateOutage } from './outage.ts'
 import { isPowerCut } from './power-cut.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { later, msBetween, raiseVersion } from './timeline.ts'
@@ -52,8 +51,9 @@ export function refreshIncident(incident: Incident, observation: Observation): I
   if (seenAt !== undefined) {
     const at = later(seenAt, next.lastAt)
     next = isUnseen ? forgetGuestStates(next, at) : followGuests(next, observation, at)
-    next = updateCutOffNodes(next, isUnseen ? { cutOffNodes: [] } : observation)
-    next = updateOutage(updateBoots(next, observation), observation, at)
+    next = updateNodeList(next, 'cutOffNodes', isUnseen ? [] : observation.cutOffNodes)
+    next = updateNodeList(next, 'awaitedBoots', observation.awaitedBoots)
+    next = updateOutage(next, observation, at)
 
     // Missing data never resolves an incident.
     if (staleSince === undefined) {

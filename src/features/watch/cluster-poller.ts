@@ -121,7 +121,7 @@ export class ClusterPoller {
   }
 }
 
-function compareWitnesses(first: ClusterSnapshot, second: ClusterSnapshot, state: WatchState | undefined) {
+export function compareWitnesses(first: ClusterSnapshot, second: ClusterSnapshot, state: WatchState | undefined) {
   // Membership comes first: a node that has left the cluster stands alone, and so counts as having quorum.
   const isFirstMember = !isAnswerFromNonMember(state, first)
   const isSecondMember = !isAnswerFromNonMember(state, second)

@@ -11,7 +11,7 @@
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { capLeaseLua } from '../../engine/store/clock-steps.ts'
-import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
+import type { Keyspace } from '../../engine/store/record-crypto.ts'
 import type { RecordState, TrackRecord } from '../../engine/store/record-monitor.ts'
 import type { Redis } from '../../engine/store/redis.ts'
 import type { ClusterView } from './freshness.ts'
@@ -98,12 +98,7 @@ if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
 redis.call('SET', KEYS[2], ARGV[2])
 return 1`
 
-interface Options {
-  redis: Redis
-  prefix: string
-  cluster: string
-  recordCrypto: RecordCrypto
-}
+type Options = Keyspace & { cluster: string }
 
 /** These names, like the purposes of the seals (`watch-…`), are in the stored data of earlier releases and must stay. */
 function buildKeys({ prefix, cluster }: Options) {

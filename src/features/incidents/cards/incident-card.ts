@@ -212,7 +212,7 @@ function describeFirstAck(incident: Incident, context: RenderContext): Sentence 
   return interpolate(context.strings.incidents.ackedAfter, { time: formatDuration(mtta), who: context.nameOf(person) })
 }
 
-/** Who is on it, which maintenance window covers it, and who was notified. People see a detail only on request. */
+/** Who is on it, which maintenance window covers it, and who was notified. A detail is shown small, and last. */
 function listResponseFields(incident: Incident, context: RenderContext): Field[] {
   const labels = context.strings.incidents.fields
   const state = { name: labels.state, value: describeState(incident, context) }

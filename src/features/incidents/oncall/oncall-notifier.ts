@@ -15,8 +15,7 @@ import { interpolate } from '../../../core/language.ts'
 import { buttonId } from '../../../core/message.ts'
 import type { Identity } from '../../../core/roles.ts'
 import type { CardStore } from '../../../engine/messaging/outbox.ts'
-import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
-import type { Redis } from '../../../engine/store/redis.ts'
+import type { Keyspace } from '../../../engine/store/record-crypto.ts'
 import { nameClusterInTitle } from '../../../orders/name-cluster.ts'
 import { incidentCard } from '../cards/incident-card.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
@@ -30,10 +29,7 @@ import { type OncallContext, type Page, pagesDue, readOncallContext } from './pa
 import type { PushService } from './push/push.ts'
 import type { PushQueue } from './push/push-queue.ts'
 
-interface Options {
-  redis: Redis
-  prefix: string
-  recordCrypto: RecordCrypto
+interface Options extends Keyspace {
   incidents: Incidents
   oncall: Oncall
   outbox: Outbox

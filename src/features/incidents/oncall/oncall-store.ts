@@ -9,18 +9,14 @@ import { createHash, randomUUID } from 'node:crypto'
 import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
 import type { WriteAudit } from '../../../core/audit.ts'
 import type { Identity } from '../../../core/roles.ts'
-import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
-import type { Redis } from '../../../engine/store/redis.ts'
+import type { Keyspace } from '../../../engine/store/record-crypto.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
 import { type Oncall, type OncallMaintenanceWindow, openEndMs, type Swap } from './oncall.ts'
 
 /** Ended swaps and windows are kept this long, because incidents that they delayed may still be open. */
 const keepEndedMs = 7 * 24 * 3600_000
 
-interface Options {
-  redis: Redis
-  prefix: string
-  recordCrypto: RecordCrypto
+interface Options extends Keyspace {
   plan: OncallPlan
   /** Where the rotation can be set in the chat, its plan counts instead. */
   team?: { readonly oncall: OncallPlan; refresh(): Promise<void> }

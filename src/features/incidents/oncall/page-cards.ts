@@ -3,8 +3,7 @@
  * be matched with it. The records are signed, so write access to Redis is not enough to forge one.
  */
 import type { Identity } from '../../../core/roles.ts'
-import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
-import type { Redis } from '../../../engine/store/redis.ts'
+import type { Keyspace } from '../../../engine/store/record-crypto.ts'
 
 interface Recipient {
   person: string
@@ -16,27 +15,21 @@ export interface PageCard extends Recipient {
   key: string
 }
 
-interface Store {
-  redis: Redis
-  prefix: string
-  recordCrypto: RecordCrypto
-}
-
 export const keepPagesSeconds = 30 * 24 * 3600
 
-const toRedisKey = (incidentId: string, { prefix }: Store): string => `${prefix}:oncall:shown:${incidentId}`
+const toRedisKey = (incidentId: string, { prefix }: Keyspace): string => `${prefix}:oncall:shown:${incidentId}`
 
 export async function addPageCard(
   incidentId: string,
   { key, person, identity }: PageCard,
-  store: Store,
+  store: Keyspace,
 ): Promise<void> {
   const { redis, recordCrypto } = store
   await redis.hset(toRedisKey(incidentId, store), key, recordCrypto.wrap('oncall-shown', key, { person, identity }))
   await redis.expire(toRedisKey(incidentId, store), keepPagesSeconds)
 }
 
-export async function readPageCards(incidentId: string, store: Store): Promise<PageCard[]> {
+export async function readPageCards(incidentId: string, store: Keyspace): Promise<PageCard[]> {
   const sealedByKey = await store.redis.hgetall(toRedisKey(incidentId, store))
   return Object.entries(sealedByKey).flatMap(([key, sealed]) => {
     const recipient = store.recordCrypto.unwrap<Recipient>('oncall-shown', key, sealed)

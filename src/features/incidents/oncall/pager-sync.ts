@@ -18,8 +18,7 @@ import {
   startQueueWorker,
   type Worker,
 } from '../../../engine/store/queues.ts'
-import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
-import type { Redis } from '../../../engine/store/redis.ts'
+import type { Keyspace } from '../../../engine/store/record-crypto.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
 import { titleForPager } from '../cards/incident-title.ts'
 import { escalationSeverity } from '../faults/urgency.ts'
@@ -89,13 +88,7 @@ export function pagerDue(
   return { action: 'trigger', keys: [key], leaves: nextState }
 }
 
-interface Storage {
-  redis: Redis
-  prefix: string
-  recordCrypto: RecordCrypto
-}
-
-interface Options extends Storage {
+interface Options extends Keyspace {
   incidents: Incidents
   context(): Promise<OncallContext>
   /** See `pagerClient`. */
@@ -113,7 +106,7 @@ const dedupKeyPattern = /^quorum-(i-[a-z0-9]+)(?:#(\d+))?$/
 const redisKey = (prefix: string, id: string) => `${prefix}:oncall:pager:${id}`
 
 /** What the pager knows of an incident, if anything was sent. */
-const loadPagerState = async ({ redis, prefix, recordCrypto }: Storage, id: string): Promise<PagerState | undefined> =>
+const loadPagerState = async ({ redis, prefix, recordCrypto }: Keyspace, id: string): Promise<PagerState | undefined> =>
   recordCrypto.unwrap<PagerState>('pager', id, await redis.get(redisKey(prefix, id)))
 
 const retentionSeconds = 180 * 24 * 3600
@@ -215,7 +208,7 @@ const clockToleranceMs = 5000
  * from before the incident's last alert.
  */
 export const applyPagerAction =
-  (storage: Storage, incidents: Incidents) =>
+  (storage: Keyspace, incidents: Incidents) =>
   async ({ kind, key, by, at }: PagerUserAction): Promise<void> => {
     const [, id = '', number = '1'] = dedupKeyPattern.exec(key) ?? []
     const incident = await incidents.get(id)

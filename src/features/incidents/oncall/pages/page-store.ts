@@ -5,9 +5,8 @@
  * Fields are only added, so processes never conflict and the first acknowledgement wins. A request whose id is already
  * stored is admitted again without counting against the limit, which makes it safe to repeat after a crash.
  */
-import type { RecordCrypto } from '../../../../engine/store/record-crypto.ts'
+import type { Keyspace } from '../../../../engine/store/record-crypto.ts'
 import type { TrackRecord } from '../../../../engine/store/record-monitor.ts'
-import type { Redis } from '../../../../engine/store/redis.ts'
 import type { Notification } from '../../incidents.ts'
 import { keepPagesSeconds } from '../page-cards.ts'
 import {
@@ -20,12 +19,6 @@ import {
   type PageState,
   pageLimit,
 } from './pages.ts'
-
-interface Options {
-  redis: Redis
-  prefix: string
-  recordCrypto: RecordCrypto
-}
 
 const limitWindowMs = pageLimit.withinMinutes * 60_000
 const repeatWindowMs = 60_000
@@ -51,10 +44,10 @@ redis.call('SET', KEYS[4], ARGV[1], 'PX', ARGV[6])
 return {'admitted'}`
 
 export class PageStore {
-  readonly #options: Options
+  readonly #options: Keyspace
   readonly #trackRecord: TrackRecord
 
-  constructor(options: Options) {
+  constructor(options: Keyspace) {
     this.#options = options
     this.#trackRecord = options.recordCrypto.monitor.register('page', async (id) => {
       const page = await this.#read(id)
