@@ -27,8 +27,6 @@ const earlyFiles = [
   '/app/main-job.test.ts',
   '/commands/examples.test.ts',
   '/cluster/storage/lun.test.ts',
-  '/resolver/phrases.test.ts',
-  '/sequences/sequences.test.ts',
   '/proof/proof.long.test.ts',
   '/course/whole-course.long.test.ts',
   // Its ten bots share one process, which starves while other tests build an image or start many processes.

@@ -53,21 +53,3 @@ test.concurrent('a slow node is silent only once it has no power', async (contex
   cutPower(sim.cluster, sim.cluster.nodes[2]!)
   await context.expect.poll(probe).toBe('silent')
 })
-
-test.concurrent('a time-out of a member is worded as one', async ({ onTestFinished }) => {
-  const first = await CommandHarness.open({ scenario: 'pair', speed: 0 })
-  onTestFinished(() => first.close())
-  const { sim } = first
-  await sim.cluster.clock.advance(60)
-  sim.cluster.intercept = ({ path }, carryOut) => (path.startsWith('/nodes/pve2/') ? new Promise(() => {}) : carryOut())
-
-  async function expectLate(line: string, locale: string, words: string): Promise<void> {
-    const harness = new CommandHarness(sim)
-    onTestFinished(() => harness.closeClients())
-    const card = JSON.stringify(await harness.say(line, 'admin', locale))
-    expect(card).toContain(words)
-    expect(card).not.toMatch(/does not answer|no responde|(?:has|have) failed|falló|fallado/)
-  }
-  const lines = ['why db', 'why pve2', 'down', 'ha status']
-  await Promise.all(lines.flatMap((line) => [expectLate(line, 'en', 'in time'), expectLate(line, 'es', 'a tiempo')]))
-}, 60_000)

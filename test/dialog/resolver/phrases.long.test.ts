@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest'
-import { findChangesOfferedFor, firstOrders, orders } from './phrases.ts'
+import { wordingsOf } from '../../../src/dialog/resolver/phrase-index.ts'
+import { findChangesOfferedFor, firstOrders, listMisreadings, orders, withPhrases } from './phrases.ts'
+
+test.each(withPhrases)('each phrase of $path leads to it', (entry) => {
+  expect(wordingsOf(entry).flatMap(listMisreadings)).toEqual([])
+})
 
 test('no further phrase of a change leads to any change once it is negated, hypothetical or asked about the past', () => {
   const furtherOrders = orders.filter((order) => !firstOrders.includes(order))

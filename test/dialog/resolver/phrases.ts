@@ -1,5 +1,7 @@
 import { interpret } from '../../../src/dialog/resolver/interpret.ts'
-import { wordingsOf } from '../../../src/dialog/resolver/phrase-index.ts'
+import { type Wording, wordingsOf } from '../../../src/dialog/resolver/phrase-index.ts'
+import { readLine } from '../../../src/orders/read-order.ts'
+import { argumentFaults, assignArguments } from '../../../src/syntax/parse.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 import { inventory } from './inventory.ts'
 
@@ -60,4 +62,15 @@ export function findChangesOfferedFor({ text, language }: (typeof orders)[number
     const changes = interpret(typed, catalogue, inventory).readings.filter(({ isChange }) => isChange)
     return changes.map(({ line }) => `${typed}: ${line}`)
   })
+}
+
+/** Empty if the phrase leads to its own command, with valid arguments. */
+export function listMisreadings({ text, entry }: Wording): string[] {
+  const typed = fillPlaces(text)
+  const { verdict, readings } = interpret(typed, catalogue, inventory)
+  const own = readings.find((reading) => reading.entry.file === entry.file)
+  if (verdict !== 'sure' || !own) return [`${typed}: ${verdict} ${readings.map(({ line }) => line)}`]
+
+  const faults = argumentFaults(assignArguments(readLine(own.line, catalogue).rest, entry.command), entry.command)
+  return faults.filter(({ code }) => code !== 'missing-argument').map(({ message }) => `${typed}: ${message}`)
 }

@@ -1,7 +1,7 @@
 /** Sequences that once went wrong. A seed would draw other lines as soon as the examples change. */
 import { afterAll, expect, test } from 'vitest'
 import type { Sequence } from './draw.ts'
-import { playSeed, playSequence } from './play.ts'
+import { playSequence } from './play.ts'
 import { openSite } from './trial.ts'
 
 const site = await openSite()
@@ -47,10 +47,3 @@ test.for([
 ] as const)('the second question is confirmed late, and all end as in some order: %s', async ([lines, afterTicks]) => {
   expect(await play('at once', lines, afterTicks)).toEqual([])
 })
-
-test.for([2, 3, 4, 5])(
-  'related commands end as they do one by one, and the answers are true: seed %i',
-  async (seed) => {
-    expect(await playSeed(site, seed)).toEqual([])
-  },
-)

@@ -119,5 +119,5 @@ export async function playSeed(site: Site, seed: number): Promise<string[]> {
 
   // Four lines need no shrinking, which would take minutes.
   const { failed, errorInstance } = await fc.check(property, { seed, numRuns: 1, endOnFailure: true })
-  return failed ? [`PROOF_SEED=${seed} npm test -- sequences.test -t 'seed ${seed}$'\n    ${errorInstance}`] : []
+  return failed ? [`PROOF_SEED=${seed} npm test -- sequences.long -t 'seed ${seed}$'\n    ${errorInstance}`] : []
 }
