@@ -113,12 +113,22 @@ async function findCommandPrefix(manager, question) {
 }
 
 /** Installs ntfy, or one of `programs` with the package manager of the system, if it is missing. */
-export async function ensureProgram(name) {
+async function ensureProgram(name) {
   if (name === 'ntfy') return findNtfy() ?? installNtfy(findProgram(['micromamba']))
 
-  if (!findProgram(programs[name].names)) await installProgram(name)
+  if (findProgram(programs[name].names)) return
 
-  const server = name === 'redis' ? findServer() : undefined
+  await installProgram(name)
+  if (name === 'redis') refuseOldRedis()
+}
+
+/** One after the other, because a package manager locks its database. */
+export async function ensurePrograms(names) {
+  for (const name of names) await ensureProgram(name)
+}
+
+export function refuseOldRedis() {
+  const server = findServer()
   if (isTooOld(server?.version)) throw new Fault(describeOldServer(server.path, server.version))
 }
 

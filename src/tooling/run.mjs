@@ -9,7 +9,7 @@ import { handOver } from './children.mjs'
 import { Fault, nodeFault } from './fault.mjs'
 import { unlinkTemporaryClone } from './global-install.mjs'
 import { installPackages } from './packages.mjs'
-import { ensureProgram, tryToInstallProgram } from './programs.mjs'
+import { ensurePrograms, refuseOldRedis, tryToInstallProgram } from './programs.mjs'
 import { release } from './release.mjs'
 import { namesLongTests } from './test-files.mjs'
 import { buildOnChange } from './watch.mjs'
@@ -44,8 +44,9 @@ async function main([name = '', ...args]) {
   if (name.startsWith('test')) delete env.REDIS_URL // The tests always start their own Redis.
 
   const needs = name === 'lab' && env.REDIS_URL ? [] : command.needs
-  for (const program of needs) await ensureProgram(program)
-  await installPackages()
+  if (needs.includes('redis')) refuseOldRedis()
+  // npm starts first, so that its line is not printed into the question about sudo.
+  await Promise.all([installPackages(), ensurePrograms(needs)])
   // This comes second, because ntfy is kept in node_modules, which installing the packages empties.
   for (const program of command.optional ?? []) await tryToInstallProgram(program)
 
