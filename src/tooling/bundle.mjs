@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs'
-import { rename, rm } from 'node:fs/promises'
-import { join, relative } from 'node:path'
+import { rename, rm, writeFile } from 'node:fs/promises'
+import { dirname, join, relative } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { root } from './children.mjs'
 
 const built = join(root, 'dist')
@@ -8,6 +9,8 @@ const bundleFolder = join(built, 'bundle')
 
 /** These have native code, or are loaded in a thread of their own. */
 const external = /^(?:@resvg\/resvg-js|echarts|msgpackr-extract|zlib-sync|bufferutil|utf-8-validate)/
+const emptyEngine = 'export class ProxmoxEngine {}; export default ProxmoxEngine'
+const loader = join(built, 'src/app/load-bundled.js')
 const folderImporter = /\/dist\/src\/app\/import-folder\.js$/
 
 /** @type {(folder: string) => string[]} */
@@ -21,7 +24,7 @@ export const scriptsBelow = (folder) =>
  * @returns {Promise<void>}
  */
 export async function ensureBundle() {
-  if (!existsSync(bundleFolder)) await writeBundle(bundleFolder, ['src/cli.js', 'src/app/cli/program.js'])
+  if (!existsSync(bundleFolder)) await writeBundle(bundleFolder, ['src/cli.js'])
 }
 
 /** @type {() => Promise<void>} */
@@ -30,7 +33,7 @@ export const removeBundle = () => rm(bundleFolder, { recursive: true, force: tru
 /**
  * Merges programs of dist/ into few files, which are split where a program imports something only when it needs it.
  * @param {string} folder directly below dist/
- * @param {string[]} programs
+ * @param {string[]} programs without a top-level `await`, which CommonJS lacks
  * @returns {Promise<void>}
  */
 export async function writeBundle(folder, programs) {
@@ -44,22 +47,42 @@ export async function writeBundle(folder, programs) {
     external: [external],
     plugins: [
       { name: 'list-folders', load: { filter: { id: folderImporter }, handler: writeFolderImporter } },
+      // Quorum gives proxmox-api its own engine. The unused one would load a second copy of undici.
+      { name: 'drop-engine', load: { filter: { id: /\/ProxmoxEngine\.js$/ }, handler: () => emptyEngine } },
+      // The loader wraps each file in a function, where `#!` is a syntax error.
+      { name: 'drop-hashbang', renderChunk: (code) => (code.startsWith('#!') ? `//${code}` : null) },
       { name: 'keep-location', transform: { filter: { code: 'import.meta.url' }, handler: keepLocation } },
     ],
   })
   const unfinished = `${folder}.${process.pid}`
-  await bundle.write({
+  const { output } = await bundle.write({
     dir: unfinished,
+    // Only CommonJS can have a code cache, and cached code cannot call `import()`: see src/app/load-bundled.ts.
+    format: 'cjs',
+    dynamicImportInCjs: false,
+    strict: true,
     // V8 keeps each source in memory, and one character beyond Latin-1 doubles its size. Those in `String.raw` stay as they are.
     charset: 'ascii',
     comments: { legal: true, annotation: false, jsdoc: false },
-    entryFileNames: '[name].js',
+    entryFileNames: '[name].cjs',
     // As deep as the files of src/app, which look for the executable from where they are.
-    chunkFileNames: 'src/app/[name]-[hash].js',
+    chunkFileNames: 'src/app/[name]-[hash].cjs',
   })
   await bundle.close()
+
+  const { writeCodeCache } = await import(pathToFileURL(loader).href)
+  for (const { fileName } of output) writeCodeCache(join(unfinished, fileName))
+  for (const program of programs) await writeLauncher(join(unfinished, program))
+
   // Another run may have been faster.
   await rename(unfinished, folder).catch(() => rm(unfinished, { recursive: true, force: true }))
+}
+
+/** Writes the NAME.js that Node starts, which runs the NAME.cjs beside it. */
+function writeLauncher(file) {
+  const source = `import { loadBundled } from '${relative(dirname(file), loader)}'
+export default loadBundled(import.meta.filename.replace(/js$/, 'cjs'))`
+  return writeFile(file, source)
 }
 
 /**

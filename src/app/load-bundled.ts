@@ -1,0 +1,42 @@
+/**
+ * Runs the files of dist/bundle with V8's code cache, because parsing them would take a fifth of each start.
+ *
+ * Node 20 has no such cache for its own loaders. So the bundle is CommonJS, and this file stands in for `require` between
+ * its files. src/tooling/bundle.mjs writes the caches when it builds the bundle; nothing is written at run time.
+ */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { basename, dirname, join } from 'node:path'
+import { Script } from 'node:vm'
+
+const modules = new Map<string, { exports: unknown }>()
+
+/** Runs a file once, and returns its exports. */
+export function loadBundled(file: string): unknown {
+  const loaded = modules.get(file)
+  if (loaded) return loaded.exports
+
+  // Stored before the file runs, because two files can require each other.
+  const module = { exports: {} }
+  modules.set(file, module)
+
+  const folder = dirname(file)
+  const requirePackage = createRequire(file)
+  const require = (name: string) => (/^\..*\.cjs$/.test(name) ? loadBundled(join(folder, name)) : requirePackage(name))
+  compile(file).runInThisContext()(module.exports, Object.assign(require, requirePackage), module, file, folder)
+  return module.exports
+}
+
+/** @public */
+export const writeCodeCache = (file: string): void =>
+  writeFileSync(getCachePath(file), compile(file).createCachedData())
+
+function compile(file: string): Script {
+  const source = `(function (exports, require, module, __filename, __dirname) {${readFileSync(file, 'utf8')}\n})`
+  const cachedData = existsSync(getCachePath(file)) ? readFileSync(getCachePath(file)) : undefined
+  // The cache stores this name for stack traces. A whole path would be that of the machine that built the package.
+  return new Script(source, { filename: basename(file), cachedData })
+}
+
+/** A cache fits only the Node that wrote it. Any other finds none, and parses the source. */
+const getCachePath = (file: string): string => `${file}.${process.version}-${process.platform}-${process.arch}.cache`
