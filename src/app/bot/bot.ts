@@ -86,6 +86,9 @@ interface BotOptions {
   lessons?: Host['lessons']
 }
 
+/** Indexing the phrases blocks the process for 0.3 s. An exact command needs no index, so those that are waiting go first. */
+const warmUpAfterMs = 1000
+
 export async function startBot(options: BotOptions): Promise<Running> {
   const { config, environment, key, classKeys, tempo = 1, lab = false } = options
   // What was started last is closed first.
@@ -184,7 +187,6 @@ export async function startBot(options: BotOptions): Promise<Running> {
     click: (clicked: Click) =>
       clicked.soloFrom === undefined ? people.click(clicked) : notifyOfWaitEnd(clicked, services),
   }
-  warmUpResolver(services.catalogue)
   const inboxWorker = startInbox({ ...queues, recordCrypto, audit: runtime.audit.log.append, dispatch, log })
   const membershipWorker = answerMembership({ ...runtime, redis: queueRedis, membership, now: Date.now })
   closers.push(
@@ -239,6 +241,9 @@ export async function startBot(options: BotOptions): Promise<Running> {
 
   const installListener = await openInstallListener(runtime)
   if (installListener) closers.push(installListener.close)
+
+  const warmUp = setTimeout(warmUpResolver, warmUpAfterMs, services.catalogue)
+  closers.push(() => clearTimeout(warmUp))
 
   const running: Running = {
     ...http.urls,

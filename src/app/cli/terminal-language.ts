@@ -5,4 +5,5 @@ import { type Language, pickLanguage } from '../../core/language.ts'
 export const languageOption = () =>
   new Option('--language <language>', 'en or es')
     .argParser((text): Language => pickLanguage(text) ?? 'en')
-    .default(pickLanguage(Intl.DateTimeFormat().resolvedOptions().locale) ?? 'en', 'the language of the shell')
+    // Every class of Intl knows the locale, and DateTimeFormat takes much longer to load.
+    .default(pickLanguage(Intl.Collator().resolvedOptions().locale) ?? 'en', 'the language of the shell')

@@ -1,5 +1,5 @@
 /**
- * Prepares the resolver while the bot starts, so that nobody's first sentence waits for it.
+ * Prepares the resolver just after the bot's start, so that the first sentence need not wait for it.
  *
  * The first line of a process builds the index of phrases, and runs code that is not compiled yet. Workers never read a sentence,
  * so they do not call this.
