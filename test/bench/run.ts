@@ -20,6 +20,7 @@ const parts: Record<string, () => Promise<Part>> = {
   'slow-reads': () => import('./slow-reads.ts'),
   resolver: () => import('./resolver.ts'),
   start: () => import('./start.ts'),
+  'fresh-clone': () => import('./fresh-clone.ts'),
   classroom: () => import('./classroom.ts'),
   pager: () => import('./pager.ts'),
   'ceph-watch': () => import('./ceph-watch.ts'),

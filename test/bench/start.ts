@@ -1,37 +1,51 @@
-import { execFile } from 'node:child_process'
+import { type ChildProcess, execFile } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { startSim } from '../../src/simulator/sim.ts'
-import { startDiscord } from '../stand-ins/discord/index.ts'
-import { startSlack } from '../stand-ins/slack/index.ts'
+import { Chat } from '../fixtures/web-chat.ts'
+import { type DiscordStandIn, startDiscord } from '../stand-ins/discord/index.ts'
+import { type SlackStandIn, startSlack } from '../stand-ins/slack/index.ts'
 import type { StartOrders } from './bare-start.ts'
+import { ChatStream } from './chat-stream.ts'
 import { type Figure, median, round } from './figures.ts'
-import { type BenchInstallation, cli, ended, lineWith, told } from './installation.ts'
+import { type BenchInstallation, baselineCli, cli, ended, lineWith, told } from './installation.ts'
 import { findStartLibraries } from './start-libraries.ts'
 
 const runCount = 5
 const idleMs = 20_000
 const targetTimesFloor = 1.5
 const targetMb = 220
+const luis = { user: 'luis', channel: 'ops' }
+/** The simulator's template, which `vm list` shows. */
+const listedGuest = /(?<!\d)9000(?!\d)/
 
 /**
  * How long `quorum start` takes with each chat beside its floor, and the memory of all its processes when nothing
- * happens. The figures are medians. Unlike the floor, Quorum also compiles its code, checks the configuration, indexes
- * the phrases, connects the chat and begins to watch.
+ * happens. The figures are medians. Unlike the floor, Quorum also loads its own code, checks the configuration,
+ * connects the chat and begins to watch. With `BENCH_BASELINE=FOLDER`, that checkout starts in turn.
  */
 export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const sim = await startSim({ port: 0 })
-  const slack = await startSlack({ users: [], channels: [] })
-  const discord = await startDiscord({ users: [], channels: [] })
+  const people = { users: [{ name: luis.user }], channels: [{ name: luis.channel }] }
+  const slack = await startSlack(people)
+  const discord = await startDiscord(people)
   for (const server of [sim, slack, discord]) bench.defer(() => server.close())
   const anyPort = { listen: '127.0.0.1:0' }
   const chats = {
-    web: anyPort,
+    web: { ...anyPort, signIn: 'none' },
     slack: { botToken: slack.botToken, appToken: slack.appToken, apiUrl: slack.apiUrl },
     discord: { token: discord.token, guilds: [discord.guildId], apiUrl: discord.apiUrl },
   }
+  const roles = [{ role: 'viewer', who: ['web:luis', `slack:${slack.users.luis}`, `discord:${discord.users.luis}`] }]
+  const listVms: Record<string, (webUrl: string) => Promise<unknown>> = {
+    web: listVmsInWeb,
+    slack: () => listVmsIn(slack, () => slack.slash('/pve', 'vm list', luis)),
+    discord: () => listVmsIn(discord, () => discord.slash('vm list', {}, luis)),
+  }
+  const answerMs: Record<string, number> = {}
+  const baselineMs: Record<string, Start> = {}
   const startMs: Record<string, number> = {}
   const floorMs: Record<string, number> = {}
   const timesFloor: Record<string, number> = {}
@@ -44,21 +58,26 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
     await writeFile(join(folder, 'ca.pem'), sim.ca)
     await writeFile(
       env.QUORUM_CONFIG,
-      JSON.stringify({ clusters, chat: { [name]: chat }, http: { ...anyPort, monitoring: anyPort } }),
+      JSON.stringify({ clusters, roles, chat: { [name]: chat }, http: { ...anyPort, monitoring: anyPort } }),
     )
     libraries[name] = await findStartLibraries(bench, env)
     const floorOrders = { folder: await bench.folder(), libraries: libraries[name] }
 
-    // The two take turns, so that other load on the machine slows both.
-    const timesMs: number[] = []
+    // They take turns, so that other load on the machine slows all.
+    const starts: Start[] = []
+    const baselineStarts: Start[] = []
     const floorTimesMs: number[] = []
     for (let run = 1; run <= runCount; run++) {
       floorTimesMs.push(await timeFloorMs(bench, floorOrders))
 
-      const startedAt = performance.now()
-      const quorum = bench.spawn([cli, 'start'], env)
-      await lineWith(quorum, 'Quorum is ready')
-      timesMs.push(performance.now() - startedAt)
+      if (baselineCli) {
+        const baseline = await timeStart(() => bench.spawn([baselineCli!, 'start'], env), listVms[name]!)
+        baselineStarts.push(baseline)
+        await ended(baseline.quorum)
+      }
+
+      const { quorum, ...start } = await timeStart(() => bench.spawn([cli, 'start'], env), listVms[name]!)
+      starts.push(start)
       if (run === runCount) {
         await delay(idleMs)
         idleMb[name] = round((await residentBytes(quorum.pid!)) / 1e6)
@@ -66,10 +85,14 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       await ended(quorum)
     }
 
-    startMs[name] = median(timesMs)
+    startMs[name] = medians(starts).ready
+    answerMs[name] = medians(starts).answered
+    if (baselineCli) baselineMs[name] = medians(baselineStarts)
     floorMs[name] = median(floorTimesMs)
     timesFloor[name] = round(startMs[name] / floorMs[name])
-    bench.say(`${name}: ready after ${startMs[name]} ms, floor ${floorMs[name]} ms, ${idleMb[name]} MB`)
+    bench.say(
+      `${name}: ready after ${startMs[name]} ms, answer after ${answerMs[name]} ms, floor ${floorMs[name]} ms, ${idleMb[name]} MB`,
+    )
   }
   return [
     {
@@ -81,7 +104,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       floor: floorMs,
       target: `at most ${targetTimesFloor} × a process that only imports the same libraries and starts Redis`,
       holds: Math.max(...Object.values(timesFloor)) <= targetTimesFloor,
-      details: { timesFloor, libraries },
+      details: { timesFloor, firstAnswerMs: answerMs, baselineMs, libraries },
     },
     {
       name: 'idle-memory',
@@ -93,6 +116,46 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       holds: Math.max(...Object.values(idleMb)) < targetMb,
     },
   ]
+}
+
+/** Milliseconds from the spawn until "ready", and until the answer to a `vm list` that is sent at that moment. */
+interface Start {
+  ready: number
+  answered: number
+}
+
+const medians = (starts: Start[]): Start => ({
+  ready: median(starts.map(({ ready }) => ready)),
+  answered: median(starts.map(({ answered }) => answered)),
+})
+
+async function timeStart(spawn: () => ChildProcess, listVms: (webUrl: string) => Promise<unknown>) {
+  const startedAt = performance.now()
+  const quorum = spawn()
+  let output = ''
+  quorum.stdout?.on('data', (chunk) => {
+    output += chunk
+  })
+  await lineWith(quorum, 'Quorum is ready')
+  const ready = performance.now() - startedAt
+
+  await listVms(/Web chat: (\S+)/.exec(output)?.[1] ?? '')
+  return { quorum, ready, answered: performance.now() - startedAt }
+}
+
+async function listVmsInWeb(url: string): Promise<void> {
+  // A new channel has no answer of an earlier run.
+  const channel = `run-${Date.now()}`
+  const stream = await ChatStream.open(url, channel)
+  await new Chat(url).say(luis.user, '/pve vm list', channel)
+  await stream.next(({ message }) => listedGuest.test(JSON.stringify(message)), 40_000).finally(() => stream.close())
+}
+
+async function listVmsIn(chat: SlackStandIn | DiscordStandIn, send: () => Promise<unknown>): Promise<void> {
+  const countLists = () => chat.messages(luis.channel).filter((one) => listedGuest.test(JSON.stringify(one))).length
+  const countBefore = countLists()
+  await send()
+  await chat.until(() => countLists() > countBefore)
 }
 
 async function timeFloorMs(bench: BenchInstallation, orders: StartOrders): Promise<number> {
