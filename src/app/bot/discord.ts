@@ -70,10 +70,9 @@ export async function openDiscord(
   let discord: DiscordConnection | undefined
   let unregisteredServers: string[] = []
 
-  const keepRegistering = async (connection: DiscordConnection, onFirstTry: () => void): Promise<void> => {
+  const keepRegistering = async (connection: DiscordConnection): Promise<void> => {
     for (let waitMs = minRetryDelayMs; !closing.signal.aborted; waitMs = Math.min(waitMs * 2, maxRetryDelayMs)) {
       unregisteredServers = (await connection.register()).failed
-      onFirstTry()
       if (unregisteredServers.length === 0) return
       await pause(waitMs, closing.signal)
     }
@@ -86,8 +85,10 @@ export async function openDiscord(
         if (closing.signal.aborted) return discord.close()
 
         parts.deliver(withUndeliveredReports(discord.sender(createCardStyleGetter(config, lab)), runtime))
-        // Registration comes second, since Discord can refuse or delay it for hours and alerts must not wait.
-        return await keepRegistering(discord, onFirstTry)
+        // Discord can refuse or delay a registration for hours, and meanwhile offers the commands of the last one.
+        // So neither the start, nor an answer, nor an alert waits for it.
+        onFirstTry()
+        return await keepRegistering(discord)
       } catch (error) {
         onFirstTry()
         runtime.log.error({ error: (error as Error).message, againInMs: waitMs }, 'no connection to Discord')

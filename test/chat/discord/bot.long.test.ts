@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 
@@ -115,7 +115,9 @@ test('a Discord that is away when the bot starts keeps nothing else from working
 test('a new team of one has the short picker, and types the name of a mentioned person into a modal', async () => {
   const roles = [{ role: 'admin', who: [`discord:${discord.users.ana}`] }]
   const chat = { discord: { ...settings().chat.discord, commands: 'daily' } }
+  const writesBefore = discord.calls('bulk_set_application_commands').length
   const bot = await installation.bot('alone', { chat, roles, approvals: { solo: 'name' } })
+  await discord.until(() => discord.calls('bulk_set_application_commands').length > writesBefore)
   await expect(discord.slash('team list', {}, { user: 'ana', channel: 'ops' })).rejects.toThrow(/list/)
 
   const line = `team add <@${discord.users.eva}> operator`
@@ -126,5 +128,21 @@ test('a new team of one has the short picker, and types the name of a mentioned 
   await discord.submitModal({ user: 'ana', values: { targetName: 'eva' } })
   await discord.until(() => textOf(card).includes('escribiendo el nombre; nadie'))
   expect(discord.violations).toEqual([])
+  await bot.close()
+})
+
+test('a registration that Discord does not answer holds up no command', async () => {
+  const silent = await startDiscord({ users: [{ name: 'eva' }], channels: [{ name: 'ops' }] })
+  onTestFinished(() => silent.close())
+  // The server's own commands are registered first, and those for direct messages never.
+  silent.hang('bulk_set_application_commands', 100)
+  const bot = await installation.bot('silent', {
+    chat: { discord: { token: silent.token, guilds: [silent.guildId], apiUrl: silent.apiUrl } },
+    roles: [{ role: 'viewer', who: [`discord:${silent.users.eva}`] }],
+  })
+  await silent.until(() => silent.calls('bulk_set_application_commands').length > 0)
+
+  await silent.slash('vm list', {}, { user: 'eva', channel: 'ops' })
+  await silent.until(() => silent.messages('ops').some((message) => textOf(message).includes('VMID')))
   await bot.close()
 })

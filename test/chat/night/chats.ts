@@ -116,7 +116,8 @@ export async function openDiscord(): Promise<Chat> {
     )
   }
 
-  function slash(user: string, line: string, channel: string): Promise<unknown> {
+  async function slash(user: string, line: string, channel: string): Promise<unknown> {
+    await discord.until(() => isRegistered('pve'))
     const exact = tryReadLine(line, catalogue)
     // A new installation registers only the daily commands.
     if (!exact || !isRegistered(exact.entry.path)) return discord.slash('pve', { line }, { user, channel })

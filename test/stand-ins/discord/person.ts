@@ -1,3 +1,4 @@
+import { until } from '../../until.ts'
 import { type Fields, fields, list, string } from '../slack/fields.ts'
 import { Interaction } from './answer-rules.ts'
 import { buttonsIn, Component, flat } from './components.ts'
@@ -101,11 +102,18 @@ export function createPerson({ guild, interactions, newId, registered, dispatch 
     })
   }
 
+  /** A new bot registers its commands just after its start, and a person can pick none before. */
+  const waitForCommands = (at: Place) => until(() => offeredAt(at).length > 0, 'commands in the picker')
+
   return {
     redeliver: ({ payload }) => dispatch(payload),
     modal: (user) => interactions.modals.get(guild.user(user).id),
-    slash: async (path, values, at) => send(Interaction.command, at, commandData(offeredAt(at), path, values)),
+    async slash(path, values, at) {
+      if (offeredAt(at).length === 0) await waitForCommands(at)
+      return send(Interaction.command, at, commandData(offeredAt(at), path, values))
+    },
     async autocomplete(path, values, focused, at) {
+      if (offeredAt(at).length === 0) await waitForCommands(at)
       const delivery = await send(Interaction.autocomplete, at, commandData(offeredAt(at), path, values, focused))
       const { choices } = fields(fields(delivery.response).data)
       return { ...delivery, choices: list(choices) as { name: string; value: string | number }[] }

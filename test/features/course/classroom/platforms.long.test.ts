@@ -68,7 +68,10 @@ test('Discord: a lesson in direct messages, while the channel stays real', async
   ]
   const card = (text: RegExp, channel = 'dm-eva') =>
     until(() => discord.messages(channel).find((one) => text.test(textOf(one))), String(text))
-  expect(discord.commands().find(({ name, guild_id }) => name === 'learn' && !guild_id)?.contexts).toEqual([1])
+  const learn = await discord.until(() =>
+    discord.commands().find(({ name, guild_id }) => name === 'learn' && !guild_id),
+  )
+  expect(learn.contexts).toEqual([1])
   await discord.slash('learn start', {}, inChannel)
   await discord.until(() => discord.calls('create_dm').some(({ outcome }) => outcome === 'ok'))
   const lesson = await card(/Why converge/)
