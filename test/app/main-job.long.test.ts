@@ -8,6 +8,7 @@ import type { SimNode } from '../../src/simulator/model/model.ts'
 import { publishUpdates, runningKernel } from '../../src/simulator/model/packages.ts'
 import { pasteLine } from '../../src/simulator/system/paste.ts'
 import { Channel } from '../cluster/guests/installation.ts'
+import { visibleText } from '../fixtures/card-text.ts'
 import { installOnLoneHost } from '../fixtures/lone-host.ts'
 import { addThesisStorages } from '../fixtures/thesis-site.ts'
 import { inWholeRun } from '../sample.ts'
@@ -85,7 +86,7 @@ test.concurrent.for(['8.4', ...inWholeRun('9.2')] as const)(
     await succeed('node update')
     for (const [i, node] of cluster.nodes.entries()) expect(runningKernel(cluster, node)).not.toBe(kernelsBefore[i])
     expect(['db1', 'web1', 'files'].map(nodeRunning)).toEqual(['pve3', 'pve3', 'pve1'])
-    expect(JSON.stringify(await channel.type('ceph status'))).not.toContain('noout')
+    expect(visibleText(await channel.type('ceph status'))).not.toContain('noout')
 
     // A drill.
     await succeedWithHelp(

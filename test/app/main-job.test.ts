@@ -1,6 +1,7 @@
 import { test } from 'vitest'
 import { stateIcons } from '../../src/core/message.ts'
 import { Channel } from '../cluster/guests/installation.ts'
+import { visibleText } from '../fixtures/card-text.ts'
 import { Chat } from '../fixtures/web-chat.ts'
 import { expectMainJobDone, type Platform } from './main-job-story.ts'
 
@@ -13,7 +14,7 @@ async function openWebChat(): Promise<Platform> {
       return {
         async type(line) {
           const card = await channel.type(line)
-          return `${stateIcons[card.state]} ${card.title} ${JSON.stringify(card)}`
+          return `${stateIcons[card.state]} ${visibleText(card)}`
         },
       }
     },

@@ -8,6 +8,7 @@ import type { Message } from '../../src/core/message.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
 import { guestsOf } from '../cluster/guests/installation.ts'
+import { visibleText } from '../fixtures/card-text.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import type { Listed } from '../fixtures/web-chat.ts'
 import { isWholeRun } from '../sample.ts'
@@ -94,7 +95,7 @@ async function startSite({ onTestFinished, signal }: TestContext, options: SimOp
     answerTo,
     carryOut,
     findGuest: (name: string) => guestsOf(installation).find((guest) => guest.name === name),
-    waitForAlert: (text: RegExp) => waitForCard('general', ({ message }) => text.test(JSON.stringify(message))),
+    waitForAlert: (text: RegExp) => waitForCard('general', ({ message }) => text.test(visibleText(message))),
     listAlerts: async () => (await chat.messages()).map(({ message }) => message.title),
     readReadiness: async () => (await fetch(`${chat.http}/readyz`)).status,
   }
@@ -143,7 +144,7 @@ describe.concurrent('on a slow cluster', () => {
 
     site.cluster.answerDelayMs = slowMs
     const first = await site.type('impact pve1')
-    const isWaitingCard = (card: Message) => /Waiting for Proxmox/.test(JSON.stringify(card))
+    const isWaitingCard = (card: Message) => /Waiting for Proxmox/.test(visibleText(card))
     expect(await first.waitUntil((card) => isWaitingCard(card) || !isAtWork(card))).toSatisfy(isWaitingCard)
     expect(quickVerdicts).toContainEqual(toVerdict(await first.waitUntil((card) => !isAtWork(card))))
 

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { cutNetwork, cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
+import { visibleText } from '../fixtures/card-text.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 test('"what is down" names the nodes and guests, and calls unknown what cannot be reached', async () => {
@@ -25,8 +26,7 @@ test('"what is down" names the nodes and guests, and calls unknown what cannot b
     ],
   })
   for (const line of ['why pve2', 'why mail', 'node status pve2', 'node list', 'node check', 'node wake pve2']) {
-    const { title, text, fields, actions, table, error } = await harness.say(line, 'admin')
-    const shown = JSON.stringify([title, text, fields, actions, table, error])
+    const shown = visibleText(await harness.say(line, 'admin'))
     expect(shown, line).toContain('on, but cut off')
     expect(shown, line).not.toMatch(/power (it )?on|power cut|power button/i)
   }
@@ -53,6 +53,6 @@ test('"what is down" names the nodes and guests, and calls unknown what cannot b
   expect((await harness.say('caídos', 'viewer', 'es')).title).toMatch(/^1 de 3 nodos sin respuesta/)
   const why = await harness.say('why pve2', 'viewer')
   expect(why.text).toBe('mail is down or unreachable: its state is unknown.')
-  expect(JSON.stringify(why.fields)).toContain('check its network cable')
+  expect(visibleText(why)).toContain('check its network cable')
   expect((await harness.say('why mail', 'viewer')).title).toBe('VM 101 (mail): state unknown')
 })

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { chooseNode } from '../../src/cluster/guests/create/choose-node.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import type { GuestConfig } from '../../src/simulator/model/guests.ts'
+import { visibleText } from '../fixtures/card-text.ts'
 import { done, runJob } from './fixtures/ha-harness.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
@@ -320,7 +321,7 @@ describe('vm create preset', () => {
     expect(line).toMatch(/virtio-win\.iso storage:local$/)
     delete nas.nodes
     const small = await harness.say('vm create win preset:windows-11 memory:2G --explain')
-    expect(JSON.stringify(small.fields)).toContain('Windows 11 cannot be installed with less than 2 cores, 4 GiB')
+    expect(visibleText(small)).toContain('Windows 11 cannot be installed with less than 2 cores, 4 GiB')
   })
 })
 

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { visibleText } from '../fixtures/card-text.ts'
 import { done, openHaHarness, warningsOf } from './fixtures/ha-harness.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
@@ -58,7 +59,7 @@ describe.each(['7.2', '8.4', '9.2'] as const)('HA groups on Proxmox VE %s', (pve
     expect((await listed())[0]).toEqual(['data', 'pve3', 'no', 'no', 'none'])
     await done(harness, 'ha add db group:data')
     await done(harness, 'ha set db group:none')
-    expect(JSON.stringify(await done(harness, 'ha group delete data'))).not.toMatch(/confirmed/i)
+    expect(visibleText(await done(harness, 'ha group delete data'))).not.toMatch(/confirmed/i)
     expect((await listed()).map(([name]) => name)).toEqual(['shop'])
   })
 
@@ -68,7 +69,7 @@ describe.each(['7.2', '8.4', '9.2'] as const)('HA groups on Proxmox VE %s', (pve
       expect(card.state).toBe('waiting')
       expect(warningsOf(card).join()).toContain('in use by web (vm:100)')
     }
-    expect(JSON.stringify(await done(harness, 'ha group delete shop'))).toMatch(/confirmed/i)
+    expect(visibleText(await done(harness, 'ha group delete shop'))).toMatch(/confirmed/i)
     expect(await listed()).toEqual([])
     expect(await harness.proxmox.haResources()).toHaveLength(2)
   })
@@ -77,7 +78,7 @@ describe.each(['7.2', '8.4', '9.2'] as const)('HA groups on Proxmox VE %s', (pve
 test('a group that the upgrade to 9 has renamed keeps its name and its nofailback', async () => {
   const harness = await CommandHarness.open({ scenario: 'odd' })
   onTestFinished(() => harness.close())
-  const card = JSON.stringify(await harness.say('ha add replicated-no-ha group:licensed --explain'))
+  const card = visibleText(await harness.say('ha add replicated-no-ha group:licensed --explain'))
   expect(card).toContain('--failback 0')
   expect(card).toContain('ha-group-licensed --resources vm:301,vm:360')
 })

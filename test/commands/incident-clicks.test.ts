@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { arrangeTable } from '../../src/core/table.ts'
+import { visibleText } from '../fixtures/card-text.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 let harness: CommandHarness
@@ -21,7 +22,7 @@ test('Resolve on a failure that goes on asks first, and says what it means', asy
   harness.incidents.begin('i-broken1', { kind: 'node.lost', node: 'pve1' })
   const reply = await press('i-broken1', 'resolve')
   expect(reply).toMatchObject({ state: 'waiting', actions: [{ id: 'confirm' }, { id: 'cancel' }] })
-  expect(JSON.stringify(reply)).toContain('nobody is alerted about it any more')
+  expect(visibleText(reply!)).toContain('nobody is alerted about it any more')
   expect(await stateOf('i-broken1')).toBe('open')
   const question = [...harness.outbox.cards.values()].find(({ message }) => message === reply)!
   await harness.click(question.key, 'confirm')
@@ -105,7 +106,7 @@ test.each([
   ['certificate-refused', 'fingerprint'],
 ])('the advice for %s is not about the network', async (cause, advice) => {
   harness.incidents.begin('i-refused', { kind: 'cluster.unseen', cause })
-  const card = JSON.stringify(await harness.say('incident show i-refused'))
+  const card = visibleText(await harness.say('incident show i-refused'))
   expect(card).toContain(advice)
   expect(card).not.toContain('network')
 })

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { cutPower, powerOn } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { secondsUntilUpdate } from '../../src/simulator/model/stats.ts'
 import { callNode } from '../features/incidents/direct-client.ts'
+import { visibleText } from '../fixtures/card-text.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 let harness: CommandHarness
@@ -34,7 +35,7 @@ async function power(vmid: number, action: 'start' | 'stop'): Promise<void> {
   await harness.ended(upid)
 }
 
-const cardOf = async (line: string): Promise<string> => JSON.stringify(await harness.say(line, 'admin'))
+const cardOf = async (line: string): Promise<string> => visibleText(await harness.say(line, 'admin'))
 
 test('a guest that has just started is listed as running', async () => {
   await power(100, 'start')

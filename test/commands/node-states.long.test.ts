@@ -3,6 +3,7 @@ import { forPeople } from '../../src/core/message.ts'
 import { Reply } from '../../src/simulator/base/reply.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { fieldOf } from '../cluster/guests/installation.ts'
+import { visibleText } from '../fixtures/card-text.ts'
 import { sample } from '../sample.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
@@ -118,7 +119,7 @@ test('new guests use a bridge that their node has', async () => {
       : carryOut()
   onTestFinished(() => void delete cluster.intercept)
   for (const line of ['vm create new1', 'vm create new1 image:debian-13', 'ct create new1']) {
-    expect(JSON.stringify(await say(`${line} --explain`)), line).toContain('bridge=vmbr1')
+    expect(visibleText(await say(`${line} --explain`)), line).toContain('bridge=vmbr1')
   }
   expect((await say('vm create new1 template:9000')).error?.says).toContain('vmbr1')
 })
@@ -128,7 +129,7 @@ test('new guests avoid a drained node, unless it is named', async () => {
   await harness.drains.save('main', { node: 'pve3', drainedAtMs: 0, guests: [] })
   for (const line of ['vm create new1', 'ct create new1', 'vm clone ha1 new1']) {
     expect(fieldOf(await say(`${line} --explain`), 'Node'), line).toBe('pve2')
-    expect(JSON.stringify(await say(`${line} node:pve3 --explain`)), line).toContain('node undrain pve3')
+    expect(visibleText(await say(`${line} node:pve3 --explain`)), line).toContain('node undrain pve3')
   }
 })
 
@@ -173,7 +174,7 @@ describe('five minutes after a node went off', () => {
 
   test('answers name what could not be read', async () => {
     expect((await say('storage show NASAccess')).text).toContain('pve3: VM 103')
-    expect(JSON.stringify(await say('task list'))).toContain('The tasks of pve3 are unknown')
+    expect(visibleText(await say('task list'))).toContain('The tasks of pve3 are unknown')
     expect(JSON.stringify(await say('blueprint export'))).toContain('does not answer: VM 103')
   })
 

@@ -2,6 +2,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { replan } from '../../src/orders/replan.ts'
 import { Reply } from '../../src/simulator/base/reply.ts'
+import { visibleText } from '../fixtures/card-text.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 const GiB = 1024 ** 3
@@ -11,7 +12,7 @@ let harness: CommandHarness
 async function say(line: string, language = 'en') {
   harness.forgetLanguages()
   const card = await harness.say(line, 'admin', language)
-  return { ...card, all: JSON.stringify(card) }
+  return { ...card, all: visibleText(card) }
 }
 
 beforeAll(async () => {

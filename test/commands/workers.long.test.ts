@@ -4,6 +4,7 @@ import type { Message } from '../../src/core/message.ts'
 import { connect } from '../../src/engine/store/redis.ts'
 import { IncidentStore } from '../../src/features/incidents/incident-store.ts'
 import { makeResolvedIncident } from '../features/incidents/failback-incident.ts'
+import { visibleText } from '../fixtures/card-text.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import type { Chat } from '../fixtures/web-chat.ts'
 
@@ -190,7 +191,7 @@ test('a failback that is cancelled begins no further migration, and the next one
   const cancelled = await ended
   clock.setSpeed(20)
 
-  expect(JSON.stringify(cancelled)).toContain('Not back: first, second')
+  expect(visibleText(cancelled)).toContain('Not back: first, second')
   expect(await guestNamed('second')).toMatchObject({ node: 'pve1' })
   expect(await done('ha failback pve3')).toMatchObject({ state: 'ok', title: 'Moved back: 2 of 2 guests' })
   expect(await guestNamed('second')).toMatchObject({ node: 'pve3', status: 'running' })

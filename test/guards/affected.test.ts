@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { fieldOf } from '../commands/fixtures/ha-harness.ts'
 import { addSoundContainer, addSoundVm, configOf, linesOf } from '../features/health/healthy-cluster.ts'
 import { open } from '../features/health/open-health.ts'
+import { visibleText } from '../fixtures/card-text.ts'
 
 const onBridge = (bridge: string) => ({ net0: `virtio,bridge=${bridge}` })
 
@@ -72,7 +73,7 @@ describe('a bridge that the node does not list', () => {
     configOf(sim).access.acl.push({ path: '/sdn', type: 'token', ugid, roleid: 'PVEVMUser', propagate: true })
 
     expect(linesOf(await health('health bridges'))).toEqual([expect.stringContaining('SDN.Audit')])
-    expect(JSON.stringify(await harness.say('why 100'))).not.toContain('is missing')
+    expect(visibleText(await harness.say('why 100'))).not.toContain('is missing')
   })
 })
 

@@ -1,6 +1,7 @@
 /** A plan that deletes data names all of it, or says what it could not read. */
 import { expect, test } from 'vitest'
 import { fail } from '../../src/simulator/base/fault.ts'
+import { visibleText } from '../fixtures/card-text.ts'
 import { approve, openSite, runJob } from './guard-case.ts'
 
 test('deleting a guest keeps a disk that only has its VMID in the name', async () => {
@@ -19,11 +20,11 @@ test('a plan that prunes backups says so if it could not list them', async () =>
   const { harness, cluster } = await openSite('cluster')
   const line = 'backup schedule web 02:30 storage:NASAccess keep:3'
   const warning = 'Some backups on NASAccess could not be checked'
-  expect(JSON.stringify(await harness.say(line, 'admin'))).not.toContain(warning)
+  expect(visibleText(await harness.say(line, 'admin'))).not.toContain(warning)
 
   cluster.intercept = ({ path }, carryOut) => {
     if (path.endsWith('/content')) throw fail("storage 'NASAccess' is not online")
     return carryOut()
   }
-  expect(JSON.stringify(await harness.say(line, 'admin'))).toContain(warning)
+  expect(visibleText(await harness.say(line, 'admin'))).toContain(warning)
 })

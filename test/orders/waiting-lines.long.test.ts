@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { RedisPendingOrders } from '../../src/engine/jobs/pending-orders.ts'
 import { Runs } from '../../src/engine/jobs/runs.ts'
+import { visibleText } from '../fixtures/card-text.ts'
 import { until } from '../fixtures/test-installation.ts'
 import { gate } from '../fixtures/test-redis.ts'
 import {
@@ -165,7 +166,7 @@ describe('a pasted block', () => {
   test('runs in order, its reads too, and each question is asked on the plan of its moment', async () => {
     const [, , show, stop] = await paste([create('b1'), 'vm start b1', 'vm show b1', 'vm stop b1'])
     await withWorker(async () => expect((await cardIn(stop!, 'waiting')).title).toBe('Stop VM 102 (b1)'))
-    expect(JSON.stringify(await cardIn(show!, 'ok', 'info'))).toContain('running')
+    expect(visibleText(await cardIn(show!, 'ok', 'info'))).toContain('running')
   })
 })
 

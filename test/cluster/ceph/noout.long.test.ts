@@ -6,6 +6,7 @@ import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-p
 import { addVm } from '../../commands/fixtures/example-cluster.ts'
 import { fieldOf } from '../../commands/fixtures/ha-harness.ts'
 import { cancelAtOnce, writerOf } from '../../features/updates/cluster.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { ProofInstallation } from '../../proof/proof-installation.ts'
 import { Caller } from '../../simulator/calls.ts'
 import { until } from '../../until.ts'
@@ -68,7 +69,7 @@ test('a reboot that is cancelled while the node goes down is followed until the 
   await cancelling
 
   expect(message.title).toBe('Node pve2: rebooted, 3 of 3 votes present')
-  expect(JSON.stringify(message)).toContain('could no longer be stopped')
+  expect(visibleText(message)).toContain('could no longer be stopped')
   expect(sent()).toEqual(['noout=1', 'reboot', 'noout=0'])
 })
 
@@ -118,7 +119,7 @@ test('a node that does not return keeps noout, and its frozen guest can leave HA
 
 test('the card names a flag that could not be removed', async () => {
   proof.intercept = (_, carryOut) => (proof.effects.length === 0 ? carryOut() : Promise.reject(fail('refused')))
-  expect(JSON.stringify(await run('node reboot pve2'))).toContain('flags/noout --value 0')
+  expect(visibleText(await run('node reboot pve2'))).toContain('flags/noout --value 0')
 })
 
 test('a drill holds noout until redundancy is whole', async () => {

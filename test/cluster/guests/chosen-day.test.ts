@@ -4,6 +4,7 @@ import { readOrder } from '../../../src/orders/read-order.ts'
 import { addOddBackups } from '../../../src/simulator/odd/backups.ts'
 import { assignArguments, tokenize } from '../../../src/syntax/parse.ts'
 import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { fieldOf } from './installation.ts'
 
 let harness: CommandHarness
@@ -110,7 +111,7 @@ test.for([
 
 test.for(['restore', 'verify'])('backup %s takes the newest backup of the day', async (verb) => {
   const card = await harness.say(`backup ${verb} ledger day:2026-01-20 --explain`)
-  expect(JSON.stringify(card)).toContain('qmrestore pbs:backup/vm/325/2026-01-20T17:00:00Z')
+  expect(visibleText(card)).toContain('qmrestore pbs:backup/vm/325/2026-01-20T17:00:00Z')
   expect(fieldOf(card, 'Backup')).toContain('20 Jan, 17:00')
   expect(fieldOf(card, 'Warning') ?? '').not.toContain('verification')
 })

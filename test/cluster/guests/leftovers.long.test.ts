@@ -2,6 +2,7 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { fail } from '../../../src/simulator/base/fault.ts'
 import type { InterceptedCall } from '../../../src/simulator/model/intercept.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 import { Channel, fieldOf, guestsOf } from './installation.ts'
@@ -65,7 +66,7 @@ test('the EFI disk of a VM that could not be created is named, with a command th
   expect(fieldOf(card, 'Left on the cluster')).toBe(
     `Disk local-lvm:vm-701-disk-0, which belongs to no guest. To remove it: \`${command}\``,
   )
-  expect(JSON.stringify(card.error)).toContain('/usr/share/pve-edk2-firmware/OVMF_VARS_4M.ms.fd')
+  expect(visibleText(card)).toContain('/usr/share/pve-edk2-firmware/OVMF_VARS_4M.ms.fd')
   expect(await type(`${command} --explain`)).toMatchObject({
     state: 'info',
     title: expect.stringContaining('vm-701-disk-0'),

@@ -3,6 +3,7 @@ import { waitForAddress } from '../../../src/cluster/guests/create/first-start.t
 import { fail } from '../../../src/simulator/base/fault.ts'
 import { addVm } from '../../commands/fixtures/example-cluster.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { fieldOf, guestsOf, sshKey, tasksOf } from './installation.ts'
 import { type RunningQuorum, startQuorum } from './running-quorum.ts'
 
@@ -24,7 +25,7 @@ test.for([
     onTestFinished(() => quorum.close())
     const channel = quorum.channel()
     const line = 'vm create win preset:windows-11 iso:Win11.iso'
-    expect(JSON.stringify(await channel.type(`${line} --explain`))).toContain('cannot have snapshots')
+    expect(visibleText(await channel.type(`${line} --explain`))).toContain('cannot have snapshots')
     await channel.done(line)
     expect(quorum.guest('win').keys).toMatchObject({
       cpu,
@@ -172,7 +173,7 @@ describe('on Proxmox VE 9.2', () => {
     failingStarts.add(String(vmid))
     const failed = await channel.type(`${command} again${vmid} vmid:${vmid} ${source}`)
     expect(failed.state).toBe('failed')
-    expect(JSON.stringify(failed.fields)).toContain(`vm start ${vmid}`)
+    expect(visibleText(failed)).toContain(`vm start ${vmid}`)
     failingStarts.delete(String(vmid))
     await quorum.chat.click('admin', failed.id, 'retry')
     await channel.card(({ state }) => state === 'ok')

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { openHaHarness } from '../../commands/fixtures/ha-harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 
 test('ha add names no rule if the guest only has to leave a node in maintenance mode', async () => {
   const harness = await openHaHarness()
@@ -10,8 +11,7 @@ test('ha add names no rule if the guest only has to leave a node in maintenance 
   nodes[0]!.config.ha.commands.push('node-maintenance enable pve1')
   await clock.advance(60)
 
-  const explain = async (language: string) =>
-    JSON.stringify(await harness.say('ha add db --explain', 'admin', language))
+  const explain = async (language: string) => visibleText(await harness.say('ha add db --explain', 'admin', language))
   expect(await explain('en')).toContain('HA may migrate it to pve2, pve3, because pve1 takes no guests now.')
   expect(await explain('es')).toContain('HA puede hacer la migración a pve2, pve3, porque pve1 no recibe guests ahora.')
 })

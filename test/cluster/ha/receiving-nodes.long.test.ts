@@ -8,6 +8,7 @@ import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { waitForTask } from '../../commands/fixtures/example-cluster.ts'
 import { fieldOf, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 
 let harness: CommandHarness
 const signal = new AbortController().signal
@@ -66,7 +67,7 @@ describe('with the idle node pve2 in maintenance mode', () => {
     async (line) => {
       const card = await explain(line)
       expect(card.error).toBeUndefined()
-      expect(JSON.stringify(card)).not.toContain('pve2')
+      expect(visibleText(card)).not.toContain('pve2')
     },
   )
 
@@ -143,7 +144,7 @@ describe('a frozen guest', () => {
   test('prevents an update and a drill of any node', async () => {
     expect((await explain('node update pve2')).error?.code).toBe('update-ha-guest')
     expect((await explain('drill run pve3')).error?.code).toBe('checks-failed')
-    expect(JSON.stringify(await explain('drill run pve3'))).toContain('(vm:100)')
+    expect(visibleText(await explain('drill run pve3'))).toContain('(vm:100)')
   })
 })
 
@@ -184,7 +185,7 @@ describe('with all other nodes in maintenance mode', () => {
   ])('%s is refused', async (line, code) => {
     const card = await explain(line)
     expect(card.error?.code).toBe(code)
-    expect(JSON.stringify(card)).toContain('in maintenance')
+    expect(visibleText(card)).toContain('in maintenance')
   })
 
   test('an incident knows that no node can take over', async () => {

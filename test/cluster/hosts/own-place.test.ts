@@ -1,9 +1,10 @@
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { type DrillContext, prepareDrill } from '../../../src/features/drills/job/prepare.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 
 let harness: CommandHarness
-const read = async (line: string): Promise<string> => JSON.stringify(await harness.say(line, 'admin'))
+const read = async (line: string): Promise<string> => visibleText(await harness.say(line, 'admin'))
 
 beforeAll(async () => {
   harness = await CommandHarness.open({ scenario: 'pair', speed: 0 })
@@ -65,7 +66,7 @@ test.each(['impact pve1', 'node reboot pve1'])(
     onTestFinished(() => {
       qdevice.isConnected = true
     })
-    expect(await read(line)).toMatch(/reset pve2 too. That stops: db, chatops.*Quorum itself/)
+    expect(await read(line)).toMatch(/reset pve2 too. That stops: db, chatops.*Quorum itself/s)
   },
 )
 
@@ -104,7 +105,7 @@ test.each([
 
   harness.power.ownPlace = { kind: 'guest', vmid }
   const card = await harness.say(line, 'admin')
-  expect(JSON.stringify(card)).toContain('Quorum itself')
+  expect(visibleText(card)).toContain('Quorum itself')
   expect(card.state).toBe(state)
 })
 
@@ -112,7 +113,9 @@ test.each(['vm migrate web pve2', 'backup run web', 'vm stop db', 'node reboot p
   '`%s` leaves Quorum running in the VM web, and does not warn',
   async (line) => {
     harness.power.ownPlace = { kind: 'guest', vmid: 100 }
-    expect(await read(line)).not.toMatch(/Quorum itself|"error"/)
+    const card = await harness.say(line, 'admin')
+    expect(card.error).toBeUndefined()
+    expect(visibleText(card)).not.toContain('Quorum itself')
   },
 )
 

@@ -7,13 +7,14 @@ import { isQuorate, nodeByName, type SimNode } from '../../../src/simulator/mode
 import { changeQdevice } from '../../../src/simulator/model/qdevice.ts'
 import { rewindCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 
 export let harness: CommandHarness
 let healthy: Buffer
 
 export const node = (name: string): SimNode => nodeByName(harness.sim.cluster, name)!
 export const say = (line: string) => harness.say(line, 'admin')
-export const textOf = async (line: string): Promise<string> => JSON.stringify(await say(line))
+export const textOf = async (line: string): Promise<string> => visibleText(await say(line))
 
 /** Gives the commands the client of a process that has just started. */
 export function startProcess(options: Partial<ProxmoxOptions> = {}): Proxmox {
@@ -64,8 +65,8 @@ export async function expectTruePrediction({ server, pve1, pve2, lost, survivor,
     const [, outcome] = impact.table!.rows.find(([guest]) => guest!.includes(`:${vmid}`))!
     expect(outcome!.includes(`restarts on ${survivor}`)).toBe(isRecovered)
     expect(/quorum/i.test(impact.title)).toBe(!isRecovered)
-    expect(JSON.stringify(drill).includes(`Without ${lost} the cluster has no quorum`)).toBe(!isRecovered)
-    expect(JSON.stringify(impact).includes(`HA would reset ${survivor} too`)).toBe(!isRecovered)
+    expect(visibleText(drill).includes(`Without ${lost} the cluster has no quorum`)).toBe(!isRecovered)
+    expect(visibleText(impact).includes(`HA would reset ${survivor} too`)).toBe(!isRecovered)
     expect(impact.text!.includes('drill plan')).toBe(isRecovered)
     expect(drill.error === undefined).toBe(isRecovered)
   }

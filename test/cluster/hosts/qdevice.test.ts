@@ -187,7 +187,7 @@ describe('the replica of a guest', () => {
       expect(await textOf('drill run pve1')).not.toContain('can lose much more')
       changeJob(change)
       expect(await textOf('impact pve1')).toContain('late, failing or disabled')
-      expect(await textOf('drill run pve1')).toContain('can lose much more: web (vm:100)')
+      expect(await textOf('drill run pve1')).toContain('can lose much more: web\n')
     },
   )
 
@@ -199,7 +199,7 @@ describe('the replica of a guest', () => {
 
   test('that is being written is a warning of the drill', async () => {
     changeJob({ pid: 4711 })
-    expect(await textOf('drill run pve1')).toContain('the previous replica: web (vm:100)')
+    expect(await textOf('drill run pve1')).toContain('the previous replica: web\n')
   })
 })
 

@@ -1,6 +1,7 @@
 /** Cards say that a slow node is late, and not that it has failed. */
 import { expect, test } from 'vitest'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 
 test.concurrent('a time-out of a member is worded as one', async ({ onTestFinished }) => {
   const first = await CommandHarness.open({ scenario: 'pair', speed: 0 })
@@ -12,7 +13,7 @@ test.concurrent('a time-out of a member is worded as one', async ({ onTestFinish
   async function expectLate(line: string, locale: string, words: string): Promise<void> {
     const harness = new CommandHarness(sim)
     onTestFinished(() => harness.closeClients())
-    const card = JSON.stringify(await harness.say(line, 'admin', locale))
+    const card = visibleText(await harness.say(line, 'admin', locale))
     expect(card).toContain(words)
     expect(card).not.toMatch(/does not answer|no responde|(?:has|have) failed|falló|fallado/)
   }

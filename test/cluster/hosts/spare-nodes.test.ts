@@ -11,6 +11,7 @@ import { requireHealthy } from '../../../src/features/updates/cluster-checks.ts'
 import { powerOn, shutDown } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { publishUpdates } from '../../../src/simulator/model/packages.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { createLoops } from '../../fixtures/loops.ts'
 import { until } from '../../until.ts'
 import { sixNodes } from './six-nodes.ts'
@@ -64,11 +65,11 @@ afterAll(() => harness.close())
 test('no card warns of nodes that are off on purpose', async () => {
   expect(await listCalmLines()).toEqual(overviewLines)
   expect((await say('status')).fields).toContainEqual({ name: 'Off on purpose', value: 'pve5, pve6', tone: 'off' })
-  expect(JSON.stringify(await say('node check'))).not.toContain('OFFLINE')
+  expect(visibleText(await say('node check'))).not.toContain('OFFLINE')
   for (const line of ['task list', 'backup list', 'top'])
-    expect(JSON.stringify(await say(line)), line).not.toMatch(/Warning|offline|could not/)
+    expect(visibleText(await say(line)), line).not.toMatch(/Warning|offline|could not/)
   for (const line of ['oncall who', 'oncall maintenance'])
-    expect(JSON.stringify(await say(line))).toContain('the node is back')
+    expect(visibleText(await say(line))).toContain('the node is back')
 
   const checks = await harness.services.doctor.examine({ language: 'en', signal: new AbortController().signal })
   expect(checks.filter(({ found }) => found.includes('off on purpose')).map(({ verdict }) => verdict)).toEqual([
@@ -103,7 +104,7 @@ test('without a margin every card warns, and an update is refused', async () => 
 
 // Its other findings make `status` warn from here on.
 test('health misses no check of such a node', async () => {
-  expect(JSON.stringify(await say('health'))).not.toMatch(/pve[56]/)
+  expect(visibleText(await say('health'))).not.toMatch(/pve[56]/)
 
   const cardCount = harness.outbox.keys.length
   await postBrief(
@@ -121,7 +122,7 @@ test('an update skips the offline nodes, and stops if another one fails', async 
   for (const node of cluster.nodes) publishUpdates(cluster, node)
 
   expect((await say('node update pve3')).state).toBe('waiting')
-  expect(JSON.stringify(await say('node update'))).toContain('not updated: pve5, pve6')
+  expect(visibleText(await say('node update'))).toContain('not updated: pve5, pve6')
   expect((await say('node update pve5')).error?.code).toBe('update-node-offline')
   await expect(requireHealthy(harness.proxmox, ['pve3'], 'en', ['pve5'])).rejects.toMatchObject({
     code: 'update-node-offline',

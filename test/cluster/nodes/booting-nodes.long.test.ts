@@ -3,6 +3,7 @@ import { runStartingStep } from '../../../src/app/classroom/run-step.ts'
 import { call, createVm } from '../../../src/features/course/starting-steps.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 
 const lines = ['status', 'why pve3', 'why lin1', 'node status pve3']
 
@@ -25,14 +26,14 @@ test('the cards name the stage of a booting node, and call nothing broken', asyn
   for (const stage of ['its API', 'its HA service', 'it has yet to start its guests']) {
     await cluster.clock.advance(120)
     for (const line of lines) {
-      const card = JSON.stringify(await harness.say(line))
+      const card = visibleText(await harness.say(line))
       expect(card, line).toContain(`pve3 is still booting: ${stage}`)
       expect(card, line).not.toMatch(/[Nn]othing starts|pve-ha-lrm|has failed|Check its power/)
     }
   }
 
   await cluster.clock.advance(120)
-  for (const line of lines) expect(JSON.stringify(await harness.say(line)), line).not.toContain('booting')
+  for (const line of lines) expect(visibleText(await harness.say(line)), line).not.toContain('booting')
 })
 
 test('while the first node votes without an API, orders that need no particular node go to another', async () => {

@@ -10,6 +10,7 @@ import { Secret } from '../../../src/core/secret.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import type { SimNode } from '../../../src/simulator/model/model.ts'
 import { formCluster } from '../../../src/simulator/system/hosts.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { findFreePort } from '../../fixtures/free-port.ts'
 import {
   type LocalBot,
@@ -141,7 +142,7 @@ describe('cluster create', () => {
     const other = await installation.both(await installation.environment(key, entries[key]))
     await orderCluster('general', other)
 
-    await other.card((message) => JSON.stringify(message).includes('--root'), 'the wait for that worker')
+    await other.card((message) => visibleText(message).includes('--root'), 'the wait for that worker')
     expect(JSON.stringify(await other.messages())).not.toContain('secret set')
     expect(simulatedRequests.join()).not.toContain('stored-for')
     await other.close()

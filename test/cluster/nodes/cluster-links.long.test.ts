@@ -10,6 +10,7 @@ import { formCluster } from '../../../src/simulator/system/hosts.ts'
 import { pasteLine } from '../../../src/simulator/system/paste.ts'
 import { fieldOf, runJob, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 
 let harness: CommandHarness
 let root: RootAccess
@@ -80,8 +81,8 @@ test('a cluster with links 0 and 2 is joined on these, and shows their numbers',
 test('an export gives no link another number', async () => {
   formClusterWith({ ring1: '10.9.0.1', ring2: host('pve1').ip })
   const card = await harness.say('blueprint export', 'admin')
-  expect(JSON.stringify(card)).toContain('link1: 10.9.0.0/24')
-  expect(JSON.stringify(card)).not.toContain('link0')
+  expect(visibleText(card)).toContain('link1: 10.9.0.0/24')
+  expect(visibleText(card)).not.toContain('link0')
   expect(fieldOf(card, 'Not included')).toContain('link2')
 })
 

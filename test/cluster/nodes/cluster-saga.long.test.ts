@@ -7,6 +7,7 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { isQuorate, type SimNode } from '../../../src/simulator/model/model.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { program, TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 
@@ -279,7 +280,7 @@ test('two joins at once, with bot and worker killed: the hosts join one after th
       { value: fingerprint },
     ])
   }
-  expect(JSON.stringify(ends[1]!.fields)).toContain('Restarting pveproxy on pve3 created it')
+  expect(visibleText(ends[1]!)).toContain('Restarting pveproxy on pve3 created it')
   // Nobody was alerted, neither by the new cluster nor by the joins.
   const alerts = (await chat.messages('ops')).filter(({ message }) => message.event ?? message.incident)
   expect(alerts).toEqual([])

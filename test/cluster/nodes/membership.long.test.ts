@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { removeMember } from '../../../src/simulator/system/join.ts'
 import { startLocalBot, startLocalWorker } from '../../fixtures/bot-and-worker.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { typeLine } from '../../fixtures/lab-tour.ts'
 import { ownAddresses, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { Chat } from '../../fixtures/web-chat.ts'
@@ -74,8 +75,8 @@ withAddresses('a join names the storages that the node lacks, with commands that
   await succeed('cluster create office')
   await succeed('storage add nas type:nfs server:172.16.1.20 export:/volume1/NASAccess nodes:pve1')
 
-  const { fields } = await succeed('cluster join pve2 lose:yes')
-  const lines = JSON.stringify(fields).match(/(?<=`)storage [^`]+/g) ?? []
+  const joined = await succeed('cluster join pve2 lose:yes')
+  const lines = visibleText(joined).match(/(?<=`)storage [^`]+/g) ?? []
   expect(lines).toEqual([
     'storage add local-zfs type:zfspool pool:rpool/data content:images nodes:pve2',
     'storage update local-lvm nodes:pve1',
@@ -97,7 +98,7 @@ withAddresses('a join that has yet to make its certificate is not said to have f
   for (const line of ['cluster info', 'cluster join pve2 --explain', 'cluster join pve3 --explain'])
     expect((await chat.answerTo('operator', line, 'other')).error?.says, line).toMatch(/^pve2 is still joining/)
   const sentence = await chat.answerTo('admin', 'please add pve3 to the cluster', 'words')
-  expect(JSON.stringify(sentence)).not.toContain('ended with an error')
+  expect(visibleText(sentence)).not.toContain('ended with an error')
 
   cluster.listeners.delete(holdClock)
   cluster.clock.setSpeed(20)
@@ -110,7 +111,7 @@ withAddresses.for([
 ] as const)('a drained node that %s has removed is forgotten, on %s', async ([remover, pve]) => {
   const { cluster, chat, succeed, untilAllKnow } = await openSite('cluster', pve)
   const [pve1, , pve3] = cluster.nodes
-  const read = async (line: string) => JSON.stringify(await typeLine(chat, line))
+  const read = async (line: string) => visibleText(await typeLine(chat, line))
   const readHaConfig = () => JSON.stringify(pve1!.config.ha, (_, value) => (value instanceof Map ? [...value] : value))
   if (pve === '9.2') await succeed('ha group create spare nodes:pve3,pve2')
   for (const line of [
@@ -144,7 +145,7 @@ withAddresses.for([
     'oncall maintenance',
   ])
     expect.soft(await read(line), line).not.toContain('pve3')
-  expect(await read('drill skip')).toContain('no-schedule')
+  expect((await typeLine(chat, 'drill skip')).error?.code).toContain('no-schedule')
   if (remover === 'pvecm') await succeed('node undrain pve3')
   expect(readHaConfig()).not.toContain('failback off')
 })

@@ -7,6 +7,7 @@ import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { restoreCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { formCluster } from '../../../src/simulator/system/hosts.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { CommandHarness } from '../fixtures/harness.ts'
 
 async function openSite(options: SimOptions): Promise<CommandHarness> {
@@ -70,13 +71,13 @@ test('two nodes with ZFS are led to HA by replication', async () => {
   expect((await harness.say('ha add thin')).error).toMatchObject({ code: 'ha-local-disk', commands })
   expect((await harness.say('ha add mail')).error?.hint).toContain('add a job to pve1 under "Replication"')
   for (const line of ['why mail', 'impact pve2']) {
-    const card = JSON.stringify(await harness.say(line))
+    const card = visibleText(await harness.say(line))
     expect(card).toContain('needs a replication job')
     expect(card).not.toContain('ha add')
   }
 
   replication!.set('111-0', { guest: 111, target: 'pve1' })
-  expect(JSON.stringify(await harness.say('why mail'))).toContain('ha add 111')
+  expect(visibleText(await harness.say('why mail'))).toContain('ha add 111')
   expect((await harness.say('ha add mail')).state).toBe('queued')
 
   replication!.delete('100-0')
@@ -88,7 +89,7 @@ test('two nodes with ZFS are led to HA by replication', async () => {
 test('a join says that the QDevice must go first', async () => {
   const harness = await openSite({ scenario: 'pair' })
   harness.hosts.push({ name: 'pve3', endpoint: 'https://pve3.lab.test:8006' })
-  expect(JSON.stringify(await harness.say('cluster join pve3', 'admin'))).toContain('pvecm qdevice remove')
+  expect(visibleText(await harness.say('cluster join pve3', 'admin'))).toContain('pvecm qdevice remove')
 })
 
 test('without shared storage, a rescue is offered only for a guest with a replica', async () => {

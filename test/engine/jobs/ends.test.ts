@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { Unavailable, UserError } from '../../../src/core/errors.ts'
 import { Runs } from '../../../src/engine/jobs/runs.ts'
 import { OutcomeUnknown } from '../../../src/proxmox/errors/errors.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { newToyState, toyCommands } from '../../fixtures/toy-commands.ts'
 import { fastClock, toyInstallation } from '../../fixtures/toy-installation.ts'
@@ -86,7 +87,7 @@ describe.concurrent('a job that meets', () => {
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     expect(await ended(id)).toMatchObject({ state: 'failed', error: { code: 'internal' } })
     expect(faults).toHaveLength(1)
-    const shown = JSON.stringify(await card(id))
+    const shown = visibleText((await card(id))!)
     expect(shown).toContain('q-1')
     expect(shown).not.toMatch(/TypeError|undefined|\.ts/)
   })
@@ -315,7 +316,7 @@ test('as soon as a card says that its job failed, the job no longer counts as ru
   worker()
   const id = await order({ id: 'j-held', worker: 'start', payload: { vmid: 100 } })
 
-  await waitForCardText(id, '"retry"')
+  await waitForCardText(id, '[Retry]')
   const [job, retried] = [await jobService.get(id), await jobService.retry(id, 'web:ana')]
   held.open()
 

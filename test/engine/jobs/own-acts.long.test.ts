@@ -1,9 +1,9 @@
 /** What the answers and the watcher say during and after Quorum's own acts. Win11 is under HA, and db is not. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { forPeople } from '../../../src/core/message.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { Channel, fieldOf, tasksOf } from '../../cluster/guests/installation.ts'
 import { DrillWorld } from '../../features/drills/world.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { until } from '../../until.ts'
 
 let world: DrillWorld
@@ -20,7 +20,7 @@ beforeAll(async () => {
 afterAll(() => world?.close())
 
 const type = (line: string, user?: string) => new Channel(world.chat, user).type(line)
-const read = async (line: string): Promise<string> => JSON.stringify(forPeople(await type(line)))
+const read = async (line: string): Promise<string> => visibleText(await type(line))
 const isRunning = (vmid: number): boolean => sim().nodes.some(({ processes }) => processes.has(vmid))
 const findRunningTask = (kind: string) => tasksOf(world.installation, kind).find(({ endtime }) => endtime === undefined)
 const hasSwitched = () =>
@@ -51,7 +51,7 @@ test('a cancelled backup is no failure, and the answers say who cancelled it', a
   await until(() => !findRunningTask('vzdump'), 'the stop')
   expect((await backup.finish()).title).toMatch(/^Cancelled/)
 
-  expect(await read('why db')).toMatch(/Nothing to do.*operator cancelled its last task: vzdump/)
+  expect(await read('why db')).toMatch(/Nothing to do.*operator cancelled its last task: vzdump/s)
   expect(await read('health backups')).not.toContain('last backup of')
   expect(await read('recap')).toContain('operator cancelled it')
 })

@@ -5,6 +5,7 @@ import * as backup from '../../../src/app/cli/backup.ts'
 import * as restore from '../../../src/app/cli/restore.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { type LocalBot, shortTakeoverMs, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 
@@ -149,7 +150,7 @@ test('a shutdown for the night and a start for the morning both run, also after 
   const evening = await restart(env)
   await order(evening, 'vm shutdown nightly at:in 2h', 'night')
   const start = await order(evening, 'vm start nightly at:in 10h', 'morning')
-  expect(JSON.stringify(start.message.fields)).toContain('nightly is running now')
+  expect(visibleText(start.message)).toContain('nightly is running now')
   expect(start.message.fields?.map(({ name }) => name)).not.toContain('State')
   await order(evening, 'vm snapshot nightly between', 'snapshot')
   expect((await readResult(evening, 'snapshot')).state).toBe('ok')

@@ -4,10 +4,10 @@ import type { Message } from '../../../src/core/message.ts'
 import { PveFault } from '../../../src/simulator/base/fault.ts'
 import type { BootGaps } from '../../../src/simulator/model/boot.ts'
 import { drawBootGaps } from '../../fixtures/boot-gaps.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { inWholeRun } from '../../sample.ts'
 import { Caller } from '../../simulator/calls.ts'
 import { until } from '../../until.ts'
-import { textOf } from '../power/shutdown/site.ts'
 import { DrillWorld, hasAction } from './world.ts'
 
 let world: DrillWorld
@@ -47,11 +47,11 @@ test.each<[string, BootGaps]>([
 ])('%s with the gaps %o: the drill passes, the guests end as they began, and nobody is paged', async (kind, gaps) => {
   const { end, thread } = await runDrill(kind, gaps)
 
-  expect(end.title, textOf(end)).toMatch(/^Drill passed/)
+  expect(end.title, visibleText(end)).toMatch(/^Drill passed/)
   expect(listRunning()).toEqual([100, 201, 202])
   expect(thread.filter(({ title }) => title.startsWith('Please power on'))).toEqual([])
   const messages = (await world.chat.messages('ops')).map(({ message }) => message)
-  expect(messages.filter(({ incident, state }) => incident && state !== 'info').map(textOf)).toEqual([])
+  expect(messages.filter(({ incident, state }) => incident && state !== 'info').map(visibleText)).toEqual([])
 })
 
 test('a failed drill keeps its report, and the guest that it left off is down until it runs', async () => {
@@ -65,23 +65,23 @@ test('a failed drill keeps its report, and the guest that it left off is down un
   delete cluster.intercept
 
   expect(end.state).toBe('failed')
-  expect(textOf(end)).toContain('off1 (vm:203) was off before the drill and is running now')
+  expect(visibleText(end)).toContain('off1 (vm:203) was off before the drill and is running now')
   expect(hasAction(end, 'retry')).toBe(false)
   expect(end.actions?.map(({ line }) => line)).toEqual(expect.arrayContaining(['vm start 201', 'vm shutdown 203']))
 
   const report = await ask('drill report')
   expect(report.title).toMatch(/^Drill failed: node pve1 shut down, Win11 started in \d/)
-  expect(textOf(report)).toContain('ipcc_send_rec failed')
+  expect(visibleText(report)).toContain('ipcc_send_rec failed')
   expect((await ask('drill history')).title).toContain('the newest failed')
-  expect(textOf(await ask('recap'))).toMatch(/run a drill on node pve1.*failed/)
+  expect(visibleText(await ask('recap'))).toMatch(/run a drill on node pve1.*failed/)
 
   const down = await ask('down')
   expect(down.state).toBe('failed')
-  expect(textOf(down)).toContain('Stopped, but should be running: VM 201 (db1)')
+  expect(visibleText(down)).toContain('Stopped, but should be running: VM 201 (db1)')
   expect(await ask('why db1')).toMatchObject({ state: 'failed', text: expect.stringContaining('before a drill') })
   const status = await ask('status')
   expect(status.state).not.toBe('ok')
-  expect(textOf(status)).toContain('db1')
+  expect(visibleText(status)).toContain('db1')
 
   const caller = new Caller(world.installation.sim)
   await caller.begin('POST', '/nodes/pve1/qemu/203/status/stop', {})
@@ -99,10 +99,10 @@ test('a boot that never gets its API fails the drill with that cause', async () 
   const { end } = await runDrill('power', { api: Number.POSITIVE_INFINITY })
 
   expect(end.error).toMatchObject({ code: 'boot-stalled', says: expect.stringContaining('its API does not answer') })
-  expect(textOf(end)).toContain('off1 (vm:203) was off before the drill')
+  expect(visibleText(end)).toContain('off1 (vm:203) was off before the drill')
   expect((await ask('drill report')).title).toMatch(/^Drill failed: node pve1 lost power, Win11 started in \d/)
 
   world.node('pve1').bootGaps = {}
   await world.advanceUntil(() => listRunning().includes(203), 'the end of the boot')
-  expect(textOf(await ask('down'))).toMatch(/Stopped, but should be running: .*VM 201 \(db1\)/s)
+  expect(visibleText(await ask('down'))).toMatch(/Stopped, but should be running: .*VM 201 \(db1\)/s)
 })

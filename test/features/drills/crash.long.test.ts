@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { ownAddresses, shortTakeoverMs, until } from '../../fixtures/test-installation.ts'
 import { DrillWorld, errorBeyondUncertainty, secondsOf } from './world.ts'
 
@@ -62,7 +63,7 @@ describe.concurrent('a crash in the middle of a drill', () => {
       state: 'warning',
       title: expect.stringContaining('stopped'),
     })
-    expect(JSON.stringify(end.message.fields)).toMatch(/for a while Quorum could not see the cluster|was back before/)
+    expect(visibleText(end.message)).toMatch(/for a while Quorum could not see the cluster|was back before/)
     expect(silent.device.told).toEqual(['pve1 {"power":"off"}', 'pve1 {"power":"on"}'])
   })
 })

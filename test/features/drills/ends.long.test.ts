@@ -5,6 +5,7 @@ import type { Message } from '../../../src/core/message.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { IncidentStore } from '../../../src/features/incidents/incident-store.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 import type { Listed } from '../../fixtures/web-chat.ts'
 import { DrillWorld, hasAction } from './world.ts'
@@ -22,7 +23,6 @@ beforeAll(async () => {
 })
 afterAll(() => world?.close())
 
-const inFields = ({ fields }: Message) => JSON.stringify(fields)
 /** How often the power device was told to cut the power. */
 const offs = () => world.device.told.filter((one) => one.includes('off')).length
 const isRefused = ({ state }: Message) => state === 'refused'
@@ -42,7 +42,7 @@ test('a HA guest with a local disk: the drill is refused with what to do first, 
   ha.resources.set('vm:107', { sid: 'vm:107', type: 'vm', keys: { state: 'started' } })
   const inPlan = ({ title, state }: Message) => title.includes('pve1') && state !== 'running'
   const plan = await world.answerTo('drill plan pve1', inPlan, 'viewer')
-  expect(JSON.stringify(plan)).toContain('rooted (vm:107)')
+  expect(visibleText(plan)).toContain('rooted (vm:107)')
   for (const [language, says, hint] of [
     [
       'en',
@@ -104,8 +104,8 @@ test('drill done ends the waiting for a node, and the report says who ended it',
   const { message } = await world.endOf(card)
   expect(message).toMatchObject({ state: 'failed', error: { code: 'never-back' } })
   const report = (await world.thread(card)).find(({ table }) => table !== undefined)!
-  expect(inFields(report)).toContain('operator handled pve1')
-  expect(inFields(report)).toContain('node wake pve1')
+  expect(visibleText(report)).toContain('operator handled pve1')
+  expect(visibleText(report)).toContain('node wake pve1')
   expect(report.table!.rows[0]!.slice(2, 3)).toEqual(['pve2 ✅'])
   world.device.isDeaf = false
   await world.answerTo('node wake pve1', ({ title }) => /^pve1 is online/.test(title))
@@ -118,7 +118,7 @@ test('a power device that obeys but returns an error: the node gets its power ba
   const card = await world.orderDrill('drill run pve1 kind:power accept:db')
   const { message } = await world.endOf(card)
   expect(message).toMatchObject({ state: 'failed', error: { code: 'device-failed' } })
-  expect(JSON.stringify(message)).toContain('vm start 107')
+  expect(visibleText(message)).toContain('vm start 107')
   expect(world.device.told.slice(-2)).toEqual(['pve1 {"power":"off"}', 'pve1 {"power":"on"}'])
   await until(() => world.node('pve1').power === 'on', 'pve1')
   world.device.isBroken = false
@@ -179,7 +179,7 @@ test('an incident that closes between the question and Confirm does not make a n
   await chat.say('operator', 'drill run pve1 kind:power', 'ops')
   const isQuestion = (message: Message, { seq }: Listed) => seq > incident.seq && hasAction(message, 'confirm')
   const asked = await chat.card(isQuestion, 'the question', 'ops')
-  expect(inFields(asked.message)).toContain('Incidents are open')
+  expect(visibleText(asked.message)).toContain('Incidents are open')
 
   worker = await installation.worker('ends', more)
   await chat.card(({ state }, { id }) => id === incident.id && state === 'ok', 'the end of the incident', 'ops')
@@ -189,7 +189,7 @@ test('an incident that closes between the question and Confirm does not make a n
   const isAnswer = (_: Message, { id, revision }: Listed) => id === asked.id && revision > asked.revision
   const { message } = await chat.card(isAnswer, 'the answer to Confirm', 'ops')
   expect(hasAction(message, 'approve'), JSON.stringify(message)).toBe(true)
-  expect(inFields(message)).not.toContain('Incidents are open')
+  expect(visibleText(message)).not.toContain('Incidents are open')
 })
 
 test('a drill whose approver loses the rights stops and restores the node', async () => {
@@ -205,8 +205,8 @@ test('a drill whose approver loses the rights stops and restores the node', asyn
   await installation.expireLocks('ends')
   const { message } = await world.endOf(card)
   expect(message).toMatchObject({ state: 'warning', title: expect.stringContaining('stopped') })
-  expect(inFields(message)).toContain('the person who ordered or approved it no longer has the rights')
-  expect(inFields(message)).toContain('This could not be undone: pve1 went down, and with it Win11 (vm:100)')
+  expect(visibleText(message)).toContain('the person who ordered or approved it no longer has the rights')
+  expect(visibleText(message)).toContain('This could not be undone: pve1 went down, and with it Win11 (vm:100)')
   expect(pve1.power).toBe('on')
   expect(offs() - before).toBe(1)
 })

@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { RELEASES } from '../../../src/simulator/model/model.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { until } from '../../fixtures/test-installation.ts'
 import type { Listed } from '../../fixtures/web-chat.ts'
 import { Caller } from '../../simulator/calls.ts'
@@ -52,7 +53,6 @@ const setPower = (node: string, power: 'on' | 'off') =>
     body: JSON.stringify({ power }),
   })
 const calls = () => new Caller(world.installation.sim)
-const inFields = ({ fields }: Message) => JSON.stringify(fields)
 
 test('a node that is shut down: its guest restarts on the predicted node, fails back, and its downtime is right', async () => {
   await world.startGuestWithoutHa(106, 'db')
@@ -112,8 +112,8 @@ test('Cancel on the card aborts a drill: the node is restored, and the card says
   await world.chat.click('operator', card, 'cancel')
   const { message } = await world.endOf(card)
   expect(message).toMatchObject({ state: 'warning', title: expect.stringContaining('stopped') })
-  expect(inFields(message)).toContain('aborted by operator')
-  expect(inFields(message)).toContain('This could not be undone: pve1 went down, and with it Win11 (vm:100)')
+  expect(visibleText(message)).toContain('aborted by operator')
+  expect(visibleText(message)).toContain('This could not be undone: pve1 went down, and with it Win11 (vm:100)')
   expect(pve1.power).toBe('on')
   const history = await world.answerTo('drill history', ({ title }) => title.startsWith('2 drills, the newest '))
   expect(history.table!.rows.map(([, , node, kind, result]) => [node, kind, result])).toEqual([
@@ -172,7 +172,7 @@ test('a network cut: the node resets itself, its guest starts elsewhere, and nob
   const { clock } = world.installation.sim.cluster
   clock.setSpeed(5)
   await world.chat.card(
-    (shown, { id }) => id === card && inFields(shown).includes('@ pve1 (offline)'),
+    (shown, { id }) => id === card && visibleText(shown).includes('@ pve1 (offline)'),
     'the state',
     'ops',
   )
@@ -274,8 +274,8 @@ test('an aborted storage cut connects the storage at once, and says what could n
   await world.chat.click('operator', card, 'cancel')
   const { message } = await world.endOf(card)
   expect(message).toMatchObject({ state: 'warning', title: expect.stringContaining('detenido') })
-  expect(inFields(message)).toContain('abortado por operator')
-  expect(inFields(message)).toMatch(/Esto no se pudo deshacer: hasta \d+ s sin acceso a Storage: Win11 \(vm:100\)/)
+  expect(visibleText(message)).toContain('abortado por operator')
+  expect(visibleText(message)).toMatch(/Esto no se pudo deshacer: hasta \d+ s sin acceso a Storage: Win11 \(vm:100\)/)
   expect(storage.lostBy?.size).toBe(0)
   expect(paged.map(({ payload }) => payload?.summary)).toEqual([])
 })
@@ -312,7 +312,7 @@ test('when another node fails the drill stops and restores, and that node pages 
   await until(() => paged.some(({ payload }) => /pve3|quorum/i.test(payload?.summary ?? '')), 'the pager')
   const { message } = await world.endOf(card)
   expect(message).toMatchObject({ state: 'warning', title: expect.stringContaining('stopped') })
-  expect(inFields(message)).toMatch(/the cluster lost quorum|another node is offline: pve3/)
+  expect(visibleText(message)).toMatch(/the cluster lost quorum|another node is offline: pve3/)
   expect(pve1.power).toBe('on')
   const plan = await world.answerTo('drill run pve1 kind:power', ({ state }) => state === 'refused', 'operator', 'es')
   expect(plan.error?.says).toContain('Sin pve1 el clúster no tiene quórum')
@@ -356,13 +356,13 @@ test('a node that never comes back: a person is asked again and again, and the r
   })
   const report = (await world.thread(card)).find((one) => one.table !== undefined)!
   expect(report.title).toMatch(/^Simulacro fallido: nodo pve1 sin energía, sigue fuera de línea$/)
-  expect(inFields(report)).toContain('pve1 no ha vuelto. Usa su botón de encendido')
+  expect(visibleText(report)).toContain('pve1 no ha vuelto. Usa su botón de encendido')
   expect(report.table!.rows[0]![2]).toBe('pve2 ✅')
   expect(hasAction(message, 'log')).toBe(true)
   // It is down for longer than predicted, which opens an incident, and the report names that.
   await until(() => paged.some(({ payload }) => payload?.summary.includes('pve1')), 'the pager')
-  const isLate = (message: Message) => JSON.stringify(message).includes('It lasts longer than predicted.')
+  const isLate = (message: Message) => visibleText(message).includes('It lasts longer than predicted.')
   const incident = (await incidentMessages()).findLast(isLate)
-  expect(inFields(report)).toContain(`${incident?.incident}: sin reconocer`)
+  expect(visibleText(report)).toContain(`${incident?.incident}: sin reconocer`)
   world.device.isDeaf = false
 })

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { RedfishStandIn } from './redfish-stand-in.ts'
 import { DrillWorld, hasAction } from './world.ts'
 
@@ -45,7 +46,7 @@ test('a plan says when Proxmox cannot wake a node that has no other device', asy
   delete world.node('pve3').wakeonlan
   const planFor = async (node: string) => {
     const isPlan = ({ title, fields }: Message) => title.includes(node) && fields !== undefined
-    return JSON.stringify(await world.answerTo(`drill plan ${node} expect:nothing`, isPlan))
+    return visibleText(await world.answerTo(`drill plan ${node} expect:nothing`, isPlan))
   }
   expect(await planFor('pve3')).toContain('node set pve3 wakeonlan:MAC')
   expect(await planFor('pve2')).not.toContain('wakeonlan:MAC')
@@ -71,7 +72,7 @@ test('a power drill by Redfish names each failed start with its reason, and ends
     expect(await world.thread(card)).toContainEqual(
       expect.objectContaining({ title, text: expect.stringContaining('vcpus allowed') }),
     )
-    expect(JSON.stringify(message.fields)).toContain(`${title}: MAX`)
+    expect(visibleText(message)).toContain(`${title}: MAX`)
   }
   expect(world.node('pve1').power).toBe('on')
 })

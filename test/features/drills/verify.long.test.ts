@@ -5,8 +5,9 @@ import { PveFault } from '../../../src/simulator/base/fault.ts'
 import { cutNetwork, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { haltVm } from '../../../src/simulator/faults/guest-faults.ts'
 import { nodeByName } from '../../../src/simulator/model/model.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { Caller } from '../../simulator/calls.ts'
-import { openSimulator, textOf } from '../power/shutdown/site.ts'
+import { openSimulator } from '../power/shutdown/site.ts'
 
 /** On pve3, HA runs web, and off1 is stopped although it has `onboot`. */
 async function openCluster() {
@@ -66,8 +67,8 @@ test('a guest that was off is named in the plan, and shut down again after the b
 
   const { plan, card, report } = await run('drill run pve3')
 
-  expect(textOf(plan)).toMatch(/with onboot .*off1/)
-  expect(textOf(card)).toContain('Shut down again (off before, started at boot): off1')
+  expect(visibleText(plan)).toMatch(/with onboot .*off1/)
+  expect(visibleText(card)).toContain('Shut down again (off before, started at boot): off1')
   expect(report).toMatchObject({ verdict: 'passed', settled: true })
   expect(pve3.processes.has(201)).toBe(false)
 })
@@ -94,7 +95,7 @@ test('a cluster that cannot be read in the end is not "as before"', async () => 
 
   const { card, report } = await run('drill run pve3')
 
-  expect(textOf(card)).toContain('It is unknown whether everything is as before: Proxmox answered "ipcc_send_rec')
+  expect(visibleText(card)).toContain('It is unknown whether everything is as before: Proxmox answered "ipcc_send_rec')
   expect(report).toMatchObject({ verdict: 'stopped', settled: false })
 })
 
@@ -104,7 +105,7 @@ test('node shutdown warns of a VM that HA calls started and that has halted', as
 
   const { card } = await run('node shutdown pve3')
 
-  expect(textOf(card)).toContain('HA has not recovered web')
+  expect(visibleText(card)).toContain('HA has not recovered web')
 })
 
 test('node shutdown does not call a node off that has lost only corosync', async () => {

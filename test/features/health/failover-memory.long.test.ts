@@ -1,19 +1,21 @@
 import { expect, test } from 'vitest'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { open } from './open-health.ts'
 
 test('on a pair, a failover that does not fit is posted once, and can be hidden', async () => {
   const { harness, sim, health, round } = await open({ scenario: 'pair' })
+  const readRound = async () => (await round()).map(({ message }) => visibleText(message)).join('\n')
   function resize(vmid: number, gibibytes: number): void {
     const { processes, config } = sim.nodes.find((node) => node.processes.has(vmid))!
     for (const { keys } of [config.guests.get(vmid)!, processes.get(vmid)!]) keys.memory = String(gibibytes * 1024)
   }
   await sim.clock.advance(60)
-  expect(JSON.stringify(await round())).not.toContain('HA puts')
+  expect(await readRound()).not.toContain('HA puts')
 
   // The guests of pve2 need more in all, but HA does not recover its container.
   resize(100, 60)
   resize(103, 61)
-  expect(JSON.stringify(await round())).toMatch(/If pve1 fails, HA puts .* more on pve2/)
+  expect(await readRound()).toMatch(/If pve1 fails, HA puts .* more on pve2/)
 
   resize(100, 2)
   resize(103, 1)
@@ -22,7 +24,7 @@ test('on a pair, a failover that does not fit is posted once, and can be hidden'
   expect(await round()).toEqual([])
 
   const card = await health('health ha')
-  expect(JSON.stringify(card)).toContain('If pve2 fails')
+  expect(visibleText(card)).toContain('If pve2 fails')
   await harness.say(card.actions!.find(({ label }) => label === 'Hide for good')!.line!, 'admin')
-  expect(JSON.stringify(await health('health ha'))).not.toContain('HA puts')
+  expect(visibleText(await health('health ha'))).not.toContain('HA puts')
 })

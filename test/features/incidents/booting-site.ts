@@ -1,6 +1,7 @@
 import { expect } from 'vitest'
 import { createRandom } from '../../../src/simulator/base/random.ts'
 import { drawBootGaps } from '../../fixtures/boot-gaps.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { OutageLab } from './outage-lab.ts'
 
 /** On one node: web1 under HA, which prefers that node, lin1 and lin2 with `onboot`, and off1, which is stopped. */
@@ -41,7 +42,7 @@ export async function expectPowerCutToPageOnce(seed: number): Promise<void> {
 
   await cutAndAcknowledge(lab, name)
   lab.afterPoll = () => {
-    expect(JSON.stringify(lab.card())).not.toMatch(/[Nn]othing starts|Start lin|does not work/)
+    expect(visibleText(lab.card())).not.toMatch(/[Nn]othing starts|Start lin|does not work/)
     if (node.bootAwaits) expect(lab.incidents[0]!.state).toBe('acknowledged')
   }
   await lab.pass(random.int(2) * random.int(400))

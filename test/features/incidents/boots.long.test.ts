@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { bootLimitMs } from '../../../src/core/evidence/node-boot.ts'
 import { drawBootGaps } from '../../fixtures/boot-gaps.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { isWholeRun } from '../../sample.ts'
 import { cutAndAcknowledge, expectPowerCutToPageOnce, listAlerts, openSite } from './booting-site.ts'
 
@@ -14,7 +15,7 @@ test.each(seeds.slice(0, 5))('a power cut of all nodes pages once (seed %i)', as
   await cutAndAcknowledge(lab, 'pve1', 'pve2', 'pve3')
   lab.afterPoll = () => {
     expect(lab.incidents.filter(({ state }) => state === 'open').map(({ subject }) => subject)).toEqual([])
-    expect(JSON.stringify(lab.card())).not.toMatch(/[Nn]othing starts|Start lin/)
+    expect(visibleText(lab.card())).not.toMatch(/[Nn]othing starts|Start lin/)
   }
 
   lab.apply('powerOn', 'pve1', 'pve2', 'pve3')
@@ -59,7 +60,7 @@ test('a boot that loses power while it starts the guests does not count as the e
   const lab = await openSite('pve3')
   lab.configOf(101).keys.startup = 'order=1,up=60'
   await cutAndAcknowledge(lab, 'pve3')
-  lab.afterPoll = () => expect(JSON.stringify(lab.card())).not.toMatch(/[Nn]othing starts|Start lin/)
+  lab.afterPoll = () => expect(visibleText(lab.card())).not.toMatch(/[Nn]othing starts|Start lin/)
   lab.apply('powerOn', 'pve3')
   await lab.pass(70)
 
@@ -79,11 +80,11 @@ test.each(['api', 'ha', 'startall'])('a boot that never reaches its stage %s pag
 
   await lab.pass(bootLimitMs / 1000)
   expect(listAlerts(lab)).toEqual(['node pve3: acknowledged, 1'])
-  expect(JSON.stringify(lab.card())).toContain('pve3 is still booting.')
+  expect(visibleText(lab.card())).toContain('pve3 is still booting.')
 
   await lab.pass(120)
   expect(listAlerts(lab)).toEqual(['node pve3: open, 2'])
-  expect(JSON.stringify(lab.card())).toContain('pve3 has not finished booting')
+  expect(visibleText(lab.card())).toContain('pve3 has not finished booting')
 
   lab.sim.bootGaps = {}
   await lab.pass(300)

@@ -3,6 +3,7 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Listed } from '../../fixtures/web-chat.ts'
 import { Caller } from '../../simulator/calls.ts'
@@ -63,7 +64,7 @@ test.each(['8.4', '9.2'] as const)(
 
     // After five minutes Proxmox has forgotten the name of the guest that was left behind.
     await cluster.clock.advance(60)
-    expect(JSON.stringify(await chat.answerTo('admin', 'node recover pve3'))).toContain('spare: disk on shared storage')
+    expect(visibleText(await chat.answerTo('admin', 'node recover pve3'))).toContain('spare: disk on shared storage')
 
     powerOn(cluster, pve3)
     const resolved = await waitFor('the end', ({ incident, state, thread }) => !!incident && state === 'ok' && !thread)

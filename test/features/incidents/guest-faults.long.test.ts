@@ -13,6 +13,7 @@ import {
 import { freeStorage } from '../../../src/simulator/faults/storage-faults.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { simInstallation } from '../../fixtures/sim-installation.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
@@ -104,7 +105,7 @@ describe('guests that die or freeze on a watched cluster', () => {
 
     const down = await harness.say('down')
     expect(down.title).toBe('1 guest down')
-    expect(JSON.stringify(down.fields)).toContain('db1: pve2 ran out of memory')
+    expect(visibleText(down)).toContain('db1: pve2 ran out of memory')
 
     expect((await start('db1')).text).toMatch(/^db1 is running\. Approximate downtime: db1 \d+/)
   })

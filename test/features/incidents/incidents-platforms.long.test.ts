@@ -11,6 +11,7 @@ import type { ClusterEvent, EventKind } from '../../../src/core/cluster-events.t
 import { severityOf } from '../../../src/features/watch/severity.ts'
 import { newState } from '../../../src/features/watch/state.ts'
 import { cardWith, read, workspace } from '../../chat/slack/installation.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { buttonsIn, type DiscordStandIn, startDiscord, textOf } from '../../stand-ins/discord/index.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
@@ -118,7 +119,7 @@ test('an incident on Slack, Discord and the web: what people do on one platform 
     'ops',
   )
   expect(acked.message.actions?.map((action) => action.id)).toEqual(['note', 'resolve', 'run.incident.take'])
-  expect(JSON.stringify(acked.message.fields)).toContain('Use the power button or the BMC of pve1')
+  expect(visibleText(acked.message)).toContain('Use the power button or the BMC of pve1')
 
   expect(await bot.click('luis', web.id, 'ack')).toBe(202)
   const late = await bot.card(({ error }) => error?.code === 'already-acknowledged', 'who was first', 'ops')

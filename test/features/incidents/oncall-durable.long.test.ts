@@ -20,6 +20,7 @@ import { PagerSync } from '../../../src/features/incidents/oncall/pager-sync.ts'
 import { type PagerUserAction, pagerClient, pagerHook } from '../../../src/features/incidents/oncall/pagerduty.ts'
 import { listEscalationOrder } from '../../../src/features/incidents/oncall/rotation.ts'
 import { refreshIncident } from '../../../src/features/incidents/refresh-incident.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
 import { Installation, killedRedis } from './installation.ts'
@@ -194,7 +195,7 @@ describe('notifying people', () => {
       installation.now += 30_000
     }
     expect(await installation.pages()).toEqual(['1.0.ana.discord.7', '1.0.ana.slack.UANA'])
-    const shown = async () => JSON.stringify(incidentCard((await incidents.get(id))!, renderContext).fields)
+    const shown = async () => visibleText(incidentCard((await incidents.get(id))!, renderContext))
     expect(await shown()).toContain('NOT notified: ana')
     await installation.deliver(/discord.7$/)
     await one.notify()
@@ -333,7 +334,7 @@ describe('the pager', () => {
     await hasRecorded('')
     expect(pager.requests).toBe(1)
     const card = incidentCard((await incidents.get(id))!, renderContext)
-    expect(JSON.stringify(card.fields)).toContain('NOT notified: pager (pager): trigger: HTTP 400')
+    expect(visibleText(card)).toContain('NOT notified: pager (pager): trigger: HTTP 400')
   })
 
   test('its webhook is accepted only with a valid signature, also for an incident that has no key', async () => {

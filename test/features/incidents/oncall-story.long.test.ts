@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { cutNetwork, healNetwork } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { en } from '../../../src/text/en.ts'
 import { es } from '../../../src/text/es.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 
 type Bot = Awaited<ReturnType<TestInstallation['botProcess']>>
@@ -85,7 +86,7 @@ const actions = (id: string) =>
 const card = (node: string, says: RegExp) =>
   advanceUntil(async () => {
     const cards = (await bot.messages('ops')).filter(({ message }) => message.incident !== undefined && !message.thread)
-    return cards.findLast(({ message }) => message.title.includes(node) && says.test(JSON.stringify(message)))
+    return cards.findLast(({ message }) => message.title.includes(node) && says.test(visibleText(message)))
   }, `${node}: ${says}`)
 
 const directMessages = async (person: string, incident: string) =>
@@ -146,7 +147,7 @@ test('an acknowledgement in the pager is shown on the card if it is signed', asy
   expect((await say('PEVE', 'a guess')).status).toBe(401)
   expect((await say('PANA', hookSecret)).status).toBe(202)
   const acked = await card('pve2', /acknowledged by/)
-  expect(JSON.stringify(acked.message.fields)).toContain('acknowledged by pager:PANA')
+  expect(visibleText(acked.message)).toContain('acknowledged by pager:PANA')
   healNetwork(installation.sim.cluster, nodeNamed('pve2'))
   await card('pve2', /resolved automatically/)
 })

@@ -4,6 +4,7 @@ import type { Message } from '../../../src/core/message.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { Caller } from '../../simulator/calls.ts'
 import { nasOf } from '../health/healthy-cluster.ts'
@@ -83,6 +84,6 @@ test('the commands name a dead NAS that Proxmox still lists as available', async
     recap: 'NASAccess',
   }
   for (const [line, expected] of Object.entries(expectedByLine)) {
-    expect.soft(JSON.stringify(await chat.answerTo('admin', line)), line).toContain(expected)
+    expect.soft(visibleText(await chat.answerTo('admin', line)), line).toContain(expected)
   }
 })

@@ -7,6 +7,7 @@ import { hasFailedOnBusyGuest } from '../../../src/features/watch/busy-guests.ts
 import { newState } from '../../../src/features/watch/state.ts'
 import type { Task } from '../../../src/proxmox/port.ts'
 import { TaskLogReply, TasksReply } from '../../../src/proxmox/replies/task.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { type LabGuest, OutageLab } from './outage-lab.ts'
 
 const guests: LabGuest[] = [
@@ -72,7 +73,7 @@ describe('a loss of quorum', () => {
     await lab.pass(120)
     lab.apply('powerOn', 'pve2', 'pve3')
     await lab.pass(30)
-    expect(JSON.stringify(lab.card())).toContain('pve2 is still booting. pve3 is still booting.')
+    expect(visibleText(lab.card())).toContain('pve2 is still booting. pve3 is still booting.')
     await lab.pass(30)
     expect(lab.card()).toMatchObject({ state: 'ok', text: 'db is running.' })
   })
@@ -155,7 +156,7 @@ describe('a lost node', () => {
     await lab.pass(20)
     expect(lab.card().text).toBe('pve1 is on, but cut off from the cluster. web and db are still running.')
     expect(field(lab.card(), 'What happens next')).toMatch(/^pve1 resets itself/)
-    expect(JSON.stringify(lab.card())).not.toMatch(/power/i)
+    expect(visibleText(lab.card())).not.toMatch(/power/i)
 
     await lab.pass(280)
     expect(lab.card().text).toContain('pve1 is on, but cut off from the cluster. db is not running.')

@@ -7,6 +7,7 @@ import { pagesDue } from '../../../src/features/incidents/oncall/paging.ts'
 import { readIncidentSubject } from '../../../src/features/incidents/oncall/push/incident-subject.ts'
 import { mayAcknowledgeByReceipt } from '../../../src/features/incidents/oncall/push/receipt-rights.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 
 let harness: CommandHarness
 
@@ -141,7 +142,7 @@ test('the receipt of somebody who is no operator stops nothing, and the card say
   await alert!.acknowledge('web:viewer')
 
   expect(listNotified((await harness.incidents.get('i-000003'))!).sort()).toEqual(['ana', 'luis'])
-  const card = JSON.stringify(await harness.say('incident show i-000003'))
+  const card = visibleText(await harness.say('incident show i-000003'))
   expect(card).toContain('answered in Pushover, but only an operator can acknowledge')
 })
 

@@ -3,6 +3,7 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import { cutNetwork } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { NtfyServer } from '../../fixtures/ntfy-server.ts'
 import { TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 import type { Listed } from '../../fixtures/web-chat.ts'
@@ -69,7 +70,7 @@ afterAll(async () => {
 })
 
 const waitForCard = (says: RegExp, channel = 'ops') =>
-  bot.card((message) => says.test(JSON.stringify(message)), String(says), channel)
+  bot.card((message) => says.test(visibleText(message)) || says.source === message.error?.code, String(says), channel)
 
 const findEmergency = (person: 'ana' | 'carlos', title: RegExp) =>
   until(
@@ -115,7 +116,7 @@ test('a node fails while the chat is down: both contacts ring, and a receipt ack
   expect(pushover.messages).toHaveLength(2)
 
   await bot.say('luis', 'audit list', 'audit')
-  await waitForCard(/ana[^\]]*incident ack i-/, 'audit')
+  await waitForCard(/ana.*incident ack i-/, 'audit')
 })
 
 test("a page in the incident's thread says who asks, why and about what, and the button stops the ringing", async () => {
@@ -124,7 +125,7 @@ test("a page in the incident's thread says who asks, why and about what, and the
 
   const emergency = await findEmergency('ana', /^luis te necesita$/)
   expect(emergency.message).toBe('the switch is dead\nIncidente: Nodo pve3 fuera de línea')
-  const sent = await waitForCard(/Paging ana.*Notified: ana.*ntfy\): accepted.*Pushover\): accepted/)
+  const sent = await waitForCard(/Paging ana.*Notified: ana.*ntfy\): accepted.*Pushover\): accepted/s)
   expect(sent).toMatchObject({ threadId: incidentCard.id, message: { request: { by: 'luis' } } })
 
   const direct = await waitForCard(/luis te necesita/, 'ana')
@@ -132,7 +133,7 @@ test("a page in the incident's thread says who asks, why and about what, and the
   await waitForCard(/Only ana can acknowledge/, 'ana')
 
   await bot.click('ana', direct.id, 'ack')
-  await waitForCard(/ana acknowledged the page.*in the direct message/)
+  await waitForCard(/ana acknowledged the page.*in the direct message/s)
   await waitForCard(/Reconociste el aviso de luis/, 'ana')
   await until(() => emergency.isCancelled, "ana's phone to stop ringing")
 })
@@ -142,14 +143,14 @@ test('avisar wakes somebody who has only push contacts, whose receipt answers', 
   const emergency = await findEmergency('carlos', /^ana is paging you$/)
   emergency.isAcknowledged = true
 
-  const { message } = await waitForCard(/carlos reconoció el aviso.*en Pushover/, 'guardia')
+  const { message } = await waitForCard(/carlos reconoció el aviso.*en Pushover/s, 'guardia')
   expect(readField(message, 'Motivo')).toBe('«se cayó el clúster»')
   expect((await ntfy.read(topics.carlos)).at(-1)).toMatchObject({ message: 'se cayó el clúster', priority: 5 })
 })
 
 test('a page that reaches nobody says why, and what to do', async () => {
   await bot.say('luis', 'page rosa', 'ops')
-  await waitForCard(/rosa could not be paged.*Call rosa by phone.*refuses the token in quorum.yaml \(HTTP 401\)/)
+  await waitForCard(/rosa could not be paged.*Call rosa by phone.*refuses the token in quorum.yaml \(HTTP 401\)/s)
 
   await bot.say('luis', 'page pablo', 'ops')
   await waitForCard(/pablo has no account in a connected chat/)

@@ -3,6 +3,7 @@ import { runStartingStep } from '../../../src/app/classroom/run-step.ts'
 import type { ApiCall, StartingStep } from '../../../src/features/course/classroom/starting-state.ts'
 import { call, createVm, startVm } from '../../../src/features/course/starting-steps.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 
 const connected = 'virtio,bridge=vmbr0'
 const disconnected = `${connected},link_down=1`
@@ -93,7 +94,7 @@ test('the lock of a backup that is running is no fault', async () => {
 
   const card = await askWhy('sound')
   expect(card).toMatchObject({ state: 'info', action: 'Nothing to do.' })
-  expect(JSON.stringify(card.fields)).toContain('It is being backed up, and stays locked')
+  expect(visibleText(card)).toContain('It is being backed up, and stays locked')
 })
 
 test('why offers HA for a running VM without it, and calls that no fault', async () => {

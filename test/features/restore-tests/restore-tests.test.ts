@@ -7,6 +7,7 @@ import { maxTestsPerGuest, retentionDays } from '../../../src/features/restore-t
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { done, runJob } from '../../commands/fixtures/ha-harness.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import type { Site } from '../../guards/guard-case.ts'
 import { Caller } from '../../simulator/calls.ts'
 import { day } from '../health/healthy-cluster.ts'
@@ -30,7 +31,7 @@ describe('a restore test', () => {
     expect((await harness.say('backup test export')).files?.[0]?.text.split('\n')[1]).toContain(
       ',started,agent-silent,',
     )
-    expect(JSON.stringify(await harness.say('health restores'))).toContain('showed no boot')
+    expect(visibleText(await harness.say('health restores'))).toContain('showed no boot')
   })
 
   test('names a disk that is not in the backup', async () => {
@@ -102,7 +103,7 @@ describe('the screen', () => {
     const { onlyTo, image } = await harness.say(line)
     const picture = await harness.services.screens.pictures.find(image!.url.replace('picture:', ''))
     expect([onlyTo, picture?.url]).toEqual(['web:operator', expect.stringContaining(base64)])
-    expect(JSON.stringify(await harness.say('audit list', 'admin'))).toContain('backup test screen 100')
+    expect(visibleText(await harness.say('audit list', 'admin'))).toContain('backup test screen 100')
   })
 })
 

@@ -7,6 +7,7 @@ import { PveFault } from '../../../src/simulator/base/fault.ts'
 import { powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { fieldOf, runJob } from '../../commands/fixtures/ha-harness.ts'
 import type { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { open } from './backed-up-site.ts'
 
 describe('a restore test', () => {
@@ -85,7 +86,7 @@ describe('a restore test', () => {
     }
     await expect(runJob(harness, harness.enqueued[0]!, undefined, { waitForTask })).rejects.toThrow('the node is off')
     const [copy] = await store.copies('main')
-    const readHealth = async () => JSON.stringify(await harness.say('health restores'))
+    const readHealth = async () => visibleText(await harness.say('health restores'))
     expect(await readHealth()).toContain(`could not delete its copy ${copy!.vmid}`)
 
     powerOn(site.cluster, site.node(1))

@@ -7,6 +7,7 @@ import { createRenderContext } from '../../../src/features/incidents/cards/incid
 import { titleForPager } from '../../../src/features/incidents/cards/incident-title.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
 
@@ -33,7 +34,7 @@ afterAll(async () => {
   await testRedis.close()
 })
 
-const say = async (line: string): Promise<string> => JSON.stringify(await harness.say(line, 'admin'))
+const say = async (line: string): Promise<string> => visibleText(await harness.say(line, 'admin'))
 
 test('its template does not count as a guest', async () => {
   const guests = (await watched.readResources()).guests.filter(({ node }) => node === 'pve1')
@@ -66,7 +67,7 @@ test('a new guest does not get one of their names unasked', async () => {
 })
 
 test('the steps name each guest with its kind of disk, and call none local while a storage is unread', async () => {
-  expect(await say('node recover pve1')).toMatch(/archive[^:]*: local disk.*db1[^:]*: disk on shared storage/)
+  expect(await say('node recover pve1')).toMatch(/archive[^:]*: local disk.*db1[^:]*: disk on shared storage/s)
 
   const { volumes } = harness.services
   onTestFinished(() => {

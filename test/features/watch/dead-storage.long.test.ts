@@ -4,6 +4,7 @@ import { PveFault } from '../../../src/simulator/base/fault.ts'
 import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { WatchedCluster } from '../../fixtures/watched-cluster.ts'
 import { nasOf } from '../health/healthy-cluster.ts'
@@ -58,7 +59,7 @@ function openChat(cluster: WatchedCluster): (line: string) => Promise<string> {
   const harness = new CommandHarness(cluster.lab.sim)
   onTestFinished(() => harness.closeClients())
   harness.services.clusters.get = () => cluster.wrapReader(harness.reader)
-  return async (line) => JSON.stringify(await harness.say(line, 'admin'))
+  return async (line) => visibleText(await harness.say(line, 'admin'))
 }
 
 test('a lost array is one incident with its nodes and guests, which commands know without holding a worker', async () => {
@@ -90,7 +91,7 @@ test('a lost array is one incident with its nodes and guests, which commands kno
     'storage contents node:pve2': 'Cannot be read now',
     'node status pve2': 'Storage: unknown',
     'node drain pve2': 'No guest on pve2 can be migrated',
-    'impact pve2 kind:migrate': 'stays down',
+    'impact pve2 kind:migrate': 'web1 would stay down',
     'vm migrate web1 pve1': 'which pve1 cannot use now',
     'vm migrate web1 pve3': 'its own node has lost Storage',
     'drill run pve2 kind:power': 'unavailable: Storage (pve2)',

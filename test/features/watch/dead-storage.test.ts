@@ -3,6 +3,7 @@ import { readCluster } from '../../../src/app/check/read-cluster.ts'
 import { PveFault } from '../../../src/simulator/base/fault.ts'
 import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { Caller } from '../../simulator/calls.ts'
 import { until } from '../../until.ts'
@@ -49,7 +50,7 @@ test('`why`, `storage show` and `quorum check` ask the node instead of believing
     state: 'failed',
     title: 'VM 200 (nfs1) cannot reach its disk on pve2',
   })
-  expect(JSON.stringify(await harness.say('storage show NASAccess'))).toContain('is not online')
+  expect(visibleText(await harness.say('storage show NASAccess'))).toContain('is not online')
   const { active } = (await readCluster(harness.reader, () => {})).health
   expect(active.filter(({ kind }) => kind.id === 'storage-unreadable')).toMatchObject([
     { finding: { subject: 'NASAccess/pve2' } },
@@ -62,6 +63,6 @@ test('`why` warns if the node gives no answer about the storage', async () => {
     path.endsWith('/content') ? Promise.reject(new PveFault(596, 'Connection timed out', { bare: true })) : carryOut()
 
   const card = await harness.say('why nfs1')
-  expect(JSON.stringify(card)).toContain('no usable answer')
+  expect(visibleText(card)).toContain('no usable answer')
   expect(card.state).toBe('warning')
 })

@@ -4,6 +4,7 @@ import { predictQuorum } from '../../../src/cluster/ha/prediction/quorum-outcome
 import { readVoters } from '../../../src/cluster/hosts/voters.ts'
 import { isQuorate } from '../../../src/simulator/model/model.ts'
 import { changeQdevice } from '../../../src/simulator/model/qdevice.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { OutageLab } from '../incidents/outage-lab.ts'
 
 async function startWithQdevice(nodeCount: number): Promise<OutageLab> {
@@ -25,7 +26,7 @@ test.each([0, 1])(
     await lab.pass(100)
     expect(requests.mock.calls.length).toBeLessThanOrEqual(Math.ceil(100 / 15))
     expect(lab.card().title).toBe(`The QDevice of main does not vote on ${node.name}: corosync-qdevice is not running`)
-    expect(JSON.stringify(lab.card())).toContain(`On ${node.name}: \`systemctl enable --now corosync-qdevice\``)
+    expect(visibleText(lab.card())).toContain(`On ${node.name}: \`systemctl enable --now corosync-qdevice\``)
 
     lab.restartWorker()
     lab.apply('cutPower', node.name)
@@ -78,7 +79,7 @@ test('a service that is started and cannot connect keeps its incident, with the 
     await lab.pass(100)
   }
   expect(lab.incidents).toMatchObject([{ state: 'open' }])
-  expect(JSON.stringify(lab.card())).toContain('Check the network from pve2')
+  expect(visibleText(lab.card())).toContain('Check the network from pve2')
   expect(lab.card(undefined, 'es').title).toBe('El QDevice de main no vota en pve2: corosync-qdevice no está conectado')
 })
 

@@ -8,6 +8,7 @@ import { openSignalStore } from '../../../src/features/watch/signals/signal-stor
 import { hangGuest, stopGuestAgent } from '../../../src/simulator/faults/guest-faults.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { makeAuthority } from '../../../src/simulator/system/pki.ts'
+import { visibleText } from '../../fixtures/card-text.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { inWholeRun } from '../../sample.ts'
 import { until } from '../../until.ts'
@@ -90,7 +91,7 @@ test('a VM hangs: both channels are alerted, no answer is green, and a reset end
   expect(spanish.message.actions?.map(({ label }) => label)).toEqual(
     expect.arrayContaining(['Pantalla', 'Resetear web1']),
   )
-  await chat.card((card) => JSON.stringify(card).includes('so this is urgent'), 'the urgency', 'ops')
+  await chat.card((card) => visibleText(card).includes('so this is urgent'), 'the urgency', 'ops')
 
   expect(await chat.answerTo('admin', 'why web1')).toMatchObject({ title: alert.message.title, state: 'failed' })
   expect(await chat.answerTo('admin', 'down')).toMatchObject({ title: '1 guest down', state: 'failed' })
@@ -98,7 +99,7 @@ test('a VM hangs: both channels are alerted, no answer is green, and a reset end
   expect(await chat.answerTo('admin', 'vm show web1')).toMatchObject({ state: 'warning' })
   expect((await chat.answerTo('admin', 'recap')).state).toBe('warning')
   const health = await chat.answerTo('admin', 'health answers')
-  expect(JSON.stringify(health.fields)).toContain('has not answered its probe')
+  expect(visibleText(health)).toContain('has not answered its probe')
   expect(health.text).toContain('By probe: 1, every minute.')
 
   await chat.click('admin', alert.id, 'run.vm.reset.100')

@@ -1,19 +1,14 @@
-import { forPeople, type ListedMessage } from '../../../../src/core/message.ts'
+import type { ListedMessage } from '../../../../src/core/message.ts'
 import type { Student } from '../../../../src/features/course/classroom/student.ts'
 import { startExam } from '../../../../src/features/course/exam/plans.ts'
 import type { FaultKind } from '../../../../src/features/course/exam/scenario.ts'
+import { bodyText } from '../../../fixtures/card-text.ts'
 import { isWholeRun } from '../../../sample.ts'
 import type { CourseBot } from '../classroom/course-bot.ts'
 import type { ExamChat } from './card-reader.ts'
 
 /** All that a person reads on a card, without its buttons. */
-export function textOf({ message }: ListedMessage): string {
-  const { title, text = '', fields = [], table, error } = forPeople(message)
-  const rows = table?.rows.map((row) => row.join('\t')) ?? []
-  const lines = [title, text, ...fields.map(({ name, value }) => `${name}: ${value}`), ...rows]
-  if (error) lines.push(error.says, error.hint)
-  return lines.join('\n')
-}
+export const textOf = ({ message }: ListedMessage): string => bodyText(message)
 
 const seedsWithEveryFault = [1, 2, 3, 5, 9, 10]
 export const examSeeds = isWholeRun ? Array.from({ length: 20 }, (_, index) => index + 1) : seedsWithEveryFault

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { Unavailable } from '../../../../src/core/errors.ts'
 import { forPeople, type Message } from '../../../../src/core/message.ts'
 import { postBrief } from '../../../../src/features/health/brief.ts'
+import { visibleText } from '../../../fixtures/card-text.ts'
 import { until } from '../../../until.ts'
 import { beginCountdown, harness, onBattery, onMains, useSiteOnBattery } from './site-on-battery.ts'
 
@@ -19,7 +20,7 @@ describe('on battery', () => {
   test.each(['status', 'down', 'health', 'why pve1', 'anything broken?'])('%s leads with the cut', async (line) => {
     const first = await harness.say(line, 'viewer')
     expect(first).toMatchObject({ title: cutTitle, state: 'failed' })
-    expect(JSON.stringify(forPeople(first))).not.toMatch(/healthy|No failure|Nothing to do|Abort/)
+    expect(visibleText(first)).not.toMatch(/healthy|No failure|Nothing to do|Abort/)
 
     beginCountdown()
     expectCountdown(await harness.say(line))
