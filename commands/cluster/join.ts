@@ -1,15 +1,13 @@
 /**
- * Joins a host to the cluster, by its address or its name in quorum.yaml, or completes a join that ended with an error.
+ * Plans `cluster join`, and changes nothing itself. In Proxmox the new host performs the join: it logs in on a member with
+ * root's password, and its own users, tokens and storages are replaced by the cluster's. It needs an address for each
+ * corosync link (a network over which the nodes vote). There are three cases:
  *
- * In Proxmox the new host performs the join: it logs in on a member with root's password, and its own users, tokens and
- * storages are replaced by the cluster's. It needs an address for each corosync link (a network over which the nodes
- * vote).
- *
- * A host that quorum.yaml lists is joined by workers/cluster/cluster-join.ts. A typed address could be anybody's
- * machine, and would receive root's password. So that plan shows the fingerprint of the host's certificate and needs an
- * approval, and workers/cluster/cluster-join-address.ts runs it.
+ * - A member already: nothing to do, unless its join failed halfway and left it without a certificate.
+ * - A host that quorum.yaml lists: the worker cluster-join joins it.
+ * - A typed address: the worker cluster-join-address joins it. It could be anybody's machine and receives root's password,
+ *   so the plan shows the fingerprint of its certificate and needs an approval.
  */
-
 import { z } from 'zod'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { inspectNewHost } from '../../src/cluster/nodes/membership/inspect-new-host.ts'
@@ -156,8 +154,10 @@ export default defineCommand({
   aliases: { es: ['unir'] },
   role: 'admin',
   risk: 'endangers',
+  // Commands that depend on the members or on this host wait for the join, and so does a second join.
   subjects: { changes: [members, 'member:{host}', 'guests-on:{host}'] },
   somePlansNeed: ['approval'],
+  // The job may ask for a password, so it cannot be scheduled with `at:`.
   needsPerson: true,
   permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [clusterJoin, clusterJoinAddress],
@@ -183,14 +183,13 @@ export default defineCommand({
       en: '{node}, part, ready, both, become, pending, back, go, next, out, start',
       es: 'parte, forme, entre, dentro, sea, sean, formen',
     },
-    // Corosync takes one new member at a time.
+    // Corosync takes one new member at a time, so "join all nodes" becomes a command for each host.
     settle(values, { inventory }) {
-      const waiting = inventory.listed?.host ?? []
-      const meansWaiting = values.host === 'all' || (values.host === undefined && waiting.length === 1)
-      const [host, ...others] = meansWaiting ? waiting : [...new Set(values.host?.split(','))]
-      return host === undefined
-        ? { values: {} }
-        : { values: { ...values, host }, next: others.map((other) => ({ host: other })) }
+      const unjoined = inventory.listed?.host ?? []
+      const meansAll = values.host === 'all' || (values.host === undefined && unjoined.length === 1)
+      const [host, ...others] = meansAll ? unjoined : [...new Set(values.host?.split(','))]
+      if (host === undefined) return { values: {} }
+      return { values: { ...values, host }, next: others.map((other) => ({ host: other })) }
     },
   },
   examples: [
@@ -199,31 +198,31 @@ export default defineCommand({
     { input: 'cluster join https://10.0.0.4:8006/api2', refuses: 'join-bad-address' },
   ],
   async plan(context) {
-    const { args, services } = context
+    const { args, proxmox, services, signal } = context
     const host = spellNodeName(services.hosts, args.host)
+    const isAddress = !findConfiguredHost(context, host) && !isNodeName(host)
+    if (isAddress) return planJoinByAddress(context)
 
-    const isConfigured = services.hosts.some(({ name }) => name === host)
-    return isConfigured || isNodeName(host) ? planJoinByName(context, host) : planJoinByAddress(context)
+    // The host itself is never asked: until it has joined, it would describe itself and not the cluster.
+    const viaOtherNodes = { signal, avoid: [host] }
+    const membership = await readMembership(proxmox, host, viaOtherNodes)
+    if (!isMember(membership)) return planJoinByName(context, host, viaOtherNodes)
+
+    const lacksCertificate = (await proxmox.nodeWithoutCertificate(viaOtherNodes)) === host
+    if (lacksCertificate) return planRepair(context, host, membership)
+    return answer({ title: context.translate('there', { host, cluster: membership.cluster }), state: 'ok' })
   },
 })
 
-async function planJoinByName(context: Context, host: string): Promise<Plan> {
+const findConfiguredHost = ({ services }: Context, host: string) => services.hosts.find(({ name }) => name === host)
+
+async function planJoinByName(context: Context, host: string, viaOtherNodes: CallOptions): Promise<Plan> {
   const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
   const { fingerprint, ...joinOptions } = args
-  const viaOtherNodes = { signal, avoid: [host] }
 
-  const membership = await readMembership(proxmox, host, viaOtherNodes)
-  if (isMember(membership)) {
-    const lacksCertificate = (await proxmox.nodeWithoutCertificate(viaOtherNodes)) === host
-    if (lacksCertificate) {
-      await refuseIfStillJoining(host, proxmox, services.work)
-      return planRepair(context, host, membership)
-    }
-    return answer({ title: translate('there', { host, cluster: membership.cluster }), state: 'ok' })
-  }
-
+  // With several clusters, one name may fit two machines, and the job could log in as root on the wrong one.
   services.refuseAmbiguousHost?.(host, 'new-host')
-  const configuredHost = services.hosts.find(({ name }) => name === host)
+  const configuredHost = findConfiguredHost(context, host)
   if (!configuredHost) {
     const hosts = services.hosts.map(({ name }) => name).join(', ') || services.strings[caller.language].common.none
     throw new UserError('unknown-host', { given: host, hosts })
@@ -240,11 +239,12 @@ async function planJoinByName(context: Context, host: string): Promise<Plan> {
   refuseUnfitCluster(target)
   refuseUnfitLinks(host, target, typedLinks)
 
+  // A host that corosync lists already may be a member that is only offline, which needs no new addresses.
   const isInCorosync = target.members.includes(host)
   const measurements = isInCorosync ? undefined : await services.measureHosts(cluster, [host], signal)
   const addresses = planAddresses(host, target, typedLinks, measurements)
 
-  const { summary, ...plan } = describeJoin(context, { host, target, info, addresses })
+  const { plan, summary } = describeJoin(context, { host, target, info, addresses })
   const reassurance = translate('looks', { host, member: target.member })
   const planned = planJob(clusterJoin.job({ ...joinOptions, host }), {
     ...plan,
@@ -258,21 +258,17 @@ async function planJoinByName(context: Context, host: string): Promise<Plan> {
 async function planJoinByAddress(context: Context): Promise<Plan> {
   const { args, translate } = context
   const { fingerprint, ...joinOptions } = args
-  const typedLinks = linkNames.map((name) => args[name])
+  const links = linkNames.map((name) => args[name])
 
-  const { newHost, target, info } = await inspectNewHost(context, {
-    address: args.host,
-    fingerprint,
-    links: typedLinks,
-  })
+  const { newHost, target, info } = await inspectNewHost(context, { address: args.host, fingerprint, links })
   const qdeviceWarnings = await warnOfQdevice(context, { signal: context.signal })
   const host = formatAddress(newHost.endpoint)
-  const addresses = planAddresses(host, target, typedLinks)
+  const addresses = planAddresses(host, target, links)
 
-  const { summary, ...plan } = describeJoin(context, { host, target, info, addresses })
+  const { plan, summary, memberFingerprint } = describeJoin(context, { host, target, info, addresses })
   const values = { host, member: target.member }
   // The member's own fingerprint is left out, so that nobody compares the wrong one.
-  const otherFields = plan.fields.filter(({ name }) => name !== translate('fingerprint', values))
+  const otherFields = plan.fields.filter((field) => field !== memberFingerprint)
 
   const planned = planJob(clusterJoinAddress.job({ ...joinOptions, ...newHost }), {
     ...plan,
@@ -290,10 +286,12 @@ async function warnOfQdevice({ proxmox, translate }: Context, options: CallOptio
 }
 
 /** The host already has a vote but no certificate, so the job only creates the certificate. */
-function planRepair({ translate, services }: Context, host: string, { cluster, by: member }: Membership): Plan {
-  // The restart needs root's password and the address from quorum.yaml.
-  const isConfigured = services.hosts.some(({ name }) => name === host)
-  if (!isConfigured) throw new UserError('join-without-certificate', { host, cluster })
+async function planRepair(context: Context, host: string, { cluster, by: member }: Membership): Promise<Plan> {
+  const { proxmox, translate, services } = context
+  // A join that is still running has no certificate yet either, and needs no repair.
+  await refuseIfStillJoining(host, proxmox, services.work)
+  // The repair restarts pveproxy as root, which needs the host's address and password from quorum.yaml.
+  if (!findConfiguredHost(context, host)) throw new UserError('join-without-certificate', { host, cluster })
 
   return planJob(clusterJoin.job({ host, lose: false }), {
     title: translate('repair', { host, cluster }),
@@ -314,6 +312,7 @@ interface Join {
   addresses: LinkAddresses
 }
 
+/** What both kinds of join show. People read the summary in place of its `replacedFields`; `explain` is never run. */
 function describeJoin({ args, translate }: Context, { host, target, info, addresses }: Join) {
   const { name: cluster, member, members } = target
   const memberInfo = info?.members.find(({ name }) => name === member)
@@ -327,37 +326,37 @@ function describeJoin({ args, translate }: Context, { host, target, info, addres
 
   const warnings: string[] = []
   if (!args.lose) warnings.push(translate('loses', { host }))
+  // A lone node loses quorum from the moment that corosync expects a second vote until that vote arrives.
   if (members.length === 1) warnings.push(translate('readOnly', { host }))
 
-  const aboutMember = [
-    asDetail({ name: translate('member'), value: `${member} (${memberInfo?.address ?? memberInfo?.links[0] ?? ''})` }),
-    asDetail({ name: translate('fingerprint', { member }), value: fingerprint }),
-  ]
+  const memberAddress = memberInfo?.address ?? memberInfo?.links[0] ?? ''
+  const joinsThrough = asDetail({ name: translate('member'), value: `${member} (${memberAddress})` })
+  const memberFingerprint = asDetail({ name: translate('fingerprint', { member }), value: fingerprint })
   const links = { name: translate('links'), value: describeLinks(nameLinks(target, shownLinks)) }
   const nodes = { name: translate('nodes'), value: `${members.length} → ${members.length + 1}` }
 
   const sentences = [translate('grows', { host, count: members.length + 1 })]
   if (args.lose) sentences.unshift(translate('mayLose', { host }))
 
-  return {
+  const plan = {
     title: translate('title', { host, cluster }),
     node: member,
-    fields: [...aboutMember, links, nodes],
-    summary: { sentences, replacedFields: [...aboutMember, nodes] },
+    fields: [joinsThrough, memberFingerprint, links, nodes],
     warnings,
     explain: {
       shell: [`pvecm add ${memberInfo?.address ?? member}${linkFlags} --fingerprint ${fingerprint}   # ${host}`],
       clicks: [translate('clickInfo', { member }), translate('clickJoin', { host })],
     },
-    // A confirmation must not depend on the members, because several hosts can be queued to join one after the other.
+    // A confirmation holds while `state` is unchanged. With the members in it, each join would void those queued behind it.
     state: { cluster },
   }
+  return { plan, summary: { sentences, replacedFields: [joinsThrough, memberFingerprint, nodes] }, memberFingerprint }
 }
 
 /**
- * Chooses the host's address for each link of the cluster. Without a root worker that has its password, only the typed ones
- * are known, and the job chooses the others.
- * @throws UserError if the root worker does not trust the host, or as `chooseLinks`
+ * Chooses the host's address for each link of the cluster. Its interfaces are measured only if a worker process has its
+ * root password. Otherwise the plan shows just the typed addresses, and the job chooses the others.
+ * @throws UserError if the host's certificate is not the trusted one, or if it has no address that fits a link
  */
 function planAddresses(
   host: string,
@@ -369,7 +368,7 @@ function planAddresses(
   const facts = measuredHosts?.find(({ name }) => name === host)
   if (facts?.standalone === 'other-certificate') throw new UserError('root-untrusted', { node: host })
 
-  // The measurement has no IPv6 addresses, and no names.
+  // Only IPv4 addresses are measured, so a valid IPv6 address or host name would be refused. The job checks those.
   const isIpv4 = (address: string | undefined): boolean => address === undefined || /^[\d.]+$/.test(address)
   const isComparable = typedLinks.every(isIpv4) && target.links.every(({ address }) => isIpv4(address))
   if (!facts?.interfaces || !isComparable) return target.links.map(({ number }, index) => typedLinks[number ?? index])

@@ -1,10 +1,9 @@
 /**
- * Joins a host that quorum.yaml does not list, given its address: asks the host for its name, then continues as
- * `cluster-join`.
+ * The worker of `cluster join ADDRESS`, for a host that quorum.yaml does not list. It logs in on the host to learn its
+ * name, runs the worker cluster-join under that name, and rewords the errors whose advice fits only a listed host.
  *
- * The requester enters root's password of the host and of the cluster. This worker declares no need for root, so any
- * process can run it, and it cannot reach the configured passwords. An address that somebody types therefore never
- * receives one of those.
+ * A typed address must never receive a password from quorum.yaml. So `permissions` has no `rootOnly`, which keeps those
+ * passwords out of reach, and the requester enters root's password of the host and of the cluster.
  *
  * After a crash the host's name comes from the stored step `identify`. Passwords are kept in memory only, so those that
  * are still needed are asked for again.
@@ -17,8 +16,7 @@ import { readNewName } from '../../src/cluster/nodes/membership/join-facts.ts'
 import { forEachLink } from '../../src/cluster/nodes/membership/links.ts'
 import { openNewHostAccess } from '../../src/cluster/nodes/membership/new-host-access.ts'
 import { clusterErrorsEn, clusterErrorsEs } from '../../src/cluster/nodes/membership/texts.ts'
-import type { ErrorText } from '../../src/core/errors.ts'
-import { UserError } from '../../src/core/errors.ts'
+import { type SharedErrorCode, UserError } from '../../src/core/errors.ts'
 import type { Secret } from '../../src/core/secret.ts'
 import { defineStep } from '../../src/core/steps.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -30,6 +28,8 @@ import clusterJoin from './cluster-join.ts'
 const identifyHost = defineStep('identify').returning<string>()
 
 const { en, es } = clusterJoin.text
+const wrongPasswordEn = { says: clusterErrorsEn['root-password'].says, hint: 'cluster join {address}' } as const
+const wrongPasswordEs = { ...wrongPasswordEn, says: clusterErrorsEs['root-password'].says }
 
 export default defineWorker({
   payload: NewHost.extend({
@@ -39,29 +39,25 @@ export default defineWorker({
   }),
   permissions: [{ path: '/', privileges: ['Sys.Audit'] }],
   locks: () => ['cluster'],
+  // A join that is cancelled halfway leaves a member without a vote, which can cost the cluster its quorum.
   unstoppable: true,
   text: {
     en: {
       ...en,
       steps: { identify: 'Log in on the new host', ...en.steps },
-      errors: {
-        'root-password': { says: clusterErrorsEn['root-password'].says, hint: 'cluster join {address}' },
-        'entered-root-password': { says: clusterErrorsEn['root-password'].says, hint: 'cluster join {address}' },
-      },
+      errors: { 'root-password': wrongPasswordEn, 'entered-root-password': wrongPasswordEn },
     },
     es: {
       ...es,
       steps: { identify: 'Iniciar sesión en el equipo nuevo', ...es.steps },
-      errors: {
-        'root-password': { says: clusterErrorsEs['root-password'].says, hint: 'cluster join {address}' },
-        'entered-root-password': { says: clusterErrorsEs['root-password'].says, hint: 'cluster join {address}' },
-      },
+      errors: { 'root-password': wrongPasswordEs, 'entered-root-password': wrongPasswordEs },
     },
   },
   async run(context) {
     const { payload, proxmox, job, runStep } = context
     const { endpoint, fingerprint } = payload
     const address = formatAddress(endpoint)
+    // `identify` keeps the password here, so that it is asked for once. As a step's result it would be stored in Redis.
     let password: Secret | undefined
 
     try {
@@ -73,6 +69,7 @@ export default defineWorker({
     }
 
     async function identify(): Promise<string> {
+      // Nobody is asked for a password unless Proxmox answers there, with the certificate that was approved.
       const isProxmox = await isProxmoxVe({ endpoint, tls: { fingerprints: [fingerprint] } })
       if (!isProxmox) throw new UserError('join-not-proxmox', { address })
 
@@ -91,20 +88,33 @@ export default defineWorker({
   },
 })
 
-/** The errors of `cluster-join` point to quorum.yaml, and suggest another try by a name that only that file could resolve. */
+/**
+ * These errors suggest `cluster join {host}`, and only the address can be typed for a host that is not listed.
+ * `join-name-taken` is left out because it also suggests `cluster remove {host}`, which needs the name.
+ */
+export const codesSuggestingJoin: ReadonlySet<string> = new Set<SharedErrorCode>([
+  'join-link-found',
+  'join-range',
+  'join-no-such-link',
+  'join-address-taken',
+  'join-would-lose',
+  'join-fingerprint',
+  'join-busy',
+  'join-without-certificate',
+  'join-no-vote',
+])
+
 function rewordError(error: unknown, endpoint: string): unknown {
   const address = formatAddress(endpoint)
   const cause = error instanceof UserError ? error.cause : error
-  const hasOtherCertificate =
+  // A member's certificate can mismatch too. That one is set in quorum.yaml, so its advice stays.
+  const hasHostChangedCertificate =
     cause instanceof CertificateMismatch && new URL(cause.endpoint).origin === new URL(endpoint).origin
-  if (hasOtherCertificate) return new UserError('join-certificate-changed', { address })
+  if (hasHostChangedCertificate) return new UserError('join-certificate-changed', { address })
   if (!(error instanceof UserError)) return error
 
   const { code, values, raw } = error
-  if (code === 'root-password') return UserError.unchecked('root-password', { ...values, address }, { raw })
-
-  const hint = (clusterErrorsEn as Record<string, ErrorText>)[code]?.hint ?? ''
-  const suggestsRemoval = hint.includes('cluster remove {host}')
-  if (suggestsRemoval || !hint.includes('cluster join {host}')) return error
-  return UserError.unchecked(code, { ...values, host: address }, { raw })
+  if (code === 'root-password') return UserError.unchecked(code, { ...values, address }, { raw })
+  if (codesSuggestingJoin.has(code)) return UserError.unchecked(code, { ...values, host: address }, { raw })
+  return error
 }

@@ -1,10 +1,9 @@
 /**
- * The job of `cluster join`: joins one host to the cluster.
+ * The worker of `cluster join`: joins one host to the cluster, or repairs a member whose join failed halfway.
  *
- * The host restarts its cluster services and gets a new certificate while it joins, so its own task is not proof
- * enough. The join has succeeded when a member sees the host's vote, the task has ended, and the other nodes can use
- * the host's API. If the certificate is missing, a restart of pveproxy (the API server) creates it. The same checks
- * repair a host that is a member already.
+ * 1. Read the cluster. Unless the host is a member already, check the host and start Proxmox's join task on it.
+ * 2. Wait until another member sees its vote. The task is no proof, since the host restarts its services meanwhile.
+ * 3. Wait until the other nodes can use its API. If its certificate is missing, restart pveproxy, which creates it.
  *
  * After a crash the stored step `cluster` still says that the host had to join. `startJoin` sends no second request if
  * the cluster lists the host by now or its join task is found, and an unfinished wait starts over.
@@ -15,7 +14,7 @@ import { isMember, readMembership, readTargetCluster } from '../../src/cluster/n
 import { warnOfLackingStorages } from '../../src/cluster/nodes/membership/join-storages.ts'
 import { createCertificate, waitForVote, waitUntilComplete } from '../../src/cluster/nodes/membership/joined-node.ts'
 import { forEachLink } from '../../src/cluster/nodes/membership/links.ts'
-import { startJoin } from '../../src/cluster/nodes/membership/start-join.ts'
+import { type JoinContext, startJoin } from '../../src/cluster/nodes/membership/start-join.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { bestEffort, known } from '../../src/core/observed.ts'
@@ -32,6 +31,7 @@ export default defineWorker({
   }),
   permissions: [{ rootOnly: 'POST /cluster/config/join' }, { path: '/', privileges: ['Sys.Audit'] }],
   locks: () => ['cluster'],
+  // A join that is cancelled halfway leaves a member without a vote, which can cost the cluster its quorum.
   unstoppable: true,
   text: {
     en: {
@@ -96,65 +96,60 @@ export default defineWorker({
     const { payload, proxmox, root, job, runStep, addCardFields, translate } = context
     const { host } = payload
 
-    // The result of this step is stored. It has the facts of the cluster, as `look`, only if the host still has to join.
-    const {
-      name: cluster,
-      member,
-      look: target,
-    } = await runStep('cluster', async () => {
-      const membership = await readMembership(proxmox, host)
-      if (isMember(membership)) return { name: membership.cluster, member: membership.by }
-
-      const facts = await readTargetCluster(proxmox, { avoid: [host] })
-      return { name: facts.name, member: facts.member, look: facts }
-    })
-    const wasMember = !target
+    const { name: cluster, member, look: clusterToJoin } = await runStep('cluster', () => readCluster(context))
+    const wasMember = clusterToJoin === undefined
     const names = { host, cluster, member, job: job.id }
-    const { task, lostStorages = [] } = wasMember ? {} : await startJoin(context, target, names)
+    const { task, lostStorages = [] } = wasMember ? {} : await startJoin(context, clusterToJoin, names)
 
     try {
       const membership = await runStep('vote', () => waitForVote(context, names, task))
 
       const afterJoin = await runStep('complete', () => waitUntilComplete(context, 'clusterjoin', { wasMember }))
       const { failure } = afterJoin
-      const needsCertificate = !afterJoin.answers
-      const node = needsCertificate ? await createCertificate(context, names, { task, failure }) : afterJoin
+      const needsRepair = !afterJoin.answers
+      const node = needsRepair ? await createCertificate(context, names, { task, failure }) : afterJoin
+      // An API that is about to restart still answers, but the requester's next command would fail on it.
       if (!node.answers || node.isRestarting) throw new UserError('join-no-api', names, { raw: node.failure })
 
-      // Without this, the new node could not stand in for the others until the next minute.
+      // Lets Quorum's client fail over to the new node at once.
       await bestEffort(proxmox.learnNodes(), 'it is repeated every minute')
       const fingerprint = { name: translate('fingerprint', { node: host }), value: node.fingerprint ?? '' }
       await addCardFields([fingerprint])
 
       const warnings = wasMember
         ? []
-        : await warnOfLackingStorages(proxmox, { host, members: target.members, lostStorages }, job.language)
+        : await warnOfLackingStorages(proxmox, { host, members: clusterToJoin.members, lostStorages }, job.language)
       if (membership.nodes === 2 && !payload.more) warnings.push(translate('two'))
-      if (needsCertificate) {
-        warnings.push(translate('wasRepaired', { host }))
-      } else {
-        if (failure) warnings.push(translate('taskFailed', { host, failure }))
-        if (wasMember) warnings.push(translate('wasThere'))
-      }
+      if (needsRepair) warnings.push(translate('wasRepaired', { host }))
+      if (!needsRepair && failure) warnings.push(translate('taskFailed', { host, failure }))
+      if (!needsRepair && wasMember) warnings.push(translate('wasThere'))
       if (!node.shown) warnings.push(translate('unproven', { host }))
+      // The join has replaced the host's certificate, so a fingerprint that quorum.yaml pins is stale.
       if (root.isPinned({ host, cluster: job.cluster })) warnings.push(translate('pin', { host, by: membership.by }))
 
-      return {
-        verified: known({ membership, node }),
-        values: { host, cluster: membership.cluster, by: membership.by },
-        warnings,
-        summary: { fields: [asDetail(fingerprint)] },
-      }
+      const values = { host, cluster: membership.cluster, by: membership.by }
+      return { verified: known({ membership, node }), values, warnings, summary: { fields: [asDetail(fingerprint)] } }
     } finally {
+      // `startJoin` leaves root's connection to the host open, for reading the task and for the repair.
       await task?.client.close()
     }
   },
   async leftovers({ payload: { host }, proxmox, translate }) {
     const membership = await readMembership(proxmox, host)
     if (!membership) return []
+    // Corosync does not list the host, so the failed join has left nothing in the cluster.
     if (!membership.listed) return [{ undone: 'join' }]
 
     const state = translate(membership.online ? 'on' : 'off')
     return [translate('listed', { host, cluster: membership.cluster, state })]
   },
 })
+
+/** Running jobs have stored these keys. `look` is the cluster before the join, and is absent if the host is a member. */
+async function readCluster({ payload: { host }, proxmox }: JoinContext) {
+  const membership = await readMembership(proxmox, host)
+  if (isMember(membership)) return { name: membership.cluster, member: membership.by }
+
+  const facts = await readTargetCluster(proxmox, { avoid: [host] })
+  return { name: facts.name, member: facts.member, look: facts }
+}
