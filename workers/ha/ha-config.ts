@@ -1,15 +1,14 @@
 /**
- * Changes the configuration of HA (high availability), and can wait until HA has applied it to some guests.
+ * The worker of every command that changes the configuration of HA (high availability): its resources (managed guests,
+ * with a `sid` such as `vm:100`), and the groups or rules that say where they run.
  *
- * The configuration has sections: resources (managed guests, with an id or `sid` such as `vm:100`), and groups or,
- * since Proxmox VE 9, rules that say where they run. Each change has the settings that the plan saw (`was`) and the
- * wanted ones (`to`). A section that matches `to` is skipped, and one that matches neither is refused, because somebody
- * else has changed it.
+ * 1. Write each change and read it back. A change has the settings that the plan saw (`was`) and the wanted ones (`to`).
+ *    It is skipped if the cluster matches `to`, and refused if it matches neither: somebody else has changed it.
+ * 2. Save or delete the drafts, Quorum's own records of groups. Proxmox VE 9 cannot store a group without guests.
+ * 3. Wait for the migrations that the changes cause, so that the next command finds the guests where they stay.
+ * 4. If the payload has `awaits`, wait until HA has brought those guests into that state.
  *
- * A change can make HA migrate guests. The job waits for that too, so that the next command finds them where they stay.
- *
- * Each change is a stored step, so after a crash the job continues with the first unfinished one. The drafts, which are
- * Quorum's own records of groups, are saved or deleted again.
+ * After a crash the job continues with the first unfinished step. The drafts are written again, which is idempotent.
  */
 import { z } from 'zod'
 import { titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
@@ -18,16 +17,18 @@ import { GroupSettings, HaChange } from '../../src/cluster/ha/changes.ts'
 import { followMoves, type Move, moveTimeoutMs, readDueMoves } from '../../src/cluster/ha/follow-moves.ts'
 import { areAllWritten, isWritten, writeChange } from '../../src/cluster/ha/write-changes.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
-import { optionalField } from '../../src/core/message.ts'
-import { observe } from '../../src/core/observed.ts'
+import { defineTexts } from '../../src/core/language.ts'
+import { type Field, optionalField } from '../../src/core/message.ts'
+import { known, type Observed, observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
-import { defineWorker } from '../../src/core/worker.ts'
+import { defineWorker, type Outcome, type RunContext } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 import { readStartError } from '../../src/proxmox/tasks/task-error.ts'
 
 /** The HA manager works in rounds of 10 s, and a guest may take a minute to stop. */
 const applyTimeoutMs = 180_000
+/** Iteration 1 of the step `taken` stores the job's outcome, so the list of due migrations needs another number. */
+const dueMovesIteration = 2
 
 const AwaitedGuest = z.object({
   sid: z.string(),
@@ -35,13 +36,13 @@ const AwaitedGuest = z.object({
   state: z.enum(['started', 'stopped', 'enabled', 'disabled', 'ignored', 'gone']),
 })
 type AwaitedGuest = z.infer<typeof AwaitedGuest>
+type NamedGuest = Omit<AwaitedGuest, 'state'>
 
 const payloadSchema = z.object({
   changes: z.array(HaChange),
-  /** What Quorum stores of HA groups on Proxmox VE 9 once the changes are made. */
   savedDrafts: z.array(GroupSettings.extend({ name: z.string() })).optional(),
   deletedDrafts: z.array(z.string()).optional(),
-  /** The job waits until HA has brought this guest into this state. */
+  /** The job waits until HA has brought this guest into this state. `gone`: HA no longer lists it. */
   awaits: AwaitedGuest.optional(),
   /** Further guests that must reach the same state. */
   alsoAwaits: z.array(AwaitedGuest.omit({ state: true })).optional(),
@@ -50,192 +51,110 @@ const payloadSchema = z.object({
 })
 export type HaConfigPayload = z.infer<typeof payloadSchema>
 
-/** A single guest gets no `alsoAwaits`: a job that an earlier release has queued must be planned again with the same payload. */
-export function awaitGuests(
-  guests: readonly Omit<AwaitedGuest, 'state'>[],
-  state: AwaitedGuest['state'],
-): Pick<HaConfigPayload, 'awaits' | 'alsoAwaits'> {
-  const [first, ...alsoAwaits] = guests.map(({ sid, name }) => ({ sid, name }))
-  if (!first) return {}
-  return { awaits: { ...first, state }, ...(alsoAwaits.length > 0 && { alsoAwaits }) }
-}
+const text = defineTexts({
+  en: {
+    steps: {
+      change: 'Change the configuration',
+      taken: 'Wait until HA applies it',
+      moved: 'Wait until HA has migrated the guests',
+    },
+    done: '{what}: {now}',
+    strings: {
+      written: 'saved in the HA configuration',
+      deleted: 'deleted from the HA configuration',
+      started: 'running, managed by HA',
+      enabled: 'running, managed by HA',
+      stopped: 'stopped, managed by HA',
+      disabled: 'disabled in HA',
+      ignored: 'ignored by HA',
+      gone: 'removed from HA',
+      inGroup: '{guests} in group {group}',
+      node: 'Node',
+      migrated: 'Migrated by HA',
+      move: '{name} from {from} to {node}',
+      notMoved: 'HA is to migrate {name}, which is still on {node}. See: why {guest}',
+      notYet: 'HA has not applied it yet (state: {state}). See: why {guest}',
+      left: '{what} {id} is changed',
+    },
+    errors: {
+      'ha-not-saved': {
+        says: 'Proxmox accepted the change of {what}, but the HA configuration does not show it.',
+        hint: 'ha status',
+      },
+      'in-error': { says: 'HA could not do it: {name} is in the HA state "error".', hint: 'why {guest}' },
+    },
+  },
+  es: {
+    steps: {
+      change: 'Cambiar la configuración',
+      taken: 'Esperar a que HA la aplique',
+      moved: 'Esperar a que HA migre los guests',
+    },
+    done: '{what}: {now}',
+    strings: {
+      written: 'guardado en la configuración de HA',
+      deleted: 'se eliminó de la configuración de HA',
+      started: 'en ejecución, con HA',
+      enabled: 'en ejecución, con HA',
+      stopped: 'sin ejecutar, con HA',
+      disabled: 'HA desactivada',
+      ignored: 'HA no hace nada',
+      gone: 'ya sin HA',
+      inGroup: '{guests} en el grupo {group}',
+      node: 'Nodo',
+      migrated: 'HA migró',
+      move: '{name} de {from} a {node}',
+      notMoved: 'HA debe migrar {name}, que sigue en {node}. Mira: why {guest}',
+      notYet: 'HA todavía no lo aplicó (estado: {state}). Mira: why {guest}',
+      left: '{what} {id} cambió',
+    },
+    errors: {
+      'ha-not-saved': {
+        says: 'Proxmox aceptó el cambio de {what}, pero la configuración de HA no lo muestra.',
+        hint: 'ha status',
+      },
+      'in-error': { says: 'HA no pudo hacerlo: {name} está en el estado «error» de HA.', hint: 'why {guest}' },
+    },
+  },
+})
+
+type Context = RunContext<HaConfigPayload, typeof text.en>
+/** A guest as the status of HA shows it. */
+type Service = { name: string; vmid: number; state: string; node: string | undefined }
+type Progress = 'applied' | 'failed' | 'pending'
 
 export default defineWorker({
   payload: payloadSchema,
   permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Console'] }],
+  // Lets the plan warn if Quorum itself runs in a guest that HA will stop.
   interrupts: ({ changes }) =>
     changes
       .filter(({ what, to }) => what === 'resource' && (to?.state === 'stopped' || to?.state === 'disabled'))
       .map(({ id }) => ({ vmid: vmidOfSid(id), effect: 'stops' })),
   locks: () => ['ha'],
-  text: {
-    en: {
-      steps: {
-        change: 'Change the configuration',
-        taken: 'Wait until HA applies it',
-        moved: 'Wait until HA has migrated the guests',
-      },
-      done: '{what}: {now}',
-      strings: {
-        written: 'saved in the HA configuration',
-        deleted: 'deleted from the HA configuration',
-        started: 'running, managed by HA',
-        enabled: 'running, managed by HA',
-        stopped: 'stopped, managed by HA',
-        disabled: 'disabled in HA',
-        ignored: 'ignored by HA',
-        gone: 'removed from HA',
-        inGroup: '{guests} in group {group}',
-        node: 'Node',
-        migrated: 'Migrated by HA',
-        move: '{name} from {from} to {node}',
-        notMoved: 'HA is to migrate {name}, which is still on {node}. See: why {guest}',
-        notYet: 'HA has not applied it yet (state: {state}). See: why {guest}',
-        left: '{what} {id} is changed',
-      },
-      errors: {
-        'ha-not-saved': {
-          says: 'Proxmox accepted the change of {what}, but the HA configuration does not show it.',
-          hint: 'ha status',
-        },
-        'in-error': { says: 'HA could not do it: {name} is in the HA state "error".', hint: 'why {guest}' },
-      },
-    },
-    es: {
-      steps: {
-        change: 'Cambiar la configuración',
-        taken: 'Esperar a que HA la aplique',
-        moved: 'Esperar a que HA migre los guests',
-      },
-      done: '{what}: {now}',
-      strings: {
-        written: 'guardado en la configuración de HA',
-        deleted: 'se eliminó de la configuración de HA',
-        started: 'en ejecución, con HA',
-        enabled: 'en ejecución, con HA',
-        stopped: 'sin ejecutar, con HA',
-        disabled: 'HA desactivada',
-        ignored: 'HA no hace nada',
-        gone: 'ya sin HA',
-        inGroup: '{guests} en el grupo {group}',
-        node: 'Nodo',
-        migrated: 'HA migró',
-        move: '{name} de {from} a {node}',
-        notMoved: 'HA debe migrar {name}, que sigue en {node}. Mira: why {guest}',
-        notYet: 'HA todavía no lo aplicó (estado: {state}). Mira: why {guest}',
-        left: '{what} {id} cambió',
-      },
-      errors: {
-        'ha-not-saved': {
-          says: 'Proxmox aceptó el cambio de {what}, pero la configuración de HA no lo muestra.',
-          hint: 'ha status',
-        },
-        'in-error': { says: 'HA no pudo hacerlo: {name} está en el estado «error» de HA.', hint: 'why {guest}' },
-      },
-    },
-  },
+  text,
   async run(context) {
-    const { payload, job, proxmox, drafts, applyOnce, runStep, pollUntil, translate, strings, userError } = context
-    const { changes, awaits, alsoAwaits = [], group, savedDrafts = [], deletedDrafts = [] } = payload
+    const { payload, job, proxmox, drafts, runStep } = context
+    const { changes, awaits, savedDrafts = [], deletedDrafts = [] } = payload
 
-    for (const [index, haChange] of changes.entries()) {
-      const request = {
-        call: `${chooseHttpMethod(haChange)} /cluster/ha/${haChange.what}s`,
-        id: haChange.id,
-        isDone: () => isWritten(context, haChange),
-        send: () => writeChange(context, haChange),
-      }
-      await applyOnce('change', request, index + 1)
-    }
-
-    const notSavedError = userError('ha-not-saved', { what: changes.map(({ id }) => id).join(', ') })
-    const verified = await confirmChange(
-      { runStep, pollUntil },
-      'change',
-      () => areAllWritten(context, changes),
-      notSavedError,
-    )
-
+    // Proxmox comes first, so that a refused change leaves the drafts as they were.
+    const verified = await writeChanges(context)
     for (const draft of savedDrafts) await drafts.keep(job.cluster, draft)
     for (const name of deletedDrafts) await drafts.forget(job.cluster, name)
-    if (deletedDrafts.length > 0)
-      return { verified, values: { what: deletedDrafts.join(', '), now: translate('deleted') } }
 
-    const changedIds =
-      changes.length > 0 ? [...new Set(changes.map(({ id }) => id))] : savedDrafts.map(({ name }) => name)
-    const writtenValues = { what: changedIds.join(', '), now: translate('written') }
-    if (!verified.isKnown) return { verified, values: writtenValues }
+    // There is nothing to wait for after deleting a group, which moves no guest, or if the cluster cannot be read.
+    const values = describeWrites(context)
+    if (deletedDrafts.length > 0 || !verified.isKnown) return { verified, values }
 
-    const due = await runStep('taken', () => observe(readDueMoves(proxmox, changes)), 2)
-    let moves: Move[] = []
-    if (due.isKnown && due.value.length > 0) {
-      await context.expectChanges(expectMoves(due.value.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
-      const followed = await runStep('moved', () => observe(followMoves(context, changes, due.value)))
-      if (!followed.isKnown) return { verified: followed, values: writtenValues }
-      moves = followed.value
-    }
+    const due = await runStep('taken', () => observe(readDueMoves(proxmox, changes)), dueMovesIteration)
+    const moves = await waitForMoves(context, due.isKnown ? due.value : [])
+    if (!moves.isKnown) return { verified: moves, values }
+    const { fields, warnings } = describeMoves(context, moves.value)
 
-    const moveLines = moves
-      .filter(({ from, node }) => from !== node)
-      .map(({ name, from, node }) => translate('move', { name, from, node }))
-    const moveFields = optionalField(translate('migrated'), moveLines.join('\n'))
-    const moveWarnings = moves
-      .filter(({ isDue }) => isDue)
-      .map(({ sid, name, node }) => translate('notMoved', { name, node, guest: vmidOfSid(sid) }))
-    // While HA tries a migration again and again, the guest never reaches the awaited state.
-    if (!awaits || moveWarnings.length > 0)
-      return {
-        verified: due.isKnown ? verified : due,
-        values: writtenValues,
-        fields: moveFields,
-        warnings: moveWarnings,
-      }
-
-    return runStep('taken', async () => {
-      const guests = [awaits, ...alsoAwaits]
-      const before = await readServices(proxmox, guests)
-      // To Proxmox, "enabled" is an alias of "started".
-      const isApplied = ({ state }: Service): boolean =>
-        state === (awaits.state === 'enabled' ? 'started' : awaits.state)
-      const hasFailed = ({ state }: Service, index: number): boolean =>
-        state === 'error' && before[index]?.state !== 'error'
-
-      async function findOutcome(): Promise<Service[] | undefined> {
-        const services = await readServices(proxmox, guests)
-        return services.every((service, index) => isApplied(service) || hasFailed(service, index))
-          ? services
-          : undefined
-      }
-      const applied = await observe(pollUntil(findOutcome, { intervalMs: 1000, timeoutMs: applyTimeoutMs }))
-      if (!applied.isKnown) return { verified: applied }
-
-      const services = applied.value ?? (await readServices(proxmox, guests))
-      const failed = services.find(hasFailed)
-      if (failed) {
-        const { name, vmid, node } = failed
-        const raw = node && (await readStartError(proxmox, { node, vmid }, job.ordered.at))
-        throw userError('in-error', { name, guest: vmid }, { raw })
-      }
-
-      // HA reports `started` for every guest that has a process, even if it does not work.
-      const startedGuests = services.filter((service) => isApplied(service) && service.state === 'started')
-      const warnings = await warnUnlessWorking({ proxmox, job, pollUntil, strings }, startedGuests)
-      for (const { state, vmid } of services.filter((service) => !isApplied(service)))
-        warnings.push(translate('notYet', { state: state === 'gone' ? '?' : state, guest: vmid }))
-
-      const titles = guests.map(({ sid, name }) => titleOfSid(sid, name)).join(', ')
-      const what = group === undefined ? titles : translate('inGroup', { guests: titles, group })
-      const places = services.filter(isApplied).flatMap(({ name, node }) => {
-        if (!node) return []
-        return guests.length > 1 ? `${node} (${name})` : node
-      })
-      return {
-        verified: applied.value ? applied : verified,
-        values: { what, now: translate(warnings.length > 0 ? 'written' : awaits.state) },
-        warnings,
-        fields: [...optionalField(translate('node'), places.join(', ')), ...moveFields],
-      }
-    })
+    // HA retries a failed migration without end, and meanwhile the guest never reaches the awaited state.
+    const hasStuckGuest = moves.value.some(({ isDue }) => isDue)
+    if (!awaits || hasStuckGuest) return { verified: due.isKnown ? verified : due, values, fields, warnings }
+    return runStep('taken', () => waitForState(context, awaits, { verified, fields }))
   },
   async leftovers({ payload: { changes }, proxmox, translate }) {
     const areWritten = await Promise.all(changes.map((change) => isWritten({ payload: { changes }, proxmox }, change)))
@@ -243,26 +162,113 @@ export default defineWorker({
   },
 })
 
+/** The result is unknown if the read-back fails. @throws UserError if Proxmox refuses a change or does not show it */
+async function writeChanges(context: Context): Promise<Observed<'shown'>> {
+  const { changes } = context.payload
+  for (const [index, change] of changes.entries()) {
+    const request = {
+      call: `${chooseHttpMethod(change)} /cluster/ha/${change.what}s`,
+      id: change.id,
+      isDone: () => isWritten(context, change),
+      send: () => writeChange(context, change),
+    }
+    // Each change is stored under its own iteration, from 1. The read-back has iteration 0.
+    await context.applyOnce('change', request, index + 1)
+  }
+
+  const refusal = context.userError('ha-not-saved', { what: changes.map(({ id }) => id).join(', ') })
+  return confirmChange(context, 'change', () => areAllWritten(context, changes), refusal)
+}
+
 function chooseHttpMethod(change: HaChange): 'POST' | 'PUT' | 'DELETE' {
   if (!change.to) return 'DELETE'
   return change.was ? 'PUT' : 'POST'
 }
 
-/** A guest as the status of HA shows it. One that HA does not list has the state `gone`. */
-interface Service {
-  name: string
-  vmid: number
-  state: string
-  node: string | undefined
+function describeWrites({ payload: { changes, savedDrafts = [], deletedDrafts = [] }, translate }: Context) {
+  if (deletedDrafts.length > 0) return { what: deletedDrafts.join(', '), now: translate('deleted') }
+  const ids = changes.length > 0 ? [...new Set(changes.map(({ id }) => id))] : savedDrafts.map(({ name }) => name)
+  return { what: ids.join(', '), now: translate('written') }
 }
 
-async function readServices(
-  proxmox: ProxmoxWriterPort,
-  guests: readonly Omit<AwaitedGuest, 'state'>[],
-): Promise<Service[]> {
+async function waitForMoves(context: Context, due: Omit<Move, 'from'>[]): Promise<Observed<Move[]>> {
+  if (due.length === 0) return known([])
+  // Expected migrations are shown in the job's thread and alert nobody.
+  await context.expectChanges(expectMoves(due.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
+  return context.runStep('moved', () => observe(followMoves(context, context.payload.changes, due)))
+}
+
+function describeMoves({ translate }: Context, moves: Move[]) {
+  const moved = moves.filter(({ from, node }) => from !== node)
+  const lines = moved.map(({ name, from, node }) => translate('move', { name, from, node }))
+  const stuck = moves.filter(({ isDue }) => isDue)
+  const warnings = stuck.map(({ sid, name, node }) => translate('notMoved', { name, node, guest: vmidOfSid(sid) }))
+  return { fields: optionalField(translate('migrated'), lines.join('\n')), warnings }
+}
+
+/** A timeout is only a warning, since the configuration is saved. @throws UserError if HA gives up on a guest */
+async function waitForState(context: Context, awaits: AwaitedGuest, saved: Outcome & { fields: Field[] }) {
+  const { payload, job, proxmox, pollUntil, translate, userError } = context
+  const guests = [awaits, ...(payload.alsoAwaits ?? [])]
+  const before = await readServices(context, guests)
+  const select = (services: Service[], progress: Progress) =>
+    services.filter(({ state }, index) => classifyProgress(awaits.state, before[index]!.state, state) === progress)
+
+  async function readIfSettled(): Promise<Service[] | undefined> {
+    const services = await readServices(context, guests)
+    return select(services, 'pending').length === 0 ? services : undefined
+  }
+  const settled = await observe(pollUntil(readIfSettled, { intervalMs: 1000, timeoutMs: applyTimeoutMs }))
+  if (!settled.isKnown) return { verified: settled }
+  const hasTimedOut = settled.value === undefined
+  const services = settled.value ?? (await readServices(context, guests))
+
+  const [failed] = select(services, 'failed')
+  if (failed) {
+    const { name, vmid, node } = failed
+    const raw = node && (await readStartError(proxmox, { node, vmid }, job.ordered.at))
+    throw userError('in-error', { name, guest: vmid }, { raw })
+  }
+
+  // HA reports `started` for every guest that has a process, even if it does not work.
+  const applied = select(services, 'applied')
+  const started = applied.filter(({ state }) => state === 'started')
+  const warnings = await warnUnlessWorking(context, started)
+  for (const { state, vmid } of select(services, 'pending'))
+    warnings.push(translate('notYet', { state: state === 'gone' ? '?' : state, guest: vmid }))
+
+  const titles = guests.map(({ sid, name }) => titleOfSid(sid, name)).join(', ')
+  const what = payload.group === undefined ? titles : translate('inGroup', { guests: titles, group: payload.group })
+  const placed = applied.filter(({ node }) => node)
+  const nodes = placed.map(({ name, node }) => (guests.length > 1 ? `${node} (${name})` : node))
+  return {
+    verified: hasTimedOut ? saved.verified : settled,
+    values: { what, now: translate(warnings.length > 0 ? 'written' : awaits.state) },
+    warnings,
+    fields: [...optionalField(translate('node'), nodes.join(', ')), ...saved.fields],
+  }
+}
+
+export function classifyProgress(wanted: AwaitedGuest['state'], before: string, now: string): Progress {
+  // To Proxmox, `enabled` is an alias of `started`.
+  if (now === (wanted === 'enabled' ? 'started' : wanted)) return 'applied'
+  // A guest that was in `error` before, and is being disabled to clear that, stays so until HA's next round.
+  return now === 'error' && before !== 'error' ? 'failed' : 'pending'
+}
+
+async function readServices({ proxmox }: Context, guests: readonly NamedGuest[]): Promise<Service[]> {
   const entries = await proxmox.haStatus()
   return guests.map(({ sid, name }) => {
     const service = entries.find((entry) => entry.type === 'service' && entry.sid === sid)
     return { name, vmid: vmidOfSid(sid), state: service?.state ?? 'gone', node: service?.node }
   })
+}
+
+/** For commands: the part of the payload that makes the job wait for these guests. */
+export function awaitGuests(guests: readonly NamedGuest[], state: AwaitedGuest['state']) {
+  const [first, ...alsoAwaits] = guests.map(({ sid, name }) => ({ sid, name }))
+  if (!first) return {}
+  // No empty `alsoAwaits`: a job that an earlier release has queued must be planned again with the same payload.
+  const awaits = { ...first, state }
+  return alsoAwaits.length > 0 ? { awaits, alsoAwaits } : { awaits }
 }

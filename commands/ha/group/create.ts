@@ -1,9 +1,9 @@
 /**
- * Creates an HA group: the nodes on which high availability (HA) prefers to run a set of guests.
+ * Plans `ha group create`. A group is the nodes on which high availability (HA) prefers to run a set of guests. The plan
+ * checks that the name is free, then applies the arguments to an empty group. The worker ha-config writes the result.
  *
- * Proxmox VE 9 has replaced groups with node affinity rules, so there the group is saved as a rule, and its name must
- * differ from that of every other rule. A rule needs a guest, so Quorum keeps an empty group as a draft until it gets
- * one. workers/ha/ha-config.ts writes the changes.
+ * Proxmox VE 9 has replaced groups with node affinity rules, so there the group is saved as a rule. A rule needs a guest,
+ * so Quorum keeps a group without guests as a draft in Redis, and answers at once without a job.
  */
 import { z } from 'zod'
 import { parseRuleName } from '../../../src/cluster/guests/ha-state.ts'
@@ -20,6 +20,7 @@ export default defineCommand({
   aliases: { en: ['add'], es: ['crear'] },
   role: 'operator',
   risk: 'changes',
+  // Waits for earlier work on this group, on HA or on any node's guests, such as the join of a node that it names.
   subjects: { changes: ['group:{name}'], uses: ['ha', anyNode] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
@@ -93,6 +94,7 @@ export default defineCommand({
 
     const facts = await readGroupFacts(context)
     if (findGroup(facts.groups, name)) throw context.userError('ha-group-exists', { group: name })
+    // Only Proxmox VE 9 has `rules`. Those that are no groups, such as "keep these guests apart", share the same names.
     if (facts.snapshot.rules?.some(({ rule }) => rule === name)) throw new UserError('ha-name-taken', { rule: name })
 
     const emptyGroup = { name, nodes: [], strict: false, nofailback: false, sids: [] }

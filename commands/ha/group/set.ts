@@ -1,10 +1,10 @@
 /**
- * Changes the settings of an HA group that are given, and leaves the others.
+ * Plans `ha group set`: finds the group and applies the given arguments. `nodes` replaces its nodes, `guests` adds to its
+ * guests, and what is left out stays as it is, so no argument may have a default. The worker ha-config writes the result.
  *
- * The group says on which nodes high availability (HA) prefers to run its guests. On Proxmox VE 9 it is a node affinity
- * rule, and `nofailback` is stored with each guest. workers/ha/ha-config.ts writes the changes.
+ * A group is the nodes on which high availability (HA) prefers to run its guests, so a change can make HA migrate them.
+ * On Proxmox VE 9 it is a node affinity rule, and `nofailback` is stored with each guest.
  */
-
 import { z } from 'zod'
 import { planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { requireGroup } from '../../../src/cluster/ha/groups.ts'
@@ -19,6 +19,7 @@ export default defineCommand({
   aliases: { es: ['ajustar'] },
   role: 'operator',
   risk: 'changes',
+  // Guests that the line does not name may move, so every later command that depends on HA waits for this one.
   subjects: { changes: ['group:{name}', 'ha'], uses: [anyNode] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
@@ -67,6 +68,7 @@ export default defineCommand({
       en: 'use, run, nodes, span, cover, contain, part, update, out, able',
       es: 'tenga, quede, quedar, parte, sea',
     },
+    // "Add pve3 to web" names a difference. This makes it the whole new list, or the group would lose its other nodes.
     settle: settleNodes,
   },
   examples: [
