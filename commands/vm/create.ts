@@ -1,10 +1,10 @@
 /**
- * Creates a VM: from a template or cloud image, with an ISO image to install from, or empty. Everything but the name
- * has a default.
+ * Plans `vm create`. Everything but the name has a default. It only reads the cluster, and returns a job for one of three
+ * workers, by where the VM's system comes from:
  *
- * Each way has its own worker in workers/guests/. vm-from-template.ts clones an installed VM. guest-provision.ts
- * imports a cloud image, a ready system that cloud-init configures at its first boot with the user, key and address.
- * vm-create.ts creates a VM with an empty disk, for which the rest of this file makes the plan.
+ * - `template:` vm-from-template clones an installed VM.
+ * - `image:` guest-provision imports a cloud image, which cloud-init configures at the first boot.
+ * - Otherwise vm-create makes an empty disk, on which somebody installs from `iso:`. This file has that plan.
  *
  * A preset chooses the virtual hardware. Windows has no drivers for Proxmox's VirtIO disks, so it gets a second CD-ROM
  * drive with them, and Windows 11 also needs UEFI and a TPM.
@@ -13,18 +13,12 @@
 import { z } from 'zod'
 import { cloudImageNames } from '../../src/cluster/guests/create/cloud-init.ts'
 import { planFromTemplate, templateErrors } from '../../src/cluster/guests/create/from-template.ts'
-import {
-  type NewGuestArgs,
-  newGuestArgs,
-  type PlannedGuest,
-  planNewGuest,
-} from '../../src/cluster/guests/create/new-guest.ts'
+import { newGuestArgs, type PlannedGuest, planNewGuest } from '../../src/cluster/guests/create/new-guest.ts'
 import {
   createLine,
   defaultCpuType,
   driversUrl,
   isWindows11,
-  type Preset,
   presetDefaults,
   presets,
   type VmSpec,
@@ -38,7 +32,6 @@ import { findDrivers, type Iso, suggestPreset } from '../../src/cluster/storage/
 import { prefersQcow2 } from '../../src/cluster/storage/storage-features.ts'
 import { defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { defineTexts } from '../../src/core/language.ts'
-import { optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, formatSize, GiB, MiB } from '../../src/core/values/args.ts'
 import { newGuest } from '../../src/core/work/subjects.ts'
@@ -46,8 +39,23 @@ import guestProvision from '../../workers/guests/guest-provision.ts'
 import vmCreate from '../../workers/guests/vm-create.ts'
 import vmFromTemplate from '../../workers/guests/vm-from-template.ts'
 
-/** The arguments that cloud-init applies. */
-const imageArgs = ['user', 'key', 'ip', 'gateway', 'dns'] as const
+const argsSchema = z.object({
+  name: arg.name(),
+  node: arg.node().optional(),
+  storage: arg.storage('images').optional(),
+  preset: arg.choice(presets).prefault('linux'),
+  cores: arg.integer({ min: 1, max: 512 }).optional(),
+  memory: arg.size({ bare: 'M' }).optional(),
+  disk: arg.disk().optional(),
+  iso: arg.iso().optional(),
+  image: arg.choice(cloudImageNames).optional(),
+  template: arg.vmTemplate().optional(),
+  user: arg.word().optional(),
+  ...newGuestArgs,
+})
+
+/** Only a template or a cloud image has cloud-init. An empty VM would silently ignore these, so they are refused there. */
+const cloudInitArgs = ['user', 'key', 'ip', 'gateway', 'dns'] as const
 
 const text = defineTexts({
   en: {
@@ -189,35 +197,24 @@ const text = defineTexts({
   },
 })
 
-type Context = PlanContext<NewGuestArgs, typeof text.en>
+type Context = PlanContext<z.output<typeof argsSchema>, typeof text.en>
 
 export default defineCommand({
   aliases: { es: ['crear'] },
   role: 'operator',
   risk: 'changes',
   subjects: newGuest,
+  // A role that is limited to pools may name only its own pool, and only a template in its pools.
   pools: ['pool', 'template'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
-  args: z.object({
-    name: arg.name(),
-    node: arg.node().optional(),
-    storage: arg.storage('images').optional(),
-    preset: arg.choice(presets).prefault('linux'),
-    cores: arg.integer({ min: 1, max: 512 }).optional(),
-    memory: arg.size({ bare: 'M' }).optional(),
-    disk: arg.disk().optional(),
-    iso: arg.iso().optional(),
-    image: arg.choice(cloudImageNames).optional(),
-    template: arg.vmTemplate().optional(),
-    user: arg.word().optional(),
-    ...newGuestArgs,
-  }),
+  args: argsSchema,
   positionals: ['name'],
   mainArguments: ['template', 'iso', 'memory', 'disk', 'cores', 'image'],
+  // The form hides the fields that `plan` would refuse beside those already given.
   dependentArguments(values) {
     if ('template' in values) return { required: [], hidden: ['image', 'iso', 'preset'] }
     if ('image' in values) return { required: [], hidden: ['template', 'iso', 'preset'] }
-    if ('iso' in values) return { required: [], hidden: ['template', 'image', ...imageArgs] }
+    if ('iso' in values) return { required: [], hidden: ['template', 'image', ...cloudInitArgs] }
     // The form offers a template. A complete line needs none, also from a role that is limited to pools.
     return { required: [], hidden: 'name' in values ? ['template'] : [] }
   },
@@ -244,6 +241,7 @@ export default defineCommand({
       en: 'give, put, use, off, out, base, os, lts, desktop, running, go, name, attach, mount, test, lab, specs, workstation, pc',
       es: 'usar, úsala, úsalo, tenga, quede, sea, equipo, práctica',
     },
+    // A sentence such as "create a vm from Win11.iso" names no preset, so it is guessed from the file's name.
     settle(values) {
       const preset = values.preset ?? suggestPreset(values.iso ?? '')
       return { values: preset === undefined ? values : { ...values, preset } }
@@ -267,67 +265,63 @@ export default defineCommand({
     { input: 'vm create', asks: true },
   ],
   async plan(context) {
-    const { args, userError } = context
-    const { preset, image, template } = args
-    const namesInstallation = args.iso !== undefined || preset !== 'linux'
+    const { args } = context
+    const source = chooseSource(context)
+    if (source.kind === 'template') return planFromTemplate(context, source.template, vmFromTemplate)
 
-    if (template !== undefined) {
-      if (image !== undefined || namesInstallation) throw userError('template-and-system')
-      return planFromTemplate(context, template, vmFromTemplate)
-    }
-
-    const cloudInitArg = imageArgs.find((name) => args[name])
-    if (image === undefined && cloudInitArg) throw userError('needs-image', { arg: cloudInitArg })
-    if (image !== undefined && namesInstallation) throw userError('image-and-iso')
-
-    const defaults = presetDefaults[preset]
+    const defaults = presetDefaults[args.preset]
     const planned = await planNewGuest(context, 'qemu', {
       cores: args.cores ?? defaults.cores,
       memory: args.memory ?? defaults.memoryMiB * MiB,
       disk: args.disk ?? { bytes: defaults.diskGiB * GiB },
       iso: args.iso ?? defaults.iso,
     })
-    if (image !== undefined) return planFromImage(context, planned, image, guestProvision)
-    return planEmptyVm(context, planned, preset)
+    if (source.kind === 'image') return planFromImage(context, planned, source.image, guestProvision)
+    return planEmptyVm(context, planned)
   },
 })
 
-/** The plan of a VM with an empty disk, on which somebody will install a system. */
-async function planEmptyVm(context: Context, planned: PlannedGuest, preset: Preset): Promise<Plan> {
-  const { args, proxmox, translate } = context
-  const { node, storages, iso, plan } = planned
-  const drivers = wantsDrivers(preset) ? await findDrivers(proxmox, storages, node) : undefined
-  const { version } = await proxmox.capabilities()
+/** Decides where the VM's system comes from. @throws UserError if the arguments belong to different sources */
+function chooseSource({ args, userError }: Context) {
+  const { template, image } = args
+  // `linux` is the default preset, so it is no sign that the requester wants to install a system.
+  const wantsInstallation = args.iso !== undefined || args.preset !== 'linux'
 
-  const spec = {
-    name: args.name,
-    pool: args.pool,
-    preset,
-    storage: planned.storage,
-    diskGiB: planned.diskGiB,
-    cores: planned.cores,
-    memoryMiB: planned.memoryMiB,
-    tags: planned.tags,
-    bridge: planned.bridge,
-    vlan: planned.vlan,
-    iso: iso?.volid,
-    drivers: drivers?.volid,
-    storageType: planned.storageType,
-    version,
+  if (template !== undefined) {
+    if (image !== undefined || wantsInstallation) throw userError('template-and-system')
+    return { kind: 'template', template } as const
+  }
+  if (image !== undefined) {
+    if (wantsInstallation) throw userError('image-and-iso')
+    return { kind: 'image', image } as const
   }
 
+  const cloudInitArg = cloudInitArgs.find((name) => args[name])
+  if (cloudInitArg) throw userError('needs-image', { arg: cloudInitArg })
+  return { kind: 'empty-disk' } as const
+}
+
+async function planEmptyVm(context: Context, planned: PlannedGuest): Promise<Plan> {
+  const { args, proxmox, translate } = context
+  const { name, pool, preset } = args
+  const { node, storages, iso, plan, ...hardware } = planned
+  const drivers = wantsDrivers(preset) ? await findDrivers(proxmox, storages, node) : undefined
+  const { version } = await proxmox.capabilities()
+  const spec: VmSpec = { ...hardware, name, pool, preset, iso: iso?.volid, drivers: drivers?.volid, version }
+
+  const fields = [...plan.fields]
+  if (preset !== 'linux') fields.push({ name: 'Preset', value: preset })
+  fields.push({ name: translate('iso'), value: iso?.volid ?? translate('noIso') })
+  if (drivers) fields.push({ name: translate('drivers'), value: drivers.volid })
+  if (isWindows11(preset)) fields.push({ name: translate('firmware'), value: 'UEFI (Secure Boot), TPM 2.0, q35' })
+
+  // `--explain` shows how to do the same by hand. These lines are never run.
   const shell = [`${createLine(args.vmid, spec)}   # ${node}`]
   if (args.start) shell.push(`qm start ${args.vmid ?? 'VMID'}`)
 
   return planJob(vmCreate.job({ ...spec, node, vmid: args.vmid, lifetime: args.for, start: args.start }), {
     ...plan,
-    fields: [
-      ...plan.fields,
-      ...optionalField('Preset', preset !== 'linux' && preset),
-      { name: translate('iso'), value: iso?.volid ?? translate('noIso') },
-      ...optionalField(translate('drivers'), drivers?.volid),
-      ...optionalField(translate('firmware'), isWindows11(preset) && 'UEFI (Secure Boot), TPM 2.0, q35'),
-    ],
+    fields,
     warnings: [...plan.warnings, ...collectWarnings(context, planned, spec, drivers)],
     explain: { shell, clicks: listWizardClicks(context, node, spec) },
   })
@@ -341,9 +335,11 @@ function collectWarnings(
 ): string[] {
   const warnings = warnOfWindowsImage({ iso: iso?.volid, preset }, services.strings[caller.language])
 
+  // Snapshots on a file storage need every volume in qcow2, and before Proxmox VE 9.1 the TPM's state is always raw.
   const hasRawTpmFile = prefersQcow2('scsi0', storageType, version) && !prefersQcow2('tpmstate0', storageType, version)
   if (isWindows11(preset) && hasRawTpmFile) warnings.push(translate('rawTpm', { storage }))
 
+  // While a disc from a local storage is inserted, the VM cannot migrate or be recovered on another node.
   if (iso && !iso.shared) warnings.push(translate('isoLocal', { storage: iso.storage, node }))
   if (drivers && !drivers.shared) warnings.push(translate('driversLocal', { storage: drivers.storage, node }))
 
@@ -371,8 +367,8 @@ function listWizardClicks({ translate }: Context, node: string, spec: VmSpec): s
   const clicks = [translate('clickCreate'), translate('clickGeneral', { node, name })]
 
   clicks.push(iso === undefined ? translate('clickOsNone') : translate('clickOs', { iso }))
-  if (preset !== 'linux')
-    clicks.push(translate('clickType', { type: isWindows11(preset) ? '11/2022/2025' : '10/2016/2019' }))
+  const windowsVersions = isWindows11(preset) ? '11/2022/2025' : '10/2016/2019'
+  if (preset !== 'linux') clicks.push(translate('clickType', { type: windowsVersions }))
   if (drivers !== undefined) clicks.push(translate('clickDrivers', { drivers }))
   if (isWindows11(preset)) clicks.push(translate('clickFirmware', { storage }))
   if (options.agent !== undefined) clicks.push(translate('clickAgent'))

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { jobMarker } from '../../src/cluster/guests/create/create-guest.ts'
+import { jobMarker } from '../../src/cluster/guests/create/own-guest.ts'
 import { UserError } from '../../src/core/errors.ts'
 import type { RunContext, TaskEffect } from '../../src/core/worker.ts'
 import vmClone from '../../workers/guests/vm-clone.ts'

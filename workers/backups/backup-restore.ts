@@ -15,9 +15,9 @@ import {
   restorePermissions,
   warnOfMissingSettings,
 } from '../../src/cluster/backups/restore.ts'
-import { hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
 import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
+import { hasCreatedGuest } from '../../src/cluster/guests/create/own-guest.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { known } from '../../src/core/observed.ts'

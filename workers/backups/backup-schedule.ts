@@ -6,7 +6,7 @@
  */
 import { z } from 'zod'
 import { backupPermissions } from '../../src/cluster/backups/backups.ts'
-import { jobMarker } from '../../src/cluster/guests/create/create-guest.ts'
+import { jobMarker } from '../../src/cluster/guests/create/own-guest.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'

@@ -8,20 +8,11 @@
  * so a person's retry of a failed job also continues with that guest instead of creating a second one.
  */
 import { z } from 'zod'
-import {
-  createGuest,
-  hasCreatedGuest,
-  hasGuestOfEarlierRun,
-  resumeOrCreate,
-} from '../../src/cluster/guests/create/create-guest.ts'
-import {
-  describeMissingStart,
-  describeStartedGuest,
-  startNewGuest,
-  waitForAddress,
-} from '../../src/cluster/guests/create/first-start.ts'
-import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
+import { createGuest } from '../../src/cluster/guests/create/create-guest.ts'
+import { describeStartedGuest, startNewGuest, waitForAddress } from '../../src/cluster/guests/create/first-start.ts'
+import { describeCreationLeftovers } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
+import { hasCreatedGuest, hasGuestOfEarlierRun, resumeOrCreate } from '../../src/cluster/guests/create/own-guest.ts'
 import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -123,6 +114,6 @@ export default defineWorker({
   async leftovers(context) {
     const { download } = context.payload
     const files = download ? await describeLeftFile(context.proxmox, download, 'download') : []
-    return [...(await describeLeftGuests(context)), ...describeMissingStart(context.results, context.strings), ...files]
+    return [...(await describeCreationLeftovers(context)), ...files]
   },
 })

@@ -1,18 +1,19 @@
 /**
- * Creates a VM with an empty disk and an ISO image to install from. Windows gets a second disc with the VirtIO drivers,
- * without which it finds no disk.
+ * Creates a VM with an empty disk and, if ordered, an ISO image to install from: completes the settings, creates the VM,
+ * starts it if asked to, and describes the result. Windows gets a second disc with the VirtIO drivers for its disk.
  *
- * The job also runs as part of a blueprint (a file that describes a whole cluster), whose earlier parts may create the
- * node or the storage. So some settings can be looked up here instead of in the plan.
+ * `vm create` sends a complete payload. A blueprint (a file that describes a whole cluster) may add the node or the storage
+ * in the same run, so it leaves the storage's type, the bridge and the drivers for this job to look up.
  *
- * After a crash the parameters are computed again, but `createGuest` keeps the chosen VMID and finds its task. If Redis
+ * After a crash the settings are computed again, but `createGuest` keeps the chosen VMID and finds its task. If Redis
  * has lost the steps, `hasCreatedGuest` recognizes the VM by the job's id in its description.
  */
 import { z } from 'zod'
-import { createGuest, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
-import { describeMissingStart, readStartedState, startNewGuest } from '../../src/cluster/guests/create/first-start.ts'
-import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
+import { createGuest } from '../../src/cluster/guests/create/create-guest.ts'
+import { readStartedState, startNewGuest, type VerifiedGuest } from '../../src/cluster/guests/create/first-start.ts'
+import { describeCreationLeftovers } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
+import { hasCreatedGuest } from '../../src/cluster/guests/create/own-guest.ts'
 import {
   driversUrl,
   presets,
@@ -28,14 +29,12 @@ import { findDrivers } from '../../src/cluster/storage/iso.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
-import type { GuestRef } from '../../src/proxmox/port.ts'
 
 export default defineWorker({
   payload: z.object({
     name: z.string(),
     node: z.string(),
     storage: z.string(),
-    /** The job reads the type and chooses the bridge if they are missing: a blueprint may first add the storage or the node. */
     storageType: z.string().optional(),
     bridge: z.string().optional(),
     diskGiB: z.int().min(1),
@@ -46,7 +45,7 @@ export default defineWorker({
     preset: z.enum(presets).optional(),
     /** The ISO image with the Windows drivers. */
     drivers: z.string().optional(),
-    /** Look for the drivers when the job runs: blueprints create their storage in the same run. */
+    /** Without `drivers`: search the node's storages for that image. */
     findDrivers: z.boolean().optional(),
     vmid: z.int().min(100).optional(),
     pool: z.string().optional(),
@@ -58,6 +57,7 @@ export default defineWorker({
     start: z.boolean().optional(),
   }),
   permissions: [...createPermissions, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
+  // Locks the name too, or two simultaneous jobs could give it to two VMs without a warning.
   locks: listNamingLocks,
   hasActed: hasCreatedGuest,
   text: {
@@ -94,59 +94,55 @@ export default defineWorker({
   },
   async run(context) {
     const { payload, proxmox, runStep, translate, strings } = context
-    const { name } = payload
 
-    const drivers = payload.drivers ?? (payload.findDrivers ? await runStep('drivers', findDriversNow) : undefined)
-    const params = vmOptions({
-      ...payload,
-      drivers: drivers ?? undefined,
-      version: (await proxmox.capabilities()).version,
-      storageType: payload.storageType ?? (await readStorageType()),
-      bridge: payload.bridge ?? chooseBridge(await proxmox.bridges(payload.node)),
-    })
+    const drivers = payload.drivers ?? (await searchForDrivers())
+    const { version } = await proxmox.capabilities()
+    const storageType = payload.storageType ?? (await readStorageType())
+    const bridge = payload.bridge ?? chooseBridge(await proxmox.bridges(payload.node))
+    const params = vmOptions({ ...payload, drivers, version, storageType, bridge })
 
     const guest = await createGuest(context, { kind: 'qemu', action: 'create', params })
     if (payload.start) await startNewGuest(context, guest)
-    return runStep('check', () => check(guest))
+    return runStep('check', finish)
+
+    async function searchForDrivers(): Promise<string | undefined> {
+      if (!payload.findDrivers) return undefined
+      const volid = await runStep('drivers', async () => {
+        const { storages } = await proxmox.resources()
+        // A step stores its result as JSON, which has no undefined.
+        return (await findDrivers(proxmox, storages, payload.node))?.volid ?? null
+      })
+      return volid ?? undefined
+    }
 
     async function readStorageType(): Promise<string> {
       return findStorage(await proxmox.storageConfig(), payload.storage, context.job.cluster).type
     }
 
-    async function findDriversNow() {
-      const { storages } = await proxmox.resources()
-      // A step stores its result as JSON, which has no undefined.
-      return (await findDrivers(proxmox, storages, payload.node))?.volid ?? null
-    }
+    async function finish() {
+      const { name, iso, preset } = payload
+      const { vmid, node } = guest
 
-    async function check({ vmid, node }: GuestRef) {
-      // A VM with a disc inserted cannot start on nodes that lack the storage of the disc.
-      const discs = Object.entries({ ide2: payload.iso, ide0: drivers }).filter(([, disc]) => disc)
-      const ejectCommands = discs.map(
-        ([key]) => `\`/pve vm cdrom ${vmid} eject${discs.length > 1 ? ` drive:${key}` : ''}\``,
-      )
+      // A VM that stays stopped needs no further proof, since `createGuest` has read its configuration back.
+      const stopped: VerifiedGuest = { verified: known(guest), fields: [], warnings: [] }
+      const { verified, fields, warnings } = payload.start ? await readStartedState(context, guest) : stopped
 
-      // `createGuest` has read the configuration back.
-      const started = payload.start ? await readStartedState(context, guest) : undefined
-      const { verified = known(guest), fields = [], warnings = [] } = started ?? {}
-      fields.push(...optionalField(translate('after'), ejectCommands.join(', ')))
+      fields.push(...optionalField(translate('after'), suggestEjecting(vmid, { ide2: iso, ide0: drivers })))
       fields.push(...(await scheduleExpiry(context, { ...guest, name })))
-
-      const lacksDrivers = wantsDrivers(payload.preset) && !drivers
-      if (lacksDrivers) warnings.push(translate('noDrivers', { node, vmid, url: driversUrl }))
+      if (wantsDrivers(preset) && !drivers) warnings.push(translate('noDrivers', { node, vmid, url: driversUrl }))
       warnings.push(...warnOfWindowsImage(payload, strings))
 
       const nextCommands = payload.start ? (['vm screen', 'vm show'] as const) : (['vm start'] as const)
-      return {
-        verified,
-        values: { name, vmid, node },
-        fields,
-        actions: nextCommands.map((command) => guestButton(command, vmid, strings)),
-        warnings,
-      }
+      const actions = nextCommands.map((command) => guestButton(command, vmid, strings))
+      return { verified, values: { name, vmid, node }, fields, actions, warnings }
     }
   },
-  async leftovers(context) {
-    return [...(await describeLeftGuests(context)), ...describeMissingStart(context.results, context.strings)]
-  },
+  leftovers: describeCreationLeftovers,
 })
+
+/** A VM with a disc inserted cannot start on a node that lacks the disc's storage, so the card says how to eject each. */
+function suggestEjecting(vmid: number, discByDrive: Record<string, string | undefined>): string {
+  const drives = Object.keys(discByDrive).filter((drive) => discByDrive[drive])
+  if (drives.length === 1) return `\`/pve vm cdrom ${vmid} eject\``
+  return drives.map((drive) => `\`/pve vm cdrom ${vmid} eject drive:${drive}\``).join(', ')
+}

@@ -1,24 +1,18 @@
 /**
- * Creates a VM from a template: clones it, applies the VM's own settings, grows its disk and optionally starts it.
- *
- * A clone has the settings of its template, so they are changed in a second request, which holds only those that
- * differ.
+ * The worker of `vm create NAME template:T`: clones the template, applies the VM's own settings, grows its disk and, if
+ * ordered, starts it and reports its IP address. Proxmox's clone call takes no hardware settings, so they follow in a
+ * second request.
  *
  * After a crash the job keeps its VMID, finds its tasks again, and sends only settings that are still missing. A
  * person's retry of a failed job also continues with the existing clone, which has the job's id in its description.
  */
 import { parseList, parseOptions, printOptions } from '../../src/cluster/guests/config/grammar.ts'
 import { cloneGuest, clonePermissions } from '../../src/cluster/guests/create/clone-guest.ts'
-import { hasCreatedGuest, hasGuestOfEarlierRun, resumeOrCreate } from '../../src/cluster/guests/create/create-guest.ts'
-import {
-  describeMissingStart,
-  describeStartedGuest,
-  startNewGuest,
-  waitForAddress,
-} from '../../src/cluster/guests/create/first-start.ts'
+import { describeStartedGuest, startNewGuest, waitForAddress } from '../../src/cluster/guests/create/first-start.ts'
 import { TemplateOrder } from '../../src/cluster/guests/create/from-template.ts'
-import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
+import { describeCreationLeftovers } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
+import { hasCreatedGuest, hasGuestOfEarlierRun, resumeOrCreate } from '../../src/cluster/guests/create/own-guest.ts'
 import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -26,10 +20,10 @@ import { configPermissions, guestButton } from '../../src/cluster/guests/guest-j
 import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
-import { defineWorker } from '../../src/core/worker.ts'
-import type { GuestConfig } from '../../src/proxmox/port.ts'
+import { defineWorker, type RunContext } from '../../src/core/worker.ts'
+import type { GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 
-/** The first iteration of the step `configure` is the change itself. */
+/** Iteration 1 of `configure` is the write. Under that number, the read-back would get the write's stored result. */
 const readBackIteration = 2
 
 export default defineWorker({
@@ -40,6 +34,7 @@ export default defineWorker({
     guestAgentPermission,
     { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit', 'VM.PowerMgmt'] },
   ],
+  // Locks the name too, or two simultaneous jobs could give it to two VMs without a warning.
   locks: listNamingLocks,
   hasActed: hasCreatedGuest,
   canResume: hasGuestOfEarlierRun,
@@ -72,65 +67,58 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, runStep, applyOnce, strings } = context
+    const { payload, runStep, strings } = context
     const { name, user } = payload
 
     const guest = await resumeOrCreate(context, () => cloneGuest(context))
-    const { vmid, node } = guest
-    const values = { guest: guestTitle({ ...guest, name }), node }
-
+    // This comes first, so that a temporary VM expires even if a later step fails.
     const fields = await scheduleExpiry(context, { ...guest, name })
-    await configure()
+    await applySettings(context, guest)
     if (payload.resize) await growDisk(context, guest, payload.resize)
-    if (!payload.start)
-      return { verified: known(guest), values, fields, actions: [guestButton('vm start', vmid, strings)] }
+
+    const values = { guest: guestTitle({ ...guest, name }), node: guest.node }
+    const actions = [guestButton(payload.start ? 'vm show' : 'vm start', guest.vmid, strings)]
+    if (!payload.start) return { verified: known(guest), values, fields, actions }
 
     await startNewGuest(context, guest)
     return runStep('address', async () => {
-      let { address } = payload
-      if (payload.hasAgent) address ??= await waitForAddress(context, guest)
+      // A fixed address is in the payload. Only a guest agent can report one from DHCP, so without it a wait is useless.
+      const address = payload.address ?? (payload.hasAgent ? await waitForAddress(context, guest) : undefined)
       const started = await describeStartedGuest(context, guest, { address, user })
-      return {
-        ...started,
-        values,
-        fields: [...fields, ...started.fields],
-        actions: [guestButton('vm show', vmid, strings)],
-      }
+      return { ...started, values, fields: [...fields, ...started.fields], actions }
     })
-
-    async function configure(): Promise<void> {
-      const readMissing = async (): Promise<Record<string, string>> =>
-        findMissingSettings(payload, await proxmox.guestConfig(guest))
-
-      await applyOnce('configure', {
-        call: 'PUT /nodes/{node}/qemu/{vmid}/config',
-        id: String(vmid),
-        isDone: async () => Object.keys(await readMissing()).length === 0,
-        send: async () => proxmox.updateGuest(guest, await readMissing()),
-      })
-
-      const missingKeys = await runStep('configure', async () => Object.keys(await readMissing()), readBackIteration)
-      if (missingKeys.length > 0) throw new UserError('not-there-after', { what: missingKeys.join(', ') })
-    }
   },
-  leftovers: async (context) => [
-    ...(await describeLeftGuests(context)),
-    ...describeMissingStart(context.results, context.strings),
-  ],
+  leftovers: describeCreationLeftovers,
 })
 
-/** The settings of the order that the clone does not have yet. Its network card keeps the MAC address that the clone got. */
+type Context = RunContext<TemplateOrder, { steps: { configure: string }; done: string }>
+
+/** Sends the settings that differ from the template's. @throws UserError if Proxmox accepts them but does not show them */
+async function applySettings({ payload, proxmox, applyOnce, runStep }: Context, guest: GuestRef): Promise<void> {
+  const readMissing = async () => findMissingSettings(payload, await proxmox.guestConfig(guest))
+
+  await applyOnce('configure', {
+    call: 'PUT /nodes/{node}/qemu/{vmid}/config',
+    id: String(guest.vmid),
+    isDone: async () => Object.keys(await readMissing()).length === 0,
+    send: async () => proxmox.updateGuest(guest, await readMissing()),
+  })
+
+  const missingKeys = await runStep('configure', async () => Object.keys(await readMissing()), readBackIteration)
+  if (missingKeys.length > 0) throw new UserError('not-there-after', { what: missingKeys.join(', ') })
+}
+
 function findMissingSettings({ settings, nic }: TemplateOrder, config: GuestConfig): Record<string, string> {
   const wanted = { ...settings }
   if (nic) {
+    // The adapter's other options are sent back unchanged. Without its MAC address, Proxmox would generate a new one.
     const current = parseOptions(config[nic.key] ?? 'virtio')
     wanted[nic.key] = printOptions({ ...current, bridge: nic.bridge, tag: nic.vlan })
   }
 
-  return Object.fromEntries(
-    Object.entries(wanted).filter(([key, value]) => normalize(config[key]) !== normalize(value)),
-  )
+  const missing = Object.entries(wanted).filter(([key, value]) => normalize(config[key]) !== normalize(value))
+  return Object.fromEntries(missing)
 }
 
-/** Proxmox sorts options and tags, and may write tags in lower case. */
+/** Proxmox sorts options and tags, and may lower their case. Compared as sent, a saved setting would count as missing. */
 const normalize = (value = ''): string => [...new Set(parseList(value.toLowerCase()))].sort().join()

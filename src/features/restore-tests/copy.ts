@@ -8,8 +8,9 @@
  * Each copy is noted in Redis until it is deleted. If its job cannot delete it, for example because the node is offline,
  * src/app/features/restore-tests/left-copies.ts orders another job later.
  */
-import { isCreatedBy, isEmpty, jobMarker } from '../../cluster/guests/create/create-guest.ts'
+
 import { isLeftByTask } from '../../cluster/guests/create/left-guests.ts'
+import { isCreatedBy, isEmpty, jobMarker } from '../../cluster/guests/create/own-guest.ts'
 import { runTask, taskType, type WithSteps } from '../../cluster/guests/guest-job.ts'
 import { UserError } from '../../core/errors.ts'
 import { type RunServices, wholeJobId } from '../../core/worker.ts'

@@ -5,7 +5,7 @@
  * and the card holds a reference to an encrypted copy. The audit trail says who has asked.
  */
 
-import { jobMarker } from '../../cluster/guests/create/create-guest.ts'
+import { jobMarker } from '../../cluster/guests/create/own-guest.ts'
 import { withExpiry } from '../../cluster/guests/expiry/expiry.ts'
 import { guestTitle, readGuest } from '../../cluster/guests/guest.ts'
 import { answerPrivately, type Caller, type CommonPlanContext, type Plan, planAction } from '../../core/command.ts'

@@ -17,16 +17,8 @@ import type { GuestRef, Proxmox, Task } from '../../../proxmox/port.ts'
 import { computeExpiry, withExpiry } from '../expiry/expiry.ts'
 import { nameKey } from '../guest.ts'
 import { taskType, type WithSteps } from '../guest-job.ts'
-import {
-  checkNewGuest,
-  chooseGuest,
-  chooseVmid,
-  isCreatedBy,
-  isLostRace,
-  jobMarker,
-  listOwnTasks,
-  retryTakenVmid,
-} from './create-guest.ts'
+import { type ChosenGuest, isLostRace, retryTakenVmid } from './create-guest.ts'
+import { checkNewGuest, isCreatedBy, jobMarker, listOwnTasks } from './own-guest.ts'
 
 export const CloneOrder = z.object({
   /** VMID of the VM or template to clone. */
@@ -68,41 +60,31 @@ type CloneContext = WithSteps<'find' | 'choose' | 'clone' | 'check', CloneOrder>
  */
 export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
   const { payload, proxmox, runStep, startTaskOnce, waitForTask, job } = context
-  const { name, node, kind = 'qemu' } = payload
+  const { node, kind = 'qemu' } = payload
 
   const sourceLocation = await runStep('find', async () => {
     const { guests } = await proxmox.resources()
     return { node: findGuest(guests, String(payload.source), job.cluster).node }
   })
   const source = { node: sourceLocation.node, kind, vmid: payload.source }
-
   const description = withExpiry(jobMarker(job.id), computeExpiry(context))
-  const choose = async (iteration: number) => ({
-    vmid:
-      (await findStartedClone(context, sourceLocation.node)) ?? (await chooseVmid(context, payload.vmid, iteration)),
-    node,
-  })
 
-  const clone = () =>
-    retryTakenVmid(
-      context,
-      (iteration) => runStep(chooseGuest.forIteration(iteration), () => choose(iteration)),
-      async ({ vmid }, iteration) => {
-        const cloneTask = {
-          node: sourceLocation.node,
-          types: [taskType(source, 'clone')],
-          id: String(payload.source),
-          isOurs: (task: { upid: string; running: boolean }) =>
-            createsChosenVmid(context, sourceLocation.node, vmid, task),
-          send: () =>
-            proxmox.cloneGuest(source, { newid: vmid, description, ...cloneOptions(payload, sourceLocation.node) }),
-        }
-        await waitForTask('clone', await startTaskOnce('clone', cloneTask, iteration))
-        await runStep('check', () => checkNewGuest(context, { node, kind, vmid, name }), iteration)
-        return { node, kind, vmid }
-      },
-    )
-  return context.inStorageTurn({ step: 'clone', load: 'copies' }, clone)
+  async function clone({ vmid }: ChosenGuest, attempt: number): Promise<GuestRef> {
+    const cloneTask = {
+      node: source.node,
+      types: [taskType(source, 'clone')],
+      id: String(payload.source),
+      isOurs: (task: { upid: string; running: boolean }) => createsChosenVmid(context, source.node, vmid, task),
+      send: () => proxmox.cloneGuest(source, { newid: vmid, description, ...cloneOptions(payload, source.node) }),
+    }
+    await waitForTask('clone', await startTaskOnce('clone', cloneTask, attempt))
+    await runStep('check', () => checkNewGuest(context, { node, kind, vmid }), attempt)
+    return { node, kind, vmid }
+  }
+
+  return context.inStorageTurn({ step: 'clone', load: 'copies' }, () =>
+    retryTakenVmid(context, () => findStartedClone(context, source.node), clone),
+  )
 }
 
 /** The options of the call, the same as in `qm clone`. */
@@ -138,16 +120,17 @@ function listCloneTasks({ payload, proxmox, job }: CloneContext, node: string): 
   return listOwnTasks(proxmox, node, filter)
 }
 
-/** The VMID of a clone that this job started before Redis lost its state. */
-async function findStartedClone(context: CloneContext, sourceNode: string): Promise<number | undefined> {
+/** A clone that this job started before Redis lost its state. */
+async function findStartedClone(context: CloneContext, sourceNode: string): Promise<ChosenGuest | undefined> {
   const { payload, proxmox, job, claim } = context
+  const { node, kind = 'qemu' } = payload
   if (!job.mayHaveActed) return undefined
   for (const task of await listCloneTasks(context, sourceNode)) {
     const vmid = await waitForNewVmid(context, { upid: task.upid, running: task.endtime === undefined })
     if (vmid === undefined) continue
-    if (await isCreatedBy(proxmox, { node: payload.node, kind: payload.kind ?? 'qemu', vmid }, job.id)) return vmid
+    if (await isCreatedBy(proxmox, { node, kind, vmid }, job.id)) return { vmid, node }
     // A running clone has no description yet. If another job has claimed the VMID, the clone is that job's.
-    if (task.endtime === undefined && (await claim(`vmid:${vmid}`))) return vmid
+    if (task.endtime === undefined && (await claim(`vmid:${vmid}`))) return { vmid, node }
   }
   return undefined
 }

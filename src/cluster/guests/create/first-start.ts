@@ -18,7 +18,7 @@ import type { GuestRef } from '../../../proxmox/port.ts'
 import { describeStatus } from '../describe-guest.ts'
 import { runTask, taskType, type WithSteps } from '../guest-job.ts'
 import { readCondition, warnOfCondition } from '../read-condition.ts'
-import { chosenVmids } from './create-guest.ts'
+import { findChosenGuest } from './create-guest.ts'
 
 const addressPolling = { intervalMs: 2000, timeoutMs: 60_000 }
 /** The iteration of the step `start` that stores whether the guest was running before. */
@@ -56,13 +56,13 @@ export async function waitForAddress(
   return addresses?.[0]
 }
 
-type StartedGuest = Required<Pick<Outcome, 'verified' | 'fields' | 'warnings'>>
+export type VerifiedGuest = Required<Pick<Outcome, 'verified' | 'fields' | 'warnings'>>
 
 /** The guest's state as Proxmox shows it now. @throws UserError `stopped-after-start` */
 export async function readStartedState(
   context: WithSteps<never, { name: string }> & { strings: Strings },
   guest: GuestRef,
-): Promise<StartedGuest> {
+): Promise<VerifiedGuest> {
   const { payload, proxmox, strings } = context
   const reading = await readCondition(proxmox, guest)
   if (reading.condition === 'stopped') throw new UserError('stopped-after-start', { vmid: guest.vmid })
@@ -77,7 +77,7 @@ export async function describeStartedGuest(
   context: WithSteps<never, { name: string }> & { strings: Strings },
   guest: GuestRef,
   { address, user }: { address: string | undefined; user: string | undefined },
-): Promise<StartedGuest> {
+): Promise<VerifiedGuest> {
   const { strings } = context
   const started = await readStartedState(context, guest)
   const fields = [
@@ -90,7 +90,7 @@ export async function describeStartedGuest(
 
 /** Tells the user that only the start is missing if a job failed after creating the guest, so that they do not create it again. */
 export function describeMissingStart(results: StoredSteps, strings: Strings): string[] {
-  const vmid = chosenVmids(results).at(-1)
+  const vmid = findChosenGuest(results)?.vmid
   if (vmid === undefined || !results.has('start', precheckIteration)) return []
   return [interpolate(strings.newGuest.onlyStartLeft, { vmid })]
 }

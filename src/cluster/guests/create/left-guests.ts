@@ -16,7 +16,9 @@ import { parseUpid } from '../../../proxmox/replies/upid.ts'
 import { describeLeftDisks } from '../disks/left-disks.ts'
 import { guestTitle } from '../guest.ts'
 import { readNewVmidFromLog } from './clone-guest.ts'
-import { isEmpty, isLostRace, jobMarker, listChosenGuests, readConfig } from './create-guest.ts'
+import { findChosenGuest, isLostRace } from './create-guest.ts'
+import { describeMissingStart } from './first-start.ts'
+import { hasMarker, isEmpty, readConfig } from './own-guest.ts'
 
 interface FailedOrder {
   name: string
@@ -35,11 +37,15 @@ type FailedJob = Pick<RunContext<FailedOrder, never>, 'payload' | 'proxmox' | 'j
 /** The steps that write only to the new guest, so that nothing but its disks can remain of them without it. */
 const newGuestSteps = ['create', 'clone', 'configure', 'resize', 'isolate', 'start', 'stop', 'delete']
 
+/** The `leftovers` of a job that creates a guest and may then start it. */
+export async function describeCreationLeftovers(context: FailedJob): Promise<Leftover[]> {
+  return [...(await describeLeftGuests(context)), ...describeMissingStart(context.results, context.strings)]
+}
+
 /** The `leftovers` of a job that creates a guest: the guest, or the disks that have remained without it. */
 export async function describeLeftGuests(context: FailedJob): Promise<Leftover[]> {
   const { payload, proxmox, job, results, strings } = context
-  // Earlier VMIDs were given up because they belong to somebody else.
-  const chosen = listChosenGuests(results).at(-1)
+  const chosen = findChosenGuest(results)
   if (!chosen) return []
 
   // The list lags behind, so it only says where to look for a guest that is not on the chosen node.
@@ -50,7 +56,7 @@ export async function describeLeftGuests(context: FailedJob): Promise<Leftover[]
   const isComplete = config !== undefined && config.lock === undefined && !isEmpty(config)
   const upids = context.upids.filter((upid) => mayCreate(upid, vmid))
 
-  if (config && !config.description?.includes(jobMarker(firstJobOf(job.id)))) {
+  if (config && !hasMarker(config, firstJobOf(job.id))) {
     const tasks = await requestEach(upids, (upid) => proxmox.task(upid))
     const hasNeverHadVmid = tasks.every(({ type, exit = '' }) => !type.endsWith('restore') && isLostRace(exit, vmid))
     if (hasNeverHadVmid) return [{ undone: 'create' }, { undone: 'clone' }]

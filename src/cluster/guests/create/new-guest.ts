@@ -1,10 +1,9 @@
 /**
- * The part of planning that `vm create` and `ct create` share. It decides what a person has left open (the node, the
- * storage and the network bridge) and describes the result for them to confirm. It only reads the cluster.
+ * The part of planning that `vm create` and `ct create` share. It only reads the cluster. It chooses what the requester
+ * has left open, first the node and then a storage and a network bridge of that node, and describes the result.
  *
- * What cannot work is refused, such as a VMID that is taken. What merely deserves a second look is a warning: a name
- * that another guest has, a local storage from which no other node could recover the guest, or a node with little free
- * memory.
+ * What cannot work is refused, such as a VMID that is taken. What deserves a second look is a warning: a name that another
+ * guest has, a local storage from which no other node could recover the guest, or a node with little free memory.
  */
 import type { z } from 'zod'
 import type { RunPlan } from '../../../core/command.ts'
@@ -14,7 +13,7 @@ import { interpolate } from '../../../core/language.ts'
 import { type Field, optionalField } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { arg, type Disk, formatSize, GiB, MiB } from '../../../core/values/args.ts'
-import type { GuestRef, Node, StorageOnNode } from '../../../proxmox/port.ts'
+import type { GuestRef, StorageOnNode } from '../../../proxmox/port.ts'
 import type { Iso } from '../../storage/iso.ts'
 import { checkAddresses } from '../address-check.ts'
 import { printOptions } from '../config/grammar.ts'
@@ -52,9 +51,10 @@ export interface NewGuestArgs extends z.output<z.ZodObject<typeof newGuestArgs>>
   storage?: string | undefined
 }
 
+/** Proxmox accepts no less. */
 const minMemoryMiB = 16
 
-interface WantedHardware {
+interface Hardware {
   cores: number
   /** In bytes. */
   memory: number
@@ -85,90 +85,90 @@ export interface PlannedGuest extends GuestLayout {
   plan: Pick<RunPlan, 'chosenNode' | 'placement' | 'title' | 'running' | 'node' | 'fields' | 'warnings' | 'risk'>
 }
 
-/**
- * Chooses the node, the storage and the bridge of a new guest.
- * @throws UserError if it fits nowhere, or if its VMID, bridge or SSH key cannot be used
- */
-export async function planNewGuest(
-  context: WithStrings<'title' | 'running', 'name' | 'node', NewGuestArgs>,
-  kind: GuestRef['kind'],
-  { cores, memory, disk, iso }: WantedHardware,
-): Promise<PlannedGuest> {
-  const { args, proxmox, cluster, translate, services, caller, signal } = context
+type Context = WithStrings<'title' | 'running', 'name' | 'node', NewGuestArgs>
+
+/** @throws UserError if the guest fits nowhere, or if its VMID, bridge or SSH key cannot be used */
+export async function planNewGuest(context: Context, kind: GuestRef['kind'], wanted: Hardware): Promise<PlannedGuest> {
+  const { args, proxmox, translate, services, caller, signal } = context
   const strings = services.strings[caller.language]
   const { name } = args
 
   const sshKeys = args.key && parseSshKeys(args.key)
-  const memoryMiB = Math.floor(memory / MiB)
+  const memoryMiB = Math.floor(wanted.memory / MiB)
   if (memoryMiB < minMemoryMiB) throw new UserError('too-little-memory')
 
-  proxmox.memo?.readAhead(proxmox.managerStatus({ signal }), proxmox.capabilities())
-  const [resources, work] = await Promise.all([readResources(proxmox, signal), readCurrentWork(context)])
-  const closed = await readClosedNodes(context, resources.nodes)
-  const namesNetwork = args.bridge !== undefined || args.vlan !== undefined
-  const hasNetworks = namesNetwork
-    ? createNetworkTest(context, (offered) => [chooseConnection(offered, args)])
-    : undefined
-  const required = { cores, memoryBytes: memoryMiB * MiB, storage: disk.storage ?? args.storage, iso, hasNetworks }
-  const chosen = await chooseNode(proxmox, resources, required, { given: args.node, cluster, closed, work })
+  const hardware = { ...wanted, memory: memoryMiB * MiB }
+  const { chosen, storage, resources, warnings } = await chooseLocation(context, kind, hardware)
   const node = chosen.node.name
-  const chosenStorage = chooseStorage(resources.storages, node, { kind, storage: args.storage, disk })
-  const { storage, type } = chosenStorage
 
   const [networks] = await Promise.all([
     proxmox.guestNetworks(node, { signal }),
     refuseTakenVmid(proxmox, args.vmid, signal),
   ])
+  // The list is empty if the token may not see the bridges. The default bridge is then used unchecked, with a warning.
   const { bridge, vlan } = chooseConnection(networks, args)
   if (args.bridge !== undefined || networks.length > 0) refuseUnfitBridge(networks, node, { bridge, vlan })
+  if (networks.length === 0) warnings.push(interpolate(strings.newGuest.bridgesUnknown, { node, bridge }))
 
   const layout: GuestLayout = {
     kind,
     node,
-    storage,
-    storageType: type,
+    storage: storage.storage,
+    storageType: storage.type,
     iso: chosen.iso,
-    cores,
+    cores: wanted.cores,
     memoryMiB,
-    diskGiB: Math.ceil(disk.bytes / GiB),
+    diskGiB: Math.ceil(wanted.disk.bytes / GiB),
     tags: await formatTags(proxmox, args.tags, signal),
     bridge,
     vlan,
     sshKeys,
   }
 
-  const warnings = warnOfClosedNode(node, closed, strings)
-  warnings.push(...warnOfLocalStorage(chosenStorage, resources, strings))
-  warnings.push(...warnOfLittleMemory(chosen.node, required.memoryBytes, strings))
-  if (networks.length === 0) warnings.push(interpolate(strings.newGuest.bridgesUnknown, { node, bridge }))
-
-  const plan: PlannedGuest['plan'] = {
+  let plan: PlannedGuest['plan'] = {
     title: translate('title', { name, node }),
     running: translate('running', { name, node }),
     node,
+    // An offer keeps this node until it is answered, even if another has more free memory by then.
     chosenNode: node,
-    placement: { ...chosen.placement, name, storages: [toStorageLock(chosenStorage)] },
+    // Later plans count this guest before it exists, and its job takes turns with others on the storage.
+    placement: { ...chosen.placement, name, storages: [toStorageLock(storage)] },
     fields: describeLayout(layout, args, strings),
     warnings,
   }
 
+  // Proxmox lets two guests have the same IP address or name, so both are checked here.
   const addresses = parseFixedAddresses({ net0: printNic(layout, args) })
-  const checkedPlan = await checkAddresses(context, plan, { addresses, isRunningAfter: args.start ?? true })
-
-  return {
-    ...layout,
-    storages: resources.storages,
-    plan: warnOfNamesakes(checkedPlan, { name, guests: resources.guests }, strings),
-  }
+  plan = await checkAddresses(context, plan, { addresses, isRunningAfter: args.start ?? true })
+  plan = warnOfNamesakes(plan, { name, guests: resources.guests }, strings)
+  return { ...layout, storages: resources.storages, plan }
 }
 
-/**
- * Proxmox lets memory be overcommitted, so this is no refusal. A node without statistics has a size of 0. The free memory is
- * not named, because roles that are limited to pools read this too.
- */
-function warnOfLittleMemory(node: Node, needBytes: number, strings: Strings): string[] {
-  if (node.maxMemory === 0 || freeMemoryOf(node) >= needBytes) return []
-  return [interpolate(strings.newGuest.lacksMemory, { node: node.name })]
+/** Chooses the node and its storage, and warns of their drawbacks. */
+async function chooseLocation(context: Context, kind: GuestRef['kind'], { cores, memory, disk, iso }: Hardware) {
+  const { args, proxmox, cluster, services, caller, signal } = context
+  const strings = services.strings[caller.language]
+
+  // Prefetching only saves round trips: later reads of this plan get the cached answers.
+  proxmox.memo?.readAhead(proxmox.managerStatus({ signal }), proxmox.capabilities())
+  const [resources, work] = await Promise.all([readResources(proxmox, signal), readCurrentWork(context)])
+  // A closed node, such as one in maintenance, should get no new guests.
+  const closed = await readClosedNodes(context, resources.nodes)
+
+  // A typed bridge or VLAN may exist on some nodes only, so it narrows the choice.
+  const hasTypedNetwork = args.bridge !== undefined || args.vlan !== undefined
+  const hasNetworks = hasTypedNetwork ? createNetworkTest(context, (all) => [chooseConnection(all, args)]) : undefined
+  const required = { cores, memoryBytes: memory, storage: disk.storage ?? args.storage, iso, hasNetworks }
+  const chosen = await chooseNode(proxmox, resources, required, { given: args.node, cluster, closed, work })
+  const node = chosen.node.name
+  const storage = chooseStorage(resources.storages, node, { kind, storage: args.storage, disk })
+
+  const warnings = [...warnOfClosedNode(node, closed, strings), ...warnOfLocalStorage(storage, resources, strings)]
+  // Memory can be overcommitted, so this is no refusal. The amount is withheld, since roles limited to pools read this too.
+  const hasStatistics = chosen.node.maxMemory !== 0
+  const lacksMemory = hasStatistics && freeMemoryOf(chosen.node) < memory
+  if (lacksMemory) warnings.push(interpolate(strings.newGuest.lacksMemory, { node }))
+  return { chosen, storage, resources, warnings }
 }
 
 const printNic = ({ bridge, vlan }: GuestLayout, { ip, gateway }: NewGuestArgs): string =>
