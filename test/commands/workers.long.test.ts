@@ -114,7 +114,11 @@ test('a VM for Windows 11 gets UEFI, TPM and drivers, and its discs can be eject
   const sized = { cores: 2, memory: '4096', scsi0: expect.stringMatching(/^Storage:.*size=64G/) }
   expect(keys).toMatchObject({
     ...sized,
-    ...{ ostype: 'win11', bios: 'ovmf', machine: 'pc-q35-10.0', agent: '1', scsihw: 'virtio-scsi-single' },
+    ostype: 'win11',
+    bios: 'ovmf',
+    machine: 'pc-q35-10.0',
+    agent: '1',
+    scsihw: 'virtio-scsi-single',
     efidisk0: expect.stringMatching(/pre-enrolled-keys=1/),
     tpmstate0: expect.stringMatching(/version=v2\.0/),
     ide0: expect.stringMatching(/^NASAccess:iso\/virtio-win\.iso,media=cdrom/),

@@ -40,7 +40,14 @@ function configured({ corosync, storages, guests, access, options, ha, backupJob
   return {
     members,
     guests: new Map(config.map((guest) => [guest.vmid, guest])),
-    ...{ storages, options, backupJobs, users, groups, acl, realms, roles: [...roles.keys()] },
+    storages,
+    options,
+    backupJobs,
+    users,
+    groups,
+    acl,
+    realms,
+    roles: [...roles.keys()],
     resources: ha.resources,
     rules: ha.rules,
     ceph: ceph && {
@@ -53,7 +60,11 @@ function configured({ corosync, storages, guests, access, options, ha, backupJob
 }
 
 const nodeState = ({ power, network, member, processes, local, interfaces, updatedPackages }: SimNode) => ({
-  ...{ power, network, member, interfaces, updatedPackages },
+  power,
+  network,
+  member,
+  interfaces,
+  updatedPackages,
   processes: new Map([...processes].map(([vmid, { qmpstatus }]) => [vmid, qmpstatus])),
   volumes: new Map([...local].map(([name, { volumes }]) => [name, volumes.map((volume) => volume.name)])),
 })

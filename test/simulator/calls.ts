@@ -7,10 +7,28 @@ import { type Answer, Player } from './replay.ts'
 
 /** Valid values for the parameters in paths. The objects need not exist. */
 const PATH_VALUES: Record<string, string> = {
-  ...{ node: 'pve1', vmid: '9000', userid: 'quorum@pve', tokenid: 'bot', roleid: 'PVEAdmin', groupid: 'g1' },
-  ...{ poolid: 'p1', realm: 'pam', iface: 'vmbr0', service: 'pveproxy', sid: 'vm:9000', rule: 'r1', group: 'g1' },
-  ...{ storage: 'local', volume: 'local:iso/x.iso', snapname: 's1', id: 'i1', command: 'x', name: 'n1' },
-  ...{ flag: 'noout', monid: 'pve1', osdid: '0' },
+  node: 'pve1',
+  vmid: '9000',
+  userid: 'quorum@pve',
+  tokenid: 'bot',
+  roleid: 'PVEAdmin',
+  groupid: 'g1',
+  poolid: 'p1',
+  realm: 'pam',
+  iface: 'vmbr0',
+  service: 'pveproxy',
+  sid: 'vm:9000',
+  rule: 'r1',
+  group: 'g1',
+  storage: 'local',
+  volume: 'local:iso/x.iso',
+  snapname: 's1',
+  id: 'i1',
+  command: 'x',
+  name: 'n1',
+  flag: 'noout',
+  monid: 'pve1',
+  osdid: '0',
   upid: 'UPID:pve1:00000001:00000001:6B035A00:qmstart:100:root@pam:',
 }
 

@@ -25,13 +25,20 @@ export function prepareSite({ sim }: Player) {
   const options = { path: '/mnt/shared' }
   config.storages.set('Storage', {
     ...local,
-    ...{ storage: 'Storage', shared: true, content: ['images', 'iso', 'snippets'], options },
+    storage: 'Storage',
+    shared: true,
+    content: ['images', 'iso', 'snippets'],
+    options,
   })
   const disk: Backing = { total: 252 * GIB, baseUsed: 30 * GIB, volumes: [] }
   shared.set('dir:/mnt/shared', disk)
   const here = nodes[2]!.local.get('local')!
   const file = (content: Volume['content'], name: string, format: string, size: number): Volume => ({
-    ...{ name: `${content}/${name}`, content, format, size, ctime: Math.floor(clock.now()) },
+    name: `${content}/${name}`,
+    content,
+    format,
+    size,
+    ctime: Math.floor(clock.now()),
   })
   for (const name of ['guest.iso', 'guest2.iso']) disk.volumes.push(file('iso', name, 'iso', 19_607_552))
   disk.volumes.push(file('iso', 'tiny.iso', 'iso', 3_000_320))

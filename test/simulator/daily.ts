@@ -186,8 +186,14 @@ function scriptFor(player: Player): ReplayScript {
       },
       '5840': () =>
         call('POST', '/nodes/pve3/qemu', {
-          ...{ vmid: 230, name: 'ci230', memory: 64, net0: 'virtio,bridge=vmbr0', start: 1 },
-          ...{ scsi0: 'Storage:1', ide2: 'Storage:cloudinit', ciuser: 'admin' },
+          vmid: 230,
+          name: 'ci230',
+          memory: 64,
+          net0: 'virtio,bridge=vmbr0',
+          start: 1,
+          scsi0: 'Storage:1',
+          ide2: 'Storage:cloudinit',
+          ciuser: 'admin',
         }),
     },
   }

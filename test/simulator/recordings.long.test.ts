@@ -228,8 +228,15 @@ playStage({
 /** Calls and refusals that the simulator does not have, root@pam deleted, and the roles of another installation. */
 const UNLIKE_DAILY = new Set(
   [
-    ...['token-create-bad-name2', 'token-put-regenerate', 'user-get-no-realm', 'user-tfa', 'acl-get', 'roles'],
-    ...['user-delete-root', 'users-full-after-root-delete', 'root-put-back'],
+    'token-create-bad-name2',
+    'token-put-regenerate',
+    'user-get-no-realm',
+    'user-tfa',
+    'acl-get',
+    'roles',
+    'user-delete-root',
+    'users-full-after-root-delete',
+    'root-put-back',
   ].map((name) => `access.${name}`),
 )
 

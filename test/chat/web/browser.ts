@@ -12,9 +12,17 @@ export const hasBrowser = executablePath !== undefined
 
 /** Nothing runs beside the page: no update, no spare process, no network of the browser's own. */
 const args = [
-  ...['--headless', '--disable-gpu', '--disable-quic', '--no-first-run', '--mute-audio'],
-  ...['--disable-background-networking', '--disable-component-update', '--disable-sync', '--disable-extensions'],
-  ...['--disable-site-isolation-trials', '--renderer-process-limit=1'],
+  '--headless',
+  '--disable-gpu',
+  '--disable-quic',
+  '--no-first-run',
+  '--mute-audio',
+  '--disable-background-networking',
+  '--disable-component-update',
+  '--disable-sync',
+  '--disable-extensions',
+  '--disable-site-isolation-trials',
+  '--renderer-process-limit=1',
   '--disable-features=Translate,OptimizationHints,MediaRouter,PaintHolding,BackForwardCache,SpareRendererForSitePerProcess',
 ]
 

@@ -57,25 +57,86 @@ test('replies find their card whatever the order, and a circle of replies loses 
   ).toEqual(['p1', 'q1'])
 })
 
-// `a>b` is replaced by b, `b/a` is in the thread of a, and `yes` is a typed line.
-test.each([
-  ['a>b x b', 'b x'],
-  ['a>b x yes b', 'x yes b'],
-  ['a>b x', 'a x'],
-  ['a>b x b>c/a c/b r/a', 'c+r x'],
-  ['a>b yes/a b/a', 'b+yes'],
-  ['x a>b/x r/x b/x', 'x+b+r'],
-  ['a x yes note>a', 'a x yes'],
-  ['a>b b>a', 'b'],
-  ['a b/a c/b d/c e/d f/e', 'a+b+c+d+e+f'],
-])('of the cards %s people see %s', (posted, shown) => {
-  const entries = posted.split(' ').map((word, seq) => {
-    const [, id = '', replacedBy, thread] = /(\w+)(?:>(\w+))?(?:\/(\w+))?/.exec(word)!
-    const message = { title: id, state: 'info', replacedBy, thread } as Message
-    return { id, seq, channel: 'c', author: id === 'yes' ? 'web:ana' : 'quorum', revision: 1, message }
+type Posted = { id: string; author?: string; replacedBy?: string; thread?: string }
+
+test.each<{ rule: string; posted: Posted[]; shown: string[][] }>([
+  {
+    rule: 'a replacement takes the place of its card',
+    posted: [{ id: 'a', replacedBy: 'b' }, { id: 'x' }, { id: 'b' }],
+    shown: [['b'], ['x']],
+  },
+  {
+    rule: 'a replacement stays below a line that was typed before it',
+    posted: [{ id: 'a', replacedBy: 'b' }, { id: 'x' }, { id: 'yes', author: 'web:ana' }, { id: 'b' }],
+    shown: [['x'], ['yes'], ['b']],
+  },
+  {
+    rule: 'a card stays until its replacement arrives',
+    posted: [{ id: 'a', replacedBy: 'b' }, { id: 'x' }],
+    shown: [['a'], ['x']],
+  },
+  {
+    rule: 'the last of several replacements gets the replies',
+    posted: [
+      { id: 'a', replacedBy: 'b' },
+      { id: 'x' },
+      { id: 'b', replacedBy: 'c', thread: 'a' },
+      { id: 'c', thread: 'b' },
+      { id: 'r', thread: 'a' },
+    ],
+    shown: [['c', 'r'], ['x']],
+  },
+  {
+    rule: 'a replacement keeps what was typed in the thread',
+    posted: [
+      { id: 'a', replacedBy: 'b' },
+      { id: 'yes', thread: 'a', author: 'web:ana' },
+      { id: 'b', thread: 'a' },
+    ],
+    shown: [['b', 'yes']],
+  },
+  {
+    rule: 'a replaced reply keeps its place in the thread',
+    posted: [
+      { id: 'x' },
+      { id: 'a', replacedBy: 'b', thread: 'x' },
+      { id: 'r', thread: 'x' },
+      { id: 'b', thread: 'x' },
+    ],
+    shown: [['x', 'b', 'r']],
+  },
+  {
+    rule: 'a note that an earlier card replaces disappears',
+    posted: [{ id: 'a' }, { id: 'x' }, { id: 'yes', author: 'web:ana' }, { id: 'note', replacedBy: 'a' }],
+    shown: [['a'], ['x'], ['yes']],
+  },
+  {
+    rule: 'of two cards that replace each other, the later is shown',
+    posted: [
+      { id: 'a', replacedBy: 'b' },
+      { id: 'b', replacedBy: 'a' },
+    ],
+    shown: [['b']],
+  },
+  {
+    rule: 'replies to replies are in one thread',
+    posted: [
+      { id: 'a' },
+      { id: 'b', thread: 'a' },
+      { id: 'c', thread: 'b' },
+      { id: 'd', thread: 'c' },
+      { id: 'e', thread: 'd' },
+      { id: 'f', thread: 'e' },
+    ],
+    shown: [['a', 'b', 'c', 'd', 'e', 'f']],
+  },
+])('$rule', ({ posted, shown }) => {
+  const entries = posted.map(({ id, author = 'quorum', ...links }, seq) => {
+    const message: Message = { title: id, state: 'info', ...links }
+    return { id, seq, channel: 'c', author, revision: 1, message }
   })
   const threads = groupIntoThreads(merge(new Map(), entries))
-  expect(threads.map(({ card, replies }) => [card, ...replies].map(({ id }) => id).join('+')).join(' ')).toBe(shown)
+  expect(threads.map(({ card, replies }) => [card, ...replies].map(({ id }) => id))).toEqual(shown)
 })
 
 describe.skipIf(!hasBrowser)('in a browser', () => {

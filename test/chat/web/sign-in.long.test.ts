@@ -333,7 +333,10 @@ test('a person without a role reads what they have typed and its answers, and no
   await post(eva, 'vm list')
   await stream.hears('"state":"refused"')
   expect(stream.heard.map(({ data }) => JSON.parse(data!).message.title)).toEqual([
-    ...['whoami', 'You are web:eva', 'vm list', 'vm list'],
+    'whoami',
+    'You are web:eva',
+    'vm list',
+    'vm list',
   ])
   stream.close()
 })

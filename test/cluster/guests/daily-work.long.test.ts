@@ -146,7 +146,10 @@ describe.concurrent('settings', () => {
   test('the Windows 11 of the thesis is one preset', async () => {
     await new Channel(chat).done('vm create win preset:thesis-windows-11')
     expect(guest('win').keys).toMatchObject({
-      ...{ cores: 2, memory: '12288', ostype: 'win11', bios: 'ovmf' },
+      cores: 2,
+      memory: '12288',
+      ostype: 'win11',
+      bios: 'ovmf',
       scsi0: expect.stringMatching(/^Storage:.*size=1T/),
       ide2: expect.stringContaining('NASAccess:iso/Win11.iso'),
     })

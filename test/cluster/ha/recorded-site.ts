@@ -42,9 +42,21 @@ function recordedHost(sim: SimCluster, name: string, ip: string, identity: HostI
   node.interfaces = [
     { iface: 'eth0', type: 'eth', method: 'manual', method6: 'manual', families: ['inet'], active: 1, priority: 3 },
     {
-      ...{ iface: 'vmbr0', type: 'bridge', method: 'static', method6: 'manual', families: ['inet'], active: 1 },
-      ...{ priority: 4, autostart: 1, address: ip, netmask: '24', cidr: `${ip}/24`, gateway: '10.99.0.1' },
-      ...{ bridge_ports: 'eth0', bridge_stp: 'off', bridge_fd: '0' },
+      iface: 'vmbr0',
+      type: 'bridge',
+      method: 'static',
+      method6: 'manual',
+      families: ['inet'],
+      active: 1,
+      priority: 4,
+      autostart: 1,
+      address: ip,
+      netmask: '24',
+      cidr: `${ip}/24`,
+      gateway: '10.99.0.1',
+      bridge_ports: 'eth0',
+      bridge_stp: 'off',
+      bridge_fd: '0',
     },
   ]
   const content = ['iso', 'vztmpl', 'images', 'snippets', 'backup', 'rootdir']
@@ -74,7 +86,12 @@ export function addSharedStorage(sim: SimCluster, config: ClusterConfig) {
   const local = config.storages.get('local')
   if (local) local.content = [...content]
   config.storages.set('shared', {
-    ...{ storage: 'shared', type: 'dir', content, shared: true, disable: false, options: { path: '/mnt/shared' } },
+    storage: 'shared',
+    type: 'dir',
+    content,
+    shared: true,
+    disable: false,
+    options: { path: '/mnt/shared' },
   })
   sim.shared.set('dir:/mnt/shared', { total: DISK, baseUsed: 30 * GIB, volumes: [] })
 }
@@ -85,7 +102,13 @@ export function addOps({ access }: ClusterConfig) {
     [tokenid, { tokenid, secret: SECRET, privsep, expire, ...(comment === undefined ? {} : { comment }) }] as const
   access.roles.set('BotRole', new Set(['VM.Audit', 'VM.PowerMgmt', 'Datastore.Audit']))
   access.users.set('ops@pve', {
-    ...{ userid: 'ops@pve', enable: true, expire: 0, comment: 'ops', email: '', password: 'opspassword1', groups: [] },
+    userid: 'ops@pve',
+    enable: true,
+    expire: 0,
+    comment: 'ops',
+    email: '',
+    password: 'opspassword1',
+    groups: [],
     tokens: new Map([token('limited', true, 'limited'), token('l2', true)]),
   })
   const grant = { path: '/vms', roleid: 'BotRole', propagate: true }
@@ -105,10 +128,17 @@ export interface RecordedGuest {
 
 export function addGuest(sim: SimCluster, config: ClusterConfig, guest: RecordedGuest): GuestConfig {
   const made: GuestConfig = {
-    ...{ vmid: guest.vmid, type: 'qemu', node: guest.node, template: guest.template ?? false },
-    ...{ pending: {}, snapshots: [] },
+    vmid: guest.vmid,
+    type: 'qemu',
+    node: guest.node,
+    template: guest.template ?? false,
+    pending: {},
+    snapshots: [],
     keys: {
-      ...{ name: guest.name, memory: '64', cores: guest.cores, boot: 'order=scsi0;net0' },
+      name: guest.name,
+      memory: '64',
+      cores: guest.cores,
+      boot: 'order=scsi0;net0',
       scsi0: `shared:${guest.vmid}/vm-${guest.vmid}-disk-0.qcow2,size=${guest.gigabytes}G`,
       ...(guest.tags === undefined ? {} : { tags: guest.tags }),
     },

@@ -15,16 +15,33 @@ import { extractApprovedEffects, findNewEffects } from '../../../src/features/dr
 
 const drive = (storage: string, key = 'scsi0', cdrom = false) => ({ key, storage, cdrom })
 const guest = (sid: string, more: Partial<ModelGuest> = {}): ModelGuest => ({
-  ...{ sid, name: sid, node: 'pve1', running: true, memory: 0, onBoot: false, startBlockers: [], drives: [] },
+  sid,
+  name: sid,
+  node: 'pve1',
+  running: true,
+  memory: 0,
+  onBoot: false,
+  startBlockers: [],
+  drives: [],
   ...more,
 })
 const managed = (sid: string) => ({
-  ...{ sid, wanted: 'started', failback: true, maxRelocate: 1, node: 'pve1', state: 'started' },
+  sid,
+  wanted: 'started',
+  failback: true,
+  maxRelocate: 1,
+  node: 'pve1',
+  state: 'started',
 })
 const site = (guests: ModelGuest[], more: Partial<ClusterModel> = {}): ClusterModel => ({
   nodes: ['pve1', 'pve2', 'pve3'].map((name) => ({ name, online: true, memory: 0, maxMemory: 0 })),
-  ...{ quorate: true, votes: [], disarmed: false, policy: 'conditional' as const },
-  ...{ affinities: { nodeAffinities: [], resourceAffinities: [] }, guests, managed: [managed('vm:100')] },
+  quorate: true,
+  votes: [],
+  disarmed: false,
+  policy: 'conditional' as const,
+  affinities: { nodeAffinities: [], resourceAffinities: [] },
+  guests,
+  managed: [managed('vm:100')],
   ...more,
 })
 const cut = { storage: 'Storage', gone: ['Storage', 'Twin'], node: 'pve1' }
@@ -70,7 +87,12 @@ test('one node that loses it: its own machines alone, no vote and no memory; for
 
 test('what goes with a storage: the same bytes by other names, and what lies on its LUNs', () => {
   const section = (storage: string, type: string, options: Record<string, string>) => ({
-    ...{ storage, type, content: [], shared: true, disabled: false, options },
+    storage,
+    type,
+    content: [],
+    shared: true,
+    disabled: false,
+    options,
   })
   const sections = [
     section('nas', 'nfs', { server: '10.0.0.1', export: '/a' }),
@@ -88,24 +110,20 @@ function checks(guests: ModelGuest[], more: object = {}) {
   const of = site(guests)
   const about = { storage: 'Storage', gone: ['Storage'], shared: true, reachedBy: ['pve1', 'pve2'] }
   const facts = {
-    ...{
-      model: of,
-      impact: storageImpact(of, { ...about, node: 'pve1' }),
-      cut: about,
-      lrm: 'active',
-      haVerdict: judgeHa([]),
-      hasServices: true,
-      cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} } as const,
-    },
-    ...{
-      tasks: [],
-      jobs: [],
-      accepted: [],
-      own: { kind: 'not-found' as const, redisNodes: [] },
-      isOnlyWay: false,
-      incidents: [],
-      powerControl: { canCutStorage: true },
-    },
+    model: of,
+    impact: storageImpact(of, { ...about, node: 'pve1' }),
+    cut: about,
+    lrm: 'active',
+    haVerdict: judgeHa([]),
+    hasServices: true,
+    cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} } as const,
+    tasks: [],
+    jobs: [],
+    accepted: [],
+    own: { kind: 'not-found' as const, redisNodes: [] },
+    isOnlyWay: false,
+    incidents: [],
+    powerControl: { canCutStorage: true },
     ...more,
   }
   return checkStorageFault(facts).flatMap(({ code, result }) => (result === 'pass' ? [] : [`${result} ${code}`]))
@@ -145,11 +163,19 @@ const [stalls, stays] = [
   impact.predictions.find(({ sid }) => sid === 'vm:7')!,
 ]
 const baseline: Baseline = {
-  ...{ at: 1000, online: ['pve1', 'pve2', 'pve3'], running: { 'vm:100': 'pve1', 'vm:7': 'pve1' }, errors: [] },
-  ...{ impact, managed: ['vm:100'] },
+  at: 1000,
+  online: ['pve1', 'pve2', 'pve3'],
+  running: { 'vm:100': 'pve1', 'vm:7': 'pve1' },
+  errors: [],
+  impact,
+  managed: ['vm:100'],
 }
 const snapshot = (more: Partial<Snapshot> = {}): Snapshot => ({
-  ...{ now: 1100, seenAt: 1100, quorate: true, online: ['pve1', 'pve2', 'pve3'], tasks: [] },
+  now: 1100,
+  seenAt: 1100,
+  quorate: true,
+  online: ['pve1', 'pve2', 'pve3'],
+  tasks: [],
   services: { 'vm:100': { node: 'pve1', state: 'started' } },
   running: { 'vm:100': { node: 'pve1', uptime: 5000 } },
   ...more,

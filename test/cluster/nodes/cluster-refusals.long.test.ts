@@ -48,7 +48,9 @@ async function openSite() {
   formCluster(nodes.slice(0, 1), 'pvecluster')
   const password = new Secret(harness.sim.root.password)
   const hosts = nodes.map(({ name, certificate }, i) => ({
-    ...{ name, endpoint: harness.sim.endpoints[i]!, password },
+    name,
+    endpoint: harness.sim.endpoints[i]!,
+    password,
     tls: { fingerprints: [certificate.fingerprint] },
   }))
   const cluster = { name: 'main', endpoints: harness.sim.endpoints, tls: hosts[0]!.tls }
@@ -315,8 +317,13 @@ describe('a node cannot be removed', () => {
           haAffinities: async () => ({
             rules: [
               {
-                ...{ rule: 'grupoHA', type: 'node-affinity', resources: ['vm:100'], strict: false },
-                ...{ nodes: [{ node: 'pve3', priority: 1 }], disabled: false, errors: {} },
+                rule: 'grupoHA',
+                type: 'node-affinity',
+                resources: ['vm:100'],
+                strict: false,
+                nodes: [{ node: 'pve3', priority: 1 }],
+                disabled: false,
+                errors: {},
               },
             ],
           }),

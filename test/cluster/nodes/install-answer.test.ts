@@ -13,8 +13,15 @@ import { Secret } from '../../../src/core/secret.ts'
 
 const hash = '$6$saltsalt$qFmFH.bQmmtXzyBY0s9v7Oicd2z4XSIecDzlB5KiA2'
 const install: Install = {
-  ...{ fqdn: 'pve4.lab.test', keyboard: 'es', country: 'ec', timezone: 'America/Guayaquil', mailto: 'admin@lab.test' },
-  ...{ passwordHash: new Secret(hash), filesystem: 'ext4', disk: { serial: 'S4EVNF0M1' }, mac: 'bc:24:11:0a:0b:0c' },
+  fqdn: 'pve4.lab.test',
+  keyboard: 'es',
+  country: 'ec',
+  timezone: 'America/Guayaquil',
+  mailto: 'admin@lab.test',
+  passwordHash: new Secret(hash),
+  filesystem: 'ext4',
+  disk: { serial: 'S4EVNF0M1' },
+  mac: 'bc:24:11:0a:0b:0c',
 }
 const fixed = { cidr: '10.0.0.4/24', gateway: '10.0.0.1', dns: '10.0.0.1' }
 const reportTo = { url: 'https://10.0.0.10:8486/installed/x', fingerprint: Array(32).fill('AB').join(':') }

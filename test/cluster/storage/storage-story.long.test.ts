@@ -29,7 +29,9 @@ beforeAll(async () => {
   harness.grants.push({ role: 'admin', who: ['ana'] })
   const { shared, nodes } = harness.sim.cluster
   const box = (total: number, login?: { username: string; password: string }) => ({
-    ...{ total, baseUsed: 0, volumes: [] },
+    total,
+    baseUsed: 0,
+    volumes: [],
     ...(login ? { login } : {}),
   })
   shared.set('cifs:172.16.1.21:data', box(500 * GIB, { username: 'lab', password }))

@@ -78,8 +78,14 @@ describe('kinds', () => {
   test('whole numbers keep to their bounds', () => {
     const kind = arg.integer({ min: 1, max: 512 })
     expect(['1', '512', '0', '513', '1.5', '1e2', ' 7 ', ''].map((text) => kind.safeParse(text).data)).toEqual([
-      ...[1, 512, undefined, undefined, undefined, undefined],
-      ...[7, undefined],
+      1,
+      512,
+      undefined,
+      undefined,
+      undefined,
+      undefined,
+      7,
+      undefined,
     ])
   })
 

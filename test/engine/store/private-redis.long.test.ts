@@ -74,8 +74,14 @@ describe('a private Redis', () => {
       Promise.all(['appendonly', 'appendfsync', 'maxmemory-policy', 'save'].map((name) => redis.config('GET', name))),
     )
     expect(settings.flat()).toEqual([
-      ...['appendonly', 'yes', 'appendfsync', 'everysec'],
-      ...['maxmemory-policy', 'noeviction', 'save', ''],
+      'appendonly',
+      'yes',
+      'appendfsync',
+      'everysec',
+      'maxmemory-policy',
+      'noeviction',
+      'save',
+      '',
     ])
   })
 

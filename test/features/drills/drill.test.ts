@@ -20,7 +20,14 @@ import { en } from '../../../src/text/en.ts'
 
 const nodes = ['pve1', 'pve2', 'pve3'].map((name) => ({ name, online: true, memory: 0, maxMemory: 0 }))
 const guest = (sid: string, more: object = {}) => ({
-  ...{ sid, name: sid, node: 'pve1', running: true, memory: 0, onBoot: false, listens: true, startBlockers: [] },
+  sid,
+  name: sid,
+  node: 'pve1',
+  running: true,
+  memory: 0,
+  onBoot: false,
+  listens: true,
+  startBlockers: [],
   ...more,
 })
 const site = (more: Partial<ClusterModel> = {}): ClusterModel => ({
@@ -38,25 +45,21 @@ const site = (more: Partial<ClusterModel> = {}): ClusterModel => ({
 function facts(more: Partial<NodeFaultFacts> = {}): NodeFaultFacts {
   const { kind = 'shutdown', model: of = site() } = more
   return {
-    ...{
-      kind,
-      model: of,
-      impact: predictNodeLoss(of, { node: 'pve1', kind }),
-      lrm: 'active',
-      haVerdict: judgeHa([]),
-      hasWakeAddress: true,
-      cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} },
-      hasServices: true,
-      tasks: [],
-    },
-    ...{
-      jobs: [],
-      accepted: [],
-      own: { kind: 'not-found' as const, redisNodes: [] },
-      isOnlyWay: false,
-      powerControl: { canCutPower: true, canCutNetwork: true, canCutStorage: true, restore: 'lab' },
-      incidents: [],
-    },
+    kind,
+    model: of,
+    impact: predictNodeLoss(of, { node: 'pve1', kind }),
+    lrm: 'active',
+    haVerdict: judgeHa([]),
+    hasWakeAddress: true,
+    cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} },
+    hasServices: true,
+    tasks: [],
+    jobs: [],
+    accepted: [],
+    own: { kind: 'not-found' as const, redisNodes: [] },
+    isOnlyWay: false,
+    powerControl: { canCutPower: true, canCutNetwork: true, canCutStorage: true, restore: 'lab' },
+    incidents: [],
     expectsNothing: false,
     ...more,
   }
@@ -206,7 +209,12 @@ test('the tasks of the node itself replace an estimate when it is back', () => {
   expect(seen).toMatchObject({ downSeconds: 45, uncertaintySeconds: 23 })
   const end = { node: 'pve1', since: 1200 }
   expect(correctMeasurement(prediction, baseline, seen, [task('qmshutdown', 'pve1', 1005, 1062)], end)).toEqual({
-    ...{ to: 'pve2', downAt: 1062, upAt: 1090, downSeconds: 28, downUncertainty: 1, uncertaintySeconds: 3 },
+    to: 'pve2',
+    downAt: 1062,
+    upAt: 1090,
+    downSeconds: 28,
+    downUncertainty: 1,
+    uncertaintySeconds: 3,
   })
   expect(correctMeasurement(prediction, baseline, seen, [], end)).toEqual(seen)
 })
@@ -236,13 +244,30 @@ test.each([
 ])('%o is %s', (seen, verdict) => expect(judgeGuest(prediction, seen, 180)).toBe(verdict))
 
 const report: DrillReport = {
-  ...{ id: 'j-1', cluster: 'main', node: 'pve1', kind: 'shutdown', by: 'web:ana', startedAt: 1000, endedAt: 1240 },
-  ...{ verdict: 'passed', settled: true, lostAt: 1070, backAt: 1180 },
+  id: 'j-1',
+  cluster: 'main',
+  node: 'pve1',
+  kind: 'shutdown',
+  by: 'web:ana',
+  startedAt: 1000,
+  endedAt: 1240,
+  verdict: 'passed',
+  settled: true,
+  lostAt: 1070,
+  backAt: 1180,
   timeline: [{ at: 1070, what: 'pve1 offline' }],
   guests: [
     {
-      ...{ sid: 'vm:100', name: 'Win|11', from: 'pve1', predicted: { outcome: 'moves', to: 'pve2' }, to: 'pve2' },
-      ...{ downAt: 1020, upAt: 1090, downSeconds: 70, uncertaintySeconds: 2, verdict: 'as-predicted' },
+      sid: 'vm:100',
+      name: 'Win|11',
+      from: 'pve1',
+      predicted: { outcome: 'moves', to: 'pve2' },
+      to: 'pve2',
+      downAt: 1020,
+      upAt: 1090,
+      downSeconds: 70,
+      uncertaintySeconds: 2,
+      verdict: 'as-predicted',
     },
   ],
 }

@@ -52,12 +52,29 @@ afterAll(async () => {
 })
 
 const report: DrillReport = {
-  ...{ id: 'j-1', cluster: 'main', node: 'pve1', kind: 'shutdown', by: 'web:ana', startedAt: 1_800_000_000 },
-  ...{ endedAt: 1_800_000_240, verdict: 'passed', settled: true, lostAt: 1_800_000_070, backAt: 1_800_000_180 },
+  id: 'j-1',
+  cluster: 'main',
+  node: 'pve1',
+  kind: 'shutdown',
+  by: 'web:ana',
+  startedAt: 1_800_000_000,
+  endedAt: 1_800_000_240,
+  verdict: 'passed',
+  settled: true,
+  lostAt: 1_800_000_070,
+  backAt: 1_800_000_180,
   timeline: [{ at: 1_800_000_070, what: 'pve1 offline' }],
   guests: [100, 101].map((vmid) => ({
-    ...{ sid: `vm:${vmid}`, name: `Win${vmid}`, from: 'pve1', predicted: { outcome: 'moves', to: 'pve2' }, to: 'pve2' },
-    ...{ downAt: 1_800_000_020, upAt: 1_800_000_090, downSeconds: 70, uncertaintySeconds: 2, verdict: 'as-predicted' },
+    sid: `vm:${vmid}`,
+    name: `Win${vmid}`,
+    from: 'pve1',
+    predicted: { outcome: 'moves', to: 'pve2' },
+    to: 'pve2',
+    downAt: 1_800_000_020,
+    upAt: 1_800_000_090,
+    downSeconds: 70,
+    uncertaintySeconds: 2,
+    verdict: 'as-predicted',
   })),
 }
 

@@ -20,13 +20,31 @@ const day = 24 * 3600
 const now = 1_800_000_000
 
 const guest = (sid: string, more: Partial<DrillGuest> = {}): DrillGuest => ({
-  ...{ sid, name: `m${sid.slice(3)}`, from: 'pve1', to: 'pve2', predicted: { outcome: 'moves', to: 'pve2' } },
-  ...{ downAt: 1020, upAt: 1090, downSeconds: 70, uncertaintySeconds: 2, verdict: 'as-predicted' },
+  sid,
+  name: `m${sid.slice(3)}`,
+  from: 'pve1',
+  to: 'pve2',
+  predicted: { outcome: 'moves', to: 'pve2' },
+  downAt: 1020,
+  upAt: 1090,
+  downSeconds: 70,
+  uncertaintySeconds: 2,
+  verdict: 'as-predicted',
   ...more,
 })
 const drill = (more: Partial<DrillReport> = {}): DrillReport => ({
-  ...{ id: 'j-1', cluster: 'main', node: 'pve1', kind: 'shutdown', by: 'web:ana', startedAt: 1000, endedAt: 1240 },
-  ...{ verdict: 'passed', settled: true, lostAt: 1070, backAt: 1180, guests: [guest('vm:100')] },
+  id: 'j-1',
+  cluster: 'main',
+  node: 'pve1',
+  kind: 'shutdown',
+  by: 'web:ana',
+  startedAt: 1000,
+  endedAt: 1240,
+  verdict: 'passed',
+  settled: true,
+  lostAt: 1070,
+  backAt: 1180,
+  guests: [guest('vm:100')],
   timeline: [
     { at: 1070, what: 'pve1 offline' },
     { at: 1080, what: 'vm:100 starting @ pve2' },
@@ -36,7 +54,12 @@ const drill = (more: Partial<DrillReport> = {}): DrillReport => ({
 })
 
 const rule = (name: string, sids: string[]) => ({
-  ...{ rule: name, type: 'node-affinity' as const, resources: sids, nodes: [], strict: false, disabled: false },
+  rule: name,
+  type: 'node-affinity' as const,
+  resources: sids,
+  nodes: [],
+  strict: false,
+  disabled: false,
 })
 const site = {
   rules: [rule('grupoHA', ['vm:100', 'vm:101']), rule('web', ['vm:102'])],

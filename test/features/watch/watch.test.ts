@@ -67,8 +67,14 @@ const membersOf = (isOnline: (name: string) => boolean) =>
 
 const kinds = (events: { kind: string }[]) => events.map(({ kind }) => kind)
 const task = (more: Partial<Task>): Task => ({
-  ...{ upid: 'UPID:1', node: 'pve2', type: 'qmstart', id: '100', user: 'root@pam' },
-  ...{ starttime: t0, endtime: t0 + 50, exit: 'OK' },
+  upid: 'UPID:1',
+  node: 'pve2',
+  type: 'qmstart',
+  id: '100',
+  user: 'root@pam',
+  starttime: t0,
+  endtime: t0 + 50,
+  exit: 'OK',
   ...more,
 })
 

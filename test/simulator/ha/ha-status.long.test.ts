@@ -56,7 +56,8 @@ function configOf(line: Line) {
   }
   const names = Object.keys(line.nodes)
   config.corosync = {
-    ...{ name: 'test', version: 1 },
+    name: 'test',
+    version: 1,
     nodes: names.map((name, index) => ({ name, nodeid: index + 1, votes: 1, ring0: '' })),
   }
   return config
