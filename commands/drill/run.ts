@@ -9,6 +9,7 @@
 import { z } from 'zod'
 import { withSummary } from '../../src/core/cards/plan-summary.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
+import type { Inventory } from '../../src/core/conversation.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import { everything, wholeNode } from '../../src/core/work/subjects.ts'
@@ -29,6 +30,7 @@ export default defineCommand({
   aliases: { es: ['ejecutar'] },
   role: 'operator',
   risk: 'endangers',
+  // HA may restart guests anywhere, so the drill waits for other work in the whole cluster.
   subjects: { changes: wholeNode.changes, uses: [everything] },
   approval: 'drill',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
@@ -119,18 +121,7 @@ export default defineCommand({
       en: '{guest}, see, check, verify, use, working, survive, move, off, back, comes, over, recover, restart, vms, quarterly, practice, exercise, real, loss, power, target, go, launch, dr, another, month, kicks, happens',
       es: 'comprobar, bajar, tirar, levanta, pasa, pérdida',
     },
-    // An exact line must accept these by name. The offer of a sentence names them, and waits for a clear yes.
-    settle(said, { inventory }) {
-      const host = inventory.guests.find(({ name }) => name === said.of)?.node
-      const values = host === undefined ? said : { node: host, ...said }
-      const running = inventory.guests.filter(({ node, status }) => node === values.node && status === 'running')
-      const withoutHa = running.filter(({ haState }) => haState === undefined)
-      if (withoutHa.length === 0 || withoutHa.length > maxGuestsToAccept || (values.kind ?? 'shutdown') !== 'shutdown')
-        return { values }
-
-      const accept = withoutHa.map(({ name }) => name).join()
-      return { values: { accept, ...(withoutHa.length === running.length && { expect: 'nothing' }), ...values } }
-    },
+    settle: completeSentence,
   },
   examples: [
     { input: 'drill run pve1 kind:shutdown accept:web1', plans: 'drill' },
@@ -148,6 +139,7 @@ export default defineCommand({
     if (failure) throw userError('checks-failed', failure)
 
     const fields = planFields(plan, order, strings)
+    // HA does not react to a lost storage, so that drill has no time limit for a recovery.
     if (kind !== 'storage') fields.push({ name: translate('within'), value: formatDuration(plan.withinSeconds) })
 
     // A `migrate` drill is an ordinary shutdown of a node whose shutdown policy is `migrate`.
@@ -155,6 +147,7 @@ export default defineCommand({
     const job = planJob(drillWorker.job(order), {
       title: translate(`title-${fault}`, { node, storage: order.storage ?? '' }),
       running: translate('running', { node }),
+      // This node's clock dates the job, so it must be one that stays up.
       node: otherNode,
       fields,
       warnings: describeChecks(plan.checks, 'warn', order, strings),
@@ -162,9 +155,34 @@ export default defineCommand({
         shell: shellCommands(order, storages),
         clicks: [translate(`click-${fault}`, { node })],
       },
+      // The drill is planned again before it starts, and needs a new approval if `state` has changed. The exception is
+      // an approval of one of `riskierStates`: the same plan with a warning that has since gone.
       state: selectApprovedPart(plan),
       riskierStates: listRiskierStates(plan),
     })
     return withSummary(job, summarizePlan(plan, fields, strings, caller.language))
   },
 })
+
+/**
+ * Fills in the arguments that a sentence such as "test the failover of web1" leaves out. The result is only an offer,
+ * which the person must agree to. An exact command line does not come through here.
+ */
+function completeSentence(given: Readonly<Record<string, string>>, { inventory }: { inventory: Inventory }) {
+  // `of` is the guest whose node is meant. What the person gave is always spread last, so that it wins.
+  const host = inventory.guests.find(({ name }) => name === given.of)?.node
+  const values = host === undefined ? given : { node: host, ...given }
+
+  // Guests without HA stay down during the drill, and the plan is refused unless `accept` names them. They are filled
+  // in only for a clean shutdown, and only if the list is short enough to be read.
+  const running = inventory.guests.filter(({ node, status }) => node === values.node && status === 'running')
+  const withoutHa = running.filter(({ haState }) => haState === undefined)
+  const isShutdown = (values.kind ?? 'shutdown') === 'shutdown'
+  const isShortList = withoutHa.length > 0 && withoutHa.length <= maxGuestsToAccept
+  if (!isShutdown || !isShortList) return { values }
+
+  const defaults: Record<string, string> = { accept: withoutHa.map(({ name }) => name).join() }
+  // A drill in which HA has no guest to move is refused, unless it expects that.
+  if (withoutHa.length === running.length) defaults.expect = 'nothing'
+  return { values: { ...defaults, ...values } }
+}

@@ -1,3 +1,4 @@
+/** The services of drills. */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { Proxmox } from '../../proxmox/port.ts'

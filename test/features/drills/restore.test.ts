@@ -6,6 +6,7 @@ import type { Measurements } from '../../../src/features/drills/job/measure.ts'
 import type { Snapshot } from '../../../src/features/drills/job/observe.ts'
 import type { Drill } from '../../../src/features/drills/job/prepare.ts'
 import { restore } from '../../../src/features/drills/job/restore.ts'
+import { choosePowerOn } from '../../../src/features/drills/job/undo-fault.ts'
 
 afterEach(() => vi.useRealTimers())
 
@@ -91,7 +92,7 @@ test.each([
 
 test('while Redis fails the node is restored without it, also if the drill waits for another attempt, until it has ended', async () => {
   vi.useFakeTimers()
-  let answer = async () => false
+  let answer = async (): Promise<'running' | 'ended'> => 'running'
   let restored = 0
   const log = { warn: () => {} }
   const restoreNode = async () => {
@@ -99,13 +100,13 @@ test('while Redis fails the node is restored without it, also if the drill waits
     return 'restored' as const
   }
   const redis = { status: 'ready' } as const
-  const done = restoreWhileRedisFails({ redis, hasEnded: () => answer(), about: {}, restore: restoreNode, log })
+  const done = restoreWhileRedisFails({ redis, readJobState: () => answer(), about: {}, restore: restoreNode, log })
   await vi.advanceTimersByTimeAsync(60_000)
   expect(restored).toBe(0)
   answer = () => Promise.reject(new Error('Connection is closed.'))
   await vi.advanceTimersByTimeAsync(30_000)
   expect(restored).toBe(2)
-  answer = async () => true
+  answer = async () => 'ended'
   await vi.advanceTimersByTimeAsync(2000)
   await done
 })
@@ -115,7 +116,7 @@ test('a drill that Redis has lost is restored until its node has booted, and the
   let tries = 0
   const done = restoreWhileRedisFails({
     redis: { status: 'ready' },
-    hasEnded: async () => 'lost',
+    readJobState: async () => 'lost',
     about: {},
     restore: async () => (++tries < 10 ? 'unfinished' : 'restored'),
     log: { warn: () => {} },
@@ -125,4 +126,16 @@ test('a drill that Redis has lost is restored until its node has booted, and the
   await done
 
   expect(tries).toBe(10)
+})
+
+test.each([
+  ['migrate', 'webhook', 'webhook'],
+  ['network', 'webhook', 'not-needed'],
+  ['network', 'redfish', 'redfish'],
+  ['shutdown', 'wake', 'wake'],
+  ['storage', 'person', 'not-needed'],
+])('after a %s drill on a node with %s, the way to power on is %s', (kind, method, expected) => {
+  const payload = { node: 'pve1', kind, storage: kind === 'storage' ? 'nas' : undefined }
+  const powerDevices = { powerControl: () => ({ restore: method }) }
+  expect(choosePowerOn({ payload, powerDevices } as never)).toBe(expected)
 })

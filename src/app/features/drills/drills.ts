@@ -95,11 +95,11 @@ export function openDrills(
     },
     restoreWithoutRedis(about, restore) {
       const job = wholeJobId(about.drill)
-      const hasEnded = async () => {
+      const readJobState = async () => {
         if (!(await runs.record(job))) return 'lost'
-        return (await runs.view(job)).endedAt !== undefined
+        return (await runs.view(job)).endedAt === undefined ? 'running' : 'ended'
       }
-      void restoreWhileRedisFails({ redis: queueRedis, log, about, hasEnded, restore })
+      void restoreWhileRedisFails({ redis: queueRedis, log, about, readJobState, restore })
     },
     async draw(picture) {
       try {

@@ -1,3 +1,7 @@
+/**
+ * Connects restore tests to the processes. A restore test boots a temporary copy of a backup, to prove that it works. It
+ * runs as a job, which a person orders or a schedule starts.
+ */
 import { planScheduledTest } from '../../../features/restore-tests/plan-test.ts'
 import type { RestoreTestServices, RestoreTests } from '../../../features/restore-tests/restore-tests.ts'
 import { type NewTestSchedule, testScheduleKind } from '../../../features/restore-tests/restore-tests.ts'

@@ -1,10 +1,10 @@
 /**
  * Brings the node of a drill back if Redis fails while the node is down.
  *
- * A drill breaks a node on purpose, and restores it in a later step. Every step needs Redis, so without it no worker
- * could continue, and the node would stay down. The process that breaks the node therefore asks Redis every second.
- * After 8 s without an answer it powers the node on and starts the guests that HA does not manage, storing nothing. The
- * audit trail gets its entry before anything is broken, because it cannot be written then.
+ * Every step of a job needs Redis, so without it the drill would never reach the step that restores the node. Before the
+ * fault, the drill's worker calls `armDeadManSwitch`, which starts `restoreWhileRedisFails` in the background. That loop
+ * polls Redis every second. After 8 s without an answer it powers the node on, and starts the guests that HA does not
+ * manage. The loop lives only in memory, so a job that resumes after a crash arms a new one.
  */
 import { readBootProgress } from '../../../cluster/nodes/boot.ts'
 import { bootLimitMs } from '../../../core/evidence/node-boot.ts'
@@ -15,7 +15,7 @@ import type { Redis } from '../../../engine/store/redis.ts'
 import type { DirectRestore } from '../drills.ts'
 import { readSnapshot } from './observe.ts'
 import { type Drill, guestsWithoutHa } from './prepare.ts'
-import { createUnstoredUndo } from './undo-fault.ts'
+import { createUndoWithoutRedis } from './undo-fault.ts'
 
 /** A Redis that restarts or fails over answers again within this time. */
 const redisGraceMs = 8_000
@@ -23,7 +23,6 @@ const pollIntervalMs = 1_000
 const answerTimeoutMs = 2_000
 const restoreIntervalMs = 15_000
 
-/** Call this before the fault. The change that it applies sends nothing: it only writes the audit entry. */
 export async function armDeadManSwitch(drill: Drill): Promise<void> {
   const { payload, job, drills, powerDevices, applyOnce } = drill.context
   const { node, storage } = payload
@@ -32,6 +31,7 @@ export async function armDeadManSwitch(drill: Drill): Promise<void> {
       ? `${powerDevices.powerControl(node).restore} starts ${node}`
       : `lab gives ${storage} back to ${node}`
 
+  // The audit trail needs Redis too, so the rescue is recorded in advance, as a change that sends nothing.
   const auditEntry = { call: `dead-man switch: ${rescue}`, id: node, isDone: async () => false, send: async () => {} }
   await applyOnce('guard', auditEntry)
   drills.restoreWithoutRedis({ cluster: job.cluster, node, drill: job.id }, createDirectRestore(drill))
@@ -43,12 +43,13 @@ function createDirectRestore(drill: Drill): DirectRestore {
   const { payload, proxmox } = context
   const { node } = payload
   const started = new Set<string>()
-  const undoFault = createUnstoredUndo(context)
+  const undoFault = createUndoWithoutRedis(context)
   return async () => {
     await undoFault()
     const { online, leaving } = await readSnapshot(proxmox, node)
     if (!online.includes(node) || leaving.includes(node)) return 'unfinished'
 
+    // A node that has just joined may not be ready to start guests yet.
     const boot = await readBootProgress(proxmox, node)
     if (boot.verdict === 'booting') return 'unfinished'
 
@@ -58,6 +59,7 @@ function createDirectRestore(drill: Drill): DirectRestore {
       const { status } = await proxmox.guestState(guest, { avoid: [node] })
       if (status !== 'stopped') continue
 
+      // Marked first, so that a guest whose start fails is not retried for ever, ahead of the remaining guests.
       started.add(sid)
       await proxmox.guestPower(guest, 'start')
     }
@@ -67,8 +69,8 @@ function createDirectRestore(drill: Drill): DirectRestore {
 
 interface Options {
   redis: Pick<Redis, 'status'>
-  /** Asks Redis whether the drill has ended. `lost`: Redis has lost its data, so no worker will continue the drill. */
-  hasEnded(): Promise<boolean | 'lost'>
+  /** Asks Redis about the drill's job. `lost`: Redis has lost its data, so no worker process will continue the job. */
+  readJobState(): Promise<'running' | 'ended' | 'lost'>
   /** Added to the log lines. */
   about: object
   /** Called repeatedly, so doing it twice must do no harm. */
@@ -76,52 +78,59 @@ interface Options {
   log: Pick<Log, 'warn'>
 }
 
-/**
- * Calls `restore` whenever Redis does not answer, until the drill has ended: also while the drill waits for another attempt,
- * or is continued by another process.
- */
-export async function restoreWhileRedisFails({ redis, hasEnded, about, restore, log }: Options): Promise<void> {
-  let answeredAt = performance.now()
-  let restoredAt: number | undefined
+/** Runs until the job has ended: also while it waits for a retry, or is continued by another process. */
+export async function restoreWhileRedisFails(options: Options): Promise<void> {
+  const { redis, about, log } = options
+  let restoreDueAt = performance.now() + redisGraceMs
+  let isOutageLogged = false
   let lostAt: number | undefined
-
-  const tryToRestore = () =>
-    restore().catch((error) => {
-      log.warn({ ...about, error: String(error) }, 'restoring without Redis failed')
-      return 'failed' as const
-    })
 
   // The status is `end` when this process closes its own connection.
   while (redis.status !== 'end') {
-    const answer = redis.status === 'ready' ? await answerInTime(hasEnded()) : 'no-answer'
-    if (answer === true) return
-
+    const state = await askRedis(options)
     const now = performance.now()
-    if (answer === 'lost') {
-      log.warn(about, 'Redis has lost this drill: restoring without it')
-      lostAt ??= now
-      const result = await tryToRestore()
-      // Nobody can end this drill any more, and a node that stays off must not be powered on for ever.
-      const hasBootStalled = result === 'unfinished' && now - lostAt > bootLimitMs
-      if (result === 'restored' || hasBootStalled) return
-      await pause(restoreIntervalMs, new AbortController().signal)
-    } else if (answer === false) {
-      if (restoredAt !== undefined) log.warn(about, 'Redis answers again: the job continues')
-      answeredAt = now
-      restoredAt = undefined
-    } else if (
-      now - answeredAt >= redisGraceMs &&
-      (restoredAt === undefined || now - restoredAt >= restoreIntervalMs)
-    ) {
-      if (restoredAt === undefined) log.warn(about, 'Redis does not answer: restoring without it')
-      restoredAt = now
-      await tryToRestore()
+    switch (state) {
+      case 'ended':
+        return
+      case 'running':
+        if (isOutageLogged) log.warn(about, 'Redis answers again: the job continues')
+        isOutageLogged = false
+        restoreDueAt = now + redisGraceMs
+        break
+      case 'no-answer':
+        if (now < restoreDueAt) break
+        if (!isOutageLogged) log.warn(about, 'Redis does not answer: restoring without it')
+        isOutageLogged = true
+        restoreDueAt = now + restoreIntervalMs
+        await tryToRestore(options)
+        break
+      case 'lost': {
+        log.warn(about, 'Redis has lost this drill: restoring without it')
+        lostAt ??= now
+        const result = await tryToRestore(options)
+        // A lost job never becomes `ended`. Without this limit, a node that stays off would be powered on for ever.
+        const hasBootStalled = result === 'unfinished' && now - lostAt > bootLimitMs
+        if (result === 'restored' || hasBootStalled) return
+        await sleep(restoreIntervalMs)
+      }
     }
-    await pause(pollIntervalMs, new AbortController().signal)
+    await sleep(pollIntervalMs)
   }
 }
 
-async function answerInTime<T>(answer: Promise<T>): Promise<T | 'no-answer'> {
-  const timeout = pause(answerTimeoutMs, new AbortController().signal).then(() => 'no-answer' as const)
-  return (await bestEffort(Promise.race([answer, timeout]), 'a failure is no answer either')) ?? 'no-answer'
+/** The client queues commands while it reconnects, and a frozen Redis never replies. Neither may block the loop. */
+async function askRedis({ redis, readJobState }: Options) {
+  if (redis.status !== 'ready') return 'no-answer'
+
+  const timeout = sleep(answerTimeoutMs).then(() => 'no-answer' as const)
+  return bestEffort(Promise.race([readJobState(), timeout]), 'a failure is no answer either', 'no-answer')
 }
+
+const tryToRestore = ({ restore, about, log }: Options) =>
+  restore().catch((error) => {
+    log.warn({ ...about, error: String(error) }, 'restoring without Redis failed')
+    return 'failed' as const
+  })
+
+/** It ignores the job's abort signal, because the loop must outlive the attempt that started it. */
+const sleep = (ms: number): Promise<void> => pause(ms, new AbortController().signal)

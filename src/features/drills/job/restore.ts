@@ -1,5 +1,6 @@
 /**
  * The phase of a drill that brings the broken node back, and asks a person for help if it cannot.
+ * workers/drills/drill.ts calls it after the measuring, also if the drill was aborted.
  *
  * It first waits until the node is really down, because a node that is still shutting down ignores a request to power
  * on. It then reconnects or powers on the node, and repeats that until the node is back. A person is asked after five
@@ -15,7 +16,7 @@ import type { InjectedFault } from './inject-fault.ts'
 import type { Measurements } from './measure.ts'
 import { maxBlindMs, type Snapshot, snapshotIntervalMs } from './observe.ts'
 import type { Drill, DrillContext } from './prepare.ts'
-import { needsWebhook, type UndoResult, undoFaultAgain, undoFaultOnce } from './undo-fault.ts'
+import { choosePowerOn, retryUndo, type UndoResult, undoFault } from './undo-fault.ts'
 
 /** How a drill has left its node. */
 export interface Restored {
@@ -44,35 +45,36 @@ const storageLimits = { retryMs: 10_000, askAfterSeconds: 3 * 60, incidentAfterS
 /** The first iteration of `restore` stores whether the node went down, and the second undoes the fault. */
 export const returnStep = defineStep('restore', 3).returning<Restored>()
 
-/** Brings the node back. Runs however the measuring has ended. */
 export async function restore(drill: Drill, fault: InjectedFault, measurements: Measurements): Promise<Restored> {
   const { context, observer } = drill
   const { runStep } = context
 
   // The answer is stored: after a crash the node may be back, and nobody must wait for it to go down again.
-  const wentDown = await runStep('restore', () => waitUntilDown(drill, fault, measurements))
+  const wentDown = await runStep('restore', async () => (await waitUntilDown(drill, fault, measurements)) === 'down')
   if (!wentDown) return { at: observer.clock.now(), node: 'never-down' }
 
-  const firstUndo = context.payload.kind === 'reboot' ? 'undone' : await undoFaultOnce(context, 0)
+  // A node that reboots comes back by itself.
+  const firstUndo = context.payload.kind === 'reboot' ? 'undone' : await undoFault(context)
   return runStep(returnStep, () => waitUntilBack(drill, firstUndo, measurements))
 }
 
-/** Whether the node went down. If nobody can see the cluster it counts as down, so that it is powered on. */
+/** If the cluster cannot be read for `maxBlindMs`, the node counts as down, so that it is not left without power. */
 async function waitUntilDown(
   { context, observer }: Drill,
   fault: InjectedFault,
   measurements: Measurements,
-): Promise<boolean> {
+): Promise<'down' | 'still-up'> {
   const { node, storage } = context.payload
-  if (measurements.lostAt !== undefined || storage !== undefined) return true
-  if (measurements.stop?.code === 'not-gone') return false
+  // There is nothing to wait for if the measuring saw the node go, or if it has only lost a storage and stays online.
+  if (measurements.lostAt !== undefined || storage !== undefined) return 'down'
+  if (measurements.stop?.code === 'not-gone') return 'still-up'
 
   const maxSeconds = fault.isCertain ? maxShutdownSeconds : maxUncertainShutdownSeconds
   let waitingSince: number | undefined
   let sawClusterAt = performance.now()
 
   async function checkNode(): Promise<'down' | 'still-up' | undefined> {
-    const snapshot = await bestEffort(observer.takeSnapshot(), 'a round without one counts as blind')
+    const snapshot = await bestEffort(observer.takeSnapshot(), 'the next poll reads the cluster again')
     if (!snapshot) return performance.now() - sawClusterAt > maxBlindMs ? 'down' : undefined
 
     sawClusterAt = performance.now()
@@ -85,16 +87,13 @@ async function waitUntilDown(
     intervalMs: snapshotIntervalMs,
     timeoutMs: maxShutdownSeconds * 1000,
   })
-  return result === 'down'
+  return result ?? 'still-up'
 }
 
-/** Whether the node has booted since the fault. No snapshot may show it offline, as a reboot can be faster. */
+/** A fast reboot can fall between two snapshots. Then only the boot time shows that the node was down. */
 export const hasRebooted = ({ bootedAt = 0 }: Snapshot, fault: InjectedFault): boolean => bootedAt > fault.from
 
-/**
- * Waits until the node is back, and undoes the fault again and again: a node that was still shutting down ignores the first
- * time. Asks a person for help if that takes too long.
- */
+/** Polls until the node is back, and retries the undo: a node that was still shutting down has ignored the first one. */
 async function waitUntilBack(
   { context, observer }: Drill,
   firstUndo: UndoResult,
@@ -111,24 +110,27 @@ async function waitUntilBack(
   let now = 0
 
   async function checkNode(): Promise<Restored | undefined> {
-    const snapshot = await bestEffort(observer.takeSnapshot(), 'a round without one counts as blind')
+    const snapshot = await bestEffort(observer.takeSnapshot(), 'the next poll reads the cluster again')
     if (snapshot) {
       now = snapshot.now
       waitingSince ??= now
       if (isBack(payload, snapshot, waitingSince)) return { at: now, node: 'back' }
     }
 
+    // Somebody has typed `drill done` to take the node over.
     const handledBy = await drills.handledBy(job.id)
     if (handledBy !== undefined) return { at: now, node: 'still-down', by: handledBy }
 
-    // While nobody can see the cluster, our own clock counts.
+    // `now` stands still while the cluster cannot be read. Without the local clock, nobody would be asked for help then.
     const waitedSeconds = Math.max(now - (waitingSince ?? now), (performance.now() - startedAtMs) / 1000)
     if (waitedSeconds > maxWaitSeconds) return { at: now, node: 'still-down' }
 
-    if (lastUndo === 'too-early' || performance.now() - lastUndoAtMs > limits.retryMs) {
-      const silentSeconds = Math.max(waitedSeconds, now - (lostAt ?? now))
+    // `too-early` has sent nothing, so it needs no pause before the next try.
+    const isRetryDue = lastUndo === 'too-early' || performance.now() - lastUndoAtMs > limits.retryMs
+    if (isRetryDue) {
+      const offlineSeconds = Math.max(waitedSeconds, now - (lostAt ?? now))
       lastUndoAtMs = performance.now()
-      lastUndo = await undoFaultAgain(context, silentSeconds * 1000)
+      lastUndo = await retryUndo(context, { offlineMs: offlineSeconds * 1000 })
     }
     await escalate(waitedSeconds, lastUndo)
     return undefined
@@ -143,16 +145,21 @@ function createEscalation(context: DrillContext, { askAfterSeconds, incidentAfte
   let timesAsked = 0
   let isIncidentAllowed = false
 
-  return async (waitedSeconds: number, lastUndo: UndoResult): Promise<void> => {
-    // A node that reboots comes back by itself, even if nothing but a person can power it on.
+  function countDueRequests(waitedSeconds: number, lastUndo: UndoResult): number {
+    // A node that reboots comes back by itself, even if only a person could power it on.
     const cannotComeBack = lastUndo === 'needs-person' && context.payload.kind !== 'reboot'
     const isHelpNeeded = cannotComeBack || waitedSeconds > askAfterSeconds
-    const timesDue = isHelpNeeded ? Math.floor(waitedSeconds / askAgainSeconds) + 1 : 0
+    return isHelpNeeded ? Math.floor(waitedSeconds / askAgainSeconds) + 1 : 0
+  }
+
+  return async (waitedSeconds: number, lastUndo: UndoResult): Promise<void> => {
+    const timesDue = countDueRequests(waitedSeconds, lastUndo)
     if (timesDue > timesAsked) {
       await askForHelp(context, { iteration: timesDue, lastUndo, isReminder: timesAsked > 0 })
       timesAsked = timesDue
     }
 
+    // An outage that the drill expects alerts nobody. Ending the expectation opens the incident.
     if (!isIncidentAllowed && waitedSeconds > incidentAfterSeconds) {
       await context.endExpectation({ succeeded: false })
       isIncidentAllowed = true
@@ -160,7 +167,7 @@ function createEscalation(context: DrillContext, { askAfterSeconds, incidentAfte
   }
 }
 
-/** Whether the node votes, or has reported since the fault was undone that it reaches its storage. */
+/** A storage's status from before `since` is stale: it may still say `active` from before the cut. */
 function isBack({ node, storage }: DrillContext['payload'], snapshot: Snapshot, since: number): boolean {
   if (storage === undefined) return snapshot.online.includes(node)
   return snapshot.storage?.active === true && snapshot.storage.at >= since
@@ -176,6 +183,7 @@ interface HelpRequest {
 async function askForHelp(context: DrillContext, { iteration, lastUndo, isReminder }: HelpRequest): Promise<void> {
   const { payload, job, postInThread, translate, drills } = context
   const { node, storage } = payload
+  // This comes before the message, because `drill done` is refused until help was asked for.
   await drills.noteHelpAsked(job.id)
 
   const values = { node, minutes: ((iteration - 1) * askAgainSeconds) / 60 }
@@ -196,6 +204,6 @@ async function askForHelp(context: DrillContext, { iteration, lastUndo, isRemind
 /** People are told that a webhook was asked only if it has accepted a request. */
 function chooseInstructions(context: DrillContext, lastUndo: UndoResult): PowerControl['restore'] | 'refused' {
   const { restore: method } = context.powerDevices.powerControl(context.payload.node)
-  if (method === 'webhook') return needsWebhook(context) && lastUndo === 'undone' ? method : 'person'
+  if (method === 'webhook') return choosePowerOn(context) === 'webhook' && lastUndo === 'undone' ? method : 'person'
   return method === 'wake' && lastUndo === 'needs-person' ? 'refused' : method
 }

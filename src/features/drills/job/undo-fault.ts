@@ -1,133 +1,100 @@
 /**
- * Undoes the fault of a drill: connects the node or its storage again, and powers the node on.
+ * Undoes the fault of a drill: reconnects the node or its storage, and powers the node on.
  *
- * Callers repeat this until the node is back, because a node that is still shutting down ignores it. A webhook is called
- * only once, and only for a node that the drill has switched off. One that reboots or resets itself never loses power.
+ * A node that is still shutting down ignores a request to power on, so callers retry until it is back. That is harmless
+ * with a BMC or Wake-on-LAN, whose requests are idempotent. A webhook may press the power button instead, and a second
+ * press would switch the node off again. So a webhook is called at most once, and only when the node must be off.
+ *
+ * There is an entry point for each situation:
+ * - `undoFault`: the node is down, as planned (restore.ts).
+ * - `retryUndo`: the node is still not back (restore.ts).
+ * - `undoUncertainFault`: the job is failing, and does not know whether the node went down (inject-fault.ts).
+ * - `createUndoWithoutRedis`: Redis is down, so nothing can be journaled or audited (dead-man-switch.ts).
  */
-import { PowerDeviceError } from '../../../cluster/nodes/power-device.ts'
-import { offAfterMs, type PowerOnAttempt, WebhookSwitch } from '../../../cluster/nodes/webhook-switch.ts'
-import { UserError } from '../../../core/errors.ts'
-import { bestEffort } from '../../../core/observed.ts'
-import { steadyNow } from '../../../core/time.ts'
+import type { PowerControl } from '../../../cluster/nodes/power-device.ts'
+import { offAfterMs } from '../../../cluster/nodes/webhook-switch.ts'
 import type { ChangeEffect } from '../../../core/worker.ts'
-import { readSnapshot } from './observe.ts'
 import type { DrillContext } from './prepare.ts'
+import { callWebhookOnce, createWebhookUndo } from './webhook-undo.ts'
 
 /**
- * `needs-person`: nothing but a person can power the node on, or its power device failed.
+ * `undone`: nothing is left to send, though the node may not be back yet.
+ * `needs-person`: only a person can power the node on, or a request has failed.
  * `too-early`: the node may still have power, so its webhook has not been called.
  */
 export type UndoResult = 'undone' | 'needs-person' | 'too-early'
 
-/** Running jobs have stored this iteration of the step `restore`. */
+/** The undo's iteration of the step `restore`. With another number, a job that resumes after an upgrade would repeat it. */
 const undoIteration = 2
-/** The cluster misses a node that has lost its power within this time. */
-const missedAfterMs = 30_000
+/** The cluster reports a node as offline within this time of a power cut. */
+const offlineAfterPowerCutMs = 30_000
 
-/** The attempts of a drill share a switch with their dead-man switches, which can store nothing in Redis. */
-const switchesByDrill = new Map<string, WebhookSwitch>()
-
-export const needsWebhook = ({ payload: { node, kind }, powerDevices }: DrillContext): boolean =>
-  powerDevices.powerControl(node).restore === 'webhook' && ['power', 'shutdown', 'migrate'].includes(kind)
-
-/** The first try, with an entry in the audit trail. `silentMs` is the time since the node left the cluster. */
-export async function undoFaultOnce(context: DrillContext, silentMs: number): Promise<UndoResult> {
-  if (needsWebhook(context)) return undoFaultAgain(context, silentMs)
+export async function undoFault(context: DrillContext): Promise<UndoResult> {
+  if (choosePowerOn(context) === 'webhook') return retryUndo(context, { offlineMs: 0 })
 
   const { node, storage } = context.payload
   const call = storage === undefined ? `power ${node} on` : `storage ${storage} @ ${node} on`
 
+  // If the journal has this step from before a crash, `send` is skipped and the result stays `undone`.
   let result: UndoResult = 'undone'
   const send = async () => {
-    result = await sendRepeatably(context)
+    result = await sendIdempotentUndo(context)
   }
-  await applyAudited(context, { call, id: node, isDone: async () => false, send, appearTimeoutMs: 0 })
+  // A duplicate does no harm, so this neither checks nor waits for the effect of an earlier request.
+  await applyJournaled(context, { call, id: node, isDone: async () => false, send, appearTimeoutMs: 0 })
   return result
 }
 
-export function undoFaultAgain(context: DrillContext, silentMs: number): Promise<UndoResult> {
-  if (!needsWebhook(context)) return sendRepeatably(context)
-  return callWebhook(context, silentMs, (effect) => applyAudited(context, effect))
+/** Idempotent requests bypass the journal here, which would skip them as already sent by `undoFault`. */
+export function retryUndo(context: DrillContext, { offlineMs }: { offlineMs: number }): Promise<UndoResult> {
+  if (choosePowerOn(context) !== 'webhook') return sendIdempotentUndo(context)
+  return callWebhookOnce(context, offlineMs, (effect) => applyJournaled(context, effect))
 }
 
-/** For a drill that fails without knowing whether its node went down. */
 export async function undoUncertainFault(context: DrillContext): Promise<void> {
-  if (!needsWebhook(context)) {
-    await undoFaultOnce(context, 0)
+  if (choosePowerOn(context) !== 'webhook') {
+    await undoFault(context)
     return
   }
 
-  const undo = createWebhookUndo(context, (effect) => applyAudited(context, effect))
-  const timeoutMs = context.payload.kind === 'power' ? missedAfterMs : 2 * offAfterMs
-  await context.pollUntil(async () => ((await undo()) === 'too-early' ? undefined : 'ended'), {
-    intervalMs: 1000,
-    timeoutMs,
-  })
+  // Nobody retries after this, so wait for the node to go off. If it stays online, the webhook is never called.
+  const undoIfOff = createWebhookUndo(context, (effect) => applyJournaled(context, effect))
+  const timeoutMs = context.payload.kind === 'power' ? offlineAfterPowerCutMs : 2 * offAfterMs
+  const tryWebhook = async () => ((await undoIfOff()) === 'too-early' ? undefined : 'finished')
+  await context.pollUntil(tryWebhook, { intervalMs: 1000, timeoutMs })
 }
 
-/** Returns a function that needs no Redis and is safe to repeat, also before the fault and after the node's return. */
-export function createUnstoredUndo(context: DrillContext): () => Promise<UndoResult> {
-  return needsWebhook(context) ? createWebhookUndo(context, ({ send }) => send()) : () => sendRepeatably(context)
+/** The returned function is safe to call at any time, also before the fault and after the node's return. */
+export function createUndoWithoutRedis(context: DrillContext): () => Promise<UndoResult> {
+  if (choosePowerOn(context) !== 'webhook') return () => sendIdempotentUndo(context)
+  return createWebhookUndo(context, ({ send }) => send())
 }
 
-/** Returns a function that finds out by itself since when the node is silent. */
-function createWebhookUndo(context: DrillContext, apply: PowerOnAttempt['apply']): () => Promise<UndoResult> {
-  let silentSinceMs: number | undefined
-  return async () => {
-    if (await isAwake(context)) {
-      silentSinceMs = undefined
-      return 'too-early'
-    }
+/** Decides who or what powers the node on after this kind of fault. */
+export function choosePowerOn({ payload, powerDevices }: DrillContext): PowerControl['restore'] | 'not-needed' {
+  if (payload.storage !== undefined) return 'not-needed'
 
-    silentSinceMs ??= steadyNow()
-    return callWebhook(context, steadyNow() - silentSinceMs, apply)
-  }
+  const method = powerDevices.powerControl(payload.node).restore
+  // A node that reboots, or resets itself after a network cut, keeps its power. A press of its button would turn it off.
+  const switchesNodeOff = ['power', 'shutdown', 'migrate'].includes(payload.kind)
+  return method === 'webhook' && !switchesNodeOff ? 'not-needed' : method
 }
 
-async function callWebhook(
-  context: DrillContext,
-  silentMs: number,
-  apply: PowerOnAttempt['apply'],
-): Promise<UndoResult> {
-  const { payload, job } = context
-  const webhook = switchesByDrill.get(job.id) ?? new WebhookSwitch(payload.node)
-  switchesByDrill.set(job.id, webhook)
-
-  try {
-    const result = await webhook.powerOn(context, {
-      // A node whose power was cut has no shutdown to finish.
-      silentMs: payload.kind === 'power' ? offAfterMs : silentMs,
-      isAwake: () => isAwake(context),
-      apply,
-    })
-    return result === 'called' ? 'undone' : result
-  } catch (error) {
-    if (error instanceof PowerDeviceError || error instanceof UserError) return 'needs-person'
-    throw error
-  }
-}
-
-async function isAwake({ proxmox, payload: { node } }: DrillContext): Promise<boolean> {
-  const snapshot = await bestEffort(readSnapshot(proxmox, node), 'a node that nobody can see is powered on')
-  return snapshot?.online.includes(node) === true
-}
-
-const applyAudited = ({ applyOnce }: DrillContext, effect: ChangeEffect): Promise<unknown> =>
-  applyOnce('restore', effect, undoIteration)
-
-/** Sends the requests that do nothing to a node that is back already. */
-async function sendRepeatably({ payload, powerDevices, proxmox }: DrillContext): Promise<UndoResult> {
+async function sendIdempotentUndo(context: DrillContext): Promise<UndoResult> {
+  const { payload, powerDevices, proxmox } = context
   const { node, kind, storage } = payload
-  const { restore: method } = powerDevices.powerControl(node)
+  const method = choosePowerOn(context)
   try {
     if (kind === 'network' || storage !== undefined) await powerDevices.switchNetwork(node, 'up', storage)
-    if (storage !== undefined || method === 'webhook') return 'undone'
-
-    if (method === 'person') return 'needs-person'
+    // The node is off, so another node must send the Wake-on-LAN packet.
     if (method === 'wake') await proxmox.wakeHost(node, { avoid: [node] })
-    else await powerDevices.switchPower(node, 'on')
-    return 'undone'
+    if (method === 'redfish' || method === 'lab') await powerDevices.switchPower(node, 'on')
+    return method === 'person' ? 'needs-person' : 'undone'
   } catch {
+    // A failed request must not fail the job, which still has to ask for help and wait for the node.
     return 'needs-person'
   }
 }
+
+const applyJournaled = ({ applyOnce }: DrillContext, effect: ChangeEffect): Promise<unknown> =>
+  applyOnce('restore', effect, undoIteration)
