@@ -28,7 +28,11 @@ import { findForceAfterSeconds, isPowerEnding, nodeReserveSeconds } from '../../
 import { shutdownFlags } from '../../src/features/power/shutdown/ceph-flags.ts'
 import { describeOwnShutdown } from '../../src/features/power/shutdown/own-place.ts'
 import { planStrings, type TranslateInPlan } from '../../src/features/power/shutdown/plan-texts.ts'
-import { type HaCase, judgeHa, refuseHarmfulDisarm } from '../../src/features/power/shutdown/release-ha.ts'
+import {
+  classifyHaForShutdown,
+  type HaCase,
+  refuseHarmfulDisarm,
+} from '../../src/features/power/shutdown/release-ha.ts'
 import { isStillOwed } from '../../src/features/power/shutdown/remember.ts'
 import { shutdownTexts } from '../../src/features/power/shutdown/texts.ts'
 import type { MeasuredShutdown } from '../../src/features/power/shutdown-record.ts'
@@ -91,7 +95,7 @@ export default defineCommand({
 
     if (!isPowerEnding(ups)) refuseWithoutQuorum({ entries }, cluster)
     const lacksQuorum = entries.some(({ quorate }) => quorate === false)
-    const ha = judgeHa(entries, options.shutdownPolicy)
+    const ha = classifyHaForShutdown(entries, options.shutdownPolicy)
 
     // Without quorum nobody can change HA.
     const haFields: Field[] = []

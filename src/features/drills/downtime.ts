@@ -131,7 +131,7 @@ function measureDowntime(downAt: number, upAt: number) {
 }
 
 /** Compares the prediction for a guest with what was measured. */
-export function judgeGuest(
+export function compareWithPrediction(
   prediction: Prediction,
   measured: Partial<DrillGuest>,
   withinSeconds: number,

@@ -87,7 +87,11 @@ export function findTraffic({ amounts }: GuestUsage): Finding[] {
  * What may slow a guest down, the surest sign first.
  * @param node absent if the reader may not see it
  */
-export function judgeGuest(usage: GuestUsage, history: readonly UsageSample[], node: NodeUsage | undefined): Finding[] {
+export function findGuestBottlenecks(
+  usage: GuestUsage,
+  history: readonly UsageSample[],
+  node: NodeUsage | undefined,
+): Finding[] {
   const { guest } = usage
   const memoryShare = isHostFigure(guest) ? undefined : (guest.memory ?? 0) / guest.maxMemory
   const nodeFindings = node ? judgeNode(node) : []

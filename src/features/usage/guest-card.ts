@@ -39,10 +39,10 @@ import {
   type Finding,
   findBusiest,
   findCopyingTasks,
+  findGuestBottlenecks,
   findWorstMinute,
   isHostFigure,
   isShortage,
-  judgeGuest,
 } from './findings.ts'
 import { findLatest, type GuestPast, type GuestUsage, type NodeUsage, type Usage } from './read-usage.ts'
 
@@ -129,7 +129,7 @@ export function describeGuest(facts: GuestFacts, context: RenderContext): Answer
   const { texts } = context
   const { guest, history } = facts
   const visibleNode = context.sees === 'everything' ? facts.node : undefined
-  const findings = judgeGuest(facts, history, visibleNode)
+  const findings = findGuestBottlenecks(facts, history, visibleNode)
   const hasShortage = findings.some((finding) => isShortage(finding, guest.kind))
   const worst = hasShortage ? undefined : findWorstMinute(guest, history, visibleNode?.history ?? [])
 

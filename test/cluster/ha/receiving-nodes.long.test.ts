@@ -3,7 +3,7 @@ import { judgeIntake } from '../../../src/cluster/guests/receiving-nodes.ts'
 import { readNodeStop } from '../../../src/cluster/ha/node-stop.ts'
 import { predictQuorum } from '../../../src/cluster/ha/prediction/quorum-outcome.ts'
 import { StartBlockerCache } from '../../../src/cluster/ha/prediction/start-blocker-cache.ts'
-import { judgeGuest } from '../../../src/features/drills/downtime.ts'
+import { compareWithPrediction } from '../../../src/features/drills/downtime.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { waitForTask } from '../../commands/fixtures/example-cluster.ts'
 import { fieldOf, warningsOf } from '../../commands/fixtures/ha-harness.ts'
@@ -112,7 +112,7 @@ describe('with the scheduler static or dynamic', () => {
     setOption('crs', 'ha=static')
     const { impact } = await readNodeStop(harness.proxmox, { node: 'pve1', kind: 'power' }, signal)
     const verdicts = ['pve2', 'pve3', 'pve4'].map((to) =>
-      judgeGuest(impact.predictions[0]!, { to, downSeconds: 130 }, 240),
+      compareWithPrediction(impact.predictions[0]!, { to, downSeconds: 130 }, 240),
     )
     expect(verdicts).toEqual(['as-predicted', 'as-predicted', 'elsewhere'])
   })

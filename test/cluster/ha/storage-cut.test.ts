@@ -5,7 +5,7 @@ import { predictStorageLoss, storageImpact } from '../../../src/cluster/ha/predi
 import { listStoragesLostWith } from '../../../src/cluster/storage/storage-cut.ts'
 import { judgeHa } from '../../../src/core/evidence/ha-protection.ts'
 import { checkStorageFault } from '../../../src/features/drills/check.ts'
-import { judgeGuest, measureGuest } from '../../../src/features/drills/downtime.ts'
+import { compareWithPrediction, measureGuest } from '../../../src/features/drills/downtime.ts'
 import { findStopReason } from '../../../src/features/drills/job/measure.ts'
 import type { Snapshot } from '../../../src/features/drills/job/observe.ts'
 import type { Baseline } from '../../../src/features/drills/job/prepare.ts'
@@ -185,7 +185,7 @@ test('nothing dates a machine that stands still but its own probe', () => {
   const found = measureGuest(stalls, baseline, snapshot(), { at: 1000, uncertainty: 0 }, 1)
   expect(found).toEqual({})
   const verdicts = (prediction: Prediction, seen: Partial<DrillGuest>[]) =>
-    seen.map((one) => judgeGuest(prediction, one, 150))
+    seen.map((one) => compareWithPrediction(prediction, one, 150))
   const seen = [{}, { probeSeconds: 95 }, { probeSeconds: 0 }, { to: 'pve2', probeSeconds: 95 }]
   expect(verdicts(stalls, seen)).toEqual(['in-place', 'as-predicted', 'went-on', 'elsewhere'])
   expect(verdicts(stays, seen)).toEqual(['in-place', 'hit', 'as-predicted', 'elsewhere'])

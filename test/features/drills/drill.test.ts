@@ -9,7 +9,7 @@ import {
   describeCheck,
   type NodeFaultFacts,
 } from '../../../src/features/drills/check.ts'
-import { correctMeasurement, judgeGuest, measureGuest } from '../../../src/features/drills/downtime.ts'
+import { compareWithPrediction, correctMeasurement, measureGuest } from '../../../src/features/drills/downtime.ts'
 import { findStopReason, hasRecovered } from '../../../src/features/drills/job/measure.ts'
 import type { Snapshot } from '../../../src/features/drills/job/observe.ts'
 import type { Baseline } from '../../../src/features/drills/job/prepare.ts'
@@ -241,7 +241,7 @@ test.each([
   [{ to: 'pve3', downSeconds: 70 }, 'elsewhere'],
   [{}, 'not-back'],
   [{ to: 'pve2' }, 'unknown'],
-])('%o is %s', (seen, verdict) => expect(judgeGuest(prediction, seen, 180)).toBe(verdict))
+])('%o is %s', (seen, verdict) => expect(compareWithPrediction(prediction, seen, 180)).toBe(verdict))
 
 const report: DrillReport = {
   id: 'j-1',

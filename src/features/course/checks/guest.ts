@@ -31,7 +31,7 @@ export async function checkGuest(check: GuestCheck, facts: LessonFacts, { vmidBy
   if (candidates.length === 0) return [describeAbsent(check, facts)]
 
   // Of a student's several tries, the one that lacks least counts.
-  const findingsPerGuest = await requestEach(candidates, (guest) => judgeGuest(check, guest, facts))
+  const findingsPerGuest = await requestEach(candidates, (guest) => checkCandidate(check, guest, facts))
   return findingsPerGuest.toSorted((a, b) => a.length - b.length)[0]!
 }
 
@@ -107,7 +107,7 @@ function listOptions({ node, cores, memory, disk }: GuestCheck): string {
 }
 
 /** The findings are in the order in which their commands can be run. */
-async function judgeGuest(check: GuestCheck, guest: Guest, facts: LessonFacts): Promise<Finding[]> {
+async function checkCandidate(check: GuestCheck, guest: Guest, facts: LessonFacts): Promise<Finding[]> {
   const { name, node } = guest
   if (!facts.onlineNodes.includes(node)) {
     const waitsForHa = guest.haState !== undefined && guest.haState !== 'stopped'

@@ -161,7 +161,7 @@ async function inspectService(service: Service, facts: ExamFacts): Promise<Probl
   if (!guest || hasDoneTask(service, ['qmdestroy', 'qmrestore'], facts)) return [{ kind: 'deleted', subject }]
 
   const kinds = [...(await judgePower(guest, facts)), ...(await judgeConfig(guest, service, facts))]
-  if (service.isCritical) kinds.push(...judgeHa(guest, facts))
+  if (service.isCritical) kinds.push(...findHaProblems(guest, facts))
   return kinds.map((kind) => ({ kind, subject }))
 }
 
@@ -208,7 +208,7 @@ async function hasBeenBusy({ vmid }: Guest, { proxmox, tasks, options }: ExamFac
   return currentTasks.some(({ id, upid }) => id === String(vmid) && !endedUpids.has(upid))
 }
 
-function judgeHa(guest: Guest, { managed, rules }: ExamFacts): ProblemKind[] {
+function findHaProblems(guest: Guest, { managed, rules }: ExamFacts): ProblemKind[] {
   const resource = managed.find(({ sid }) => sid === sidOf(guest))
   if (resource?.state !== 'started') return ['unprotected']
 

@@ -67,7 +67,10 @@ export function withPrice(plan: ChangePlan, order: Order, command: Command, stud
 
   const priced = { ...plan, warnings: [describePrice(price, order.language), ...plan.warnings] }
 
-  // A program that was written before teachers ran the exam expects no question where there was none.
-  const keepsItsQuestions = student.examState() === 'automatic' || approvalClasses(command, plan).length > 0
-  return keepsItsQuestions ? priced : { ...priced, risk: 'endangers' }
+  // `automatic`: no teacher opens or closes the exam. Scripts rely on getting no extra confirmation in that mode.
+  if (student.examState() === 'automatic') return priced
+
+  // A command that runs without a confirmation would show its price too late. Raising its risk makes it ask first.
+  const asksAlready = approvalClasses(command, plan).length > 0
+  return asksAlready ? priced : { ...priced, risk: 'endangers' }
 }

@@ -16,7 +16,7 @@ import type { Message } from '../../../core/message.ts'
 import type { Identity } from '../../../core/roles.ts'
 import { wholeJobId } from '../../../core/worker.ts'
 import { type ClusterSignals, findVerdict } from '../../watch/signals/signals.ts'
-import { judgeGuest } from '../downtime.ts'
+import { compareWithPrediction } from '../downtime.ts'
 import type { Measurements, StopReason } from '../job/measure.ts'
 import { type Drill, type DrillContext, guestsWithoutHa, type Prepared } from '../job/prepare.ts'
 import { listRemains } from '../job/remains.ts'
@@ -317,5 +317,5 @@ function judgeGuestAtEnd(
   // In a drill that was ended early, a guest that had not moved yet is not judged. Nor is one that could not be read.
   const isIncomplete = hasJobFailed || measurements.stop !== undefined || verification.unread !== undefined
   if (isIncomplete && measured.to === undefined) return 'unknown'
-  return judgeGuest(prediction, measured, withinSeconds)
+  return compareWithPrediction(prediction, measured, withinSeconds)
 }

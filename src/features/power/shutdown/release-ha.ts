@@ -42,7 +42,7 @@ const maxConsecutiveFailures = 3
 const iterations = { readCase: 2, arm: 3, disarm: 4, ignoreGuests: 5 }
 
 /** @param policy the `shutdown_policy` of the datacenter */
-export function judgeHa(entries: readonly HaEntry[], policy: string | undefined): HaCase {
+export function classifyHaForShutdown(entries: readonly HaEntry[], policy: string | undefined): HaCase {
   // Without resources there may be no manager that would take a command.
   if (!entries.some(({ type }) => type === 'service')) return 'unused'
 
@@ -68,7 +68,7 @@ export async function releaseHa(shutdown: ShutdownJob): Promise<{ route: HaRoute
   const { proxmox, runStep, applyOnce, translate } = shutdown.context
   const readCase = async () => {
     const [entries, { shutdownPolicy }] = await Promise.all([proxmox.haStatus(), proxmox.clusterOptions()])
-    const haCase = judgeHa(entries, shutdownPolicy)
+    const haCase = classifyHaForShutdown(entries, shutdownPolicy)
     const lacksQuorum = entries.some(({ quorate }) => quorate === false)
     return haCase !== 'unused' && lacksQuorum ? 'no-quorum' : haCase
   }
