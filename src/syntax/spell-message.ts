@@ -21,6 +21,10 @@ const pairPattern =
   /(?<=^|[\s(])([a-z]+\d?):(?!(?:iso|vztmpl|backup|import|snippets|\d+)\/|(?:vm|base|subvol)-\d)([^\s.,;)]+)/g
 /** A key without a value follows one of these words: `Omite disk:`, `con image: o template:`. */
 const keyPattern = /(?<=(?:\b(?:agrega|omite|con|sin|ni|o|y|en|pero|para|lleva)|:,|;) )[a-z]+\d?(?=:(?:[\s.,]|$))/gi
+/** A refusal lists all faults of a line under the code of the first, so each of these can be followed by the others. */
+const syntaxCodes = ['unknown-argument', 'unknown-argument-near', 'left-over', 'twice', 'no-value']
+const codesWithCommand = [...syntaxCodes, 'not-allowed', 'no-roles']
+const codesWithKey = ['unknown-vmids', 'template-in-vmids', 'bad-path', 'storage-of-kind', 'two-storages']
 const placeholders: Readonly<Record<string, string>> = {
   NAME: 'NOMBRE',
   NODE: 'NODO',
@@ -78,16 +82,17 @@ class Speller {
   }
 
   #spellError(error: MessageError): MessageError {
-    const { says, hint, commands, fields } = error
+    const { code, says, hint, commands, fields } = error
     const spelled = {
       ...error,
-      says: this.#spellSentence(says),
+      says: this.#spellSentence(says, code),
       hint: this.#spellHintIfCommand(error) ?? this.#spellText(hint, 'hint'),
     }
 
     if (commands) spelled.commands = commands.map((line) => this.#spellLine(line))
     if (fields) {
-      spelled.fields = Object.fromEntries(Object.entries(fields).map(([key, text]) => [key, this.#spellSentence(text)]))
+      const entries = Object.entries(fields).map(([key, text]) => [key, this.#spellSentence(text, code)])
+      spelled.fields = Object.fromEntries(entries)
     }
     return spelled
   }
@@ -96,11 +101,12 @@ class Speller {
     return commands.includes(hint) ? this.#spellLine(hint) : undefined
   }
 
-  /** A refusal often begins with the command or the key that it is about. */
-  #spellSentence(says: string): string {
-    return this.#spellText(says)
-      .replace(/^[a-z]+(?= (?:no acepta|no tiene el argumento|necesita el rol) )/gm, (word) => this.#spellLine(word))
-      .replace(/^[a-z]+(?=: (?:indica|es para|solo es|nombra) )/gm, (key) => spellKey(key, this.#language))
+  /** A bare word looks like prose, so only the refusal's code tells that a line begins with a command or a key. */
+  #spellSentence(says: string, code: string): string {
+    const spelled = this.#spellText(says)
+    if (codesWithCommand.includes(code)) return spelled.replace(/^[a-z]+(?= )/gm, (word) => this.#spellLine(word))
+    if (codesWithKey.includes(code)) return spelled.replace(/^[a-z]+(?=: )/gm, (key) => spellKey(key, this.#language))
+    return spelled
   }
 
   #spellAction(action: Action): Action {

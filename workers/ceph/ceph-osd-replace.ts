@@ -11,7 +11,7 @@
  */
 import { z } from 'zod'
 import { describeRedundancy } from '../../src/cluster/ceph/redundancy.ts'
-import { Replacement } from '../../src/cluster/ceph/replace/replacement.ts'
+import { Replacement, swapCardName } from '../../src/cluster/ceph/replace/replacement.ts'
 import { readOsdFacts } from '../../src/cluster/ceph/replace/safety.ts'
 import {
   addOsd,
@@ -123,7 +123,7 @@ export default defineWorker({
     async function askForDisk(): Promise<ChosenDisk> {
       let text = translate('swapHow', { size: formatSize(payload.minSizeBytes) })
       if (payload.deviceClass) text += ` ${translate('swapClass', { deviceClass: payload.deviceClass.name })}`
-      await postInThread('swap', {
+      await postInThread(swapCardName, {
         title: translate('swap', { osdId, node }),
         state: 'waiting',
         text,
@@ -131,7 +131,7 @@ export default defineWorker({
       })
 
       const disk = await waitForNewDisk(context)
-      await postInThread('swap', { title: translate('found', { node, disk: describeDisk(disk) }), state: 'ok' })
+      await postInThread(swapCardName, { title: translate('found', { node, disk: describeDisk(disk) }), state: 'ok' })
       return disk
     }
   },

@@ -132,3 +132,6 @@ function findNamedDisk(disks: Disk[], osd: CephOsd, wanted: WantedDisk, name: st
     throw new UserError('ceph-disk-other-class', { ...values, type: disk.type, deviceClass: osd.deviceClass })
   return disk
 }
+
+/** Ends the key of the card that asks for the new disk. A practice cluster replaces that card's first sentence. */
+export const swapCardName = 'swap'

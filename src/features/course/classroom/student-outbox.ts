@@ -31,7 +31,7 @@ export class StudentOutbox extends BullOutbox {
   override put({ onlyTo, origin, ...card }: Card): Promise<boolean> {
     const student = this.#student.identity
     const language = card.language ?? languageOf(this.#student)
-    const message = this.#present(wordForStudent(card.message, language))
+    const message = this.#present(wordForStudent(card.message, language, card.key))
     const readdressed = { ...card, language, message, target: conversationOf(student), student }
     return super.put(isAnswerToCommand(card) ? withoutThread(readdressed) : readdressed)
   }

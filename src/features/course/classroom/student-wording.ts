@@ -2,10 +2,11 @@
  * Rewords Quorum's cards for a student who practises on a simulated cluster.
  *
  * Cards are written for those who run Quorum, and send them to quorum.yaml, to the command `doctor` or to a shell. A
- * student has none of these, so such advice is replaced here, for all cards at once: by the code of an error, or else
- * sentence by sentence. For example, when no node answers, the student is told to use `learn restore`, since they have
- * probably cut the power.
+ * student has none of these, so such advice is replaced here. It is found by the code of an error, the key of a card, or
+ * the name of a command, file or setting in a sentence: none of them changes when a text is reworded or translated.
  */
+
+import { swapCardName } from '../../../cluster/ceph/replace/replacement.ts'
 import { defineTexts, type Language } from '../../../core/language.ts'
 import { type Action, commandButton, type Message, type MessageError, rewriteParts } from '../../../core/message.ts'
 import type { Translation } from '../../../core/placeholders.ts'
@@ -60,16 +61,12 @@ const wordingByCode: Readonly<Record<string, ErrorWording>> = {
 
 /** Advice for a cluster that Quorum cannot reach or read. In a practice cluster the cause is a node that was cut. */
 const connectionAdvice = /`(?:\/pve )?doctor`|(?:^|: )doctor$|\bendpoints:|`power:`/m
-const diskAdvice = /^(?:Insert an empty disk|Inserta un disco vacío) /m
 const setupAdvice = /quorum\.yaml|\bquorum (?:worker --root|secret set|setup|doctor)\b/
-
-/** "Hosts in quorum.yaml: pve1, pve2" is a fact, and stays one without the file. */
-const fileBeforeList = /(?<=Hosts|Equipos) (?:in|en) quorum\.yaml(?=:)/
 
 /** Splitting at this leaves the sentences at the even indexes. */
 const betweenSentences = /((?<=\.) +(?=[\p{Lu}¿`])|\n+)/u
 
-export function wordForStudent(message: Message, language: Language): Message {
+export function wordForStudent(message: Message, language: Language, cardKey?: string): Message {
   const strings = texts[language]
 
   // A cell that is only `doctor` or `quorum.yaml` is a name in a list, not advice.
@@ -78,6 +75,10 @@ export function wordForStudent(message: Message, language: Language): Message {
   const worded = { ...message, ...rewriteParts(message, reword) }
   if (message.abridged) worded.abridged = rewriteParts(message.abridged, reword)
   if (message.actions) worded.actions = message.actions.filter(({ line }) => line !== 'doctor')
+
+  const asksForDisk = cardKey?.endsWith(`.${swapCardName}`) && message.state === 'waiting'
+  if (asksForDisk && worded.text)
+    worded.text = strings.insertDisk + worded.text.split(betweenSentences).slice(1).join('')
   if (!message.error) return worded
 
   worded.error = rewordError(message.error, strings)
@@ -87,7 +88,9 @@ export function wordForStudent(message: Message, language: Language): Message {
 
 function rewordError(error: MessageError, texts: Texts): MessageError {
   const wording = wordingByCode[error.code]
-  const says = wording?.says ? texts[wording.says] : replaceAdvice(error.says.replace(fileBeforeList, ''), texts)
+  // `unknown-host` names the file only as the source of its list of hosts. The list stays; the file and its preposition go.
+  const ownSays = error.code === 'unknown-host' ? error.says.replace(/ \S+ quorum\.yaml/, '') : error.says
+  const says = wording?.says ? texts[wording.says] : replaceAdvice(ownSays, texts)
   const hint = wording ? texts[wording.hint] : replaceAdvice(error.hint, texts)
   if (hint === error.hint) return { ...error, says }
 
@@ -119,6 +122,5 @@ function replaceAdvice(text: string, texts: Texts): string {
 
 function chooseReplacement(sentence: string): keyof Texts | undefined {
   if (connectionAdvice.test(sentence)) return 'restore'
-  if (diskAdvice.test(sentence)) return 'insertDisk'
   return setupAdvice.test(sentence) ? 'notPart' : undefined
 }

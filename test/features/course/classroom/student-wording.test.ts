@@ -36,3 +36,16 @@ test('a guest may be called doctor', () => {
   const list: Message = { title: '1 VM', state: 'info', table: { columns: ['Name'], rows: [['doctor']] } }
   expect(wordForStudent(list, 'en')).toEqual(list)
 })
+
+test('the request for a disk is replaced however it is worded', () => {
+  const request: Message = { title: 'Swap', state: 'waiting', text: 'Fit a drive of 1.5 TiB. The job continues.' }
+  expect(wordForStudent(request, 'en', 'c-1.j-1.swap').text).toBe(
+    'Put a new, empty disk in with `learn restore`. The job continues.',
+  )
+})
+
+test.each(languages)('an unknown host is still answered with the list of hosts (%s)', (language) => {
+  const error = { ...strings[language].errors['unknown-host'], code: 'unknown-host' }
+  const shown = wordForStudent({ title: 'cluster join', state: 'refused', error }, language)
+  expect(shown.error?.says).toMatch(/\. \w+: \{hosts\}\./)
+})

@@ -39,7 +39,7 @@ const hasVote =
 /** The simulated cluster does not show a group without guests, which only Quorum stores. */
 const showsGroup = ({ state, request, error }: Message): boolean =>
   error?.code === 'ha-group-exists'
-    ? / web /.test(error.says)
+    ? error.says.split(/[^\w-]+/).includes('web')
     : state === 'ok' && /^ha (?:group|grupo) (?:create|crear) (?:\w+:)?web /.test(request?.line ?? '')
 
 function awaitsMove(lab: Lab): boolean {
