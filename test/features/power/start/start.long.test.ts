@@ -221,7 +221,7 @@ test('a start that waits for its nodes ends when the battery needs the cluster d
   const { power } = stopped.harness
   power.rule = { runtimeLeftMs: 600_000, countdownMs: 60_000, forceAfterMs: 120_000, stableForMs: 300_000 }
   const { start } = await stopped.install({
-    async power() {
+    async switchPower() {
       power.ups = { state: 'read', source: 'battery', isBatteryLow: false, runtimeSeconds: 500 }
     },
   })
