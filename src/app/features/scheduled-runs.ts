@@ -15,6 +15,7 @@ import { CardStage } from '../../core/cards/outbox.ts'
 import type { OrderedJob } from '../../core/order.ts'
 import { wholeJobId } from '../../core/worker.ts'
 import type { JobService } from '../../engine/jobs/job-service.ts'
+import type { LoopName } from '../../engine/loops/list.ts'
 import { listNodeWindows } from '../../features/incidents/maintenance.ts'
 import {
   isTooLate,
@@ -25,15 +26,17 @@ import {
   type SkipReason,
   skipped,
 } from '../../features/schedules/schedule.ts'
-import type { ScheduleActions } from '../../features/schedules/schedule-manager.ts'
+import { type ScheduleActions, ScheduleManager } from '../../features/schedules/schedule-manager.ts'
 import { ScheduleStore } from '../../features/schedules/schedule-store.ts'
 import { nameClusterInFields } from '../../orders/name-cluster.ts'
 import { findJobRefusal } from '../../orders/rights.ts'
 import { describeQueuedJob } from '../../orders/schedule.ts'
 import type { Clusters } from '../../proxmox/port.ts'
+import { openQuorumCheckedReaders } from '../clusters.ts'
 import { createErrorExplainer } from '../explain-error.ts'
 import { type Runtime, strings } from '../runtime.ts'
 import { openOncall } from './oncall/oncall.ts'
+import { addWatchedFacts } from './watch/watch.ts'
 
 /** A run that has been started may wait this much longer for other jobs. */
 const maxLockWaitMs = 5 * 60_000
@@ -46,12 +49,13 @@ export type PlannedRun = Pick<OrderedJob, 'worker' | 'payload' | 'title' | 'show
 
 interface Parts<S extends Schedule> {
   kind: ScheduleKind
+  loop: LoopName
   config: Config
   jobs: JobService
-  views: Clusters
+  cards: Omit<ScheduleActions<S>, 'checkConditions' | 'start'>
   /** Milliseconds since 1970. */
   now(): number
-  planRun(schedule: S, at: number): Promise<PlannedRun>
+  planRun(schedule: S, at: number, views: Clusters): Promise<PlannedRun>
 }
 
 export function openScheduleStore<S extends Schedule>(
@@ -89,14 +93,16 @@ export function openScheduleServices<Ordered extends ScheduleTimes>(runtime: Run
   }
 }
 
-export function openScheduledRuns<S extends Schedule>(
+export function startScheduler<S extends Schedule>(
   runtime: Runtime,
-  { kind, config, jobs, views, now, planRun }: Parts<S>,
-): Pick<ScheduleActions<S>, 'checkConditions' | 'start'> {
+  { kind, loop, config, jobs, cards, now, planRun }: Parts<S>,
+): ScheduleManager<S> {
   const { audit, report, runs, recordCrypto } = runtime
   const oncall = openOncall(runtime)
+  const views = addWatchedFacts(runtime, openQuorumCheckedReaders(runtime))
 
-  return {
+  const actions: ScheduleActions<S> = {
+    ...cards,
     async checkConditions(schedule, at) {
       const obstacle = await findObstacleInAudit(audit, kind, schedule, at)
       if (obstacle) return obstacle
@@ -122,6 +128,10 @@ export function openScheduledRuns<S extends Schedule>(
     },
   }
 
+  const store = openScheduleStore<S>(runtime, kind, now)
+  const clusters = config.clusters.map(({ name }) => name)
+  return new ScheduleManager({ store, actions, clusters, now }).start(runtime.loops, loop)
+
   async function decideRun(schedule: S, at: number): Promise<RunOutcome> {
     const { cluster, requester, approvedBy, approvedIn, target, language, tz, line } = schedule
 
@@ -131,7 +141,7 @@ export function openScheduledRuns<S extends Schedule>(
       return skipped('maintenance', names.join(', '))
     }
 
-    const planned = await planRun(schedule, at)
+    const planned = await planRun(schedule, at, views)
     if ('reasons' in planned) return { type: 'skipped', reasons: planned.reasons }
 
     // The id is the same for every attempt, so that a run is never started twice.

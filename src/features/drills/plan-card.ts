@@ -6,6 +6,7 @@
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { describePrediction } from '../../cluster/guests/prediction.ts'
 import type { Prediction } from '../../cluster/ha/prediction/impact.ts'
+import { nameGuest } from '../../cluster/ha/prediction/impact-card.ts'
 import { isPlainRecovery, summarizeRecoveries } from '../../cluster/nodes/stop-summary.ts'
 import { joinFirstNames } from '../../core/cards/name-list.ts'
 import type { PlanSummary } from '../../core/cards/plan-summary.ts'
@@ -32,8 +33,6 @@ export function planFields({ impact }: DrillPlan, { kind }: DrillOrder, strings:
   if (kind === 'storage') fields.push(holdField({ impact }, strings))
   return fields
 }
-
-const nameGuest = ({ name, sid }: Prediction): string => `${name} (${sid})`
 
 const isStartedByDrill = ({ code, isOwnWithoutHa }: Prediction): boolean => code === 'not-ha' && !isOwnWithoutHa
 

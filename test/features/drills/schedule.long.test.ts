@@ -1,12 +1,14 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { openWriters } from '../../../src/app/clusters.ts'
-import { openDrillSchedules, openDrills } from '../../../src/app/features/drills/drills.ts'
+import { openDrills } from '../../../src/app/features/drills/drills.ts'
 import { startDrillReminder } from '../../../src/app/features/drills/reminder.ts'
-import { startScheduleManager } from '../../../src/app/features/drills/schedules.ts'
+import { startDrillSchedules } from '../../../src/app/features/drills/schedules.ts'
+import { openScheduleStore } from '../../../src/app/features/scheduled-runs.ts'
 import { localMembership } from '../../../src/app/membership.ts'
 import { openJobService, openRuntime } from '../../../src/app/runtime.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
+import { type DrillSchedule, drillScheduleKind } from '../../../src/features/drills/schedules/drill-schedule.ts'
 import { nextOpenRun, nextRunAfter } from '../../../src/features/schedules/schedule.ts'
 import { until } from '../../until.ts'
 import { DrillWorld, hasAction } from './world.ts'
@@ -43,10 +45,10 @@ async function startScheduler() {
 
   const clock = { now: Date.now() }
   const now = () => clock.now
-  const schedules = openDrillSchedules(runtime, now)
+  const schedules = openScheduleStore<DrillSchedule>(runtime, drillScheduleKind, now)
   const drills = openDrills(runtime, {})
   const jobs = openJobService(runtime, openWriters(runtime))
-  const manager = startScheduleManager(runtime, { config, environment, drills, jobs, now })
+  const manager = startDrillSchedules(runtime, { config, environment, drills, jobs, now })
 
   async function close() {
     await manager.close()

@@ -1,12 +1,13 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import { openSignIn } from '../../../src/app/bot/web.ts'
-import { openDrillSchedules } from '../../../src/app/features/drills/drills.ts'
+import { openScheduleStore } from '../../../src/app/features/scheduled-runs.ts'
 import type { ActionId, Message } from '../../../src/core/message.ts'
 import { Dispatch } from '../../../src/dialog/dispatch.ts'
 import { Inbox } from '../../../src/engine/messaging/inbox.ts'
 import { openQueue } from '../../../src/engine/store/queues.ts'
 import type { RecordKind } from '../../../src/engine/store/record-monitor.ts'
+import { type DrillSchedule, drillScheduleKind } from '../../../src/features/drills/schedules/drill-schedule.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { shortTakeoverMs } from '../../fixtures/test-installation.ts'
 import { until } from '../../until.ts'
@@ -158,7 +159,7 @@ async function createState(opened: Installation, web: string, isShort: boolean) 
   if (!isShort) {
     // Every kind of record changes, so that its earlier copy is out of date.
     const [window] = await services.oncall.windows()
-    const [schedule] = await openDrillSchedules(runtime).list('main')
+    const [schedule] = await openScheduleStore<DrillSchedule>(runtime, drillScheduleKind).list('main')
     await order(`oncall maintenance end:${window!.id}`)
     await order(`drill skip ${schedule!.id}`)
     await order('ha prefer spare pve1:1 pve2:2')

@@ -14,28 +14,20 @@ import { draw } from '../../../features/charts/draw.ts'
 import type { DrillServices } from '../../../features/drills/drills.ts'
 import { restoreWhileRedisFails } from '../../../features/drills/job/dead-man-switch.ts'
 import { snapshotOfWatcher } from '../../../features/drills/job/observe.ts'
-import { ReportStore } from '../../../features/drills/report/report-store.ts'
-import {
-  type DrillSchedule,
-  drillScheduleKind,
-  type NewSchedule,
-} from '../../../features/drills/schedules/drill-schedule.ts'
+import { openReportStore } from '../../../features/drills/report/report-store.ts'
+import { drillScheduleKind, type NewSchedule } from '../../../features/drills/schedules/drill-schedule.ts'
 import { createRenderContext, eventCard } from '../../../features/incidents/cards/incident-lines.ts'
 import { toDataUrl } from '../../../features/png/data-url.ts'
-import type { ScheduleStore } from '../../../features/schedules/schedule-store.ts'
 import { openProbes } from '../../../features/watch/signals/probes.ts'
 import type { ClusterSnapshot } from '../../../features/watch/snapshot.ts'
 import { nameOnlyCluster, readScopeOfGuests } from '../../cluster-entries.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 import { openIncidents } from '../incidents/incidents.ts'
 import { createIncidentUpdater } from '../incidents/updaters.ts'
-import { openScheduleServices, openScheduleStore } from '../scheduled-runs.ts'
+import { openScheduleServices } from '../scheduled-runs.ts'
 import type { ClusterContext } from '../types.ts'
 import { openSignals } from '../watch/signals.ts'
 import { openEventLog } from '../watch/watch.ts'
-
-export const openDrillSchedules = (runtime: Runtime, now = Date.now): ScheduleStore<DrillSchedule> =>
-  openScheduleStore(runtime, drillScheduleKind, now)
 
 /** A snapshot of the watcher is used for two of its rounds, and this much longer. */
 const snapshotGraceMs = 1000
@@ -48,17 +40,10 @@ export function openDrills(
 ): DrillServices {
   const { config, log, outbox, queueRedis, runs, recordCrypto } = runtime
   const { tz } = config.oncall
-  const reports = new ReportStore(queueRedis, runtime.prefix, recordCrypto)
   const { incidents, posts } = openIncidents(runtime, lab)
   const logs = new Map(config.clusters.map(({ name }) => [name, openEventLog(runtime, name)]))
   const onlyCluster = nameOnlyCluster(config)
   const guestScope = createScope(onlyCluster, [...logs.keys()], () => 'unknown')
-
-  const requireJobRecord = async (drill: string) => {
-    const record = await runs.record(wholeJobId(drill))
-    if (!record) throw new Error(`${drill} is not a job of this installation`)
-    return record
-  }
 
   return {
     // With several clusters, `limitDrillsTo` replaces the probes.
@@ -71,12 +56,7 @@ export function openDrills(
       labControl === undefined ? { intervalMs: 1050, hasRealClock: true } : { intervalMs: 150, hasRealClock: false },
 
     readSignals: openSignals(runtime).read,
-    list: (cluster) => reports.list(cluster),
-    saveReport: (report) => reports.save(report),
-    markHandled: (id, by) => reports.markHandled(id, by),
-    noteHelpAsked: (id) => reports.noteHelpAsked(id),
-    handledBy: (id) => reports.handledBy(id),
-
+    ...openReportStore(queueRedis, runtime.prefix, recordCrypto),
     ...openScheduleServices<NewSchedule>(runtime, drillScheduleKind),
 
     async watcherSnapshot(cluster) {
@@ -111,7 +91,10 @@ export function openDrills(
     },
 
     async postEvent({ kind, node, drill, at }) {
-      const { cluster, card, target, thread = card, language } = await requireJobRecord(drill)
+      const record = await runs.record(wholeJobId(drill))
+      if (!record) throw new Error(`${drill} is not a job of this installation`)
+
+      const { cluster, card, target, thread = card, language } = record
       const event = { kind, cluster, key: kind, severity: 'info' as const, at: new Date(at * 1000).toISOString(), node }
       const context = createRenderContext(strings, runtime.access, { language, tz })
       const message = { ...eventCard(event, context), job: drill, thread }

@@ -7,7 +7,8 @@ import { nextSteps } from '../../../features/drills/next-step/offer-step.ts'
 import { drillClicks } from '../../../features/drills/schedules/schedule-cards.ts'
 import type { Feature } from '../types.ts'
 import { limitDrillsTo, openDrills } from './drills.ts'
-import { startScheduleManager } from './schedules.ts'
+import { startDrillReminder } from './reminder.ts'
+import { startDrillSchedules } from './schedules.ts'
 
 declare module '../../../core/services.ts' {
   interface Services {
@@ -31,6 +32,10 @@ export const drillsFeature = {
   clicks: () => drillClicks,
 
   startInWorker({ runtime, config, environment, lab, jobs, jobServices: { drills } }) {
-    return startScheduleManager(runtime, { config, environment, lab, drills, jobs })
+    const schedules = startDrillSchedules(runtime, { config, environment, lab, drills, jobs })
+    if (config.drills.remind !== 'weekly') return schedules
+
+    const reminder = startDrillReminder(runtime, drills, { lab, now: Date.now })
+    return { close: () => Promise.all([reminder.close(), schedules.close()]) }
   },
 } satisfies Feature

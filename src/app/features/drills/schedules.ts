@@ -3,87 +3,47 @@
  *
  * A run starts only if a fresh plan is no riskier than the approved one. ../scheduled-runs.ts has the other conditions.
  */
-import type { Config, Environment } from '../../../config.ts'
 import { findNode } from '../../../core/guests/find.ts'
 import { interpolate } from '../../../core/language.ts'
-import type { JobService } from '../../../engine/jobs/job-service.ts'
 import type { DrillServices } from '../../../features/drills/drills.ts'
 import { drillJobTexts } from '../../../features/drills/job/texts.ts'
 import { nameFaultTarget } from '../../../features/drills/order.ts'
 import { planFields } from '../../../features/drills/plan-card.ts'
 import { findOtherNode, planDrill, readDrillFacts } from '../../../features/drills/predict.ts'
 import { type DrillSchedule, drillScheduleKind } from '../../../features/drills/schedules/drill-schedule.ts'
-import { postSchedules } from '../../../features/drills/schedules/post-schedule.ts'
 import { listSkipReasons } from '../../../features/drills/schedules/schedule-approval.ts'
-import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
-import type { Incidents } from '../../../features/incidents/incidents.ts'
-import { type ScheduleActions, ScheduleManager } from '../../../features/schedules/schedule-manager.ts'
-import { openQuorumCheckedReaders } from '../../clusters.ts'
+import type { Clusters } from '../../../proxmox/port.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 import { openIncidents } from '../incidents/incidents.ts'
 import { openOwnPlaceSources } from '../power/own-place.ts'
 import { openPowerDevices } from '../power-devices.ts'
-import { openScheduledRuns, type PlannedRun } from '../scheduled-runs.ts'
-import { addWatchedFacts } from '../watch/watch.ts'
-import { limitDrillsTo, openDrillSchedules } from './drills.ts'
-import { startDrillReminder } from './reminder.ts'
+import { type PlannedRun, startScheduler } from '../scheduled-runs.ts'
+import type { WorkerContext } from '../types.ts'
+import { limitDrillsTo } from './drills.ts'
+import { postSchedules } from './post-schedule.ts'
 
-interface Parts {
-  config: Config
-  environment: Environment
+interface Parts extends Pick<WorkerContext, 'config' | 'environment' | 'jobs'> {
   lab?: boolean
   drills: DrillServices
-  jobs: JobService
   /** Milliseconds since 1970. Tests set their own clock. */
   now?: () => number
 }
 
-/** Starts the schedule manager of this worker, and the weekly reminder of drills if it is configured. */
-export function startScheduleManager(runtime: Runtime, parts: Parts) {
-  const { config, lab = false, now = Date.now } = parts
-  const { access, loops, outbox, recordCrypto } = runtime
+export function startDrillSchedules(runtime: Runtime, parts: Parts) {
+  const { config, environment, drills, jobs, lab = false, now = Date.now } = parts
   const { posts, incidents } = openIncidents(runtime, lab)
-
-  const posting = postSchedules({
-    outbox,
-    posts,
-    renderContextOf: (schedule) => createRenderContext(strings, access, schedule),
-    makeId: (value) => recordCrypto.name(value),
-    now,
-  })
-  const clusters = config.clusters.map(({ name }) => name)
-  const actions = { ...posting, ...openScheduledDrills(runtime, { ...parts, incidents, now }) }
-  const store = openDrillSchedules(runtime, now)
-  const manager = new ScheduleManager({ store, actions, clusters, now }).start(loops, 'drill-schedules')
-
-  const reminder =
-    config.drills.remind === 'weekly' ? startDrillReminder(runtime, parts.drills, { lab, now }) : undefined
-
-  return {
-    check: manager.check.bind(manager),
-    async close() {
-      reminder?.close()
-      await manager.close()
-    },
-  }
-}
-
-function openScheduledDrills(
-  runtime: Runtime,
-  { config, environment, drills, jobs, incidents, now }: Parts & { incidents: Incidents; now(): number },
-): Pick<ScheduleActions<DrillSchedule>, 'checkConditions' | 'start'> {
-  const views = addWatchedFacts(runtime, openQuorumCheckedReaders(runtime))
   const factSources = { work: runtime.work, incidents, power: openOwnPlaceSources(config, environment) }
-  return openScheduledRuns(runtime, { kind: drillScheduleKind, config, jobs, views, now, planRun })
 
-  async function planRun({ cluster, approved, order, language }: DrillSchedule): Promise<PlannedRun> {
+  const cards = postSchedules(runtime, posts, now)
+  const loop = 'drill-schedules'
+  return startScheduler(runtime, { kind: drillScheduleKind, loop, config, jobs, cards, now, planRun })
+
+  async function planRun(schedule: DrillSchedule, _at: number, views: Clusters): Promise<PlannedRun> {
+    const { cluster, approved, order, language } = schedule
     const signal = views.get(cluster).pace.signal('background')
     const ownDrills = limitDrillsTo(cluster, drills, { runtime, environment, clients: views })
-    const services = {
-      ...factSources,
-      drills: ownDrills,
-      powerDevices: openPowerDevices(runtime, environment, cluster),
-    }
+    const powerDevices = openPowerDevices(runtime, environment, cluster)
+    const services = { ...factSources, drills: ownDrills, powerDevices }
     const facts = await readDrillFacts(views.get(cluster), { ...order, services, cluster, signal })
     const { nodes } = facts.look.ha
     // This throws if the node has left the cluster.

@@ -6,13 +6,14 @@
  */
 import { explainOutage } from '../../../features/power/planned-outage.ts'
 import type { Power } from '../../../features/power/power.ts'
+import { offerStart } from '../../../features/power/start/offer.ts'
 import { abortClicks } from '../../../features/power/ups/abort-clicks.ts'
 import { type Countdowns, openCountdowns } from '../../../features/power/ups/countdowns.ts'
 import { UpsStore } from '../../../features/power/ups/ups-store.ts'
 import type { DispatchServices } from '../../../orders/events.ts'
 import type { Feature } from '../types.ts'
+import { openEventLog } from '../watch/watch.ts'
 import { openPower } from './power.ts'
-import { watchForReturnedNodes } from './returned-nodes.ts'
 import { startUpsMonitors } from './ups.ts'
 
 declare module '../../../core/services.ts' {
@@ -27,6 +28,8 @@ declare module '../../../core/worker.ts' {
     power: Power
   }
 }
+
+const startOfferIntervalMs = 3000
 
 export const powerFeature = {
   services({ runtime }): Pick<DispatchServices, 'power' | 'upsCountdowns' | 'explainOutage'> {
@@ -49,7 +52,12 @@ export const powerFeature = {
   clicks: () => abortClicks,
 
   startInWorker({ runtime, services, jobs, lab }) {
-    watchForReturnedNodes(runtime, services)
+    for (const { name: cluster } of runtime.config.clusters) {
+      const eventLog = openEventLog(runtime, cluster)
+      runtime.loops.start({ name: 'start-offers', cluster, intervalMs: startOfferIntervalMs }, () =>
+        offerStart(cluster, eventLog, services),
+      )
+    }
     return startUpsMonitors(runtime, { enqueue: jobs.enqueue, lab })
   },
 } satisfies Feature

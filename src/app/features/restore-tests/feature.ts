@@ -8,7 +8,7 @@ import { type NewTestSchedule, testScheduleKind } from '../../../features/restor
 import { RestoreTestStore } from '../../../features/restore-tests/store.ts'
 import type { Runtime } from '../../runtime.ts'
 import { openScheduleServices } from '../scheduled-runs.ts'
-import type { Feature, ProcessContext } from '../types.ts'
+import type { Feature } from '../types.ts'
 import { watchLeftCopies } from './left-copies.ts'
 import { startTestSchedules } from './schedules.ts'
 
@@ -27,7 +27,9 @@ declare module '../../../core/worker.ts' {
 export const restoreTestsFeature = {
   services: ({ runtime }) => ({ restoreTests: openRestoreTests(runtime) }),
 
-  jobServices: (context) => ({ restoreTests: openJobServices(context) }),
+  jobServices: ({ runtime, services }): { restoreTests: RestoreTestServices } => ({
+    restoreTests: { ...openRestoreTests(runtime), planTest: (...args) => planScheduledTest(services, ...args) },
+  }),
 
   startInWorker(context) {
     const watching = watchLeftCopies(context)
@@ -39,11 +41,4 @@ export const restoreTestsFeature = {
 function openRestoreTests(runtime: Runtime) {
   const store = new RestoreTestStore(runtime.queueRedis, runtime.prefix, runtime.recordCrypto)
   return { store, ...openScheduleServices<NewTestSchedule>(runtime, testScheduleKind) }
-}
-
-function openJobServices({ runtime, services }: ProcessContext): RestoreTestServices {
-  return {
-    ...openRestoreTests(runtime),
-    planTest: (context, vmid, timeoutSeconds) => planScheduledTest(services, context, vmid, timeoutSeconds),
-  }
 }

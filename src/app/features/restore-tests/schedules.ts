@@ -16,27 +16,20 @@ import { type TestSchedule, testScheduleKind } from '../../../features/restore-t
 import { restoreTestTexts } from '../../../features/restore-tests/texts.ts'
 import { describeReasons, formatRunTime } from '../../../features/schedules/describe-run.ts'
 import { nextRunAfter } from '../../../features/schedules/schedule.ts'
-import { type ScheduleActions, ScheduleManager } from '../../../features/schedules/schedule-manager.ts'
-import { openQuorumCheckedReaders } from '../../clusters.ts'
+import type { ScheduleActions, ScheduleManager } from '../../../features/schedules/schedule-manager.ts'
+import type { Clusters } from '../../../proxmox/port.ts'
 import { type Runtime, strings } from '../../runtime.ts'
-import { openScheduledRuns, openScheduleStore, type PlannedRun } from '../scheduled-runs.ts'
+import { type PlannedRun, startScheduler } from '../scheduled-runs.ts'
 import type { WorkerContext } from '../types.ts'
-import { addWatchedFacts } from '../watch/watch.ts'
 
 /** This bounds the card and the requests of a run. The other guests come first in the next one. */
 const maxGuestsPerRun = 50
 
 export function startTestSchedules({ runtime, config, jobs, services }: WorkerContext): ScheduleManager<TestSchedule> {
-  const views = addWatchedFacts(runtime, openQuorumCheckedReaders(runtime))
-  const now = Date.now
-  const runs = openScheduledRuns(runtime, { kind: testScheduleKind, config, jobs, views, now, planRun })
+  const parts = { config, jobs, cards: postRuns(runtime), now: Date.now, planRun }
+  return startScheduler(runtime, { ...parts, kind: testScheduleKind, loop: 'restore-test-schedules' })
 
-  const clusters = config.clusters.map(({ name }) => name)
-  const actions = { ...runs, ...postRuns(runtime) }
-  const store = openScheduleStore<TestSchedule>(runtime, testScheduleKind)
-  return new ScheduleManager({ store, actions, clusters, now }).start(runtime.loops, 'restore-test-schedules')
-
-  async function planRun(schedule: TestSchedule, at: number): Promise<PlannedRun> {
+  async function planRun(schedule: TestSchedule, at: number, views: Clusters): Promise<PlannedRun> {
     const { cluster, language, withinMs, timeoutSeconds } = schedule
     const texts = restoreTestTexts[language]
     const proxmox = views.get(cluster)

@@ -269,7 +269,7 @@ function describeMemory({ node, before, after, max }: Impact['memory'][number], 
   return field
 }
 
-const nameGuest = ({ name, sid }: Prediction): string => `${name} (${sid})`
+export const nameGuest = ({ name, sid }: Prediction): string => `${name} (${sid})`
 
 export const outcomeTones: Record<Prediction['outcome'], Tone> = {
   stays: 'good',

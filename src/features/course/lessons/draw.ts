@@ -8,8 +8,9 @@
  */
 import { z } from 'zod'
 import type { Path } from '../../../config/faults.ts'
+import { isMap } from '../../../config/shorthands.ts'
 import { shuffle } from '../seeded.ts'
-import { isMap, refuse } from './values.ts'
+import { refuse } from './values.ts'
 
 /** Each name gets another one of the values. */
 export interface DrawPool {

@@ -1,6 +1,6 @@
 /** Finds the commands for Quorum that a lesson file tells students to type, so that a mistyped one can be reported. */
 import type { Path } from '../../../config/faults.ts'
-import { isMap } from './values.ts'
+import { isMap } from '../../../config/shorthands.ts'
 
 export interface NamedCommand {
   /** Without `/pve`. */

@@ -6,6 +6,7 @@
  * transforms where zod's unions would report one vague error.
  */
 import { z } from 'zod'
+import { isMap } from '../../../config/shorthands.ts'
 import { createTranslate, interpolateUnchecked, type Language, languages } from '../../../core/language.ts'
 import type { ValueArguments, Values } from '../../../core/placeholders.ts'
 import { map } from '../../blueprints/schema.ts'
@@ -47,9 +48,6 @@ export function parseWith<T>(schema: z.ZodType<T>, value: unknown, context: Cont
   context.issues.push(...(parsed.error.issues as z.core.$ZodRawIssue[]))
   return z.NEVER
 }
-
-export const isMap = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 export function plainText(maxLength: number): z.ZodType<string> {
   return z.unknown().transform((value, context) => {

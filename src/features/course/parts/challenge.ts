@@ -130,10 +130,8 @@ function check({ caller: { language }, services }: PartContext): Plan {
 }
 
 async function hint(context: PartContext): Promise<Plan> {
-  const {
-    caller: { language },
-    services,
-  } = context
+  const { services } = context
+  const { language } = context.caller
   const student = requireStudent(services)
   const challenge = requireOpenChallenge(student)
   const { task, result } = challenge

@@ -11,73 +11,44 @@ import type { Redis } from '../../../engine/store/redis.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
 import type { DrillReport } from './report.ts'
 
+type Flag = 'drill-asked' | 'drill-seen-to'
+
 const reportsPerCluster = 200
 const handledForSeconds = 24 * 3600
 
-/**
- * All entries are signed, so write access to Redis is not enough to forge a successful drill or to end one.
- */
-export class ReportStore {
-  readonly #redis: Redis
-  readonly #prefix: string
-  readonly #recordCrypto: RecordCrypto
-
-  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
-    this.#redis = redis
-    this.#prefix = prefix
-    this.#recordCrypto = recordCrypto
+/** All entries are signed, so write access to Redis is not enough to forge a successful drill or to end one. */
+export function openReportStore(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
+  const openReports = (cluster: string): SealedHash<DrillReport> => {
+    const key = `${prefix}:drills:${cluster}`
+    return new SealedHash({ redis, recordCrypto, key, cluster, kind: 'drill-report', purpose: 'drill' })
   }
 
-  #helpAskedKey = (drill: string) => `${this.#prefix}:drill-asked:${drill}`
-  #handledKey = (drill: string) => `${this.#prefix}:drill-seen-to:${drill}`
+  const list = async (cluster: string): Promise<DrillReport[]> =>
+    (await openReports(cluster).values()).sort((a, b) => b.startedAt - a.startedAt)
 
-  #reports(cluster: string): SealedHash<DrillReport> {
-    const key = `${this.#prefix}:drills:${cluster}`
-    return new SealedHash({
-      redis: this.#redis,
-      recordCrypto: this.#recordCrypto,
-      key,
-      cluster,
-      kind: 'drill-report',
-      purpose: 'drill',
-    })
+  const readFlag = async <T>(flag: Flag, drill: string): Promise<T | undefined> =>
+    recordCrypto.unwrap<T>(flag, drill, await redis.get(`${prefix}:${flag}:${drill}`))
+
+  const setFlag = async (flag: Flag, drill: string, value: true | Identity): Promise<void> => {
+    await redis.set(`${prefix}:${flag}:${drill}`, recordCrypto.wrap(flag, drill, value), 'EX', handledForSeconds)
   }
 
-  async save(report: DrillReport): Promise<void> {
-    const reports = this.#reports(report.cluster)
-    await reports.set(report.id, report)
-    const excess = (await this.list(report.cluster)).slice(reportsPerCluster)
-    await reports.delete(...excess.map(({ id }) => id))
-  }
+  return {
+    list,
+    async saveReport(report: DrillReport): Promise<void> {
+      const reports = openReports(report.cluster)
+      await reports.set(report.id, report)
+      const excess = (await list(report.cluster)).slice(reportsPerCluster)
+      await reports.delete(...excess.map(({ id }) => id))
+    },
 
-  /** Newest first. */
-  async list(cluster: string): Promise<DrillReport[]> {
-    return (await this.#reports(cluster).values()).sort((a, b) => b.startedAt - a.startedAt)
-  }
+    noteHelpAsked: (drill: string) => setFlag('drill-asked', drill, true),
+    handledBy: (drill: string) => readFlag<Identity>('drill-seen-to', drill),
+    async markHandled(drill: string, by: Identity): Promise<'marked' | 'not-asked'> {
+      if (!(await readFlag<true>('drill-asked', drill))) return 'not-asked'
 
-  async noteHelpAsked(drill: string): Promise<void> {
-    const value = this.#recordCrypto.wrap('drill-asked', drill, true)
-    await this.#redis.set(this.#helpAskedKey(drill), value, 'EX', handledForSeconds)
-  }
-
-  async markHandled(drill: string, by: Identity): Promise<'marked' | 'not-asked'> {
-    const wasAsked = this.#recordCrypto.unwrap<true>(
-      'drill-asked',
-      drill,
-      await this.#redis.get(this.#helpAskedKey(drill)),
-    )
-    if (!wasAsked) return 'not-asked'
-
-    await this.#redis.set(
-      this.#handledKey(drill),
-      this.#recordCrypto.wrap('drill-seen-to', drill, by),
-      'EX',
-      handledForSeconds,
-    )
-    return 'marked'
-  }
-
-  async handledBy(drill: string): Promise<Identity | undefined> {
-    return this.#recordCrypto.unwrap<Identity>('drill-seen-to', drill, await this.#redis.get(this.#handledKey(drill)))
+      await setFlag('drill-seen-to', drill, by)
+      return 'marked'
+    },
   }
 }

@@ -8,42 +8,37 @@
  */
 
 import { copyCardKey } from '../../../core/cards/card-keys.ts'
-import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
+import { CardStage } from '../../../core/cards/outbox.ts'
 import type { Message, Target } from '../../../core/message.ts'
-import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
-import type { IncidentChannel } from '../../incidents/cards/post-incident.ts'
-import { nextRunAfter } from '../../schedules/schedule.ts'
-import type { ScheduleActions } from '../../schedules/schedule-manager.ts'
-import type { DrillSchedule } from './drill-schedule.ts'
-import { announcementCard, announcementId, outcomeCard, scheduleEndCard, waitingCard } from './schedule-cards.ts'
+import type { DrillSchedule } from '../../../features/drills/schedules/drill-schedule.ts'
+import {
+  announcementCard,
+  announcementId,
+  outcomeCard,
+  scheduleEndCard,
+  waitingCard,
+} from '../../../features/drills/schedules/schedule-cards.ts'
+import { createRenderContext, type RenderContext } from '../../../features/incidents/cards/incident-lines.ts'
+import type { IncidentChannel } from '../../../features/incidents/cards/post-incident.ts'
+import { nextRunAfter } from '../../../features/schedules/schedule.ts'
+import type { ScheduleActions } from '../../../features/schedules/schedule-manager.ts'
+import { type Runtime, strings } from '../../runtime.ts'
 
-interface Options {
-  outbox: Outbox
-  posts(cluster: string): readonly IncidentChannel[]
-  renderContextOf(schedule: DrillSchedule): RenderContext
-  /** Makes a short id from a value, always the same for the same value. */
-  makeId(value: unknown): string
-  /** Milliseconds since 1970. */
-  now(): number
-}
-
-export function postSchedules({
-  outbox,
-  posts,
-  renderContextOf,
-  makeId,
-  now,
-}: Options): Pick<ScheduleActions<DrillSchedule>, 'announce' | 'reportWaiting' | 'reportOutcome' | 'reportEnd'> {
+export function postSchedules(
+  { outbox, access, recordCrypto }: Runtime,
+  posts: (cluster: string) => readonly IncidentChannel[],
+  now: () => number,
+): Omit<ScheduleActions<DrillSchedule>, 'checkConditions' | 'start'> {
   const listPosts = (schedule: DrillSchedule): readonly IncidentChannel[] => {
     const clusterPosts = posts(schedule.cluster)
     const { target } = schedule
     return clusterPosts.some((post) => post.target === target)
       ? clusterPosts
-      : [...clusterPosts, { target, renderContext: renderContextOf(schedule) }]
+      : [...clusterPosts, { target, renderContext: createRenderContext(strings, access, schedule) }]
   }
 
   const toCardKey = (schedule: DrillSchedule, at: number, target: Target) =>
-    copyCardKey(announcementId(schedule, at), makeId(target).slice(0, 8))
+    copyCardKey(announcementId(schedule, at), recordCrypto.name(target).slice(0, 8))
 
   const putCards = async (
     schedule: DrillSchedule,
@@ -77,7 +72,7 @@ export function postSchedules({
     },
     async reportEnd(schedule) {
       const { id, target, language } = schedule
-      const message = scheduleEndCard(schedule, renderContextOf(schedule))
+      const message = scheduleEndCard(schedule, createRenderContext(strings, access, schedule))
       await outbox.put({ key: `over-${id}`, target, message, language, order: CardStage.final })
     },
   }
