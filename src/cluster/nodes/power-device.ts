@@ -3,8 +3,7 @@
  * Wake-on-LAN from another node to restore it. redfish.ts implements the interface for a BMC, the management controller
  * of a server, and power-webhook.ts for a smart plug.
  *
- * Quorum uses them to power a node on, to confirm that it is off, and in a drill, which rehearses the failure of a
- * node.
+ * Quorum uses them to power a node on, to confirm that it is off, and to cut its power in a drill.
  */
 import { createErrorFactory } from '../../core/errors.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'

@@ -8,7 +8,7 @@
  * The checks are pure. Each passes, warns or fails, and all are returned, so that a person sees every obstacle at once.
  */
 import { type CephLoss, isLayoutUnknown } from '../../cluster/ceph/loss.ts'
-import { sidOf } from '../../cluster/guests/ha-state.ts'
+import { sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { findBlocker } from '../../cluster/guests/start-blockers.ts'
 import { type ClusterModel, openNodesOf, votersOf } from '../../cluster/ha/cluster-model.ts'
 import { isUnsettled, judgeStop, type NodeStop } from '../../cluster/ha/node-stop.ts'
@@ -377,8 +377,7 @@ function failUnlessAccepted(code: CheckCode, guests: readonly Prediction[], acce
 
 /** People may type the HA id of a guest (`vm:100`), its VMID or its name. */
 function isAccepted({ sid, name }: Prediction, accepted: readonly string[]): boolean {
-  const vmid = sid.slice(sid.indexOf(':') + 1)
-  const spellings = [sid, vmid, name.toLowerCase()]
+  const spellings = [sid, String(vmidOfSid(sid)), name.toLowerCase()]
   return accepted.some((typed) => spellings.includes(typed.toLowerCase()))
 }
 

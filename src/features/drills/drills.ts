@@ -9,10 +9,7 @@ import type { Picture } from './report/report-picture.ts'
 import type { DrillSchedule, NewSchedule } from './schedules/drill-schedule.ts'
 
 /** What commands can do with drills. */
-export interface Drills {
-  /** @throws UserError `ambiguous-entry` if the probe of one of these guests may be another cluster's */
-  refuseAmbiguousProbes?(sids: readonly string[]): Promise<void>
-
+export interface Drills extends Partial<Pick<Probes, 'refuseAmbiguousProbes'>> {
   /** The reports of a cluster, newest first. */
   list(cluster: string): Promise<DrillReport[]>
 

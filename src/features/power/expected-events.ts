@@ -9,11 +9,10 @@
  * in force. A call can therefore be repeated after a crash, and needs no step.
  */
 import type { EventKind } from '../../core/cluster-events.ts'
-import { clusterKinds, type ExpectationLimit, type ExpectedChange, nodeKinds } from '../../core/expected.ts'
+import { clusterKinds, type ExpectationLimit, nodeKinds } from '../../core/expected.ts'
+import type { RunContext } from '../../core/worker.ts'
 
-interface ExpectingJob {
-  expectChanges(changes: readonly ExpectedChange[], limit: ExpectationLimit): Promise<void>
-}
+type ExpectingJob = Pick<RunContext<unknown, never>, 'expectChanges'>
 
 /** This limits only a job that never ends. A start may wait for hours until somebody presses the power buttons. */
 const limit: ExpectationLimit = { forMs: 24 * 3600_000 }

@@ -1,7 +1,4 @@
-/**
- * Connects drills to the processes. A drill makes one part of a cluster fail on purpose, such as a node, and measures how long
- * the guests are away. It runs as a job, which a person orders or a schedule starts.
- */
+/** Connects drills to the processes. A drill runs as a job, which a person orders or a schedule starts. */
 import type { DrillServices, Drills } from '../../../features/drills/drills.ts'
 import { nextSteps } from '../../../features/drills/next-step/offer-step.ts'
 import { drillClicks } from '../../../features/drills/schedules/schedule-cards.ts'

@@ -28,6 +28,7 @@ type IsAllowed = (ip: string) => boolean
 export interface Probes {
   /** Asks the probes of these guests once. Guests without a probe are not in the answer. */
   probe(sids: readonly string[]): Promise<Record<string, boolean>>
+  /** @throws UserError `ambiguous-entry` if the probe of one of these guests may be another cluster's */
   refuseAmbiguousProbes(sids: readonly string[]): Promise<void>
   /** For the watcher, which waits longer than a drill, and must tell a service that is down from a probe that cannot be used. */
   watchProbe(sid: string): Promise<SignalOutcome>
