@@ -92,7 +92,7 @@ describe('a guest with a process that does not work', () => {
 
   test('stops an update', async () => {
     reportQemuState('internal-error')
-    const context = { proxmox: harness.proxmox, pollUntil: async () => undefined }
+    const context = { proxmox: harness.proxmox, job: { language: 'en' }, pollUntil: async () => undefined }
 
     await expect(waitUntilRunning(context as never, [move])).rejects.toMatchObject({ code: 'update-guests-down' })
   })
