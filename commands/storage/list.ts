@@ -10,6 +10,7 @@ import { findAnyNode, markOfflineStorages } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { groupBy } from '../../src/core/values/group-by.ts'
 import type { StorageOnNode } from '../../src/proxmox/port.ts'
 
 /** Lists the storages: a shared one in one row with all its nodes, a local one in a row for each node. */
@@ -104,11 +105,7 @@ export default defineCommand({
 
 /** Proxmox lists a storage once for each node. The entries of a shared storage form a group; a local one stays alone. */
 function groupSharedStorages(entries: readonly StorageOnNode[]): StorageOnNode[][] {
-  const groups = new Map<string, StorageOnNode[]>()
-  for (const entry of entries) {
-    const label = storageLabel(entry)
-    groups.set(label, [...(groups.get(label) ?? []), entry])
-  }
+  const groups = groupBy(entries, storageLabel)
   return [...groups.values()]
 }
 

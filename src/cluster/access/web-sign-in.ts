@@ -7,8 +7,7 @@
  * write Redis, but lacks Quorum's key, can neither use a link nor forge a session.
  */
 import type { Identity } from '../../core/roles.ts'
-import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
-import type { Redis } from '../../engine/store/redis.ts'
+import type { Keyspace } from '../../engine/store/record-crypto.ts'
 
 export interface Session {
   identity: Identity
@@ -147,10 +146,7 @@ export class WebSignIn {
   }
 }
 
-interface Options {
-  redis: Redis
-  prefix: string
-  recordCrypto: RecordCrypto
+interface Options extends Keyspace {
   /** Links that were used and sessions that were ended, in case somebody puts them back into Redis. */
   history?: {
     has(id: string): Promise<boolean>

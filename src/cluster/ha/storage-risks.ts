@@ -14,6 +14,7 @@ import { isUp } from '../../core/evidence/node-liveness.ts'
 import { interpolateUnchecked } from '../../core/language.ts'
 import type { Placeholders, ValuesOf } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
+import { groupBy } from '../../core/values/group-by.ts'
 import type { Guest, GuestConfig, Node, Proxmox, StorageConfig } from '../../proxmox/port.ts'
 import { storagesInUse } from '../guests/config/parse.ts'
 import type { GuestFacts } from '../guests/guest.ts'
@@ -122,11 +123,7 @@ function findMissingDisks(
 
 /** One risk for all guests with the same problem on the same storage. */
 function mergeGuests(missing: readonly MissingDisk[]): StorageRisk[] {
-  const groups = new Map<string, MissingDisk[]>()
-  for (const disk of missing) {
-    const key = `${disk.code} ${disk.storage} ${disk.nodes}`
-    groups.set(key, [...(groups.get(key) ?? []), disk])
-  }
+  const groups = groupBy(missing, (disk) => `${disk.code} ${disk.storage} ${disk.nodes}`)
 
   const joinDistinct = (names: string[]) => [...new Set(names)].sort().join(', ')
   return [...groups.values()].map((disks) => {

@@ -7,6 +7,7 @@
 import { joinFirstNames } from '../../core/cards/name-list.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
+import { groupBy } from '../../core/values/group-by.ts'
 import { describeTarget } from '../guests/prediction.ts'
 import type { Prediction } from '../ha/prediction/impact.ts'
 
@@ -59,11 +60,9 @@ export function summarizeRecoveries(
   strings: Strings,
   language: Language,
 ): string[] {
-  const groups = new Map<string, Prediction[]>()
-  for (const prediction of predictions.filter(isPlainRecovery)) {
-    const way = [prediction.outcome === 'migrates', describeTarget(prediction, strings), prediction.home].join()
-    groups.set(way, [...(groups.get(way) ?? []), prediction])
-  }
+  const groups = groupBy(predictions.filter(isPlainRecovery), (prediction) =>
+    [prediction.outcome === 'migrates', describeTarget(prediction, strings), prediction.home].join(),
+  )
 
   return [...groups.values()].map((group) => {
     const first = group[0]!

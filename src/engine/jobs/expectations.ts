@@ -10,8 +10,7 @@
  * because the cluster stays down on purpose until it is started.
  */
 import { type Expectation, type ExpectedChange, findWholeClusterChange } from '../../core/expected.ts'
-import type { RecordCrypto } from '../store/record-crypto.ts'
-import type { Redis } from '../store/redis.ts'
+import type { Keyspace } from '../store/record-crypto.ts'
 import { SealedHash } from '../store/sealed-hash.ts'
 
 /** How long a problem that a job has caused and ended may still be reported: Proxmox checks storages every 10 s. */
@@ -53,10 +52,10 @@ function findMigrations(expectation: Expectation | undefined): ExpectedChange[] 
 }
 
 export class Expectations {
-  readonly #options: { redis: Redis; prefix: string; recordCrypto: RecordCrypto; now(): number }
+  readonly #options: Keyspace & { now(): number }
   #lastBegin: Promise<void> = Promise.resolve()
 
-  constructor(options: { redis: Redis; prefix: string; recordCrypto: RecordCrypto; now(): number }) {
+  constructor(options: Keyspace & { now(): number }) {
     this.#options = options
   }
 

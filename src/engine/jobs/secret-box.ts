@@ -14,8 +14,7 @@ import type { Field, Message } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { Secret } from '../../core/secret.ts'
 import type { SecretAsk, Secrets } from '../../core/secrets.ts'
-import type { RecordCrypto } from '../store/record-crypto.ts'
-import type { Redis } from '../store/redis.ts'
+import type { Keyspace } from '../store/record-crypto.ts'
 
 /** How long the link, the code and `quorum secret set` are valid. */
 const requestTtlMs = 10 * 60_000
@@ -52,10 +51,7 @@ interface Request extends SecretAsk {
   until: number
 }
 
-interface Options {
-  redis: Redis
-  prefix: string
-  recordCrypto: RecordCrypto
+interface Options extends Keyspace {
   outbox: Outbox
   strings: { en: Strings; es: Strings }
   /** Without it there is no link, and secrets are typed on the bot's machine. */

@@ -4,8 +4,7 @@
  * The report of a killed process expires. No report has the text of an error, which could contain a secret.
  */
 import type { UnneededSecret } from '../../config/unneeded-secrets.ts'
-import type { RecordCrypto } from '../store/record-crypto.ts'
-import type { Redis } from '../store/redis.ts'
+import type { Keyspace } from '../store/record-crypto.ts'
 import { formatLoopId, loopKinds } from './list.ts'
 import { isBroken, type LoopStatus } from './loop.ts'
 
@@ -18,12 +17,6 @@ export interface ProcessReport {
 
 export type BrokenLoop = LoopStatus & Pick<ProcessReport, 'role' | 'host'>
 
-interface Store {
-  redis: Redis
-  prefix: string
-  recordCrypto: RecordCrypto
-}
-
 const purpose = 'process'
 const lifetimeMs = 30_000
 
@@ -34,9 +27,9 @@ if redis.call('GET', KEYS[2]) ~= ARGV[2] then redis.call('SET', KEYS[2], ARGV[2]
 redis.call('PEXPIRE', KEYS[2], ARGV[3])`
 
 export class ProcessReports {
-  readonly #store: Store
+  readonly #store: Keyspace
 
-  constructor(store: Store) {
+  constructor(store: Keyspace) {
     this.#store = store
   }
 

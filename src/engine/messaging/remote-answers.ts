@@ -8,8 +8,7 @@
  */
 import { pause } from '../../core/pause.ts'
 import { openQueue, type Queue, startQueueWorker } from '../store/queues.ts'
-import type { RecordCrypto } from '../store/record-crypto.ts'
-import type { Redis } from '../store/redis.ts'
+import type { Keyspace } from '../store/record-crypto.ts'
 
 /** A kind of question that one process asks another, because only the other one holds the secret that it takes. */
 export interface Topic {
@@ -22,10 +21,7 @@ export interface Topic {
   checkIntervalMs: number
 }
 
-export interface Installation {
-  redis: Redis
-  prefix: string
-  recordCrypto: RecordCrypto
+export interface Installation extends Keyspace {
   now: () => number
 }
 

@@ -3,15 +3,11 @@
  * `openStore` can use the same search to detect the format of data without changing anything.
  */
 import { z } from 'zod'
-import type { RecordCrypto } from './record-crypto.ts'
+import type { Keyspace } from './record-crypto.ts'
 import { describeFault, type UnreadableRecord } from './records.ts'
-import type { Redis } from './redis.ts'
 
 /** What a migration works with. */
-export interface Migration {
-  redis: Redis
-  prefix: string
-  recordCrypto: RecordCrypto
+export interface Migration extends Keyspace {
   /** The time zone for records that were stored without one. */
   tz: string
   onUnreadable(record: UnreadableRecord): void

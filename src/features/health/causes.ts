@@ -8,6 +8,7 @@
 
 import { joinInSentence } from '../../core/cards/name-list.ts'
 import { interpolate } from '../../core/language.ts'
+import { groupBy } from '../../core/values/group-by.ts'
 import { daySeconds } from './check.ts'
 import { describeFinding, type LineContext } from './finding-lines.ts'
 import type { ListedFinding } from './report.ts'
@@ -35,12 +36,7 @@ function identifyCause({ id, kind, finding, readAtMs }: ListedFinding, { checked
 
 /** The groups keep the order of the findings. */
 export function groupByCause(findings: readonly ListedFinding[], context: LineContext): ListedFinding[][] {
-  const groups = new Map<string, ListedFinding[]>()
-  for (const listed of findings) {
-    const cause = identifyCause(listed, context)
-    if (!groups.has(cause)) groups.set(cause, [])
-    groups.get(cause)!.push(listed)
-  }
+  const groups = groupBy(findings, (listed) => identifyCause(listed, context))
   return [...groups.values()]
 }
 

@@ -9,8 +9,7 @@
  */
 import type { WriteAudit } from '../../core/audit.ts'
 import type { Identity } from '../../core/roles.ts'
-import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
-import type { Redis } from '../../engine/store/redis.ts'
+import type { Keyspace } from '../../engine/store/record-crypto.ts'
 import { SealedHash } from '../../engine/store/sealed-hash.ts'
 import { nextOpenRun, type RunOutcome, type Schedule, type ScheduledRun, type ScheduleKind } from './schedule.ts'
 
@@ -21,11 +20,8 @@ const maxRuns = 24
 /** If the worker that has reserved a schedule crashes, another one continues after this time. */
 export const reserveForMs = 60_000
 
-interface Options {
+interface Options extends Keyspace {
   kind: ScheduleKind
-  redis: Redis
-  prefix: string
-  recordCrypto: RecordCrypto
   audit: WriteAudit
   /** Notes the end of the audit trail outside of Redis, so that an entry cannot be cut off unnoticed. */
   note(): Promise<void>

@@ -11,6 +11,7 @@
 
 import { findFailedStarts, isFailedStart } from '../../core/evidence/failed-start.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
+import { groupBy } from '../../core/values/group-by.ts'
 import { listedTasksPerNode, type RecentTask } from '../../proxmox/calls/recent-tasks.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { Draft } from './copy-on-write.ts'
@@ -91,9 +92,9 @@ export class StopReasons {
   constructor(listedTasks: readonly Task[], longTasks: TasksByUpid) {
     const unlisted = Object.values(longTasks).filter(({ endtime }) => endtime !== undefined)
     const tasks = [...listedTasks, ...unlisted]
-    this.#listedByNode = groupTasks(listedTasks, ({ node }) => node)
-    this.#byVmid = groupTasks(tasks, ({ id }) => id)
-    this.#byNode = groupTasks(tasks, ({ node }) => node)
+    this.#listedByNode = groupBy(listedTasks, ({ node }) => node)
+    this.#byVmid = groupBy(tasks, ({ id }) => id)
+    this.#byNode = groupBy(tasks, ({ node }) => node)
     this.#clusterWide = tasks.filter(({ type }) => clusterWideTasks.test(type))
   }
 
@@ -151,16 +152,6 @@ export class StopReasons {
 
     return shortLists.length > 0 ? 'explained' : 'unexplained'
   }
-}
-
-function groupTasks(tasks: readonly Task[], getKey: (task: Task) => string): Map<string, Task[]> {
-  const groups = new Map<string, Task[]>()
-  for (const task of tasks) {
-    const group = groups.get(getKey(task))
-    if (group) group.push(task)
-    else groups.set(getKey(task), [task])
-  }
-  return groups
 }
 
 /** Milliseconds. A task that still runs ends later than anything that has happened. */

@@ -1,4 +1,6 @@
 /** The option `startup` of a guest, such as `order=1,up=30,down=60`. */
+
+import { groupBy } from '../../../core/values/group-by.ts'
 import { parseOptions } from './grammar.ts'
 
 export interface Startup {
@@ -22,13 +24,7 @@ export function parseStartup(value?: string): Startup {
 
 /** Puts guests with the same `order` into one group, and sorts the groups as they start. */
 export function groupByStartOrder<T extends { startup: Startup }>(guests: readonly T[]): T[][] {
-  const groupsByOrder = new Map<number, T[]>()
-  for (const guest of guests) {
-    const order = guest.startup.order ?? Number.MAX_SAFE_INTEGER
-    const group = groupsByOrder.get(order) ?? []
-    group.push(guest)
-    groupsByOrder.set(order, group)
-  }
+  const groupsByOrder = groupBy(guests, ({ startup }) => startup.order ?? Number.MAX_SAFE_INTEGER)
 
   return [...groupsByOrder].sort(([a], [b]) => a - b).map(([, group]) => group)
 }

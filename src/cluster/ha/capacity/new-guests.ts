@@ -9,6 +9,7 @@
  * with that memory free. If a node or storage reports no figures, a "does not fit" becomes "unknown".
  */
 import { hasStatistics } from '../../../core/evidence/node-liveness.ts'
+import { groupBy } from '../../../core/values/group-by.ts'
 import type { Node, StorageOnNode } from '../../../proxmox/port.ts'
 import { byFreeMemory } from '../../guests/create/choose-node.ts'
 import { freeBytesOn, storagesFor, suggestStorage } from '../../guests/create/choose-storage.ts'
@@ -127,12 +128,8 @@ function getSpaceKey(entry: StorageOnNode, { storageConfigs }: CapacityFacts): s
 }
 
 function groupBySpace(hosts: readonly Host[], facts: CapacityFacts): Map<string, StorageOnNode[]> {
-  const groups = new Map<string, StorageOnNode[]>()
-  for (const entry of hosts.flatMap(({ storages }) => storages)) {
-    const space = getSpaceKey(entry, facts)
-    groups.set(space, [...(groups.get(space) ?? []), entry])
-  }
-  return groups
+  const entries = hosts.flatMap(({ storages }) => storages)
+  return groupBy(entries, (entry) => getSpaceKey(entry, facts))
 }
 
 /** @param hosts the preferred one first */

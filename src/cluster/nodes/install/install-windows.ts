@@ -8,8 +8,7 @@
  *
  * Several processes can get requests at once, so opening and serving are Lua scripts, which Redis runs atomically.
  */
-import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
-import type { Redis } from '../../../engine/store/redis.ts'
+import type { Keyspace, RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Window } from './install.ts'
 
 /** After fetching the answer file, a host has this long to report its installation, in ms. */
@@ -48,9 +47,9 @@ export type State = { window: Window; served: boolean }
  * that nobody with access to Redis can open or extend one.
  */
 export class InstallWindows {
-  readonly #options: { redis: Redis; prefix: string; recordCrypto: RecordCrypto; now: () => number }
+  readonly #options: Keyspace & { now: () => number }
 
-  constructor(options: { redis: Redis; prefix: string; recordCrypto: RecordCrypto; now: () => number }) {
+  constructor(options: Keyspace & { now: () => number }) {
     this.#options = options
   }
 

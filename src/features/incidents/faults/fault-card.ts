@@ -13,6 +13,7 @@ import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import { commandButton, lineOfAction } from '../../../core/message.ts'
 import type { Template, Values } from '../../../core/placeholders.ts'
 import { formatSize } from '../../../core/values/args.ts'
+import { groupBy } from '../../../core/values/group-by.ts'
 import { formatGuestSentence, getGuestName, joinSentences } from '../cards/guest-sentences.ts'
 import { guestTitle, plural, type RenderContext } from '../cards/incident-lines.ts'
 import type { IncidentOutlook } from '../cards/incident-outlook.ts'
@@ -114,12 +115,7 @@ function getTemplateValues(problem: FaultProblem): Values {
 
 /** The faults by what `describe` says of them, the most frequent first. */
 function groupFaults(faults: readonly FaultProblem[], describe: (problem: FaultProblem) => string) {
-  const groups = new Map<string, FaultProblem[]>()
-  for (const problem of faults) {
-    const text = describe(problem)
-    if (!groups.has(text)) groups.set(text, [])
-    groups.get(text)!.push(problem)
-  }
+  const groups = groupBy(faults, describe)
   return [...groups].sort(([, a], [, b]) => b.length - a.length)
 }
 

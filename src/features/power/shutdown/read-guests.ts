@@ -9,6 +9,7 @@ import { parseStartup } from '../../../cluster/guests/config/startup.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
+import { groupBy } from '../../../core/values/group-by.ts'
 import type { Guest, GuestConfig, GuestRef, Proxmox } from '../../../proxmox/port.ts'
 import type { RecordedGuest } from '../shutdown-record.ts'
 import type { ShutdownContext } from './shutdown-job.ts'
@@ -45,13 +46,7 @@ export async function readGuestObservations(
   proxmox: Proxmox,
   guests: readonly GuestRef[],
 ): Promise<Map<number, GuestObservation>> {
-  const guestsByList = new Map<string, GuestRef[]>()
-  for (const guest of guests) {
-    const key = `${guest.node}/${guest.kind}`
-    const listed = guestsByList.get(key) ?? []
-    listed.push(guest)
-    guestsByList.set(key, listed)
-  }
+  const guestsByList = groupBy(guests, ({ node, kind }) => `${node}/${kind}`)
 
   const observations = new Map<number, GuestObservation>()
   await requestEach([...guestsByList.values()], async (expected) => {

@@ -9,6 +9,7 @@ import { commandButton, type Field, optionalField, type Table } from '../../../c
 import { known } from '../../../core/observed.ts'
 import { tableOf } from '../../../core/table.ts'
 import { formatDuration } from '../../../core/time.ts'
+import { groupBy } from '../../../core/values/group-by.ts'
 import type { Outcome } from '../../../core/worker.ts'
 import { waitForCephMinutes } from './ceph.ts'
 import type { StartContext } from './context.ts'
@@ -83,13 +84,7 @@ function listGuestWarnings(
     }
   }
 
-  const guestsByReason = new Map<string, { name: string }[]>()
-  for (const guest of notRunning) {
-    const reason = findReason(guest)
-    const guests = guestsByReason.get(reason) ?? []
-    guests.push(guest)
-    guestsByReason.set(reason, guests)
-  }
+  const guestsByReason = groupBy(notRunning, findReason)
 
   const reasons = [...guestsByReason]
   const warnings = reasons
