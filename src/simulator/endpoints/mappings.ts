@@ -3,6 +3,7 @@
 import type { Json } from '../base/reply.ts'
 import type { Mapping } from '../model/mappings.ts'
 import type { Context, Routes } from '../requests/router.ts'
+import { MAPPING } from '../system/roles.ts'
 
 export const routes: Routes = {
   'GET /cluster/mapping/dir': (ctx) => list(ctx, 'dir'),
@@ -10,11 +11,9 @@ export const routes: Routes = {
   'GET /cluster/mapping/usb': (ctx) => list(ctx, 'usb'),
 }
 
-const PRIVILEGES = ['Mapping.Audit', 'Mapping.Modify', 'Mapping.Use']
-
 const list = (ctx: Context, wanted: Mapping['type']): Json =>
   (ctx.config.mappings ?? [])
     .filter(
-      ({ type, id }) => type === wanted && PRIVILEGES.some((privilege) => ctx.can(`/mapping/${type}/${id}`, privilege)),
+      ({ type, id }) => type === wanted && MAPPING.some((privilege) => ctx.can(`/mapping/${type}/${id}`, privilege)),
     )
     .map(({ id, map }) => ({ id, map }))

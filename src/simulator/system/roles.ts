@@ -23,7 +23,7 @@ const VM = [
 ]
 const DATASTORE = ['Datastore.Allocate', 'Datastore.AllocateSpace', 'Datastore.AllocateTemplate', 'Datastore.Audit']
 const SDN = ['SDN.Allocate', 'SDN.Audit', 'SDN.Use']
-const MAPPING = ['Mapping.Audit', 'Mapping.Modify', 'Mapping.Use']
+export const MAPPING = ['Mapping.Audit', 'Mapping.Modify', 'Mapping.Use']
 const POOL = ['Pool.Allocate', 'Pool.Audit']
 const SYS_READ = ['Sys.Audit', 'Sys.Console', 'Sys.Syslog']
 const USER = ['Group.Allocate', 'Realm.AllocateUser', 'User.Modify']
