@@ -1,13 +1,17 @@
 /**
- * Runs the files of dist/bundle with V8's code cache, because parsing them would take a fifth of each start.
+ * Runs the files of dist/bundle with V8's code cache, because compiling them would take a third of each start.
  *
  * Node 20 has no such cache for its own loaders. So the bundle is CommonJS, and this file stands in for `require` between
  * its files. src/tooling/bundle.mjs writes the caches when it builds the bundle; nothing is written at run time.
  */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { basename, dirname, join } from 'node:path'
+import { setFlagsFromString } from 'node:v8'
 import { Script } from 'node:vm'
+
+/** Larger files, such as discord.js or all commands, are mostly code that never runs. Compiled, it would only take memory. */
+const maxEagerBytes = 1_000_000
 
 const modules = new Map<string, { exports: unknown }>()
 
@@ -28,8 +32,15 @@ export function loadBundled(file: string): unknown {
 }
 
 /** @public */
-export const writeCodeCache = (file: string): void =>
-  writeFileSync(getCachePath(file), compile(file).createCachedData())
+export function writeCodeCache(file: string): void {
+  // V8 compiles a function at its first call, so the cache would hold little more than the top level of the file.
+  if (statSync(file).size <= maxEagerBytes) setFlagsFromString('--no-lazy')
+  const script = compile(file)
+
+  // The default comes back first, because V8 rejects a cache that was written under other flags.
+  setFlagsFromString('--lazy')
+  writeFileSync(getCachePath(file), script.createCachedData())
+}
 
 function compile(file: string): Script {
   const source = `(function (exports, require, module, __filename, __dirname) {${readFileSync(file, 'utf8')}\n})`

@@ -78,13 +78,10 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
 
       const { quorum, ...start } = await timeStart(() => bench.spawn([cli, 'start'], env), listVms[name]!)
       starts.push(start)
-      if (run === runCount) {
-        await delay(idleMs)
-        idleMb[name] = round((await residentBytes(quorum.pid!)) / 1e6)
-      }
       await ended(quorum)
     }
 
+    idleMb[name] = await measureIdleMb(bench.spawn([cli, 'start'], env))
     startMs[name] = medians(starts).ready
     answerMs[name] = medians(starts).answered
     if (baselineCli) baselineMs[name] = medians(baselineStarts)
@@ -156,6 +153,15 @@ async function listVmsIn(chat: SlackStandIn | DiscordStandIn, send: () => Promis
   const countBefore = countLists()
   await send()
   await chat.until(() => countLists() > countBefore)
+}
+
+async function measureIdleMb(quorum: ChildProcess): Promise<number> {
+  await lineWith(quorum, 'Quorum is ready')
+  await delay(idleMs)
+  const bytes = await residentBytes(quorum.pid!)
+
+  await ended(quorum)
+  return round(bytes / 1e6)
 }
 
 async function timeFloorMs(bench: BenchInstallation, orders: StartOrders): Promise<number> {
