@@ -1,7 +1,7 @@
 import { test } from 'vitest'
 import { stateIcons } from '../../src/core/message.ts'
+import { visibleText } from '../card-text.ts'
 import { Channel } from '../cluster/guests/installation.ts'
-import { visibleText } from '../fixtures/card-text.ts'
 import { Chat } from '../fixtures/web-chat.ts'
 import { expectMainJobDone, type Platform } from './main-job-story.ts'
 

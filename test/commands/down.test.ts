@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { cutNetwork, cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
-import { visibleText } from '../fixtures/card-text.ts'
+import { visibleText } from '../card-text.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 test('"what is down" names the nodes and guests, and calls unknown what cannot be reached', async () => {

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { chooseNode } from '../../src/cluster/guests/create/choose-node.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import type { GuestConfig } from '../../src/simulator/model/guests.ts'
-import { visibleText } from '../fixtures/card-text.ts'
+import { visibleText } from '../card-text.ts'
 import { done, runJob } from './fixtures/ha-harness.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { visibleText } from '../fixtures/card-text.ts'
+import { visibleText } from '../card-text.ts'
 import { done, openHaHarness, warningsOf } from './fixtures/ha-harness.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 

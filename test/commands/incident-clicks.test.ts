@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { arrangeTable } from '../../src/core/table.ts'
-import { visibleText } from '../fixtures/card-text.ts'
+import { visibleText } from '../card-text.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 let harness: CommandHarness

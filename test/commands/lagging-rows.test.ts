@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { cutPower, powerOn } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { secondsUntilUpdate } from '../../src/simulator/model/stats.ts'
+import { visibleText } from '../card-text.ts'
 import { callNode } from '../features/incidents/direct-client.ts'
-import { visibleText } from '../fixtures/card-text.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 let harness: CommandHarness

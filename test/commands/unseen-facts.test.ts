@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { replan } from '../../src/orders/replan.ts'
 import { Reply } from '../../src/simulator/base/reply.ts'
-import { visibleText } from '../fixtures/card-text.ts'
+import { visibleText } from '../card-text.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 
 const GiB = 1024 ** 3

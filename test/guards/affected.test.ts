@@ -1,9 +1,9 @@
 /** A plan names whom it affects, and a guest that has lost its bridge is explained. */
 import { describe, expect, test } from 'vitest'
+import { visibleText } from '../card-text.ts'
 import { fieldOf } from '../commands/fixtures/ha-harness.ts'
 import { addSoundContainer, addSoundVm, configOf, linesOf } from '../features/health/healthy-cluster.ts'
 import { open } from '../features/health/open-health.ts'
-import { visibleText } from '../fixtures/card-text.ts'
 
 const onBridge = (bridge: string) => ({ net0: `virtio,bridge=${bridge}` })
 

@@ -1,7 +1,7 @@
 /** A plan that deletes data names all of it, or says what it could not read. */
 import { expect, test } from 'vitest'
 import { fail } from '../../src/simulator/base/fault.ts'
-import { visibleText } from '../fixtures/card-text.ts'
+import { visibleText } from '../card-text.ts'
 import { approve, openSite, runJob } from './guard-case.ts'
 
 test('deleting a guest keeps a disk that only has its VMID in the name', async () => {

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { RedisPendingOrders } from '../../src/engine/jobs/pending-orders.ts'
 import { Runs } from '../../src/engine/jobs/runs.ts'
-import { visibleText } from '../fixtures/card-text.ts'
+import { visibleText } from '../card-text.ts'
 import { until } from '../fixtures/test-installation.ts'
 import { gate } from '../fixtures/test-redis.ts'
 import {

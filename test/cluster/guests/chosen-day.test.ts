@@ -3,8 +3,8 @@ import { planOrder } from '../../../src/orders/planning.ts'
 import { readOrder } from '../../../src/orders/read-order.ts'
 import { addOddBackups } from '../../../src/simulator/odd/backups.ts'
 import { assignArguments, tokenize } from '../../../src/syntax/parse.ts'
+import { visibleText } from '../../card-text.ts'
 import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 import { fieldOf } from './installation.ts'
 
 let harness: CommandHarness

@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { fail } from '../../../src/simulator/base/fault.ts'
 import type { InterceptedCall } from '../../../src/simulator/model/intercept.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
+import { visibleText } from '../../card-text.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 import { Channel, fieldOf, guestsOf } from './installation.ts'

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { waitForAddress } from '../../../src/cluster/guests/create/first-start.ts'
 import { fail } from '../../../src/simulator/base/fault.ts'
+import { visibleText } from '../../card-text.ts'
 import { addVm } from '../../commands/fixtures/example-cluster.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 import { fieldOf, guestsOf, sshKey, tasksOf } from './installation.ts'
 import { type RunningQuorum, startQuorum } from './running-quorum.ts'
 

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
+import { visibleText } from '../../card-text.ts'
 import { openHaHarness } from '../../commands/fixtures/ha-harness.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 
 test('ha add names no rule if the guest only has to leave a node in maintenance mode', async () => {
   const harness = await openHaHarness()

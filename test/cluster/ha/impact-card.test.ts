@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { forPeople } from '../../../src/core/message.ts'
 import { cutNetwork } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { visibleText } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { addBareVm, linesOf } from '../../features/health/healthy-cluster.ts'
 import { open } from '../../features/health/open-health.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 
 async function openWith(unmanagedVmids: number[]) {
   const { harness, sim } = await open()

@@ -5,10 +5,10 @@ import { predictQuorum } from '../../../src/cluster/ha/prediction/quorum-outcome
 import { StartBlockerCache } from '../../../src/cluster/ha/prediction/start-blocker-cache.ts'
 import { compareWithPrediction } from '../../../src/features/drills/downtime.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { visibleText } from '../../card-text.ts'
 import { waitForTask } from '../../commands/fixtures/example-cluster.ts'
 import { fieldOf, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 
 let harness: CommandHarness
 const signal = new AbortController().signal

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { type DrillContext, prepareDrill } from '../../../src/features/drills/job/prepare.ts'
+import { visibleText } from '../../card-text.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 
 let harness: CommandHarness
 const read = async (line: string): Promise<string> => visibleText(await harness.say(line, 'admin'))

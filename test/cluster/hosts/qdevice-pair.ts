@@ -6,8 +6,8 @@ import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { isQuorate, nodeByName, type SimNode } from '../../../src/simulator/model/model.ts'
 import { changeQdevice } from '../../../src/simulator/model/qdevice.ts'
 import { rewindCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
+import { visibleText } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 
 export let harness: CommandHarness
 let healthy: Buffer

@@ -1,7 +1,7 @@
 /** Cards say that a slow node is late, and not that it has failed. */
 import { expect, test } from 'vitest'
+import { visibleText } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 
 test.concurrent('a time-out of a member is worded as one', async ({ onTestFinished }) => {
   const first = await CommandHarness.open({ scenario: 'pair', speed: 0 })

@@ -2,8 +2,8 @@ import { expect, onTestFinished, test } from 'vitest'
 import { runStartingStep } from '../../../src/app/classroom/run-step.ts'
 import { call, createVm } from '../../../src/features/course/starting-steps.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { visibleText } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 
 const lines = ['status', 'why pve3', 'why lin1', 'node status pve3']
 

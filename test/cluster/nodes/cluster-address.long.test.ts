@@ -10,7 +10,7 @@ import { Secret } from '../../../src/core/secret.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import type { SimNode } from '../../../src/simulator/model/model.ts'
 import { formCluster } from '../../../src/simulator/system/hosts.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
+import { visibleText } from '../../card-text.ts'
 import { findFreePort } from '../../fixtures/free-port.ts'
 import {
   type LocalBot,

@@ -8,9 +8,9 @@ import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import type { Rings, SimNode } from '../../../src/simulator/model/model.ts'
 import { formCluster } from '../../../src/simulator/system/hosts.ts'
 import { pasteLine } from '../../../src/simulator/system/paste.ts'
+import { visibleText } from '../../card-text.ts'
 import { fieldOf, runJob, warningsOf } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 
 let harness: CommandHarness
 let root: RootAccess

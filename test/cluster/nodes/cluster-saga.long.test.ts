@@ -7,7 +7,7 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { isQuorate, type SimNode } from '../../../src/simulator/model/model.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
+import { visibleText } from '../../card-text.ts'
 import { program, TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 

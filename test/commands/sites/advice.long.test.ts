@@ -7,7 +7,7 @@ import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { restoreCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { formCluster } from '../../../src/simulator/system/hosts.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
+import { visibleText } from '../../card-text.ts'
 import { CommandHarness } from '../fixtures/harness.ts'
 
 async function openSite(options: SimOptions): Promise<CommandHarness> {

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { Unavailable, UserError } from '../../../src/core/errors.ts'
 import { Runs } from '../../../src/engine/jobs/runs.ts'
 import { OutcomeUnknown } from '../../../src/proxmox/errors/errors.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
+import { visibleText } from '../../card-text.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { newToyState, toyCommands } from '../../fixtures/toy-commands.ts'
 import { fastClock, toyInstallation } from '../../fixtures/toy-installation.ts'

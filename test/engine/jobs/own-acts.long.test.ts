@@ -1,9 +1,9 @@
 /** What the answers and the watcher say during and after Quorum's own acts. Win11 is under HA, and db is not. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { visibleText } from '../../card-text.ts'
 import { Channel, fieldOf, tasksOf } from '../../cluster/guests/installation.ts'
 import { DrillWorld } from '../../features/drills/world.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 import { until } from '../../until.ts'
 
 let world: DrillWorld

@@ -5,7 +5,7 @@ import * as backup from '../../../src/app/cli/backup.ts'
 import * as restore from '../../../src/app/cli/restore.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
+import { visibleText } from '../../card-text.ts'
 import { type LocalBot, shortTakeoverMs, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { visibleText } from '../../fixtures/card-text.ts'
+import { visibleText } from '../../card-text.ts'
 import { ownAddresses, shortTakeoverMs, until } from '../../fixtures/test-installation.ts'
 import { DrillWorld, errorBeyondUncertainty, secondsOf } from './world.ts'
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
+import { visibleText } from '../../card-text.ts'
 import { RedfishStandIn } from './redfish-stand-in.ts'
 import { DrillWorld, hasAction } from './world.ts'
 

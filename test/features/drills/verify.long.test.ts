@@ -5,7 +5,7 @@ import { PveFault } from '../../../src/simulator/base/fault.ts'
 import { cutNetwork, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { haltVm } from '../../../src/simulator/faults/guest-faults.ts'
 import { nodeByName } from '../../../src/simulator/model/model.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
+import { visibleText } from '../../card-text.ts'
 import { Caller } from '../../simulator/calls.ts'
 import { openSimulator } from '../power/shutdown/site.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { visibleText } from '../../fixtures/card-text.ts'
+import { visibleText } from '../../card-text.ts'
 import { open } from './open-health.ts'
 
 test('on a pair, a failover that does not fit is posted once, and can be hidden', async () => {

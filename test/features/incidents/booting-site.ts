@@ -1,7 +1,7 @@
 import { expect } from 'vitest'
 import { createRandom } from '../../../src/simulator/base/random.ts'
+import { visibleText } from '../../card-text.ts'
 import { drawBootGaps } from '../../fixtures/boot-gaps.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 import { OutageLab } from './outage-lab.ts'
 
 /** On one node: web1 under HA, which prefers that node, lin1 and lin2 with `onboot`, and off1, which is stopped. */

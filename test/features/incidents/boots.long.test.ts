@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { bootLimitMs } from '../../../src/core/evidence/node-boot.ts'
+import { visibleText } from '../../card-text.ts'
 import { drawBootGaps } from '../../fixtures/boot-gaps.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 import { isWholeRun } from '../../sample.ts'
 import { cutAndAcknowledge, expectPowerCutToPageOnce, listAlerts, openSite } from './booting-site.ts'
 

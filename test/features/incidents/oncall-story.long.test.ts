@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { cutNetwork, healNetwork } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { en } from '../../../src/text/en.ts'
 import { es } from '../../../src/text/es.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
+import { visibleText } from '../../card-text.ts'
 import { TestInstallation, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 
 type Bot = Awaited<ReturnType<TestInstallation['botProcess']>>

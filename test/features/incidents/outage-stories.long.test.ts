@@ -7,7 +7,7 @@ import { hasFailedOnBusyGuest } from '../../../src/features/watch/busy-guests.ts
 import { newState } from '../../../src/features/watch/state.ts'
 import type { Task } from '../../../src/proxmox/port.ts'
 import { TaskLogReply, TasksReply } from '../../../src/proxmox/replies/task.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
+import { visibleText } from '../../card-text.ts'
 import { type LabGuest, OutageLab } from './outage-lab.ts'
 
 const guests: LabGuest[] = [

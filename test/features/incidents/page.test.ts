@@ -6,8 +6,8 @@ import type { Incident } from '../../../src/features/incidents/incidents.ts'
 import { pagesDue } from '../../../src/features/incidents/oncall/paging.ts'
 import { readIncidentSubject } from '../../../src/features/incidents/oncall/push/incident-subject.ts'
 import { mayAcknowledgeByReceipt } from '../../../src/features/incidents/oncall/push/receipt-rights.ts'
+import { visibleText } from '../../card-text.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 
 let harness: CommandHarness
 

@@ -2,8 +2,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { runStartingStep } from '../../../src/app/classroom/run-step.ts'
 import type { ApiCall, StartingStep } from '../../../src/features/course/classroom/starting-state.ts'
 import { call, createVm, startVm } from '../../../src/features/course/starting-steps.ts'
+import { visibleText } from '../../card-text.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 
 const connected = 'virtio,bridge=vmbr0'
 const disconnected = `${connected},link_down=1`

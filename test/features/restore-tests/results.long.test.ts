@@ -5,9 +5,9 @@ import { sortByLongestUntested } from '../../../src/features/restore-tests/histo
 import type { Guest } from '../../../src/proxmox/port.ts'
 import { PveFault } from '../../../src/simulator/base/fault.ts'
 import { powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { visibleText } from '../../card-text.ts'
 import { fieldOf, runJob } from '../../commands/fixtures/ha-harness.ts'
 import type { CommandHarness } from '../../commands/fixtures/harness.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
 import { open } from './backed-up-site.ts'
 
 describe('a restore test', () => {

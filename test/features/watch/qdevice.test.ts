@@ -4,7 +4,7 @@ import { predictQuorum } from '../../../src/cluster/ha/prediction/quorum-outcome
 import { readVoters } from '../../../src/cluster/hosts/voters.ts'
 import { isQuorate } from '../../../src/simulator/model/model.ts'
 import { changeQdevice } from '../../../src/simulator/model/qdevice.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
+import { visibleText } from '../../card-text.ts'
 import { OutageLab } from '../incidents/outage-lab.ts'
 
 async function startWithQdevice(nodeCount: number): Promise<OutageLab> {

@@ -8,7 +8,7 @@ import { openSignalStore } from '../../../src/features/watch/signals/signal-stor
 import { hangGuest, stopGuestAgent } from '../../../src/simulator/faults/guest-faults.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { makeAuthority } from '../../../src/simulator/system/pki.ts'
-import { visibleText } from '../../fixtures/card-text.ts'
+import { visibleText } from '../../card-text.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { inWholeRun } from '../../sample.ts'
 import { until } from '../../until.ts'

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { Unavailable } from '../../../../src/core/errors.ts'
 import { forPeople, type Message } from '../../../../src/core/message.ts'
 import { postBrief } from '../../../../src/features/health/brief.ts'
-import { visibleText } from '../../../fixtures/card-text.ts'
+import { visibleText } from '../../../card-text.ts'
 import { until } from '../../../until.ts'
 import { beginCountdown, harness, onBattery, onMains, useSiteOnBattery } from './site-on-battery.ts'
 
