@@ -87,7 +87,7 @@ interface BotOptions {
 }
 
 /** Indexing the phrases blocks the process for 0.3 s. An exact command needs no index, so those that are waiting go first. */
-const warmUpAfterMs = 1000
+const warmUpAfterMs = 3000
 
 export async function startBot(options: BotOptions): Promise<Running> {
   const { config, environment, key, classKeys, tempo = 1, lab = false } = options
