@@ -1,19 +1,12 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { Example } from '../../src/core/command.ts'
-import { prepareExamples } from './fixtures/example-cluster.ts'
-import { CommandHarness, catalogue } from './fixtures/harness.ts'
-import { freezeCluster } from './fixtures/read-each-once.ts'
+import { openExampleHarness } from './fixtures/example-harness.ts'
+import { type CommandHarness, catalogue } from './fixtures/harness.ts'
 
 let harness: CommandHarness
 
 beforeAll(async () => {
-  harness = await CommandHarness.open({ grant: 'setup-with-screens' })
-  harness.grants.push({ role: 'admin', who: ['web:second-admin'] })
-  await prepareExamples(harness.sim.cluster, harness.proxmox)
-  harness.incidents.begin('i-4f2a9c', { kind: 'node.lost', node: 'pve3' })
-  harness.incidents.begin('i-77b1e0', { kind: 'storage.lost', storage: 'nas', node: 'pve1' })
-  harness.incidents.begin('i-0ver00', { kind: 'guest.restarted', guest: 'vm:101', node: 'pve1' })
-  await freezeCluster(harness)
+  harness = await openExampleHarness()
 })
 
 beforeEach(() => harness.forgetLanguages())
@@ -44,27 +37,14 @@ describe.each(own)('$path', ({ command }) => {
     const { input, ...promised } = example
     expect(await outcome(example, 'en')).toEqual(promised)
     expect(harness.reported).toEqual([])
-    if (promised.asks) return
-    harness.forgetLanguages()
-    const card = await harness.say(input, 'admin', 'es')
-    expect(JSON.stringify(card), 'a place that was not filled').not.toMatch(/(?<!\/)\{[a-z]\w*\}/i)
   })
+})
 
-  const planned = command.examples.filter(({ plans }) => plans)
-  if (planned.length > 0) {
-    test.each(planned.map(({ input }) => input))(
-      '%s --explain: by hand in both ways, and nothing is done',
-      async (say) => {
-        const before = harness.enqueued.length
-        const card = await harness.say(`${say} --explain`, 'admin')
-        expect(card.state).toBe('info')
-        const names = card.fields?.map(({ name }) => name)
-        expect(names).toEqual(expect.arrayContaining(['By hand, in a shell', 'By hand, in the web interface']))
-        expect(JSON.stringify(card), 'a place that was not filled').not.toMatch(/(?<!\/)\{[a-z]\w*\}/i)
-        expect(harness.enqueued.length).toBe(before)
-      },
-    )
-  }
+// test/orders/example-texts.long.test.ts explains every example, and types each in Spanish.
+test.each(['vm start db1', 'vm delete db1'])('%s --explain orders nothing', async (line) => {
+  const before = harness.enqueued.length
+  expect((await harness.say(`${line} --explain`, 'admin')).state).toBe('info')
+  expect(harness.enqueued.length).toBe(before)
 })
 
 test.each(['start', 'nonsense', 'constructor'])(

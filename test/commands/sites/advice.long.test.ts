@@ -1,21 +1,12 @@
-/** What the owners of a lone host, and of two nodes with replicated ZFS, are told. */
-
+/** Further advice for a lone host and for two nodes. advice.test.ts has the cases about quorum and data. */
 import { expect, onTestFinished, test } from 'vitest'
 import { forPeople, type Message } from '../../../src/core/message.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { restoreCluster, saveCluster } from '../../../src/simulator/saved-cluster.ts'
-import type { SimOptions } from '../../../src/simulator/sim.ts'
 import { formCluster } from '../../../src/simulator/system/hosts.ts'
 import { visibleText } from '../../card-text.ts'
-import { CommandHarness } from '../fixtures/harness.ts'
-
-async function openSite(options: SimOptions): Promise<CommandHarness> {
-  const harness = await CommandHarness.open({ speed: 0, ...options })
-  onTestFinished(() => harness.close())
-  await harness.sim.cluster.clock.advance(60)
-  return harness
-}
+import { openSite } from './small-site.ts'
 
 test.for(['single', 'pair'] as const)(
   '%s is healthy, and keeps its hosts when it is reset or saved',
@@ -84,23 +75,6 @@ test('two nodes with ZFS are led to HA by replication', async () => {
   expect((await harness.say('drill run pve1', 'admin')).error?.says).toContain(
     'web (vm:100) cannot start on another node. First add a replication job in Proxmox.',
   )
-})
-
-test('a join says that the QDevice must go first', async () => {
-  const harness = await openSite({ scenario: 'pair' })
-  harness.hosts.push({ name: 'pve3', endpoint: 'https://pve3.lab.test:8006' })
-  expect(visibleText(await harness.say('cluster join pve3', 'admin'))).toContain('pvecm qdevice remove')
-})
-
-test('without shared storage, a rescue is offered only for a guest with a replica', async () => {
-  const harness = await openSite({ scenario: 'pair' })
-  const { cluster } = harness.sim
-  cutPower(cluster, cluster.nodes[1]!)
-  await cluster.clock.advance(300)
-  expect(await harness.say('node recover pve2', 'admin')).toMatchObject({ state: 'warning', actions: [] })
-
-  cluster.nodes[0]!.config.replication!.set('103-0', { guest: 103, target: 'pve1' })
-  expect((await harness.say('node recover pve2', 'admin')).actions).toMatchObject([{ line: 'node rescue pve2' }])
 })
 
 test('the last node of two is offered no drill, and a guest without a backup no restore test', async () => {

@@ -1,0 +1,11 @@
+/** A lone host or a pair of nodes for one test. */
+import { onTestFinished } from 'vitest'
+import type { SimOptions } from '../../../src/simulator/sim.ts'
+import { CommandHarness } from '../fixtures/harness.ts'
+
+export async function openSite(options: SimOptions): Promise<CommandHarness> {
+  const harness = await CommandHarness.open({ speed: 0, ...options })
+  onTestFinished(() => harness.close())
+  await harness.sim.cluster.clock.advance(60)
+  return harness
+}
