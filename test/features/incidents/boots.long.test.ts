@@ -7,7 +7,10 @@ import { cutAndAcknowledge, expectPowerCutToPageOnce, listAlerts, openSite } fro
 
 const seeds = Array.from({ length: isWholeRun ? 12 : 3 }, (_, index) => index + 3)
 
-test.each([2, ...seeds])('a power cut pages once, and the guests end as they began (seed %i)', expectPowerCutToPageOnce)
+test.each([0, 2, ...seeds])(
+  'a power cut pages once, and the guests end as they began (seed %i)',
+  expectPowerCutToPageOnce,
+)
 
 test.each(seeds.slice(0, 5))('a power cut of all nodes pages once (seed %i)', async (seed) => {
   const lab = await openSite('pve3')

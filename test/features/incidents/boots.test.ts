@@ -1,11 +1,9 @@
 import { expect, test } from 'vitest'
 import { waitForBoot } from '../../../src/cluster/nodes/boot.ts'
-import { expectPowerCutToPageOnce, openSite } from './booting-site.ts'
+import { openSite } from './booting-site.ts'
 import type { OutageLab } from './outage-lab.ts'
 
 const never = Number.POSITIVE_INFINITY
-
-test('a power cut pages once, and the guests end as they began', () => expectPowerCutToPageOnce(0))
 
 /** Reboots pve3 by its power, and waits as a job does. */
 async function rebootAndWait(lab: OutageLab) {
