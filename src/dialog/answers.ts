@@ -44,6 +44,7 @@ export async function putAnswer(answer: Answer, attempt: Attempt, { outbox }: Di
   await outbox.put(card)
 }
 
+/** The last argument amends the card: `says` replaces the error's sentence, and `remark` becomes the card's text. */
 export async function answerError(
   thrown: unknown,
   attempt: Attempt,
@@ -61,6 +62,7 @@ export async function answerError(
 
   const strings = services.strings[locale.language]
   const errors = path === undefined ? undefined : services.catalogue.commandAt(path).text[locale.language].errors
+  // These texts override the general ones: the command's own, and those for a cluster that was shut down on purpose.
   const own = { ...errors, ...(await services.explainOutage(error, locale)) }
   const buttonLabel = line === action ? (strings.actions as Record<string, string>)[action] : undefined
   const title = buttonLabel ?? redact(shortTitle(line))
@@ -70,6 +72,7 @@ export async function answerError(
   if (remark) message.text = remark
 
   const hinted = await withHintButtons(message, { conversation: attempt, read, strings, own }, services)
+  // Somebody who lacks a role gets a button to ask for it.
   const answer: Answer = await withAskButton(hinted, error, attempt, services)
   if (buttons.length > 0) answer.message.actions = [...buttons, ...(answer.message.actions ?? [])].sort(formsLast)
   // A person's own mistake is shown to them alone. An outage or a bug concerns the whole channel.
@@ -78,6 +81,7 @@ export async function answerError(
   const typed: TypedLine = { event: attempt.card, identity, target, text: line, locales: [] }
   if (thread !== undefined) typed.thread = thread
   Object.assign(answer, await services.nextSteps.addToRefusal(answer, { typed, locale, error }, services))
+  // A lead, such as a power cut, does not come from Proxmox, so it is shown even when the cluster does not answer.
   if (read?.entry.command.lead) {
     const leading = withLeadsOnError(answer, { typed, locale, error }, services)
     Object.assign(answer, await bestEffort(leading, 'the error must be answered, and is not green'))

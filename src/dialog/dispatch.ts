@@ -76,6 +76,7 @@ async function handleLine(typed: TypedLine, services: DispatchServices): Promise
     if (meaning.kind === 'answer') return await handleTypedAnswer(typed, meaning, attempt, services)
 
     attempt.line = meaning.line
+    // Under an alert, `why?` gets the alert's guest. The order is remembered so that a later "stop it" can refer to it.
     order = await withImpliedGuest(await readOrder({ ...typed, text: meaning.line }, locale, services), typed, services)
     await rememberOrder(typed, order, services)
     // A group alone is a noun without its verb, such as `vm`.
@@ -150,6 +151,7 @@ async function handleRefusal(
 
   // A change for tonight is checked against the cluster as it is now, which the person may not expect.
   const remark = order && explainPresentRefusal(order, refusal.code)
+  // An unknown command, name or argument may be free text, such as `why is web down`. Any other refusal is final.
   if (mayBeSentence(refusal)) await handleSentence(typed, refusal, attempt, services)
   else await answerError(refusal, attempt, services, remark === undefined ? {} : { remark })
 }
@@ -204,6 +206,7 @@ async function resumeQueuedOrder(card: string, services: DispatchServices): Prom
     // The order is removed last, so that a crash repeats the refusal. It is read again, since resuming may have changed it.
     await services.pendingOrders.remove((await services.pendingOrders.find(card)) ?? pending)
   }
+  // An edit notifies nobody, so after a long wait a question or a refusal also mentions the requester.
   await notifyAfterWait(pending.order, services)
 }
 

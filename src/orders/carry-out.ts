@@ -25,6 +25,7 @@ export async function carryOutPlan(
 
   const { card, requester: who, target, cluster, path, line } = order
   await services.once({ card, who, target, cluster: cluster || undefined, path, line }, async () => {
+    // Only a student's lab sets `observeChange`, to record the change for the course.
     await services.observeChange?.(order, plan)
     const message = { ...(await services.nextSteps.addToResult(await plan.act(order.card), order, services)) }
     if (agreement) message.fields = [...(message.fields ?? []), agreementField(agreement, order, services)]
@@ -35,7 +36,7 @@ export async function carryOutPlan(
       return
     }
 
-    // The channel has seen the question, so it is told the outcome.
+    // The channel has seen the question, so it gets the outcome. A picture, such as a VM's screen, is for the requester alone.
     const { image, actions: _actions, ...outcome } = message
     await showChange(order, outcome, CardStage.decided, services)
     if (image) await showOnCard({ ...addressed, card: `${card}-private` }, message, CardStage.decided, services)
@@ -60,7 +61,7 @@ async function prepareJob(
   services: DispatchServices,
   agreement?: Agreement,
 ): Promise<OrderedJob> {
-  // Proxmox dates its tasks by the node's clock, so the time of the order is converted to that clock.
+  // After a crash, the job searches for its own task from `since` on: the time of the order, on the clock of the node.
   const waitedSeconds = Math.max(0, services.now() - order.askedAt) / 1000
   const [nodeNowSeconds, guests] = await Promise.all([
     readPlanClock(order, plan, services),
@@ -76,6 +77,7 @@ async function prepareJob(
     worker: services.catalogue.workerName(plan.job.worker),
     payload: plan.job.payload,
     plan: planHash(order, plan, services),
+    // Either of the first two makes "Retry" refuse. `usesHa` keeps the job from running beside a change of HA.
     isConfirmed: agreement !== undefined,
     isCumulative: plan.isCumulative,
     usesHa: plan.usesHa,
@@ -87,13 +89,15 @@ async function prepareJob(
     since: nodeNowSeconds - waitedSeconds,
     seen: { ...guests, atSeconds: nodeNowSeconds },
   }
+  // The job is planned again before it runs, and may then choose another node, unless this one is settled here.
   const isNodeAgreed = agreement !== undefined || order.dueAtMs !== undefined
   if (plan.placement) job.placement = isNodeAgreed ? settlePlacement(plan.placement) : plan.placement
   if (plan.role !== undefined) job.role = plan.role
   if (agreement?.approvedIn !== undefined) job.approvedIn = agreement.approvedIn
   if (order.dueAtMs === undefined) return job
 
-  // Nothing that happens before its time is the job's own work, and its title must not say that it runs.
+  // A scheduled job must adopt no task from before its time, and its title must not say that it runs.
+  // When it is due, `essentials` tells whether its new plan is still the one that was ordered.
   const since = nodeNowSeconds + (order.dueAtMs - services.now()) / 1000
   return { ...job, title: plan.title, askedAt: order.dueAtMs, since, essentials: hashEssentials(plan, services) }
 }
@@ -101,6 +105,7 @@ async function prepareJob(
 /** Chats shorten the next step of an error, and a line that is cut off must not be pasted. */
 const maxShellCharacters = 400
 
+/** If the job cannot log in as root, its error card shows these lines, for the person to run by hand. */
 export function listRootShellLines({ job, explain: { shell } }: RunPlan): string[] | undefined {
   const mayLogInAsRoot = isForRoot(job) || hasRootOnlyCall(job.worker)
   return mayLogInAsRoot && shell.join('\n').length <= maxShellCharacters ? shell : undefined

@@ -76,6 +76,7 @@ export function planOrWait(
       return 'waits'
     }
 
+    // Where roles are limited to pools, this refuses guests outside the requester's pools, and pins names to VMIDs.
     const located = await locateOrder(order, shared)
     return withProgress(located, services, () => planForReaders(located, shared))
   })
@@ -108,12 +109,13 @@ function chooseStage({ state }: Message, before: PendingOrder | undefined): numb
 
 async function askOrCarryOut(planned: Planned<ChangePlan>, services: DispatchServices, before?: PendingOrder) {
   const { order, plan } = planned
-  // While the order waited, its guest may have been deleted and the VMID given to another.
+  // The order is refused if its guest was deleted while it waited, and the VMID given to another.
   if (before && order.seen) await requireSameGuests(services.clusters.get(order.cluster), order.seen)
 
   const details: Partial<AuditEntry> = {}
   if (before?.kind === 'form') details.action = 'form.submit'
   await auditOrder('asked', order, services, { changePlan: plan, ...details })
+  // Colleagues cannot see a direct message, so a change that is asked for there about an incident shows in its thread.
   if (services.catalogue.commandAt(order.path).risk !== 'reads') await services.alerts?.traceChange(order)
 
   const confirmation = judgeConfirmation(planned, services)
@@ -128,7 +130,7 @@ async function askOrCarryOut(planned: Planned<ChangePlan>, services: DispatchSer
     await askToConfirm(await withSeenGuests(order, plan, services), plan, services, { after: before, isChanged })
   }
 
-  // If no approver can see the request, it would wait until it expires.
+  // If an approval is needed and no channel would show the request, a refusal replaces the question, or it would expire unseen.
   if (isInDirectMessage(order)) await refuseUnseenApproval(order.card, services)
 }
 
@@ -164,8 +166,10 @@ async function withSeenGuests(order: Order, plan: ChangePlan, services: Dispatch
 export async function resumeOrder(pending: PendingOrder, services: DispatchServices): Promise<void> {
   const { order } = pending
   const { pendingOrders } = services
+  // If the earlier work has failed or taken too long, `judgeWaitEnd` drops the order and says so on its card.
   if ((await judgeWaitEnd(pending, services)) === 'dropped') return
 
+  // The requester may have lost their role during the wait.
   await requireRequesterRole(order, services, roleToRequest(services.catalogue.commandAt(order.path)))
   const planned = await planOrWait(order, services, pending)
   if (planned === 'waits') return

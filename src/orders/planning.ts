@@ -65,10 +65,12 @@ export function planOrder(order: Order, allServices: DispatchServices): Promise<
       return client ? planOnCluster(call, client) : { plan: await callCommand(call), hiddenLists: [] }
     })
 
+    // Only a student's lab sets `amendPlan`, to say what a change costs in the exam.
     if (plan.kind !== 'answer' && services.amendPlan) plan = services.amendPlan(plan, order, command)
     if (plan.kind === 'run') plan = warnOfOwnGuest(plan, order, services)
     plan = noteHiddenLists(plan, hiddenLists, { command, cluster, language })
 
+    // Both throw: if this plan needs a higher role than the requester's, and if `at:` schedules what is no unattended job.
     if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
     await refuseUnlessItCanWait(order, plan, services)
     if (plan.kind !== 'answer') return { ...plan, fields: nameClusterInFields(plan.fields, order, services) }
@@ -122,6 +124,7 @@ async function callCommand(call: PlanCall, proxmox?: ProxmoxPort): Promise<Plan>
   const { path, cluster, language } = order
   // Lists show the requester's pools only. Other commands see all guests, to notice whom they would affect.
   const visibleCluster = proxmox && command.pools === 'shown' ? limitToPools(proxmox, rights.pools) : proxmox
+  // With several clusters, this hides the hosts, power devices and probes of the others from the plan.
   const clusterServices = cluster === noCluster ? undefined : services.entriesOf?.(cluster)
 
   return command.plan({

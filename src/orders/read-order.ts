@@ -93,7 +93,7 @@ export interface ReadLine {
   rest: readonly Token[]
   /** The language that the line is written in, if its words belong to only one. */
   language?: Language | undefined
-  /** The line is only the name of a group. */
+  /** The line is only the name of a group, so dispatch.ts hands it to the resolver instead of executing it. */
   isGroupAlone?: true
 }
 

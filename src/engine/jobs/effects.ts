@@ -8,7 +8,7 @@
  *
  * If the search finds nothing for as long as Proxmox could still be working on the request, the intent's state decides.
  * After `sent` (a crash) or `failed` (an error), the request is sent again. After `unanswered` (its answer was lost),
- * it is never sent again, and the outcome is reported as unknown.
+ * it is never sent again: the job's remaining attempts only search, and then it fails with `outcome-unknown`.
  *
  * For example, a process dies right after it has requested the start of VM 100. The next one finds the intent, finds a
  * `qmstart` task of Quorum's token for VMID 100, and returns its UPID.
@@ -51,7 +51,7 @@ interface Change<T> extends Request<T> {
 
 type Delivery<T> = { kind: 'answered'; answer: T } | { kind: 'answer-lost'; cause: unknown }
 
-/** Thrown instead of sending anything for a job that has ended before. */
+/** Thrown instead of sending anything for a job that has ended before. job-runner.ts then ends it the same way again. */
 export class AlreadyEnded extends Error {
   override readonly name = 'AlreadyEnded'
   /** How it ended: `ok`, `cancelled` or the code of an error. */
@@ -197,6 +197,7 @@ export class Effects {
       const answer = await this.#sendAsOwner(change, { confirmLease, onWrite: () => writeCount++ })
       return { kind: 'answered', answer }
     } catch (error) {
+      // Without this flag, the card of the failed job would leave the step out of what may have changed.
       intent.mayBePartlyDone ||= hasUnrefusedWrite(writeCount, error) || (await mayHaveAppliedDespite(error))
       const isAnswerLost = ports.isOutcomeUnknown(error)
       await store(isAnswerLost ? 'unanswered' : 'failed')
@@ -249,6 +250,7 @@ export class Effects {
     }
 
     try {
+      // From here on, a cancel lets the worker read back its result, unless the worker is `interruptible`.
       cancellation.noteSent(auditEntry.effect.step)
       return await withSendCheck(beforeWrite, send)
     } catch (error) {

@@ -47,7 +47,7 @@ export interface JobRunnerOptions extends Planning {
   catalogue: Catalogue
   jobs: JobService
   locks: Locks
-  /** Without it, only locks keep jobs apart. */
+  /** Lets a job wait for an earlier one on the same node or guest, even if they share no lock. */
   work?: OwnWork
   /** @throws UserError `unknown-cluster` */
   proxmox(cluster: string): ProxmoxWriterPort
@@ -85,6 +85,7 @@ export class JobRunner {
       onError: (error) => options.log.error({ error: error.message }, 'job runner'),
     })
 
+    // A Redis that restarts may lose a job's result and still store the job as completed. Such a job is queued again.
     repeatAfterReconnect(this.bull, options.redis)
     this.#running = new RunningJobs(this.bull, options)
   }
@@ -167,6 +168,7 @@ export class JobRunner {
     // A scheduled job that was woken before its time goes on waiting, unless it was woken to be cancelled.
     const isEarly = isBeforeDue(record, ports.now()) && (await ports.runs.read(id, 'cancel')) === undefined
     if (isEarly) return { kind: 'not-yet', delayMs: readyAtOf(record) - ports.now() }
+    // A job that is due moves from the list of scheduled jobs to the ordinary one.
     await ports.runs.unschedule(record, ports.now())
 
     const worker = catalogue.worker(record.worker)
@@ -231,18 +233,21 @@ export class JobRunner {
     return { type: 'lock-held', ...blocker }
   }
 
-  /** Runs the worker's code. Any error becomes an event, except LostJob. */
+  /** Any error but `LostJob` becomes an event. Only `Unavailable` is retried; a refusal or a bug fails the job at once. */
   async #runWorker(run: Run, attempt: number): Promise<JobEvent> {
     const { record } = run
     try {
+      // This throws if the job was cancelled, is too old or keeps crashing, or if its requester has lost their role.
       await checkStart(run, { ...this.#options.ports, whyNotAllowed: this.#options.whyNotAllowed })
       requireReadablePayload(run)
 
+      // The cluster may have changed during the wait. The job ends here if its plan is replaced or nothing is left to do.
       const planned = await planAgain(run, this.#options)
       if (planned.type !== 'may-run') return planned
 
       await run.effects.audit('started')
       await announceDueStart(record, this.#options.ports.outbox)
+      // A forced stop that runs beside a shutdown first stops that task, which holds Proxmox's own lock of the guest.
       await stopOverruledTasks(run, this.#options)
       const outcome = await run.work(attempt)
       // If this process was frozen meanwhile, its result is stale, and must not overwrite that of the new owner.
@@ -293,7 +298,7 @@ function requireReadablePayload({ record, scope }: Run): void {
   if (record.askedAt === undefined || !isReadable) throw new UserError('decide-again', { line: record.line })
 }
 
-/** A job that waits longer than this would lose its locks. */
+/** Locks expire after 30 s, and nobody extends them while a job waits for its retry. */
 const maxBackoffMs = 20_000
 
 /** 2, 4, 8, 16 s, or what the service has asked for. */

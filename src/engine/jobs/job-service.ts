@@ -45,7 +45,7 @@ interface Options {
   runs: Runs
   locks: Locks
   outbox: Outbox
-  /** Jobs that have ended on this host. One that is cancelled in the queue ends here, without a worker. */
+  /** This host's file of ended jobs. It keeps a cancelled job from running if somebody puts it back into Redis. */
   ended?: EndedJobs
   audit: WriteAudit
   catalogue: Catalogue
@@ -67,6 +67,7 @@ export class JobService implements Jobs {
     this.#track = options.runs.monitor.register('queue-entry', (id) => this.#readQueueEntry(id))
     this.queue = openQueue(jobsQueue, options, {
       attempts: maxJobAttempts,
+      // A type that BullMQ does not know makes it ask the `backoffStrategy` of job-runner.ts.
       backoff: { type: 'unavailable' },
       removeOnComplete: queueRetention,
       removeOnFail: queueRetention,
@@ -96,6 +97,7 @@ export class JobService implements Jobs {
     } else {
       // Joining the lines first keeps `vm stop` ahead of a later `vm start`, whichever a worker process takes first.
       for (const lock of this.lockNames(record)) await locks.joinLine(lock, id, lockRankOf(record))
+      // A job of the UPS rule is urgent and goes to the front, because battery time is short.
       await this.queue.add(worker, {}, { jobId: id, lifo: isUrgent(record) })
     }
     this.#track(id, { revision: 0 })
@@ -301,6 +303,7 @@ export class JobService implements Jobs {
     if (!record) return undefined
 
     const { state } = await runs.view(record.id)
+    // Callers refuse with `not-ended`. A job that ended with a warning is not retried either.
     if (state !== 'failed' && state !== 'cancelled') return undefined
     // A retry of a cancelled scheduled job is ambiguous: the person may mean now, or its original time.
     const wasCalledOff = record.dueAtMs !== undefined && state === 'cancelled'

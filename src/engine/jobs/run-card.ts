@@ -25,7 +25,7 @@ const lastCallWins = Number.MAX_SAFE_INTEGER
 export class RunCard {
   /** The part that runs now, counted from 1, while parts run one after the other. */
   part: { n: number; of: number; strings: WorkerStrings } | undefined
-  /** The texts of the parts that have begun, by their numbers. */
+  /** The texts of the parts that have begun, so that the leftovers can name the steps of an earlier part. */
   readonly stringsByPart = new Map<number, WorkerStrings>()
   readonly #record: JobRecord
   readonly #strings: WorkerStrings
@@ -111,7 +111,7 @@ export class RunCard {
     this.#scheduleUpdate()
   }
 
-  /** Changes only fields that the run has added before. */
+  /** The result of a finished part refreshes the fields that it has shown while it ran, and adds no others. */
   updateFields(fields: Field[]): void {
     this.addFields(fields.filter(({ name }) => this.#addedFields.has(name)))
   }
@@ -141,6 +141,7 @@ export class RunCard {
     }
     if (message.state === 'waiting' && !isReminder) line.mentions = [requester]
 
+    // Slack and Discord get no reply that is only for programs, and there replies with one `topic` share a message.
     const routed = routeReply(line)
     if (routed) await this.#ports.outbox.put(routed)
   }

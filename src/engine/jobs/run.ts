@@ -94,6 +94,7 @@ export class Run {
 
     const outcome = await this.scope.worker.run(context).catch((error: unknown) => {
       throwIfInterrupted()
+      // This rethrows, unless a change was sent and only the final check keeps failing to read. That ends as a warning.
       return recoverFromFailedRead(error, { attempt, step: this.#currentStep }, this.scope)
     })
     throwIfInterrupted()
@@ -147,7 +148,7 @@ export class Run {
     await this.scope.ports.expectations.end(this.record.cluster, this.record.id, how)
   }
 
-  /** After a failure or a cancel, lets the worker remove what it has made for temporary use. */
+  /** After a failure or a cancel, lets the worker remove what it has made for temporary use. If that fails, the job still ends. */
   async cleanUp(failure?: MessageError): Promise<void> {
     const { worker, ports, record } = this.scope
     if (!worker.cleanUp) return
@@ -208,6 +209,7 @@ export class Run {
       payload: request.payload,
       job: this.describeJob(attempt),
       proxmox: proxmox(),
+      // Any use of these two throws, unless the worker declares that it needs them.
       root: grantRoot(request, { ...this.scope, ports: clusterPorts }),
       access: grantAccess(request, this.scope),
       runStep: (step, work, iteration) =>
@@ -224,11 +226,12 @@ export class Run {
       expectChanges: (changes, limit) => this.#expectChanges(changes, limit),
       endExpectation: (how) => this.endExpectation(how),
       readStopRequest: () => this.#readStopRequest(),
-      // A retry runs under another id and may use what the failed run has claimed.
+      // A name such as `vmid:105` is reserved under the first job's id, so that a person's retry may use it too.
       claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
       inStorageTurn: (turn, work) => inStorageTurn(this.scope, turn, work),
       pollUntil: (read, { intervalMs, timeoutMs, outlastsCancel }) => {
         const times = { intervalMs: intervalMs / (ports.tempo ?? 1), timeoutMs }
+        // A cancelled job gives up after two minutes of failed reads, so that a dead node does not keep its locks held.
         const limitedRead = this.cancellation.limitSilence(read, ports.steadyNow)
         return waitFor(limitedRead, times, { signal: outlastsCancel ? this.signal : signal, now: ports.steadyNow })
       },
@@ -287,7 +290,7 @@ export class Run {
     return this.#runStep(name, () => this.#retries.sendCall(step, apply), iteration)
   }
 
-  /** Proxmox reuses VMIDs. If guest 100 was deleted and created anew since the plan, the change must not hit the new one. */
+  /** Proxmox reuses VMIDs. If guest 100 was deleted and created anew since the plan, `send` throws instead of changing it. */
   #withGuestCheck<E extends TaskEffect | ChangeEffect>(effect: E): E {
     const isPlanFresh = !this.scope.hasBegun && performance.now() - this.#openedAtMs < planFreshMs
     if (isPlanFresh) return effect

@@ -9,6 +9,7 @@ import { keepLock } from './acquire-locks.ts'
 import type { JobRunnerOptions } from './job-runner.ts'
 import type { Run } from './run.ts'
 
+/** A lock expires after 30 s, so it survives one failed extension. */
 const extendLocksIntervalMs = 10_000
 
 export class RunningJobs {
@@ -18,6 +19,7 @@ export class RunningJobs {
 
   constructor(bull: Worker, options: JobRunnerOptions) {
     this.#options = options
+    // This is BullMQ's lease on the job, not a lock on a guest. Without it, another process may be running the job.
     bull.on('lockRenewalFailed', (ids) => {
       for (const id of ids) this.#runs.get(id)?.abort(new LostJob(`job ${id}`))
     })
@@ -56,6 +58,7 @@ export class RunningJobs {
 
   async #extendLock(lock: string, run: Run): Promise<void> {
     const isExtended = await keepLock(lock, run.record, { ...this.#options, runs: this.#options.ports.runs })
+    // Two kinds of job go on without locks: a cancelled one follows what it has sent, and a drill restores its node.
     if (isExtended || run.cancellation.isRequested || (await run.mustRestore())) return
 
     // The process was frozen, or Redis was away. Another job may have the lock by now.

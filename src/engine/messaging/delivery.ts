@@ -30,7 +30,7 @@ export interface ChatSender {
   edit(card: StoredCard, posted: string, threadRoot: string | undefined): Promise<void> | Promise<string>
   /** Shows the files of a posted card, on platforms where they do not travel with its text. */
   attach?(card: StoredCard, posted: string, isRetry: boolean): Promise<void>
-  /** Called when the platform has refused for good to post a card. */
+  /** Called when the platform has refused a post for good. The bot reports that elsewhere, or an alert could go unseen. */
   onRefused?(card: StoredCard, reason: string): Promise<void>
 }
 
@@ -41,7 +41,7 @@ export interface DeliveryOptions {
   outbox: BullOutbox
   loops: Loops
   sender: ChatSender
-  /** The message of a card as its reader gets it. Absent: as it is stored. */
+  /** The bot adapts the message to the platform here, and inserts private pictures, of which a card stores only an id. */
   present?(card: StoredCard): Promise<Message>
   /** Waits are so many times shorter, for tests that play hours. @default 1 */
   tempo?: number

@@ -33,7 +33,7 @@ const queueName = 'inbox'
 export const eventLifetimeMs = 24 * 3600_000
 /** BullMQ deduplicates only against jobs that it still has, so ended ones are kept for as long as their event is valid. */
 const retention = { age: eventLifetimeMs / 1000, count: 20_000 }
-/** The retries of an event whose handling throws span about half a minute. */
+/** The dispatcher answers errors itself, and throws only if it cannot, as without Redis. The retries span half a minute. */
 const retries = { attempts: 8, backoff: { type: 'exponential', delay: 250 } }
 /** Without a limit, one message that crashes its process would stop every bot, one after the other. */
 const maxCrashes = 5
@@ -64,6 +64,7 @@ export class Inbox {
   }
 
   async #add(received: ChatEvent, delayMs = 0): Promise<void> {
+    // Many events at once close the gate, which pauses `handleEvent` and the delivery of cards in this process.
     burstGate.countEvent()
 
     // Cards mark their times with reserved characters. A line that contained those could put a false time on a card.

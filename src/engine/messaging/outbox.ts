@@ -65,6 +65,7 @@ export class BullOutbox implements Outbox {
     const result = await this.#cards.put(card)
     if (result === 'stored') {
       const jobId = await this.queueLane(laneOf(card))
+      // Queued, running and stale cards are transient. Any other, such as a result or a question, is urgent.
       if (!isTransientState(card)) await this.resumeHeldLane(laneOf(card), jobId)
     }
     return result !== 'outdated'
@@ -239,6 +240,7 @@ export class CardStore {
     await this.#redis.eval(script, 2, this.#laneKey(lane), this.#lanesKey(platformOf(lane)), lane)
   }
 
+  /** Called before a post, so that after a crash the sender searches for the message instead of posting a second one. */
   async markPosting(key: string, state: '1' | 'throttled' = '1'): Promise<void> {
     await this.#redis.hset(this.#cardKey(key), 'posting', state)
   }
@@ -256,7 +258,7 @@ export class CardStore {
       .exec()
   }
 
-  /** How many posts and edits a platform has accepted from this process. */
+  /** Posts and edits by this process. delivery-monitor.ts calls a chat stuck if this stands still while a card is overdue. */
   countSent(platform: string): number {
     return this.#sentCounts.get(platform) ?? 0
   }
@@ -270,7 +272,7 @@ export class CardStore {
     await this.#redis.eval(sentScript, keys.length, ...keys, ...args)
   }
 
-  /** Puts a card back at the front of its lane. */
+  /** Puts a card back at the front of its lane, when it has left the lane and its newest state may not have been shown. */
   async requeue(lane: string, key: string): Promise<void> {
     await this.#redis
       .multi()

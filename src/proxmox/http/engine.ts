@@ -28,7 +28,7 @@ import { createTransport, type OutgoingRequest, type Transport } from './transpo
 export interface EngineOptions {
   cluster: string
   endpoints: Endpoints
-  /** Replaces the sharing that time-limits.ts gives each heavy read. */
+  /** The read-only client sets `running`: it has no write of its own to see, so it may join any heavy read under way. */
   sharing?: Sharing | undefined
   auth: Auth
   tls: TlsTrust
@@ -74,6 +74,7 @@ export class Engine {
     }
   }
 
+  /** Opens the WebSocket of a node's terminal. */
   async openSocket(endpoint: string, pathWithQuery: string, signal?: AbortSignal): Promise<WebSocket> {
     const session = await this.#credentials.session()
     return this.#transport.openSocket(`${endpoint}${apiPath}${pathWithQuery}`, session.headers('GET'), signal)
@@ -97,6 +98,7 @@ export class Engine {
       call,
       url: escapePath(path, template),
       form: encodeParams(params),
+      // The transport gives a slow call's whole time to one node, and does not count a timeout against that node.
       isSlow: slowCall !== undefined,
       isHeavy: slowCall?.sharing !== undefined,
       // The transport may resend a repeatable call to another node when its answer is lost.
@@ -144,6 +146,7 @@ export class Engine {
     const send = async (session: Session): Promise<HttpResponse> => {
       const request = buildRequest(encodedCall, session.headers(call.method))
       const response = await this.#transport.send(request, deadline, options)
+      // quorum-check.ts needs to know who answered, because a node without quorum has a stale view of the cluster.
       options.onAnswer?.(response.endpoint)
       return response
     }

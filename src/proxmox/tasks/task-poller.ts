@@ -52,7 +52,7 @@ export interface TaskPollerOptions {
   clock: PollerClock
   /** For tests on a fast simulator: rounds per second. Time limits stay. @default 1 */
   tempo?: number | undefined
-  /** A further pause after a round without any task. A new task ends it. @default 0 */
+  /** A further pause after a round without any task, set by a worker process that is alone. A new task ends it. @default 0 */
   restMs?: number | undefined
 }
 
@@ -199,6 +199,7 @@ export class TaskPoller {
         else task.isUnlisted = true
       }
     } catch {
+      // The jobs go on waiting. Until the node's list answers again, their tasks get no turn for a status or a log.
       for (const task of tasks) task.markUnreachable(this.#options.clock.now())
     } finally {
       this.#busyNodes.delete(node)
@@ -217,6 +218,7 @@ export class TaskPoller {
     try {
       task.update(await this.#options.proxmox.task(task.state.upid, { wait: 'routine' }))
     } catch (error) {
+      // A vanished task ends its job's wait with the error `task-vanished`. If it counted as unreachable, the wait would go on.
       if (error instanceof PveError && noSuchTask.test(error.fields.upid ?? '')) task.markVanished()
       else task.markUnreachable(this.#options.clock.now())
     }
@@ -237,6 +239,7 @@ export class TaskPoller {
       const page = { start, limit: logPageLines }
       task.addLog(await this.#options.proxmox.taskLog(task.state.upid, page, { wait: 'routine' }), start, wasRunning)
     } catch {
+      // A missing log fails no job. It is read again only while its task runs.
       task.skipLog()
     }
     await this.#publish(task)
