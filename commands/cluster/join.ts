@@ -156,10 +156,12 @@ export default defineCommand({
   risk: 'endangers',
   // Commands that depend on the members or on this host wait for the join, and so does a second join.
   subjects: { changes: [members, 'member:{host}', 'guests-on:{host}'] },
+  // Only the help reads this. The approval is enforced by `approval` in `planJoinByAddress`.
   somePlansNeed: ['approval'],
   // The job may ask for a password, so it cannot be scheduled with `at:`.
   needsPerson: true,
   permissions: [readPermissions.cluster, readPermissions.nodes],
+  // The privileges that a command needs are derived from the workers in its examples, and no example here plans a job.
   workers: [clusterJoin, clusterJoinAddress],
   args: argsSchema,
   positionals: ['host'],
@@ -203,7 +205,7 @@ export default defineCommand({
     const isAddress = !findConfiguredHost(context, host) && !isNodeName(host)
     if (isAddress) return planJoinByAddress(context)
 
-    // The host itself is never asked: until it has joined, it would describe itself and not the cluster.
+    // `avoid` asks the host last: until it has joined, it would describe itself and not the cluster.
     const viaOtherNodes = { signal, avoid: [host] }
     const membership = await readMembership(proxmox, host, viaOtherNodes)
     if (!isMember(membership)) return planJoinByName(context, host, viaOtherNodes)
@@ -220,7 +222,7 @@ async function planJoinByName(context: Context, host: string, viaOtherNodes: Cal
   const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
   const { fingerprint, ...joinOptions } = args
 
-  // With several clusters, one name may fit two machines, and the job could log in as root on the wrong one.
+  // This hook exists only with several clusters, where a name may fit two machines and root could log in on the wrong one.
   services.refuseAmbiguousHost?.(host, 'new-host')
   const configuredHost = findConfiguredHost(context, host)
   if (!configuredHost) {
@@ -236,6 +238,7 @@ async function planJoinByName(context: Context, host: string, viaOtherNodes: Cal
   ])
   const typedLinks = linkNames.map((name) => args[name])
   services.refuseAmbiguousHost?.(target.member, 'member')
+  // These throw, so that nobody confirms a join that must fail, such as without quorum or with a taken link address.
   refuseUnfitCluster(target)
   refuseUnfitLinks(host, target, typedLinks)
 
@@ -312,7 +315,7 @@ interface Join {
   addresses: LinkAddresses
 }
 
-/** What both kinds of join show. People read the summary in place of its `replacedFields`; `explain` is never run. */
+/** What both kinds of join show. People read the summary in place of its `replacedFields`. `--explain` shows `explain`. */
 function describeJoin({ args, translate }: Context, { host, target, info, addresses }: Join) {
   const { name: cluster, member, members } = target
   const memberInfo = info?.members.find(({ name }) => name === member)

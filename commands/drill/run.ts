@@ -32,11 +32,13 @@ export default defineCommand({
   risk: 'endangers',
   // HA may restart guests anywhere, so the drill waits for other work in the whole cluster.
   subjects: { changes: wholeNode.changes, uses: [everything] },
+  // The job starts only with as many approvals as quorum.yaml sets for drills, one by default.
   approval: 'drill',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object(drillArguments),
   positionals: ['node'],
   mainArguments: ['kind', 'accept'],
+  // The form asks for `storage` with `kind:storage`, and hides that field for the other kinds.
   dependentArguments: requiredArguments,
   text: {
     en: {
@@ -135,6 +137,7 @@ export default defineCommand({
     const { order, plan, otherNode, storages } = await planTypedDrill(args, context)
     const { node, kind } = order
 
+    // `planTypedDrill` returns failed checks without throwing, since `drill plan` lists them. Only a run is refused.
     const failure = describeFailure(plan.checks, order, strings)
     if (failure) throw userError('checks-failed', failure)
 

@@ -203,12 +203,14 @@ export default defineCommand({
   aliases: { es: ['crear'] },
   role: 'operator',
   risk: 'changes',
+  // Waits for earlier work on its node or storage, such as the requester's `storage add`, instead of being refused.
   subjects: newGuest,
   // A role that is limited to pools may name only its own pool, and only a template in its pools.
   pools: ['pool', 'template'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: argsSchema,
   positionals: ['name'],
+  // The form shows these optional arguments at once, and the others behind "More".
   mainArguments: ['template', 'iso', 'memory', 'disk', 'cores', 'image'],
   // The form hides the fields that `plan` would refuse beside those already given.
   dependentArguments(values) {
@@ -267,6 +269,7 @@ export default defineCommand({
   async plan(context) {
     const { args } = context
     const source = chooseSource(context)
+    // A clone inherits the template's hardware, so the preset's defaults below must not apply to it.
     if (source.kind === 'template') return planFromTemplate(context, source.template, vmFromTemplate)
 
     const defaults = presetDefaults[args.preset]

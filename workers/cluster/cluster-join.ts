@@ -26,10 +26,12 @@ export default defineWorker({
     ...forEachLink(() => z.string().optional()),
     /** The requester agreed that data which only this host has is lost. */
     lose: z.boolean(),
-    /** Another host joins right after this one, so the warning about two nodes is omitted. */
+    /** A blueprint sets this if another host joins right afterwards, which makes the warning about two nodes pointless. */
     more: z.boolean().optional(),
   }),
+  // Without a `rootOnly` entry, `context.root` throws. Proxmox accepts a join only from root@pam, never from a token.
   permissions: [{ rootOnly: 'POST /cluster/config/join' }, { path: '/', privileges: ['Sys.Audit'] }],
+  // A second join or a drill waits for this job, since the number of votes is changing.
   locks: () => ['cluster'],
   // A join that is cancelled halfway leaves a member without a vote, which can cost the cluster its quorum.
   unstoppable: true,
@@ -102,6 +104,7 @@ export default defineWorker({
     const { task, lostStorages = [] } = wasMember ? {} : await startJoin(context, clusterToJoin, names)
 
     try {
+      // A missing vote throws and fails the job. `waitUntilComplete` returns a silent API as a result, for the repair.
       const membership = await runStep('vote', () => waitForVote(context, names, task))
 
       const afterJoin = await runStep('complete', () => waitUntilComplete(context, 'clusterjoin', { wasMember }))
@@ -136,8 +139,9 @@ export default defineWorker({
   },
   async leftovers({ payload: { host }, proxmox, translate }) {
     const membership = await readMembership(proxmox, host)
+    // If no other member answers, nothing is known, and the failed job's card keeps listing the join as sent.
     if (!membership) return []
-    // Corosync does not list the host, so the failed join has left nothing in the cluster.
+    // Corosync does not list the host, so nothing is left in the cluster. `undone` takes the join off that list.
     if (!membership.listed) return [{ undone: 'join' }]
 
     const state = translate(membership.online ? 'on' : 'off')

@@ -51,10 +51,11 @@ export default defineWorker({
 
     try {
       const result = await breakAndRestore(drill)
-      // The report comes first, so that a drill whose node stays down has one too.
+      // `restore` does not throw if the node stays down. The job fails here, after the report, so that it has one too.
       const { report, image } = await reportDrill(drill, result)
       if (result.restored?.node === 'still-down') throw createStillDownError(context)
 
+      // This first waits for Ceph to recover. A Ceph that stays degraded gives a warning, and does not fail the job.
       const ceph = await releaseNoout(context, drill.nooutOwner)
       return { ...describeResult(context, report, ceph), image }
     } finally {
@@ -72,6 +73,7 @@ export default defineWorker({
     }
   },
 
+  // The card of a failed job shows these lines: whether the node is back, which guests are off, and if `noout` is still set.
   async leftovers({ results, ...context }) {
     // Before the step `inject` nothing was broken, so there is no baseline to compare with and no report to point to.
     const prepared = results.has('inject') ? results.get(checkStep) : undefined

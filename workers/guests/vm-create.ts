@@ -5,8 +5,7 @@
  * `vm create` sends a complete payload. A blueprint (a file that describes a whole cluster) may add the node or the storage
  * in the same run, so it leaves the storage's type, the bridge and the drivers for this job to look up.
  *
- * After a crash the settings are computed again, but `createGuest` keeps the chosen VMID and finds its task. If Redis
- * has lost the steps, `hasCreatedGuest` recognizes the VM by the job's id in its description.
+ * After a crash the settings are computed again, but `createGuest` keeps the chosen VMID and finds its task.
  */
 import { z } from 'zod'
 import { createGuest } from '../../src/cluster/guests/create/create-guest.ts'
@@ -45,13 +44,13 @@ export default defineWorker({
     preset: z.enum(presets).optional(),
     /** The ISO image with the Windows drivers. */
     drivers: z.string().optional(),
-    /** Without `drivers`: search the node's storages for that image. */
+    /** A blueprint sets this in place of `drivers`, and the job searches the node's storages for that image. */
     findDrivers: z.boolean().optional(),
     vmid: z.int().min(100).optional(),
     pool: z.string().optional(),
     tags: z.string().optional(),
     vlan: z.int().optional(),
-    /** Seconds, for a temporary VM. */
+    /** Seconds until Quorum asks whether a temporary VM is still needed. `scheduleExpiry` does nothing without it. */
     lifetime: z.int().optional(),
     /** Default: it stays stopped. */
     start: z.boolean().optional(),
@@ -59,6 +58,7 @@ export default defineWorker({
   permissions: [...createPermissions, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
   // Locks the name too, or two simultaneous jobs could give it to two VMs without a warning.
   locks: listNamingLocks,
+  // If Redis has lost the steps, this keeps the plan. A new plan would take the job's own VM for another of that name.
   hasActed: hasCreatedGuest,
   text: {
     en: {
@@ -124,6 +124,7 @@ export default defineWorker({
       const { vmid, node } = guest
 
       // A VM that stays stopped needs no further proof, since `createGuest` has read its configuration back.
+      // If a started VM has stopped again, `readStartedState` throws and the job fails.
       const stopped: VerifiedGuest = { verified: known(guest), fields: [], warnings: [] }
       const { verified, fields, warnings } = payload.start ? await readStartedState(context, guest) : stopped
 
@@ -137,6 +138,7 @@ export default defineWorker({
       return { verified, values: { name, vmid, node }, fields, actions, warnings }
     }
   },
+  // A failed job does not delete its VM. Its card names what is left, so that nobody creates the VM a second time.
   leftovers: describeCreationLeftovers,
 })
 

@@ -36,6 +36,8 @@ export default defineWorker({
   ],
   // Locks the name too, or two simultaneous jobs could give it to two VMs without a warning.
   locks: listNamingLocks,
+  // If the clone exists, these keep the plan: `hasActed` after Redis has lost the steps, `canResume` on `job retry`.
+  // A new plan would take the clone for another VM of that name, or refuse its typed VMID as taken.
   hasActed: hasCreatedGuest,
   canResume: hasGuestOfEarlierRun,
   text: {
@@ -71,7 +73,7 @@ export default defineWorker({
     const { name, user } = payload
 
     const guest = await resumeOrCreate(context, () => cloneGuest(context))
-    // This comes first, so that a temporary VM expires even if a later step fails.
+    // This comes first, so that Quorum asks whether a temporary VM is still needed even if a later step fails.
     const fields = await scheduleExpiry(context, { ...guest, name })
     await applySettings(context, guest)
     if (payload.resize) await growDisk(context, guest, payload.resize)
@@ -84,10 +86,12 @@ export default defineWorker({
     return runStep('address', async () => {
       // A fixed address is in the payload. Only a guest agent can report one from DHCP, so without it a wait is useless.
       const address = payload.address ?? (payload.hasAgent ? await waitForAddress(context, guest) : undefined)
+      // An address that is still missing after a minute is shown as unknown. A VM that has stopped again fails the job.
       const started = await describeStartedGuest(context, guest, { address, user })
       return { ...started, values, fields: [...fields, ...started.fields], actions }
     })
   },
+  // A failed job does not delete its clone. Its card names what is left, so that nobody creates the VM a second time.
   leftovers: describeCreationLeftovers,
 })
 

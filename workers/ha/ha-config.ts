@@ -46,7 +46,7 @@ const payloadSchema = z.object({
   awaits: AwaitedGuest.optional(),
   /** Further guests that must reach the same state. */
   alsoAwaits: z.array(AwaitedGuest.omit({ state: true })).optional(),
-  /** The group for which the awaited guests were added to HA. */
+  /** The group for which the awaited guests were added to HA. Only the title of the result uses it. */
   group: z.string().optional(),
 })
 export type HaConfigPayload = z.infer<typeof payloadSchema>
@@ -131,6 +131,7 @@ export default defineWorker({
     changes
       .filter(({ what, to }) => what === 'resource' && (to?.state === 'stopped' || to?.state === 'disabled'))
       .map(({ id }) => ({ vmid: vmidOfSid(id), effect: 'stops' })),
+  // Another change of HA, or a drill, waits until this job has ended, its migrations included.
   locks: () => ['ha'],
   text,
   async run(context) {
@@ -146,6 +147,7 @@ export default defineWorker({
     const values = describeWrites(context)
     if (deletedDrafts.length > 0 || !verified.isKnown) return { verified, values }
 
+    // `observe` turns a failed read into "unknown". Returned as `verified`, that ends the job with a warning, not a failure.
     const due = await runStep('taken', () => observe(readDueMoves(proxmox, changes)), dueMovesIteration)
     const moves = await waitForMoves(context, due.isKnown ? due.value : [])
     if (!moves.isKnown) return { verified: moves, values }
@@ -156,6 +158,7 @@ export default defineWorker({
     if (!awaits || hasStuckGuest) return { verified: due.isKnown ? verified : due, values, fields, warnings }
     return runStep('taken', () => waitForState(context, awaits, { verified, fields }))
   },
+  // A failed job rolls nothing back, so its card lists the changes that are in effect.
   async leftovers({ payload: { changes }, proxmox, translate }) {
     const areWritten = await Promise.all(changes.map((change) => isWritten({ payload: { changes }, proxmox }, change)))
     return changes.filter((_, index) => areWritten[index]).map(({ what, id }) => translate('left', { what, id }))
@@ -172,7 +175,7 @@ async function writeChanges(context: Context): Promise<Observed<'shown'>> {
       isDone: () => isWritten(context, change),
       send: () => writeChange(context, change),
     }
-    // Each change is stored under its own iteration, from 1. The read-back has iteration 0.
+    // Under a shared iteration, every change but the first would be skipped as finished. The read-back has iteration 0.
     await context.applyOnce('change', request, index + 1)
   }
 
@@ -180,6 +183,7 @@ async function writeChanges(context: Context): Promise<Observed<'shown'>> {
   return confirmChange(context, 'change', () => areAllWritten(context, changes), refusal)
 }
 
+/** The method only labels the write, as in the audit trail. `writeChange` chooses the real request. */
 function chooseHttpMethod(change: HaChange): 'POST' | 'PUT' | 'DELETE' {
   if (!change.to) return 'DELETE'
   return change.was ? 'PUT' : 'POST'
@@ -193,7 +197,7 @@ function describeWrites({ payload: { changes, savedDrafts = [], deletedDrafts = 
 
 async function waitForMoves(context: Context, due: Omit<Move, 'from'>[]): Promise<Observed<Move[]>> {
   if (due.length === 0) return known([])
-  // Expected migrations are shown in the job's thread and alert nobody.
+  // Declared as expected, these migrations are shown in the job's thread and alert nobody.
   await context.expectChanges(expectMoves(due.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
   return context.runStep('moved', () => observe(followMoves(context, context.payload.changes, due)))
 }

@@ -25,12 +25,14 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     name: arg.text(),
+    // With `lists`, the form offers the cluster's nodes or guests to be ticked.
     nodes: arg.text({ lists: 'rankedNodes' }),
     guests: arg.text({ lists: 'guests' }).optional(),
     restricted: arg.boolean().optional(),
     nofailback: arg.boolean().optional(),
   }),
   positionals: ['name', 'nodes'],
+  // The form shows this optional argument at once, and the others behind "More".
   mainArguments: ['guests'],
   text: {
     en: {
@@ -93,6 +95,7 @@ export default defineCommand({
     if (name.toLowerCase() === 'none') throw context.userError('ha-group-reserved')
 
     const facts = await readGroupFacts(context)
+    // `planSavingGroup` also serves `ha group set`, so it would overwrite an existing group or draft without complaint.
     if (findGroup(facts.groups, name)) throw context.userError('ha-group-exists', { group: name })
     // Only Proxmox VE 9 has `rules`. Those that are no groups, such as "keep these guests apart", share the same names.
     if (facts.snapshot.rules?.some(({ rule }) => rule === name)) throw new UserError('ha-name-taken', { rule: name })

@@ -24,12 +24,14 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     name: arg.text({ names: 'group' }),
+    // With `lists`, the form offers the cluster's nodes or guests to be ticked.
     nodes: arg.text({ lists: 'rankedNodes' }).optional(),
     guests: arg.text({ lists: 'guests' }).optional(),
     restricted: arg.boolean().optional(),
     nofailback: arg.boolean().optional(),
   }),
   positionals: ['name', 'nodes'],
+  // The form shows these optional arguments at once, and the others behind "More".
   mainArguments: ['nodes', 'guests'],
   text: {
     en: {
@@ -78,6 +80,7 @@ export default defineCommand({
   ],
   async plan(context) {
     const facts = await readGroupFacts(context)
+    // An unknown name is refused, so a typo creates no group. So is a line that changes nothing in a group with guests.
     return planSavingGroup(haConfig, facts, requireGroup(facts.groups, context.args.name), context.args)
   },
 })

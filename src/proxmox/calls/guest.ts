@@ -4,7 +4,8 @@
  *
  * Properties spell the path: `guestAt(api(), guest).snapshot.$(name).$delete()` sends
  * `DELETE /nodes/NODE/KIND/VMID/snapshot/NAME`. The helper around a call says what comes back:
- * - `read` and `parseWritten`: the answer, validated by a schema. An invalid answer to a write throws `OutcomeUnknown`.
+ * - `read` and `parseWritten`: the answer, validated by a schema. An invalid answer to a write throws `OutcomeUnknown`,
+ *   since the change may have been made and must not be sent again blindly.
  * - `send`: nothing, as Proxmox has made the change at once.
  * - `startTask`: the id (UPID) of a task that can still fail. Starting a running VM is accepted, and its task fails.
  */
@@ -64,8 +65,8 @@ export const guestReads = ({ api, read }: Client) => ({
       ? read(ContainerAddressesReply, containerAt(api(options), guest).interfaces.$get())
       : read(AgentAddressesReply, guestAt(api(options), guest).agent['network-get-interfaces'].$get()),
   /**
-   * Resolves if the guest agent of a VM answers, and otherwise fails after 3 s. It asks for `info`, because `ping` is a POST and
-   * would count as a change. Before Proxmox VE 9 this needs `VM.Monitor`.
+   * Lets the watcher check that the guest agent of a VM answers, and otherwise fails after 3 s. It asks for `info`, because
+   * `ping` is a POST and would count as a change. Before Proxmox VE 9 this needs `VM.Monitor`.
    */
   pingAgent: (guest: GuestRef, options?: CallOptions) =>
     read(AgentInfoReply, guestAt(api(options), guest).agent.info.$get()),
@@ -109,6 +110,7 @@ export const guestWrites = ({ api }: Client) => ({
     parseWritten(UpidReply.nullish(), guestAt(api(options), guest).template.$post()),
   createSnapshot: (guest: GuestRef, params: Params, options?: CallOptions) =>
     startTask(guestAt(api(options), guest).snapshot.$post(params)),
+  /** Replaces the whole description, in which Quorum keeps the expiry date of a temporary snapshot. */
   describeSnapshot: (guest: GuestRef, name: string, description: string, options?: CallOptions) =>
     send(guestAt(api(options), guest).snapshot.$(name).config.$put({ description })),
   rollBack: (guest: GuestRef, name: string, params: Params, options?: CallOptions) =>

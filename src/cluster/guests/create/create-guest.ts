@@ -38,6 +38,7 @@ export function createGuest(
       node,
       types: [type],
       id: String(vmid),
+      // After a crash, a task with this type and VMID may be another job's, and must not be adopted.
       isOurs: (task: { running: boolean }) => mayBeOwnTask(context, guest, task),
       send: () => proxmox.createGuest(node, kind, { vmid, ...params, description }),
     }
@@ -54,7 +55,7 @@ export function createGuest(
 }
 
 /**
- * Calls `create` with a free VMID, and again with another one each time that a client wins the race for it.
+ * Calls `create` with a free VMID, and again with another each time that a client wins the race. Cloning uses this too.
  * @param findExisting finds the guest that this job began before Redis lost its steps
  */
 export async function retryTakenVmid(
@@ -111,7 +112,9 @@ async function claimVmid({ payload, proxmox, job, claim }: ChooseContext, attemp
 
   const { vmid: lowestFree } = await proxmox.nextId()
   for (let candidate = lowestFree + computeJitter(job.id, attempt); ; candidate++) {
+    // Proxmox lists a VMID as free until its guest exists, so only the claim keeps two simultaneous jobs apart.
     if (!(await claim(`vmid:${candidate}`))) continue
+    // Only the lowest VMID is known to be free. A higher one may belong to an existing guest.
     if (candidate === lowestFree || (await proxmox.nextId(candidate)).free) return candidate
   }
 }

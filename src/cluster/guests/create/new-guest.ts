@@ -79,7 +79,7 @@ interface GuestLayout {
 }
 
 export interface PlannedGuest extends GuestLayout {
-  /** All storages of the cluster. */
+  /** All storages of the cluster, on which callers look for further files, such as the Windows drivers. */
   storages: StorageOnNode[]
   /** The part of the card that all new guests have. */
   plan: Pick<RunPlan, 'chosenNode' | 'placement' | 'title' | 'running' | 'node' | 'fields' | 'warnings' | 'risk'>
@@ -137,7 +137,8 @@ export async function planNewGuest(context: Context, kind: GuestRef['kind'], wan
     warnings,
   }
 
-  // Proxmox lets two guests have the same IP address or name, so both are checked here.
+  // Proxmox lets two guests have the same IP address or name. Neither is refused here, but the plan then needs a
+  // confirmation. Another guest's address needs one only if both guests will run in the same network.
   const addresses = parseFixedAddresses({ net0: printNic(layout, args) })
   plan = await checkAddresses(context, plan, { addresses, isRunningAfter: args.start ?? true })
   plan = warnOfNamesakes(plan, { name, guests: resources.guests }, strings)
@@ -149,7 +150,7 @@ async function chooseLocation(context: Context, kind: GuestRef['kind'], { cores,
   const { args, proxmox, cluster, services, caller, signal } = context
   const strings = services.strings[caller.language]
 
-  // Prefetching only saves round trips: later reads of this plan get the cached answers.
+  // Only a plan's client has the cache `memo`. Prefetching into it saves later round trips, and changes no result.
   proxmox.memo?.readAhead(proxmox.managerStatus({ signal }), proxmox.capabilities())
   const [resources, work] = await Promise.all([readResources(proxmox, signal), readCurrentWork(context)])
   // A closed node, such as one in maintenance, should get no new guests.
@@ -164,8 +165,9 @@ async function chooseLocation(context: Context, kind: GuestRef['kind'], { cores,
   const storage = chooseStorage(resources.storages, node, { kind, storage: args.storage, disk })
 
   const warnings = [...warnOfClosedNode(node, closed, strings), ...warnOfLocalStorage(storage, resources, strings)]
-  // Memory can be overcommitted, so this is no refusal. The amount is withheld, since roles limited to pools read this too.
+  // A node without statistics is listed with 0 bytes of memory, and would always get the warning.
   const hasStatistics = chosen.node.maxMemory !== 0
+  // Memory can be overcommitted, so this is no refusal. The amount is withheld, since roles limited to pools read this too.
   const lacksMemory = hasStatistics && freeMemoryOf(chosen.node) < memory
   if (lacksMemory) warnings.push(interpolate(strings.newGuest.lacksMemory, { node }))
   return { chosen, storage, resources, warnings }

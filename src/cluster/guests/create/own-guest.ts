@@ -36,7 +36,7 @@ export const hasMarker = (config: GuestConfig | undefined, job: string): boolean
 export const isCreatedBy = async (proxmox: Proxmox, guest: GuestRef, job: string): Promise<boolean> =>
   hasMarker(await readConfig(proxmox, guest), job)
 
-/** Reads a new guest back. @throws UserError `vmid-taken` if it belongs to another job or client */
+/** @throws UserError `vmid-taken` if the new guest is somebody else's. The job then tries another VMID, unless it was typed. */
 export async function checkNewGuest({ payload, proxmox, job }: Context, guest: GuestRef): Promise<void> {
   const config = await proxmox.guestConfig(guest)
   if (hasMarker(config, job.id)) return
@@ -47,7 +47,10 @@ export async function checkNewGuest({ payload, proxmox, job }: Context, guest: G
   if (hasOtherMarker || hasOtherName) throw new UserError('vmid-taken', { vmid: guest.vmid })
 }
 
-/** A task that is still running, or has failed and left an empty guest, has written no marker. It may be the job's. */
+/**
+ * Whether a job that resumes after a crash waits for this task instead of sending its request again. A task that still
+ * runs, or has failed and left an empty guest, has written no marker, so it counts as the job's.
+ */
 export async function mayBeOwnTask({ proxmox, job }: Context, guest: GuestRef, task: { running: boolean }) {
   const config = await readConfig(proxmox, guest)
   return config?.description === undefined ? task.running || isEmpty(config) : hasMarker(config, job.id)
@@ -71,11 +74,11 @@ export async function findCreatedGuest(context: WithSteps<never, NewGuestPayload
   return undefined
 }
 
-/** The `hasActed` of workers that create a guest: a new plan would take it for another guest of the same name. */
+/** Asked after Redis has lost a job's steps. True keeps its plan, since a new one would take the guest for a namesake. */
 export const hasCreatedGuest = async (context: Context): Promise<boolean> =>
   (await readCandidates(context)).some(({ config }) => hasMarker(config, context.job.id))
 
-/** The `canResume` of workers that have more steps after creating a guest. */
+/** Asked on `job retry`. True keeps the failed job's plan, so that `resumeOrCreate` can finish its guest. */
 export const hasGuestOfEarlierRun = async (context: Context): Promise<boolean> =>
   (await findGuestOfEarlierRun(context)) !== null
 
@@ -97,6 +100,7 @@ async function findGuestOfEarlierRun(context: Context): Promise<GuestRef | null>
 
 /** The guests on any node that have the ordered name, or no name yet, with their configuration. */
 async function readCandidates({ payload, proxmox, job }: Context) {
+  // Without a crash, a retry or a loss in Redis, the job cannot have a guest yet. This only saves the requests.
   if (!job.mayHaveActed) return []
   const guests = (await proxmox.resources()).guests.filter((guest) => guest.name === payload.name || isUnnamed(guest))
   const found = await requestEach(guests, async (guest) => ({ ...guest, config: await readConfig(proxmox, guest) }))

@@ -19,7 +19,7 @@ import { callWebhookOnce, createWebhookUndo } from './webhook-undo.ts'
 
 /**
  * `undone`: nothing is left to send, though the node may not be back yet.
- * `needs-person`: only a person can power the node on, or a request has failed.
+ * `needs-person`: only a person can power the node on, or a request has failed. restore.ts then asks for help at once.
  * `too-early`: the node may still have power, so its webhook has not been called.
  */
 export type UndoResult = 'undone' | 'needs-person' | 'too-early'
@@ -30,6 +30,7 @@ const undoIteration = 2
 const offlineAfterPowerCutMs = 30_000
 
 export async function undoFault(context: DrillContext): Promise<UndoResult> {
+  // After a power cut this calls the webhook at once. After a shutdown it is `too-early` until `offAfterMs` have passed.
   if (choosePowerOn(context) === 'webhook') return retryUndo(context, { offlineMs: 0 })
 
   const { node, storage } = context.payload
@@ -59,6 +60,7 @@ export async function undoUncertainFault(context: DrillContext): Promise<void> {
 
   // Nobody retries after this, so wait for the node to go off. If it stays online, the webhook is never called.
   const undoIfOff = createWebhookUndo(context, (effect) => applyJournaled(context, effect))
+  // A node that shuts down needs time to go offline, and counts as off only `offAfterMs` (two minutes) after that.
   const timeoutMs = context.payload.kind === 'power' ? offlineAfterPowerCutMs : 2 * offAfterMs
   const tryWebhook = async () => ((await undoIfOff()) === 'too-early' ? undefined : 'finished')
   await context.pollUntil(tryWebhook, { intervalMs: 1000, timeoutMs })
@@ -72,6 +74,7 @@ export function createUndoWithoutRedis(context: DrillContext): () => Promise<Und
 
 /** Decides who or what powers the node on after this kind of fault. */
 export function choosePowerOn({ payload, powerDevices }: DrillContext): PowerControl['restore'] | 'not-needed' {
+  // A storage drill cuts only the link to that storage, and the node keeps running.
   if (payload.storage !== undefined) return 'not-needed'
 
   const method = powerDevices.powerControl(payload.node).restore
