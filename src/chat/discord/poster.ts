@@ -27,17 +27,15 @@ export interface PosterOptions {
   card(key: string): Promise<{ message: Message } | undefined>
 }
 
-/** A card that is to be posted. */
 export interface Post {
   card: ShownCard
+  /** The forms of the card, the richest first. If Discord refuses one, the next is sent. */
   drawings: Drawing<object>[]
-  /** Discord takes two posts with one nonce for the same message. */
   nonce: string
   /** An earlier try may have posted it. */
   isRetry: boolean
 }
 
-/** How many messages are searched for one whose answer was lost. */
 const searchedMessageCount = 50
 
 export class DiscordPoster {
@@ -54,11 +52,12 @@ export class DiscordPoster {
     const commandThreadId = threadIdOf(post.card.thread)
     if (commandThreadId !== undefined) return this.postOnce(post, commandThreadId)
 
+    // An ephemeral message can head no thread, so its replies go to the target, like a card without a root.
     const root = parsePlace(rootPosted ?? ephemeral)
     return root.channel === ephemeral ? this.postToTarget(post) : this.#postInThread(post, root)
   }
 
-  /** A thread below a message has the id of that message. */
+  /** A thread has the id of the message that heads it, so "unknown channel" means that it has to be opened first. */
   async #postInThread(post: Post, root: MessageLocation): Promise<string> {
     try {
       return await this.postOnce(post, root.message)
@@ -70,6 +69,7 @@ export class DiscordPoster {
       await this.#openThread(post.card, root)
     } catch (error) {
       if (!isGone(error)) throw error
+      // Discord refuses the thread for good, as in direct messages. The card quotes the root instead, if that still exists.
       return this.postOnce(post, root.channel, { message_id: root.message, fail_if_not_exists: false })
     }
 
@@ -85,7 +85,6 @@ export class DiscordPoster {
     })
   }
 
-  /** Posts to the card's target: a channel, or a person in their direct messages. */
   async postToTarget(post: Post): Promise<string> {
     const target = idOf(post.card.target)
     const directChannelId = this.#directMessages.get(target)
@@ -132,7 +131,7 @@ export class DiscordPoster {
     })
   }
 
-  /** A channel or thread that the bot may not see counts as private. Discord does not say what a deleted one was. */
+  /** sender.ts moves no full card out of a private thread into its channel. One that the bot may not see counts as private. */
   async inspectChannel(channel: string): Promise<'public' | 'private' | 'absent'> {
     try {
       const { type } = (await this.#options.rest.get(Routes.channel(channel))) as { type: ChannelType }
@@ -151,6 +150,7 @@ export class DiscordPoster {
       components?: { id?: number }[]
     }[]
 
+    // A message that could not be edited (`replaced`) has the same marker, and must not be mistaken for its replacement.
     const afterId = BigInt(replaced ? parsePlace(replaced.posted).message : 0)
     return messages.find(({ id, components }) => BigInt(id) > afterId && components?.[0]?.id === markerId(key))?.id
   }

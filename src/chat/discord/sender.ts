@@ -2,6 +2,7 @@
  * Decides where and in which form each card appears in Discord. The delivery of cards calls `post` once and `edit` for
  * each later state. It stores the returned place, and retries after any error but `Gone`. After a crash it repeats `post`
  * with `isRetry`, and poster.ts then searches for the message before it sends another.
+ * After `Gone` from `edit`, a result is posted anew with `replaced` set. Progress, or a failed `post`, is dropped.
  *
  * The `choose…` functions at the end name a case, and the class carries it out. Most cases concern cards for one person
  * (`onlyTo`). Discord shows an ephemeral message only through the token of that person's interaction (their command or
@@ -34,6 +35,7 @@ import type { SlashSyntax } from './syntax.ts'
 
 interface Options extends PosterOptions, Omit<ReplyOptions, 'rest'> {
   getStyle: GetCardStyle
+  /** Rewrites the commands that a card suggests as slash commands, because a plain line would not work in Discord. */
   syntax: SlashSyntax
   findRequester?: FindRequester | undefined
 }
@@ -74,7 +76,7 @@ export class DiscordSender {
       if (card.origin) result = await this.#postNotice(card, card.origin, attempt)
       else await this.#showRejectedCard(card, result.reason)
     }
-    // A rejected card counts as not posted even if its asker has seen it, so its next state tries the channel again.
+    // This throws `Gone` for a rejected card even if its asker has seen it, so its next state tries the channel again.
     const posted = requirePosted(result)
 
     // The card's old message, which could not be edited, would show stale progress. It stays if this fails too.
@@ -128,6 +130,7 @@ export class DiscordSender {
 
     const post = toPost(card, choice === 'short' ? this.#drawShort(card, reader) : this.#draw(card), attempt)
     const result = await (choice === 'direct-message' ? this.#postDirectly(post) : this.#postPublicly(post, attempt))
+    // An ordinary message does not answer the interaction, so Discord would go on showing "is thinking…".
     if (result.kind === 'shown') this.#privateReplies.removeThinking(card.key, interaction)
     return result
   }

@@ -38,6 +38,7 @@ export function listen(app: App, ports: ListenPorts): void {
   listenToMessages(app, ports)
   listenToButtons(app, ports)
   listenToDialogs(app, ports)
+  // Quorum has no shortcuts. One that an admin has added to the app is only acknowledged.
   app.shortcut(/.*/, ({ ack }) => ack())
 }
 
@@ -48,6 +49,7 @@ async function handleSlashCommand({ ack, command }: SlackCommandMiddlewareArgs, 
     identity: identityOf(command.user_id),
     target: targetOf(command.channel_id),
     text: readTyped(command.text) || 'help',
+    // This lookup has a short timeout and never throws. Without an answer, the default language is used.
     locales: await ports.membership.localesOf(command.user_id),
   }
   // Where the bot may not post, the answer goes to this URL. It is kept first, since a stored line is answered at once.
@@ -63,7 +65,7 @@ async function handleSlashCommand({ ack, command }: SlackCommandMiddlewareArgs, 
   await ack()
 
   // A line that lacks arguments gets a dialog. The `trigger_id` expires after 3 s, so this cannot wait for the inbox.
-  // If the dialog comes too late, the line's card has a button that opens it.
+  // A dialog that fails or comes too late is only logged: the line's card has a button that opens it.
   await openDialog(ports, command.trigger_id, line.target, () => ports.forms.prepare(line))
 }
 

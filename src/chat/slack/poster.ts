@@ -3,6 +3,8 @@
  *
  * A post can succeed although its response is lost, or the process can crash before its place is stored. So each message
  * carries the card's key as metadata, and a retry searches for that key before posting again.
+ *
+ * Nothing here sleeps or loops on an error: after `Throttled`, the delivery waits and calls again with the newest state.
  */
 import { pushTitleOf } from '../../core/cards/push.ts'
 import { isTransientState, Throttled } from '../../core/cards/sending.ts'
@@ -40,6 +42,7 @@ export class SlackPoster {
   readonly #clients: SlackClients
   readonly #pace: Pace
   readonly #getStyle: GetCardStyle
+  /** Makes an unknown error code count as temporary a few times, so that the delivery retries before it gives up. */
   readonly #retries = new Retries()
 
   constructor({ clients, pace, getStyle }: PosterOptions) {
@@ -90,6 +93,7 @@ export class SlackPoster {
   }
 
   async update(card: ShownCard, { channel, ts }: MessageLocation): Promise<void> {
+    // The whole workspace shares one limit for edits, so progress (a transient state) yields to results and questions.
     const waitMs = this.#pace.edit(card.key, isTransientState(card))
     if (waitMs > 0) throw new Throttled(waitMs)
 
@@ -122,6 +126,7 @@ export class SlackPoster {
     )
   }
 
+  /** sender.ts deletes a superseded message only if it heads no thread. So a thread that cannot be read counts as replies. */
   async mayHaveReplies({ channel, ts, root }: MessageLocation): Promise<boolean> {
     if (root !== undefined) return false
     const thread = await tryCall(this.#readMessages(channel, ts), ['missing-scope', 'gone'])
@@ -137,6 +142,7 @@ export class SlackPoster {
 
   async #search({ key, target, replaced }: ShownCard, thread?: string): Promise<MessageLocation | undefined> {
     const channel = await this.#findChannel(idOf(target))
+    // A message that could not be edited (`replaced`) has the same key, and must not be mistaken for its replacement.
     const messages = await this.#readMessages(channel, thread, replaced && parsePlace(replaced.posted).ts)
     const ts = messages.find(({ metadata }) => metadata?.event_payload?.key === key)?.ts
     return ts === undefined ? undefined : { channel, ts, root: thread, isPrivate: false }
@@ -182,6 +188,7 @@ export class SlackPoster {
     return send(fallbacks.at(-1)!)
   }
 
+  /** `health.watch` logs a refusal for the operator and rethrows it. A rate limit pauses the other cards too. */
   async #call<T>({ key }: ShownCard, method: Method, channel: string, call: () => Promise<T>): Promise<T> {
     const { health } = this.#clients
     try {

@@ -2,6 +2,7 @@
  * Decides where each card appears in Slack. The delivery of cards calls `post` once, `edit` for each later state and
  * `attach` for files. It stores the returned place, and retries after any error but `Gone`. After a crash it repeats the
  * call with `isRetry`, and poster.ts then searches for the message before it sends another.
+ * After `Gone` from `edit`, a result is posted anew with `replaced` set. Progress, or a failed `post`, is dropped.
  *
  * The `choose…` functions at the end name a case, and the class carries it out. Two facts about Slack make the cases:
  * - An ephemeral message, which one person sees, takes no files, and can be edited or removed only after a click on it.
@@ -32,6 +33,7 @@ import { type PosterOptions, SlackPoster } from './poster.ts'
 import type { ResponseUrls } from './response-urls.ts'
 
 interface Options extends PosterOptions {
+  /** Finds who ordered a job once the response URL is forgotten, as after a restart, so that they still get the result. */
   findRequester?: FindRequester
   /** Refuses the card's order if it needs an approver and none can see it. True: the refusal is the card's next state. */
   refuseUnseenApproval?(card: string): Promise<boolean>
@@ -71,9 +73,11 @@ export class SlackSender {
     if (place.isPrivate || !hasFiles(card)) return
 
     // `posted` may still be the public progress message of a private card, where everybody would get its files.
+    // The error makes the delivery retry the upload later.
     if (card.onlyTo !== undefined && !isDirect(place.channel)) throw new Error('the private card has not moved yet')
 
     const uploading = this.#poster.upload(card, place, { thread: chooseFileThread(card, place), isRetry })
+    // `tryCall` returns the listed failures as `rejected`, and throws all others, such as a rate limit.
     const upload = await tryCall(uploading, ['gone', 'refused', 'missing-scope']).catch(throwDeliveryError)
     if (upload.kind === 'accepted') return
 

@@ -100,6 +100,7 @@ function applyEvent(incidents: Map<string, Incident>, event: ClusterEvent, line:
   const before = isExisting ? placement.incident : createIncident(event, all, context)
   // Events can arrive out of order, such as that of a task which is listed late, so `lastAt` must not go back.
   let incident = { ...before, lastAt: later(before.lastAt, at) }
+  // Guests run on for a while on a node that is only cut off. `correctDowntime` takes that time out of their downtime.
   incident = appendToTimeline(incident, { at, event: correctDowntime(event, before) }, line)
   if (placement.kind === 'reopens') incident = reopen(incident, now)
   incident = updateGuest(incident, event, guests)
@@ -157,6 +158,7 @@ function createIncident(event: ClusterEvent, others: readonly Incident[], contex
     isNotice: isNotice ? true : undefined,
     previous: isNotice ? undefined : previous?.id,
     version: 0,
+    // On-call notifies people whenever this count rises.
     alerts: isNotice ? 0 : 1,
     alertedAt: now,
     openedAt: at,
@@ -176,6 +178,7 @@ function findNewProblem(incident: Incident, event: ClusterEvent): Problem | unde
   const isKnown = incident.problems.some((known) => known.key === problem?.key && isActive(known))
   // A failed node also takes its votes along. That is not a problem of its own.
   const isPartOfFailure = event.kind === 'quorum.margin' && incident.subject !== 'margin'
+  // A failed task can be listed after the success that followed it, and is then already over.
   return isKnown || isPartOfFailure || isAlreadyOver(incident, event) ? undefined : problem
 }
 
@@ -221,7 +224,7 @@ function endProblems(incidents: Map<string, Incident>, event: ClusterEvent): str
   return changed.map(({ id }) => id)
 }
 
-/** Resolves an incident if all problems are over and all guests that ran before run again. */
+/** Resolves an incident if its problems are over and its guests run again. Refreshes call it too, as no event may follow. */
 export function resolveIfOver(
   incident: Incident,
   reading: Partial<ClusterReading> & { now: number },
@@ -229,6 +232,7 @@ export function resolveIfOver(
 ): Incident {
   if (incident.state === 'resolved' || incident.problems.some(isActive)) return incident
   if (guestsStillDown(incident).length > 0 || mayFailBack(incident, at)) return incident
+  // Only the failure of a node or of the cluster "follows guests", and needs a reading to confirm its end.
   if (followsGuests(incident) && !showsRecovery(reading, incident)) return incident
 
   const resolvedAt = new Date(reading.now).toISOString()

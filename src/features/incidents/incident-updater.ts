@@ -35,12 +35,12 @@ import { separateExpected } from './separate-expected.ts'
 interface Options extends ObserverOptions {
   cluster: string
   store: IncidentStore
-  /** While no incident is open or expected, the stored ones are read only this often. @default each second */
+  /** Slows `refresh` while nothing is open. Set only where no other process can open an incident, as in a student's lab. */
   restMs?: number | undefined
   severities: Severities
   outbox: Outbox
   posts: readonly IncidentChannel[]
-  /** What running jobs are about to cause. */
+  /** What running jobs are about to cause, such as the loss of a node that they reboot. Those events open no incident. */
   expectations(): Promise<readonly Expectation[]>
   /** Shows an expected event in the thread of its job. */
   showExpected(expectation: Expectation, event: ClusterEvent): Promise<void>
@@ -54,7 +54,7 @@ interface Options extends ObserverOptions {
   diagnose?: Diagnose
   /** Why HA could not start a guest elsewhere. It is read ahead, because a failed node can no longer be asked. */
   startBlockers?: StartBlockerCache
-  /** Tells for which nodes Quorum knows no way to power them on. */
+  /** `refresh` reads Wake-on-LAN addresses while the nodes are up. A "manual" node is one that only a person can power on. */
   power?: { refresh(signal: AbortSignal): Promise<void>; listManualNodes(nodes: readonly string[]): Promise<string[]> }
   audit: WriteAudit
   /** Makes a short id from a value, always the same for the same value. */
@@ -74,6 +74,7 @@ export class IncidentUpdater {
   readonly #options: Options
   readonly #stop = new AbortController()
   readonly #observer: ClusterObserver
+  /** Logs and skips a stored incident that makes the code throw, which would otherwise block every new alert. */
   readonly #damageFilter: DamageFilter
   /** Set by `refresh`, so that the diagnosis loop need not read the incidents itself. */
   #hasUndiagnosedFaults = false
@@ -101,6 +102,7 @@ export class IncidentUpdater {
     const readStartBlockers = async (): Promise<void> => this.#options.startBlockers?.refresh(steadyNow(), signal)
     const readWakeAddresses = async (): Promise<void> => this.#options.power?.refresh(signal)
 
+    // A round that throws does not end its loop. Events whose batch was not committed are read again in the next round.
     this.#loops = [
       loops.start({ name: 'start-blockers', cluster, intervalMs: startBlockersIntervalMs }, readStartBlockers),
       loops.start({ name: 'wake-addresses', cluster, intervalMs: wakeAddressesIntervalMs }, readWakeAddresses),
@@ -125,7 +127,7 @@ export class IncidentUpdater {
     }
   }
 
-  /** Applies events that the watcher cannot see, after all that it has seen. Repeating the call changes nothing. */
+  /** Applies events from drills and from the start after a shutdown, after all of the watcher's. It is idempotent. */
   async report(events: readonly ClusterEvent[]): Promise<void> {
     await this.processEvents()
     while ((await this.#applyAndCommit(events)) === 'conflict') await pause(retryAfterConflictMs, this.#stop.signal)
@@ -181,6 +183,7 @@ export class IncidentUpdater {
 
     // Asking Proxmox can take seconds. If somebody acknowledged meanwhile, the incidents from above would cause a conflict.
     const recent = await this.#readRecent()
+    // With these flags, the card promises no restart of a guest that HA may be unable to start on another node.
     for (const observed of reading.guests ?? []) {
       observed.isTied = startBlockers?.isTied(observed.guest, observed.node)
       observed.waitsForMaintenance = startBlockers?.waitsForMaintenance(observed.node)

@@ -23,8 +23,9 @@ type PollContext = { options: CallOptions; snapshot: ClusterSnapshot; state: Wat
 
 export interface PollerOptions {
   proxmox: Requests & CephRequests & QdeviceRequests & StorageRequests
+  /** Whether somebody stopped this task through Quorum. A backup that ended so is not reported as failed. */
   wasStoppedOnRequest?: ((upid: string) => Promise<boolean>) | undefined
-  /** Called for each request that failed. The snapshot goes without that part. */
+  /** Logs a failed request. The snapshot goes without that part, and the request is repeated at its next turn. */
   onError(error: unknown): void
 }
 
@@ -78,6 +79,7 @@ export class BackgroundPoller {
     if (node !== undefined) options.prefer = node
 
     for (const request of this.#takeDue(snapshot.watchedMs)) void this.#send(request, { options, snapshot, state })
+    // Storages and Ceph have schedules of their own, outside the slots. The poll of Ceph never rejects.
     if (state) this.#storages.startDueRounds(fullSnapshot, state)
     void this.#ceph.poll(fullSnapshot, { ...options, wait: 'long' }).then((ceph) => Object.assign(this.#answers, ceph))
     return fullSnapshot
@@ -118,6 +120,7 @@ export class BackgroundPoller {
     }
   }
 
+  /** A guest's start is the time of the request minus its uptime, so the list keeps that time for the later snapshot. */
   async #requestResources({ options, snapshot }: PollContext): Promise<Answers> {
     return { resources: { ...(await this.#options.proxmox.resources(options)), watchedMs: snapshot.watchedMs } }
   }
@@ -126,7 +129,8 @@ export class BackgroundPoller {
     const { proxmox, wasStoppedOnRequest } = this.#options
     if (!state) return { tasks: await proxmox.clusterTasks(options) }
 
-    // The position is part of the stored state, so an answer that is lost with its process is requested again.
+    // `follow` adds the tasks that newer ones have pushed out of the list. Its position is part of the stored state, so an
+    // answer that is lost with its process is requested again.
     const follow = {
       endedSince: (node: string) => findReadUntil(state, node),
       onlineNodes: listUpNodes(snapshot.status?.members ?? []),
@@ -144,6 +148,7 @@ export class BackgroundPoller {
     return { tasks, backups, stoppedBackups, startErrors: this.#startErrors }
   }
 
+  /** Asks the nodes in turn whether they get the vote of the QDevice, a tie-breaker that only a cluster can have. */
   async #requestQdevice({ options, snapshot, state }: PollContext): Promise<Answers> {
     if (!snapshot.status?.cluster) return {}
 

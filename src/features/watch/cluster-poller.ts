@@ -36,6 +36,7 @@ export class ClusterPoller {
   /** @param state what was known before, to recognise bad news that another node must confirm */
   async poll(state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot> {
     const first = await this.#askNode(time, {})
+    // Bad news is lost quorum, half of the nodes lost at once, or an answer from a node outside the cluster.
     const snapshot = needsSecondWitness(state, first) ? await this.#confirmWithOtherNode(first, state, time) : first
 
     const isCurrent = isQuorate(snapshot) && !isAnswerFromNonMember(state, snapshot)
@@ -90,6 +91,7 @@ export class ClusterPoller {
     if (!hasOtherAnswered) return { ...first, witnesses: [firstNode] }
 
     const witnesses = [firstNode, secondNode]
+    // A node outside the cluster is not listed as a witness, because it cannot confirm a loss of quorum.
     switch (compareWitnesses(first, second, state)) {
       case 'only-first-is-member':
         return { ...first, witnesses: [firstNode] }

@@ -41,7 +41,7 @@ import { compareVotes } from './votes.ts'
 const sameClockMs = 5_000
 
 export interface Comparison {
-  /** The same object as before if nothing has to be stored. */
+  /** The same object as before if nothing changed, which lets the watcher skip the write. */
   state: WatchState
   events: ClusterEvent[]
   view: ClusterView
@@ -80,6 +80,7 @@ export function compareSnapshot(
   events.sort((a, b) => Date.parse(a.at) - Date.parse(b.at))
 
   const view = describeView(next.freshness, snapshot, collector.now)
+  // Incidents read this list, so that they do not resolve while one of their nodes is still booting.
   const awaitedBoots = listAwaitedBoots(next)
   if (awaitedBoots.length > 0) view.awaitedBoots = awaitedBoots
 
@@ -144,7 +145,7 @@ function compareNodesAndHaGuests(next: WatchState, newHa: WatchState['ha'], poll
   return changes.services
 }
 
-/** The state to compare with: a new one at the beginning, after an upgrade, and when the endpoint shows another cluster. */
+/** The state to compare with: a new one at the beginning, after a change of its format, and for another cluster. */
 function chooseBaseState(state: WatchState | undefined, snapshot: ClusterSnapshot, earlierEvents: number): WatchState {
   if (state?.version !== stateVersion) return newState(earlierEvents, snapshot.watchedMs, snapshot.at)
   if (!isOtherCluster(state, snapshot)) return state

@@ -240,7 +240,7 @@ export class EventLog<S extends object = object> {
     return readLastPoll(this.#options)
   }
 
-  /** Milliseconds, wall clock. */
+  /** Milliseconds, wall clock. If this time grows old, open incidents turn stale and the heartbeat of on-call stops. */
   async lastPolledAt(): Promise<number | undefined> {
     return (await this.lastPoll())?.at
   }
@@ -249,7 +249,7 @@ export class EventLog<S extends object = object> {
     return (await this.lastPoll())?.view
   }
 
-  /** Makes the watcher poll early, in whichever process it runs. */
+  /** Makes the watcher poll early, as after a webhook from Proxmox, in whichever process it runs. */
   async wake(): Promise<void> {
     await this.#options.redis.publish(this.#keys.wakeChannel, '')
   }

@@ -1,4 +1,7 @@
-/** Reports an online node whose HA agent, the local resource manager (LRM), is dead or lost its lock, and its recovery. */
+/**
+ * Reports an online node whose HA agent, the local resource manager (LRM), is dead or lost its lock, and its recovery.
+ * compare.ts calls it for each snapshot with quorum and a working HA manager.
+ */
 import { judgeLrm } from '../../core/evidence/ha-protection.ts'
 import { isBootAwaited } from './boots.ts'
 import type { Draft } from './copy-on-write.ts'
@@ -25,6 +28,7 @@ export function compareLrms(snapshot: ClusterSnapshot, nodes: Draft<NodeState>, 
       delete node.isLrmReported
     } else {
       node.lrmDeadSince ??= snapshot.watchedMs
+      // A booting node starts its LRM late. If the boot stalls, boots.ts reports that first.
       const isOverdue = !isBootAwaited(node) && snapshot.watchedMs - node.lrmDeadSince >= lrmRestartMs
       if (isOverdue && !node.isLrmReported) {
         node.isLrmReported = true
@@ -37,9 +41,12 @@ export function compareLrms(snapshot: ClusterSnapshot, nodes: Draft<NodeState>, 
 }
 
 function classifyLrm(node: NodeState, health: ReturnType<typeof judgeLrm>, lrm?: { state?: string | undefined }) {
+  // After a time drift or an unreadable status, Proxmox itself cannot tell. That neither begins nor ends an alert.
   if (health.verdict === 'unknown' && health.reason.kind === 'error') return 'unknown'
+  // An offline node is reported as `node.lost`, and needs no second alert for its LRM.
   if (!node.isOnline) return 'node-offline'
   if (lrm?.state === 'lost_agent_lock') return 'lost-lock'
+  // A status that Quorum does not know is reported too, because nothing shows that this LRM works.
   if (health.verdict === 'unknown') return 'unfamiliar'
   if (health.verdict !== 'alive') return 'dead'
   // Without the state of the LRM, nothing says that it has its lock again.

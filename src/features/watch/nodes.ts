@@ -79,6 +79,7 @@ export function compareNodes(before: WatchState, poll: PollFacts): Draft<NodeSta
 
 function chooseHaState(name: string, old: NodeState | undefined, { manager, snapshot }: PollFacts): string | undefined {
   if (manager === 'working') return snapshot.manager!.nodes[name]
+  // The manager's status is missing or stale. Without the last state, a node that only HA has lost would seem back.
   if (manager === 'outdated') return old?.ha
   // A dead manager would list a node that has returned as lost for ever, so corosync alone decides.
   return undefined
@@ -168,6 +169,7 @@ function compareHaState(name: string, old: NodeState, node: NodeState, collector
     report('node.fenced', plannedFlag(node))
   }
   if (node.ha === 'fence') {
+    // Without this flag, `inferFencing` would report the fencing again when a guest is recovered.
     node.isFencingReported = true
     report('node.fencing', plannedFlag(node))
   }

@@ -28,9 +28,9 @@ interface WatcherOptions {
   clock: Clock
   poll(state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot>
   compare(state: WatchState | undefined, snapshot: ClusterSnapshot, earlierEvents: number): Comparison
-  /** Tells people of a period in which no watcher ran. Without this callback, such periods are not detected. */
+  /** Tells people of a period in which no watcher ran. Unset in the lab, whose cluster stands still meanwhile. */
   onUnwatched?: ((period: UnwatchedPeriod) => Promise<void>) | undefined
-  /** The state in Redis has an invalid signature, so the watcher starts with a new one. */
+  /** Logs that the state in Redis has an invalid signature. The watcher goes on with a new state. */
   onForged(): void
 }
 
@@ -90,6 +90,7 @@ export class Watcher {
       this.#wake = new AbortController()
       const startedAt = clock.steady()
       let intervalMs = pollMs
+      // `supervise` never rejects: a round that throws, as when Redis is down, does not end the loop.
       await supervise(async () => {
         if ((await this.pollOnce()) === 'standby') intervalMs = leaseRetryMs
       })
@@ -144,6 +145,7 @@ export class Watcher {
     const steadyAt = clock.steady()
     const time = this.#pollClock.measure(steadyAt)
     const { at, watchedMs, gapMs } = time
+    // With this flag, `compare` sets `state.unwatched` and looks for what has restarted during the gap.
     if (onUnwatched && gapMs > pollMs + unwatchedAfterMs) time.followsUnwatchedTime = true
 
     const snapshot = await poll(stored.state, time)
@@ -162,10 +164,11 @@ export class Watcher {
       session.stored = appended
     }
 
-    // Every poll is recorded as a heartbeat, with the facts that commands need to correct Proxmox's list of resources.
+    // Commands need these two, because Proxmox may list a lost storage as available, and a failed node's template as a guest.
     const lostStorages = listStaleStorages(state)
     const templateVmids = listTemplateVmids(snapshot, session.templateVmids)
     session.templateVmids = templateVmids
+    // Even a poll without changes is recorded, or open incidents would take the watcher for stopped and turn stale.
     const result = await log.recordPoll(lease, { at, watchedMs, view, lostStorages, templateVmids })
     // A poll that was not stored has told nobody anything, so its time counts as unwatched.
     if (result === 'stored') this.#pollClock.recordOwnPoll(at, steadyAt)

@@ -65,6 +65,7 @@ export function incidentCardState(incident: Incident): State {
   // Guests that the API token may not see could still be down, so green would claim too much.
   if (state === 'resolved') return hiddenGuests ? 'warning' : 'ok'
   if (isOffOnPurpose(incident)) return 'info'
+  // The cluster cannot be read or the watcher has stopped, so the problems may have changed unseen.
   if (staleSince !== undefined) return 'stale'
 
   // An acknowledgement repairs nothing, so it does not count here. With degraded data everything still runs.
@@ -132,6 +133,7 @@ function describeFailure(incident: Incident, { broken }: IncidentOutlook, contex
   const unpredicted = timeline.find(({ event }) => event?.beyond)?.event?.beyond
   if (unpredicted) sentences.push(interpolate(texts.beyond[unpredicted.why], unpredicted))
 
+  // No event ends such a problem, for example a failed backup that names no guest.
   const mustBeResolvedByHand = problems.some((problem) => problem.byHand && isActive(problem))
   if (mustBeResolvedByHand) sentences.push(texts.byHand)
   return sentences

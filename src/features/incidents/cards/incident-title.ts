@@ -40,6 +40,7 @@ function buildTitle(incident: Incident, recoveredText: string, context: RenderCo
   const eventLine = event ? eventText(event, incident, context) : incident.subject
   const line = describeStorageLoss(incident, context)?.title ?? eventLine
 
+  // A notice collects events that need no action. It is stored as resolved, so it must come before that case.
   if (incident.isNotice) {
     const { timeline, left: omittedEntries = 0 } = incident
     const otherEvents = timeline.length + omittedEntries - 1
@@ -74,6 +75,7 @@ function buildResolvedTitle(incident: Incident, line: string, context: RenderCon
   return interpolate(texts.resolvedTitle, { line })
 }
 
+/** The cluster has lost quorum or does not answer. One can turn into the other, so the current event gives the title. */
 function buildOutageTitle(incident: Incident, context: RenderContext): string {
   const event = findCurrentOutageEvent(incident)
   const line = event ? eventText(event, incident, context) : incident.subject
@@ -94,10 +96,12 @@ function buildNodeTitle(
   const guests = countGuests(down, context)
 
   const node = describeFailedNode(incident)
+  // The incident can stay open after its node is back, as for guests that are down. "Offline" would then be wrong.
   if (node.state === 'online') {
     const online = interpolate(titles.online, { node: node.name })
     if (cephOutageOf(incident)) return `${online}: ${titles.cephUnavailable}`
 
+    // `stopped` means that Proxmox will no longer start the guest at boot. Other guests may still come up by themselves.
     const template = down.every(({ stopped }) => stopped) ? titles.stopped : titles.notRunning
     return down.length === 0 ? online : `${online}: ${interpolate(template, { guests })}`
   }
@@ -116,6 +120,7 @@ export function formatProblemDuration({ timeline, problems }: Incident, problemK
 
   let totalMs = 0
   for (const { kind, at, over = at } of periods) {
+    // An event has a `since` if its problem began before it could be reported.
     const since = timeline.find(({ event }) => event?.kind === kind && event.at === at)?.event?.since
     totalMs += Date.parse(over) - Date.parse(since ?? at)
   }

@@ -27,6 +27,7 @@ export async function postIncident(
 ): Promise<void> {
   const lastPostedSeq = await store.shownUpTo(incident.id)
   const newEntries = incident.timeline.filter(({ seq }) => seq > lastPostedSeq)
+  // Only a power cut's buttons need a cluster on the card. All others take it from the incident.
   const cluster = findButtonCluster(incident)
 
   for (const channel of channels) {
@@ -63,5 +64,5 @@ function buildReplies(incident: Incident, entries: TimelineEntry[], { target, re
 /** `i-4f2a9c01.web.ops`. Keys are stored, so with another format each open incident would get a second card. */
 export const cardKey = (id: string, target: Target): string => `${id}.${target.replace(':', '.')}`
 
-/** The incident that a card or reply with this key belongs to, if any. */
+/** Leads from a click or a reply in a thread to its incident, by the key of the card. Other cards have none. */
 export const parseIncidentId = (card: string): string | undefined => /^(i-[a-z0-9]+)\./.exec(card)?.[1]
