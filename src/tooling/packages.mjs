@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs'
+import { copyFile, mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { lastLines, root, step } from './children.mjs'
 import { Fault } from './fault.mjs'
@@ -20,21 +21,60 @@ function packagesAreInstalled() {
   return Object.entries(wanted).every(fits) && Object.values(installed).some(isNative)
 }
 
-/**
- * Installs exactly what package-lock.json lists, if it is missing. `--ignore-scripts` because an optional package of BullMQ
- * would otherwise need a compiler; its prebuilt version does not.
- */
+/** Installs exactly what package-lock.json lists, if it is missing. */
 export async function installPackages() {
   if (packagesAreInstalled()) return
   console.error('Installing packages (npm) …')
-  const cli = process.env.npm_execpath ?? ''
-  const npm = cli.endsWith('npm-cli.js') ? [process.execPath, cli] : [findProgram(['npm'])]
-  if (npm[0] === undefined) throw new Fault('npm is missing: it comes with Node from https://nodejs.org.')
-  const flags = ['--include=dev', '--include=optional', '--ignore-scripts', '--no-audit', '--no-fund']
-  // As a script of `npm install -g` or `npm pack --dry-run`, this npm would inherit their options.
-  const here = ['--global=false', '--location=project', '--dry-run=false', `--prefix=${root}`]
-  const { ok, output } = await step(npm[0], [...npm.slice(1), 'ci', ...flags, ...here, '--no-progress'])
+  const isFreshClone = !existsSync(join(root, 'node_modules'))
+  if (isFreshClone && (await installWithAddresses()) === 'installed') return
+
+  const { ok, output } = await runCleanInstall(root)
   if (!ok) throw new Fault(`npm could not install the packages:\n${npmErrors(output)}`)
+}
+
+/**
+ * The lock file names no registry, so npm would fetch the list of all versions of each package only to learn its address,
+ * which doubles its work. This installs from a copy with the usual addresses on the user's own registry. It fails on a
+ * registry with another layout.
+ * @returns {Promise<'installed' | 'failed'>}
+ */
+async function installWithAddresses() {
+  const registry = /^https?:\S+$/m.exec((await runNpm(['config', 'get', 'registry'])).output)?.[0].replace(/\/$/, '')
+  if (!registry) return 'failed'
+
+  const lock = readJson('package-lock.json')
+  for (const [path, entry] of Object.entries(lock.packages)) {
+    const name = entry.name ?? path.split('node_modules/').at(-1)
+    if (path !== '') entry.resolved ??= `${registry}/${name}/-/${name.split('/').at(-1)}-${entry.version}.tgz`
+  }
+
+  const folder = join(root, 'dist/packages')
+  await mkdir(folder, { recursive: true })
+  await writeFile(join(folder, 'package-lock.json'), JSON.stringify(lock))
+  for (const file of ['package.json', '.npmrc']) await copyFile(join(root, file), join(folder, file))
+
+  const { ok } = await runCleanInstall(folder)
+  if (ok) await rename(join(folder, 'node_modules'), join(root, 'node_modules'))
+  await rm(folder, { recursive: true, force: true })
+  return ok ? 'installed' : 'failed'
+}
+
+/** @param {string} folder */
+function runCleanInstall(folder) {
+  // With its scripts, an optional package of BullMQ would need a compiler. Its prebuilt version does not.
+  const flags = ['--include=dev', '--include=optional', '--ignore-scripts', '--no-audit', '--no-fund', '--no-progress']
+  // As a script of `npm install -g` or `npm pack --dry-run`, this npm would inherit their options.
+  return runNpm(['ci', ...flags, '--global=false', '--location=project', '--dry-run=false', `--prefix=${folder}`])
+}
+
+/** @param {string[]} args */
+function runNpm(args) {
+  const cli = process.env.npm_execpath ?? ''
+  if (cli.endsWith('npm-cli.js')) return step(process.execPath, [cli, ...args])
+
+  const npm = findProgram(['npm'])
+  if (npm === undefined) throw new Fault('npm is missing: it comes with Node from https://nodejs.org.')
+  return step(npm, args)
 }
 
 /** The lines in which npm names the cause, or else its last lines. */

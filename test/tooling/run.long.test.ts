@@ -7,6 +7,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -16,7 +17,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -153,6 +154,28 @@ describe('the packages', () => {
     expect({ code, out }).toEqual({ code: 1, out: '' })
     expect(err).toContain('Installing packages (npm) …')
     expect(err).toContain('npm could not install the packages:\nnpm is called with ci --include=dev')
+  })
+
+  test("of a fresh clone are asked for by their address on the user's registry, and then in the usual way", async () => {
+    const [modules, aside] = [join(project, 'node_modules'), join(project, 'aside')]
+    renameSync(modules, aside)
+    onTestFinished(() => renameSync(aside, modules))
+    write('.npmrc', '')
+    write(
+      'mirror/npm-cli.js',
+      `import { appendFileSync, readFileSync } from 'node:fs'
+      if (process.argv[2] === 'config') console.log('https://mirror.example/npm/')
+      else {
+        const { packages } = JSON.parse(readFileSync(process.argv.at(-1).replace('--prefix=', '') + '/package-lock.json'))
+        appendFileSync('asked', (packages['node_modules/@slack/bolt'].resolved ?? 'no address') + ';')
+        process.exit(9)
+      }`,
+    )
+    await once(setUp(['build'], { npm_execpath: join(project, 'mirror/npm-cli.js') }), 'exit')
+
+    const { version } = lock().packages['node_modules/@slack/bolt']
+    expect(readIfThere('asked')).toBe(`https://mirror.example/npm/@slack/bolt/-/bolt-${version}.tgz;no address;`)
+    expect(existsSync(join(project, 'dist/packages'))).toBe(false)
   })
 
   test('of other platforms may be missing', async () => {
