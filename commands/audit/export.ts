@@ -102,7 +102,6 @@ function toCells(record: AuditRecord): string[] {
 
 const maxCellLength = 300
 
-/** Escapes a text for one cell of a Markdown table. */
 const escapeCell = (text: string): string =>
   text
     .replace(/\s+/g, ' ')

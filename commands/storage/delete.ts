@@ -23,7 +23,6 @@ import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Volume } from '../../src/proxmox/port.ts'
 import storageDelete from '../../workers/storage/storage-delete.ts'
 
-/** Content types that cannot be downloaded again. */
 const irreplaceableContent = new Set(['images', 'rootdir', 'backup'])
 
 const text = defineTexts({

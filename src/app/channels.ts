@@ -17,7 +17,6 @@ export type Readers = ReturnType<typeof openQuorumCheckedReaders>
 /** A completion must answer within 3 s, so it reuses recent lists and waits only briefly for a slow cluster. */
 const completionCaching = { maxAgeMs: 3000, staleAfterMs: 800, now: steadyNow }
 
-/** The configured clusters and languages of the channels. */
 export function describeChannels(config: Config) {
   const findChannel = (target: string) => config.channels.find(({ post }) => post.includes(target))
   return {

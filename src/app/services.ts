@@ -28,7 +28,6 @@ declare module '../core/services.ts' {
     // The installation.
     catalogue: Catalogue
     strings: Record<Language, Strings>
-    /** The clusters of the configuration. */
     clusterNames: readonly string[]
     /** Those that have `root:` there. */
     clustersWithRootEntry: readonly string[]

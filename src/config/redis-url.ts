@@ -6,7 +6,6 @@ import { Secret } from '../core/secret.ts'
 import { hostAndPort } from './address.ts'
 import { ConfigFaults, createExternalFault, type Fault } from './faults.ts'
 
-/** The address of Redis. */
 export type RedisAddress = RedisLogin &
   (
     | { kind: 'tcp'; host: string; port: number; tls: boolean }

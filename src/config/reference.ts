@@ -85,7 +85,6 @@ function writeTableRow({ path, expects, presence }: Setting): string {
   return `| \`${pathText(path).replaceAll('[0]', '[]')}\` | ${nameType(expects)} | ${presence} | ${readers.join(', ')} |`
 }
 
-/** The text of docs/reference/configuration.md. */
 export function configurationReference(): string {
   const settings = listSettings()
   const sectionNames = new Set(settings.map(({ path }) => String(path[0])))

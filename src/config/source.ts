@@ -14,7 +14,6 @@ import { type SyntaxCause, syntaxProblem } from './syntax.ts'
 import { findExceededLimit } from './yaml-limits.ts'
 import { YamlReader } from './yaml-reader.ts'
 
-/** A YAML file: its values, with `${…}` as written, and the position of each. */
 export interface Source {
   data: unknown
   /** The position of a value, or of the innermost existing one around it. */

@@ -140,7 +140,6 @@ export interface RecentRecords {
   hasModifiedEntries: boolean
 }
 
-/** Reading the trail. */
 export interface AuditTrail {
   /** The newest `limit` that fit, oldest first. */
   list(fits: (record: AuditRecord) => boolean, limit: number): Promise<ReadEntry[]>

@@ -56,7 +56,6 @@ export interface Message {
 
 export type Abridged = Pick<Message, 'text' | 'fields' | 'table' | 'actions'>
 
-/** A message as people see it. */
 export function forPeople(message: Message): Message {
   const { abridged, text: _text, fields: _fields, table: _table, ...rest } = message
   const shown: Message = abridged ? { ...rest, ...abridged } : { ...message }

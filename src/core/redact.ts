@@ -8,7 +8,6 @@
  * The input comes from outside, so no pattern may backtrack without a limit.
  */
 
-/** What stands in the place of a secret. */
 export const redactedPlaceholder = '[secret]'
 
 /**

@@ -92,7 +92,6 @@ interface AccessOptions {
   channelsOf?(cluster: string | undefined): readonly Target[]
   /** The configuration lists the channels that take commands, so a role for everybody means everybody in those. */
   hasListedChannels?: boolean
-  /** The clusters for which quorum.yaml has a UPS rule. */
   clustersWithUpsRule?: readonly string[]
 }
 

@@ -37,7 +37,6 @@ export function defineStep<Name extends string>(
   }
 }
 
-/** The id under which an iteration of a step is stored. */
 export const toStepId = (name: string, iteration = 1): string => (iteration === 1 ? name : `${name}#${iteration}`)
 
 /** A step's result is wrapped, so that a step which returned `undefined` still counts as finished. */

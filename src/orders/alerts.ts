@@ -7,7 +7,6 @@ export interface Conversation extends Speaker {
   thread?: string | undefined
 }
 
-/** What an alert is about. */
 export interface AlertSubject {
   cluster: string
   /** The node that has failed, if one has. */

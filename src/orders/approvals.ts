@@ -45,7 +45,6 @@ interface ConfirmOptions {
   question?: { text: string; expiresAt: number }
 }
 
-/** Asks the requester to confirm a plan. */
 export async function askToConfirm(
   order: Order,
   plan: ChangePlan,

@@ -12,7 +12,6 @@ import type { Access } from '../core/roles.ts'
 import type { Conversation } from './alerts.ts'
 import type { DispatchServices } from './events.ts'
 
-/** The part of the services that decides where commands are taken, and which cluster they mean. */
 export interface Addressing extends Pick<DispatchServices, 'alerts' | 'clusterNames'> {
   access: Pick<Access, 'roleOf' | 'poolsOf'>
   channels: Pick<DispatchServices['channels'], 'clusterOf' | 'taken'>

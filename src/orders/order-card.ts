@@ -90,7 +90,6 @@ export function explainedCard(order: Order, plan: ChangePlan, strings: Strings):
   }
 }
 
-/** Who agreed to an order. */
 export interface Agreement extends Approved {
   /** How the requester confirmed, since nobody else could approve. */
   alone?: 'twice' | 'by-name'

@@ -23,7 +23,6 @@ import { type Argument, cleanValue, isFreeText, join, readValue } from './typed-
 /** An error quotes at most this much of what was typed. */
 const maxQuotedLength = 80
 
-/** Arguments that every command takes. */
 const commonArguments = { cluster: arg.word(), explain: arg.boolean() }
 
 /** What was typed behind a command's name. */

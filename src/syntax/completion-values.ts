@@ -15,7 +15,6 @@ import { parseLaterTime } from '../core/values/later-time.ts'
 import { atStrings } from './at-texts.ts'
 import type { Entry } from './catalogue.ts'
 
-/** What Quorum itself can list. */
 export type OwnLists = OwnNames & {
   jobs: Pick<Services['jobs'], 'list'>
   incidents: Pick<Services['incidents'], 'list'>

@@ -28,7 +28,6 @@ import backupVerify from './backup-verify.ts'
 const maxScreenButtons = 3
 /** Proxmox measures a node every 10 seconds, so for a moment the previous copy still seems to use its memory. */
 const staleMemoryMs = 12_000
-/** The steps of a test that write to its copy. */
 const copySteps = ['create', 'isolate', 'start', 'stop', 'delete']
 
 const RunOrder = z.object({

@@ -112,7 +112,6 @@ export default defineWorker({
     const result = translate(verdict)
     return { verified: known({ passedCount }), values: { name, result }, fields, warnings }
 
-    /** Compares the report of a drill with what the blueprint expects. */
     function compare({ expect, within }: ExpectedDrill, report: DrillReport | undefined, id: string) {
       const guests = expect.map(({ sid, name, to }) => {
         const observed = report?.guests.find((guest) => guest.sid === sid)

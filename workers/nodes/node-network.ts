@@ -29,7 +29,6 @@ import { readTaskError } from '../../src/proxmox/tasks/task-error.ts'
 
 const rejoinTimeoutMs = 180_000
 
-/** The change of the interface on one node. */
 interface NodeChange {
   node: string
   /** The description of the interface when the job was planned. */

@@ -24,7 +24,6 @@ const Download = z.object({
   from: z.union([z.object({ url: z.string() }), z.object({ template: z.string() })]),
 })
 
-/** The task that downloads the file. */
 export const downloadEffect = (
   proxmox: ProxmoxWriter,
   { node, storage, content, name, checksum, from }: z.output<typeof Download>,

@@ -19,7 +19,6 @@ import {
 import { areNamesAlike, filterByName, isShortFormOf } from '../../features/course/classroom/student-names.ts'
 import type { Registry } from './registry.ts'
 
-/** How people get into `quorum class`. */
 export interface ClassKeys {
   /** Everybody in the room knows it. */
   pin: string

@@ -16,7 +16,6 @@ interface LabOptions {
   simulator: SimOptions
   /** Restarts the bot and the worker after each build. */
   isWatching: boolean
-  /** The language of what is printed. */
   language: Language
   print: (line: string) => void
 }

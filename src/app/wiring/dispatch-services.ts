@@ -30,7 +30,6 @@ import { type FeatureServices, limitToCluster, listCardClicks } from './feature-
 /** How long a confirmation or an approval stays open. */
 const decisionTimeoutMs = 15 * 60_000
 
-/** Puts together everything that commands and card buttons may use. */
 export function createDispatchServices(parts: {
   runtime: Runtime
   environment: Environment

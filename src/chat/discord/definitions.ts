@@ -129,7 +129,6 @@ function shorten(text: string, limit: number): string {
   return /^(.+)[.;] /.exec(text.slice(0, limit + 2))?.[1] ?? cut(text, limit)
 }
 
-/** A name with its description in English and Spanish. */
 function describeName(name: string, { en, es }: Strings, limit = maxDescriptionLength) {
   const description = shorten(en, limit) || name
   const spanish = shorten(es, limit) || name

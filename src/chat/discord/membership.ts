@@ -11,7 +11,6 @@ import type { Identity, Membership } from '../../core/roles.ts'
 import { AnswerCache } from '../answer-cache.ts'
 import { Code, isCode } from './errors.ts'
 
-/** A member of a server. */
 export interface Member {
   roles: readonly string[]
   /** Has not accepted the rules of the server yet. */

@@ -36,11 +36,9 @@ export async function inviteLink(access: Access): Promise<string> {
   return `https://discord.com/oauth2/authorize?client_id=${id}&scope=bot+applications.commands&permissions=${permissions}`
 }
 
-/** The servers that the bot is in, with its permissions there. */
 export const readServers = async (access: Access) =>
   (await createRest(access).get(Routes.userGuilds())) as { id: string; name: string; permissions: string }[]
 
-/** The ids of the servers that the bot is in. */
 export const joinedServers = async (access: Access): Promise<string[]> =>
   (await readServers(access)).map(({ id }) => id)
 

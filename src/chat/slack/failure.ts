@@ -53,7 +53,6 @@ export interface Failure {
   isUnfamiliar?: boolean
   /** How long to wait after a `throttled` call. */
   retryAfterMs: number
-  /** The scope that is missing. */
   scope?: string | undefined
 }
 

@@ -20,7 +20,6 @@ const purposeByScope = {
 
 export const botScopes: readonly string[] = Object.keys(purposeByScope)
 
-/** A link that opens Slack's page for a new app with this manifest. */
 export const newAppLink = (app: object): string =>
   `https://api.slack.com/apps?new_app=1&manifest_json=${encodeURIComponent(JSON.stringify(app))}`
 

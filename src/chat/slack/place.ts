@@ -6,7 +6,6 @@
 export const identityOf = (user: string): string => `slack:${user}`
 export const targetOf = (channel: string): string => `slack:${channel}`
 
-/** Where a card is in Slack; stored as text with the card. */
 export interface MessageLocation {
   channel: string
   /** Empty if the card has been replaced, and has no message. */

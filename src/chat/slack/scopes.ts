@@ -14,7 +14,6 @@ interface Scopes {
   expiresInSeconds?: number | undefined
 }
 
-/** The scopes that the bot token has, and those that the bot uses. */
 export async function inspectScopes(client: webApi.WebClient): Promise<Scopes> {
   const answer = await client.auth.test()
   // The scopes come from the header x-oauth-scopes, which every answer carries.

@@ -28,7 +28,6 @@ export interface MessagePorts extends ReadPorts {
   }
   /** The configured channels and those in use. */
   listChannels(): Promise<{ name: string; at?: string }[]>
-  /** The channel that shows this card. */
   channelOf(card: string): Promise<string | undefined>
   complete(completionRequest: {
     identity: string

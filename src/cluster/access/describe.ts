@@ -68,7 +68,6 @@ export function describeRoles(roles: readonly HeldRole[], language: Language, pa
   return roles.map(describe).join(', ') || strings.none
 }
 
-/** The fields of a plan that changes permissions: the roles before and after, and what that means. */
 export function changeFields(
   { type, who, path, propagate, remove }: EntryChange,
   { before, after, gains, loses }: Difference,

@@ -171,7 +171,6 @@ export function isApplied(acl: readonly AclEntry[], change: EntryChange): boolea
   return roles.every((role) => subjectEntries.some((entry) => entry.role === role && entry.propagate === propagate))
 }
 
-/** The privileges of these roles together. */
 export const privilegesOf = (heldRoles: readonly HeldRole[], roles: readonly AccessRole[]): Set<string> => {
   const heldNames = heldRoles.map(({ role }) => role)
   // NoAccess overrides all other roles.

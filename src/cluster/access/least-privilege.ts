@@ -28,7 +28,6 @@ export function olderRoleLines(catalogue: Catalogue): Record<string, string> {
   }
 }
 
-/** The `pveum` commands that create the user, the roles and the two tokens, with only the privileges that commands need. */
 export function privilegeScript(catalogue: Catalogue, major = newestMajor): string[] {
   return [
     roleLine(listAllPrivileges(catalogue, 'act', major)),

@@ -75,7 +75,6 @@ export function buildRoster(configured: readonly Person[], members: readonly Mem
   return roster
 }
 
-/** The on-call plan with another rotation. */
 export function withRotation(plan: OncallPlan, rotation: WeeklyRotation): OncallPlan {
   if (plan.rotation) return { ...plan, rotation }
 

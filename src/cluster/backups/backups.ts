@@ -25,7 +25,6 @@ export interface BackupContext extends Pick<CommonPlanContext, 'proxmox' | 'clus
   services: Pick<CommonPlanContext['services'], 'volumes'>
 }
 
-/** An archive of vzdump, or a snapshot on a Proxmox Backup Server. */
 export interface Backup {
   volid: string
   vmid: number

@@ -21,7 +21,6 @@ export function discIn(config: Readonly<Record<string, string>>, key: string): s
 /** The web interface uses ide2 first. A q35 machine does not support ide1 and ide3, so they come last. */
 const cdromSlots = ['ide2', 'ide0', 'sata0', 'sata1', 'sata2', 'sata3', 'sata4', 'sata5', 'ide1', 'ide3']
 
-/** A free slot for a new CD-ROM drive. */
 export const findFreeCdromSlot = (config: Readonly<Record<string, string>>): string | undefined =>
   cdromSlots.find((key) => config[key] === undefined)
 

@@ -19,7 +19,6 @@ import { type GuestFacts, guestTitle } from './guest.ts'
 import { type GuestPlan, mergeValues, type PlanTextKey, planGuestJob, type WithStrings } from './guest-command.ts'
 import { type GuestId, rebootButtons, toGuestId } from './guest-job.ts'
 
-/** The change of one key in the configuration of a guest. */
 export const ConfigChange = z.object({
   key: z.string(),
   /** The value as it is sent to Proxmox. Without one the key is removed. */

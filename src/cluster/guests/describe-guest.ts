@@ -62,7 +62,6 @@ export function guestStateCell(guest: GuestFacts & Pick<Guest, 'template'>, stri
   return condition === 'in-backup' ? { ...cell, text: describePower(guest, strings), short: cell.text } : cell
 }
 
-/** The tone for the HA state of a guest, as Proxmox names it. */
 export function haTone(state: string): Tone {
   if (state === 'started') return 'good'
   if (['stopped', 'disabled', 'ignored'].includes(state)) return 'off'

@@ -13,7 +13,6 @@ import type { Values, ValuesOf } from '../../core/placeholders.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import { type GuestFacts, getConfirmedState, getPlanEssentials, guestTitle, readGuest, refuseLocked } from './guest.ts'
 
-/** What the commands that change one guest have in common. */
 export const guestCommandDefaults = {
   also: ['ct'],
   role: 'operator',
@@ -44,7 +43,6 @@ export async function readUnlockedGuest(
   return facts
 }
 
-/** The texts of a command that its plan shows. */
 export type PlanTextKey = 'title' | 'running' | 'click'
 
 export interface GuestPlan<Name extends string = never> extends Pick<RunPlan, 'isCumulative'> {

@@ -19,7 +19,6 @@ import type { Guest, HaAffinities, HaEntry, HaResource, ManagerStatus, Proxmox, 
 import { guestTitle } from './guest.ts'
 import { wordUnmanaged } from './site-advice.ts'
 
-/** The HA state and configuration of a cluster, with its nodes, guests and storages. */
 export interface HaSnapshot extends Resources, HaAffinities {
   entries: HaEntry[]
   /** Missing if it cannot be read. */
@@ -80,7 +79,6 @@ export const sidOf = ({ kind, vmid }: { kind: 'qemu' | 'lxc'; vmid: number }): s
 
 export const kindOfSid = (sid: string): 'qemu' | 'lxc' => (sid.startsWith('ct:') ? 'lxc' : 'qemu')
 
-/** The VMID in an HA id. */
 export const vmidOfSid = (sid: string): number => Number(sid.slice(sid.indexOf(':') + 1))
 
 interface ManagedGuest {

@@ -328,7 +328,6 @@ function buildShellLine(
   return `${tool} ${action} ${guest.vmid}${options}   # ${guest.node}`
 }
 
-/** The texts of one command together with those that all power commands share. */
 function mergeSharedTexts(
   { summary, args, ...strings }: PowerText,
   shared: Translation<typeof en>,

@@ -36,6 +36,5 @@ export function judgeIntake({ nodes, manager }: IntakeFacts, name: string): Inta
   return haState === undefined || haState === 'online' || isManagerIdle ? 'open' : 'not-ready'
 }
 
-/** The names of the nodes that may receive guests, in the order of `nodes`. */
 export const receivingNodes = (facts: IntakeFacts): string[] =>
   facts.nodes.map(({ name }) => name).filter((name) => judgeIntake(facts, name) === 'open')

@@ -31,7 +31,6 @@ import {
 } from './guest-command.ts'
 import { GuestId, toGuestId } from './guest-job.ts'
 
-/** The arguments of a command that works on one guest or on many. */
 export const selectionArgs = {
   guest: arg.guest().optional(),
   tag: arg.tag().optional(),

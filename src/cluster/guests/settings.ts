@@ -27,7 +27,6 @@ import { describeSshKeys, parseSshKeys, requireCloudInit } from './create/cloud-
 import { type GuestFacts, nameKey } from './guest.ts'
 import { formatTags } from './tags.ts'
 
-/** The arguments of `vm set`. */
 export const settingArgs = {
   cores: arg.integer({ min: 1, max: 512 }).optional(),
   memory: arg.size({ bare: 'M' }).optional(),
@@ -46,7 +45,6 @@ export const settingArgs = {
 export type Settings = z.output<z.ZodObject<typeof settingArgs>>
 type SettingChange = Omit<ConfigChange, 'label'> & { setting: keyof Settings }
 
-/** The keys of the configuration that these arguments change. */
 export const settingKeys = [
   'cores',
   'memory',
@@ -64,7 +62,6 @@ export const settingKeys = [
   'startup',
 ] as const satisfies readonly ConfigKey[]
 
-/** The errors of `vm set`. */
 export const settingErrors = defineTexts({
   en: {
     'larger-than-node': {

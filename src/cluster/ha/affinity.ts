@@ -26,7 +26,6 @@ export interface ResourceAffinity {
   disabled: boolean
 }
 
-/** HA rules of Proxmox VE 9 and HA groups of versions 7 and 8 in one model. */
 export interface Affinities {
   nodeAffinities: NodeAffinity[]
   resourceAffinities: ResourceAffinity[]

@@ -13,7 +13,6 @@ import { type Affinities, type HaConfiguration, sortByPriority, toAffinities } f
 
 const rankedNodes = z.array(z.object({ node: z.string(), priority: z.int() }))
 
-/** HA settings of a guest. */
 const ResourceSettings = z.object({
   state: z.enum(['started', 'stopped', 'enabled', 'disabled', 'ignored']),
   maxRestart: z.int(),
@@ -51,7 +50,6 @@ function defineChange<Section extends string, Settings extends z.ZodType>(sectio
   })
 }
 
-/** A change to one section of the HA configuration. */
 export const HaChange = z.discriminatedUnion('what', [
   defineChange('resource', ResourceSettings),
   defineChange('rule', RuleSettings),

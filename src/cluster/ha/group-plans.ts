@@ -57,7 +57,6 @@ interface ConfigPayload {
   group?: string
 }
 
-/** What the commands for HA groups plan with. */
 export interface GroupFacts extends Context {
   snapshot: HaSnapshot
   groups: Group[]

@@ -43,7 +43,6 @@ interface RuleCommandDefinition {
 
 interface RuleText {
   summary: string
-  /** The title of the plan. */
   title: Template<'sids'>
   /** The title while the job runs. */
   running: Template<'rule'>
@@ -58,7 +57,6 @@ interface ConfigWorker {
 
 const maxDefaultNameLength = 60
 
-/** Defines `ha together` or `ha apart`, the chat commands that create or change a resource affinity rule. */
 export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefinition): Command {
   const { kind, aliases, text, phrases, examples } = definition
 

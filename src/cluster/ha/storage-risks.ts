@@ -38,7 +38,6 @@ export const describeRisk = ({ code, values }: StorageRisk, { storage: { risks }
 
 type Nodes = readonly Pick<Node, 'name' | 'status'>[]
 
-/** The risks of one storage. */
 export const readStorageRisks = async (
   proxmox: Proxmox,
   snapshot: HaSnapshot,

@@ -7,7 +7,6 @@
  */
 import type { Guest } from '../../proxmox/port.ts'
 
-/** Where quorum.yaml says that Quorum itself runs. */
 export type OwnPlace = { kind: 'guest'; vmid: number } | { kind: 'node'; node: string } | { kind: 'not-stated' }
 
 export type OwnPart = 'bot' | 'redis'

@@ -36,7 +36,6 @@ export const createLoginsByEnteredPassword = (proxmox: ProxmoxWriter): RootLogin
   },
 })
 
-/** The configured password, or else the one that the requester enters outside of the chat in this step. */
 export async function readRootPassword(
   { root, strings, secret }: Context,
   step: string,

@@ -22,7 +22,6 @@ interface Membership {
   members: Voters['members']
 }
 
-/** Reads who votes in a cluster, its QDevice included. */
 export async function readVoters(proxmox: Proxmox, options: CallOptions): Promise<Voters> {
   return readVotersOf(await proxmox.clusterStatus(options), proxmox, options)
 }

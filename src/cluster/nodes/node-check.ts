@@ -300,7 +300,6 @@ function checkAddress({ name, ...host }: NodeFacts, { hosts }: ClusterFacts) {
   return isSame ? createResult('pass', 'address', values) : createResult('warn', 'address', values, 'one-range')
 }
 
-/** The node's management address with its network. */
 function findManagementNetwork({ address, interfaces }: Pick<NodeFacts, 'address' | 'interfaces'>) {
   const cidr = interfaces?.find((entry) => address !== undefined && entry.cidr?.startsWith(`${address}/`))?.cidr
   const network = cidr === undefined ? undefined : networkOf(cidr)

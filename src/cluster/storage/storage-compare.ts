@@ -46,7 +46,6 @@ interface CurrentSettings {
 /** Has a key only for each setting that changes. */
 export type ChangedSettings = { [Name in keyof StorageSettings]: Exclude<StorageSettings[Name], undefined> }
 
-/** The wanted settings that differ from the current ones. */
 export function changedSettings(current: CurrentSettings, wanted: StorageSettings): ChangedSettings {
   const { content, nodes, shared, disabled } = wanted
 

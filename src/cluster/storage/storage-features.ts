@@ -17,7 +17,6 @@ export function sharingSupport(type: string): 'always' | 'possible' | 'never' {
   return localOnlyTypes.has(type) ? 'never' : 'always'
 }
 
-/** Whether a storage of this type can hold disks of guests. */
 export const canHoldDisks = (type: string): boolean => !fileOnlyTypes.has(type)
 
 /** On a storage of image files a linked clone is a qcow2 image, which a container cannot use. */

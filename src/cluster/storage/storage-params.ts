@@ -129,7 +129,6 @@ export function parseSettings(
   return { content, nodes: splitList(typed.nodes).map((name) => findAnyNode(nodes, name, cluster).name) }
 }
 
-/** The parameters for these arguments. */
 export function storageParams(
   type: StorageType,
   { content, nodes, shared, ...args }: StorageArgs & StorageSettings,
@@ -143,7 +142,6 @@ export function storageParams(
   return params
 }
 
-/** The parameters that say which data a storage has. */
 export const dataParams = (type: StorageType, args: StorageArgs): Record<string, string> =>
   Object.fromEntries(listArgs(type).flatMap((name) => (args[name] === undefined ? [] : [[apiNames[name], args[name]]])))
 

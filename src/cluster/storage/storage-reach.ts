@@ -28,7 +28,6 @@ const listingTimeoutMs = 15_000
 /** With less free space a storage counts as full. */
 const minFreeRatio = 0.01
 
-/** Whether the nodes of a storage can use it, for a card. */
 export interface StorageAvailability {
   /** `available on 2 of 3 nodes`. */
   summary: string

@@ -17,7 +17,6 @@ interface PlannedStorage {
   node: string
 }
 
-/** A check that something exists, such as an NFS export, before it becomes a storage. */
 interface ExistenceCheck {
   scan: Scan
   /** The parameters of a scan that looks elsewhere than at the node itself. */

@@ -6,7 +6,6 @@ const dayMs = 86_400_000
 
 const formats = new Map<string, Intl.DateTimeFormat>()
 
-/** The local time at a moment. */
 export function toWallClock(at: number, tz: string): number {
   // Swedish writes `2026-01-31 09:05:00`. Making a format takes long, so each is kept.
   const format =

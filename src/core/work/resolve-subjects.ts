@@ -45,7 +45,6 @@ export function resolveSubjects(subjects: Subjects, resources: Resources): Subje
 export const listUnknownNodes = ({ uses }: Subjects, { nodes }: Resources): string[] =>
   listNames(uses, 'guests-on', 'member').filter((given) => !nodes.some(({ name }) => name.toLowerCase() === given))
 
-/** The guests and storages that exist, as subjects. */
 export const listExistingSubjects = ({ guests, storages }: Resources): string[] => [
   ...guests.flatMap(listAliases),
   ...storages.map(({ storage }) => `storage:${storage.toLowerCase()}`),

@@ -18,7 +18,6 @@ import { append, type Completion, type Reader } from './completion.ts'
 import { fillSubject } from './pronouns.ts'
 import type { Subject } from './subjects.ts'
 
-/** The terms that set each topic. */
 const termsByTopic: Record<string, Term[]> = {
   drill: ['drill', 'impact', 'failover'],
   group: ['group'],

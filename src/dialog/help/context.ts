@@ -29,7 +29,6 @@ export type HelpLength = 'short' | 'whole' | 'for-programs'
 /** Discord knows a command by its English name only, and every value there has the name of its option. */
 export const isDiscord = ({ place }: HelpContext): boolean => place.channel.startsWith('discord:')
 
-/** The language in which this reader types commands. */
 export const typingLanguage = (context: HelpContext): Language => (isDiscord(context) ? 'en' : context.language)
 
 /** A line, a command or a group as this reader types it. */
@@ -43,7 +42,6 @@ export function spellForReader(line: string, context: HelpContext): string {
 export const mayRunCommand = (entry: Entry, context: HelpContext): boolean =>
   isRoleAtLeast(context.role, roleToRequest(entry.command)) || poolsFor(entry, context).length > 0
 
-/** Names who may request the command, in the reader's language. */
 export function nameRequester(entry: Entry, { translate, language, services }: HelpContext): string {
   const requester = findRequester(entry)
   if (requester === 'anyone' || requester === 'student' || requester === 'teacher') return translate(requester)
@@ -62,7 +60,6 @@ export const poolLine = (
 export const holdersOf = (role: Role, { services, place, language }: HelpContext): string =>
   services.access.whoMay(role, place).join(', ') || services.strings[language].common.none
 
-/** The other names in the reader's language, without the one that the card uses. */
 export function otherNames(aliases: Aliases | undefined, usedName: string, context: HelpContext): string[] {
   if (isDiscord(context)) return []
   return (aliases?.[context.language] ?? []).filter((alias) => alias !== usedName)

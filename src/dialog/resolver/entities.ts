@@ -151,7 +151,6 @@ const shapes: readonly (readonly [EntityKind, RegExp])[] = [
   ['pair', /^\p{L}[\p{L}\d-]*[:=]\S/u],
 ]
 
-/** A value that is recognized by its shape alone. */
 export function findByShape(text: string): Entity | undefined {
   const [kind] = shapes.find(([, shape]) => shape.test(text)) ?? []
   return kind && { kind, value: text }

@@ -26,7 +26,6 @@ export type Term =
   | 'pool'
   | 'tag'
 
-/** What a word or an expression means. */
 export interface Meaning {
   term: Term
   /** Only a verb that can order a change has a form. */

@@ -13,7 +13,6 @@ export interface Vocabulary {
   actions: Readonly<Record<string, string>>
   /** All other words. They come before the forms of `actions`: `stopped` is a state. */
   words: Readonly<Record<string, string>>
-  /** The forms of an infinitive. */
   conjugate(infinitive: string): VerbForms
 }
 

@@ -29,7 +29,6 @@ const maxDraftAgeMs = 3600_000
 const maxOpenAttempts = 5
 
 export class Archive {
-  /** The name of its folder. */
   readonly name: string
   readonly #folder: string
   readonly #chain: Chain

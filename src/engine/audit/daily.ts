@@ -28,7 +28,6 @@ interface HeadPorts extends Timing {
   save(at: string, head: Head): void
   /** True for only one process per day. */
   claim(day: string): Promise<boolean>
-  /** Posts the head of the day to the chat. */
   post(day: string, head: Head): Promise<void>
 }
 

@@ -27,7 +27,6 @@ import { type Chain, headOf, splitHead } from './chain.ts'
 import { verify } from './verify.ts'
 import { verifyArchive } from './verify-archive.ts'
 
-/** The part of the trail that is in Redis. */
 interface RecentPart {
   /** Oldest first. The bounds are those of XRANGE. */
   recent(from?: string, until?: string): AsyncIterable<TrailEntry>

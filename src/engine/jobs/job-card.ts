@@ -42,7 +42,6 @@ interface CardContext {
   taskWarnings: string[]
 }
 
-/** The card of a job in each state. */
 export function buildJobCard(state: ShownState, context: CardContext): Card {
   const { record, card, strings } = context
   const { common, actions } = strings
@@ -158,7 +157,6 @@ const collectErrorTexts = ({ record, card, catalogue }: ErrorContext) => ({
   ...card.errors,
 })
 
-/** What lists of jobs show of a job in this state. */
 export function buildJobView(state: ShownState, now: number): View {
   switch (state.name) {
     case 'waiting-for-root':

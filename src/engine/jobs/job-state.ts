@@ -40,7 +40,6 @@ export type JobState =
   | { name: 'cancelled' }
   | { name: 'ended-before'; as: 'ok' | 'warning' | 'failed' | 'cancelled' }
 
-/** The states in which a job ends. */
 export type EndState = Exclude<JobState, { name: 'waiting-for-root' | 'waiting-for-lock' | 'running' | 'retrying' }>
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Lists the changes that a job has sent to Proxmox (its journal), for the card of a failed or cancelled job.
+ * Builds a job's journal, for the card of a failed or cancelled job.
  *
  * The list is put together from what the job stores anyway, so a worker cannot forget to report a write. Before each
  * request it stores an intent (`intent:apply`). Afterwards it stores the id of the Proxmox task (`upid:apply`) or the

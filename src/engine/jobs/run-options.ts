@@ -15,7 +15,6 @@ import type { RunCard } from './run-card.ts'
 import type { JobRecord, Runs, StoredRun } from './runs.ts'
 import type { RedisTaskBoard } from './task-board.ts'
 
-/** What the runs of all jobs in a process share. */
 export interface RunPorts {
   runs: Runs
   /** How long a silent process keeps its jobs. @default takeover.lockDuration */

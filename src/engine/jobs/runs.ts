@@ -43,7 +43,6 @@ export const lockRankOf = (record: JobRecord): number => (isUrgent(record) ? 0 :
 /** The id of the order's first job; see `jobIdOf`. */
 export const firstJobOf = (id: string): string => id.replace(/-r\d+$/, '')
 
-/** The card of a job in one of its states. */
 export function jobCard(record: JobRecord, order: number, message: Message): Card {
   const { card: key, target, thread, language, cluster } = record
   const shown = { ...message, job: record.id, request: describeRequest(record) }

@@ -10,7 +10,6 @@ import { pause } from '../../core/pause.ts'
 import { openQueue, type Queue, startQueueWorker } from '../store/queues.ts'
 import type { Keyspace } from '../store/record-crypto.ts'
 
-/** A kind of question that one process asks another, because only the other one holds the secret that it takes. */
 export interface Topic {
   /** The BullMQ queue in which the questions wait. */
   queue: string

@@ -17,7 +17,6 @@ import type { Redis } from './redis.ts'
 /** An entry is three pairs of name and value: `entry`, `prev` and `mac`. */
 const storedFieldCount = 6
 
-/** An entry as it is stored in Redis. */
 interface StoredEntry {
   entry: Buffer
   prev: Buffer

@@ -6,7 +6,6 @@ import { z } from 'zod'
 import type { Keyspace } from './record-crypto.ts'
 import { describeFault, type UnreadableRecord } from './records.ts'
 
-/** What a migration works with. */
 export interface Migration extends Keyspace {
   /** The time zone for records that were stored without one. */
   tz: string

@@ -11,7 +11,6 @@ import { readTextFile } from '../../config/text-file.ts'
 import { parseBlueprint, refuseFile, writeBlueprint } from './blueprint.ts'
 import type { Blueprints } from './schema.ts'
 
-/** The blueprints of the lab. */
 export const labBlueprints = fileURLToPath(new URL('../../../../examples/', import.meta.url))
 
 const maxBytes = 256 * 1024

@@ -38,7 +38,6 @@ const faultCodes: Partial<Record<SyntaxCause, PlainFaultCode>> = {
   encoding: 'encoding',
 }
 
-/** A fault of the file as a whole. */
 export const refuseFile = (code: PlainFaultCode): { faults: BlueprintFault[] } => ({
   faults: [{ line: 1, column: 1, path: '', code }],
 })

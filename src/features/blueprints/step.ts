@@ -37,7 +37,6 @@ export type Step = { title: StepTitle } & (
   | { state: 'impossible'; reason: Reason }
 )
 
-/** The job that does a step. */
 export interface Job {
   worker:
     | 'ceph-setup'

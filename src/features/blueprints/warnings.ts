@@ -21,7 +21,6 @@ import { formatSize } from '../../core/values/args.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
 
-/** Settings of a blueprint that are possible but risky. */
 export const describeWarnings = (blueprint: Blueprint, current: ClusterFacts, strings: Strings): string[] => [
   ...listKeptGroups(blueprint, current, strings),
   ...listLinkWarnings(blueprint, strings),

@@ -5,7 +5,6 @@
 import { formatDuration } from '../../core/time.ts'
 import { type CheckResult, result, summarizeError, type Translate } from './say.ts'
 
-/** Permissions that the bot has on a platform, and those that it uses. */
 export interface ChatRights {
   held: readonly string[]
   wanted: readonly string[]

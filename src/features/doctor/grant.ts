@@ -12,7 +12,6 @@ import { shellLine } from '../../core/shell.ts'
 import type { AclEntry } from '../../proxmox/port.ts'
 import type { TokenKind } from '../../syntax/command-permissions.ts'
 
-/** The role for each token. */
 export const roleFor: Readonly<Record<TokenKind, string>> = {
   read: 'PVEAuditor',
   act: 'Quorum',

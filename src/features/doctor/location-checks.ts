@@ -13,7 +13,6 @@ export type Addresses = readonly string[]
 
 /** How to find out where something runs. */
 export interface Network {
-  /** The addresses of this machine. */
   own(): Addresses
   resolve(host: string): Promise<Addresses>
 }
@@ -24,7 +23,6 @@ export interface Locations {
   network?: Network | undefined
 }
 
-/** A watched cluster with the known addresses of its nodes. */
 export interface ClusterAddresses {
   cluster: string
   nodes: Addresses
@@ -48,7 +46,6 @@ export async function isRedisLocal(locations: Locations): Promise<boolean> {
   return addresses.length > 0 && addresses.every((address) => network.own().includes(address))
 }
 
-/** The addresses of the machine that Redis runs on. */
 export async function resolveRedisMachine(locations: Locations): Promise<Addresses> {
   if (!locations.network) return []
   return (await isRedisLocal(locations)) ? locations.network.own() : resolveRedisAddresses(locations)

@@ -5,7 +5,6 @@ import { strings } from './texts.ts'
 
 export type Translate = TranslateTable<typeof strings.en>
 
-/** A check without its area and cluster. */
 export type CheckResult = Omit<Check, 'area' | 'cluster'>
 
 export const createTranslator = (language: Language): Translate => createTranslate(strings[language])

@@ -19,7 +19,6 @@ import { findOtherNode, planDrill, readDrillFacts } from './predict.ts'
 /** A question with more guests that stay down would not be read, so Quorum proposes no longer `accept:`. */
 export const maxGuestsToAccept = 5
 
-/** The arguments of every command that plans a drill. */
 export const drillArguments = {
   node: arg.node(),
   kind: arg.choice(drillKinds).prefault('shutdown'),

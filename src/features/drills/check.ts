@@ -104,7 +104,6 @@ export function checkNodeFault(facts: NodeFaultFacts): Check[] {
   return checks
 }
 
-/** The checks before a node loses a storage. */
 export function checkStorageFault(facts: StorageFaultFacts): Check[] {
   if (!hasSecondNode(facts.model.nodes)) return [failed('second-node')]
 

@@ -130,7 +130,6 @@ function measureDowntime(downAt: number, upAt: number) {
   return { downAt, upAt, downSeconds: Math.round(Math.max(0, upAt - downAt)) }
 }
 
-/** Compares the prediction for a guest with what was measured. */
 export function compareWithPrediction(
   prediction: Prediction,
   measured: Partial<DrillGuest>,

@@ -20,7 +20,6 @@ import { type Check, describeCheck } from './check.ts'
 import { acceptAll, type DrillOrder, formatOptions } from './order.ts'
 import type { DrillPlan } from './predict.ts'
 
-/** What people confirm: what the drill tests, and what happens to each running guest. */
 export function planFields({ impact }: DrillPlan, { kind }: DrillOrder, strings: Strings): Field[] {
   const { drill, impact: texts } = strings.ha
   const running = impact.predictions.filter(({ outcome }) => outcome !== 'off')

@@ -30,7 +30,6 @@ import { type Check, type ClusterActivity, checkNodeFault, checkStorageFault } f
 import type { ClusterTask } from './drills.ts'
 import type { DrillOrder } from './order.ts'
 
-/** What a drill is predicted to do, and whether it may run. */
 export interface DrillPlan {
   impact: Impact
   checks: Check[]
@@ -38,7 +37,6 @@ export interface DrillPlan {
   withinSeconds: number
 }
 
-/** What the prediction and the checks are made from. */
 interface DrillFacts extends ClusterActivity {
   look: PlacementFacts
   cephLoss: CephLoss
@@ -92,7 +90,6 @@ export const selectApprovedPart = ({ impact, checks }: DrillPlan) => ({
     .map(({ code, result }) => ({ code, result })),
 })
 
-/** The facts that Proxmox knows. */
 type ClusterFacts = Omit<DrillFacts, 'jobs' | 'incidents' | 'own' | 'powerControl'>
 
 type FaultTarget = Pick<DrillOrder, 'node' | 'storage'>
@@ -100,7 +97,6 @@ type FaultTarget = Pick<DrillOrder, 'node' | 'storage'>
 /** Tasks that leave something broken when their node fails. */
 const fragileTask = /^(?:vzdump|qmigrate|vzmigrate|qmclone|vzclone|qmrestore|vzrestore|imgcopy|move|hamigrate|srv)/
 
-/** Reads from the cluster what a plan needs. */
 export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: FaultTarget, signal: AbortSignal) {
   const [look, tasks, isOnlyWay, hasWakeAddress, cephLoss] = await Promise.all([
     readLossFacts(proxmox, { node, storage }, signal),

@@ -21,7 +21,6 @@ const maxGapMs = 5000
 /** The guests notice only some time after the node that the storage is back. */
 const recoveryTimeoutMs = 60_000
 
-/** Waits until the node itself reports that the storage is lost. */
 export function waitForStorageLoss({ payload }: DrillContext, fault: InjectedFault, measurements: Measurements): Judge {
   const about = nameFaultTarget(payload)
   let hasSeenEverything = fault.isCertain && !fault.isResumed
@@ -51,7 +50,6 @@ export function waitForStorageHold({ payload }: DrillContext, { lostAt = 0 }: Me
   }
 }
 
-/** Waits until the node has the storage again, and the probes that answered before answer again. */
 export async function verifyStorage(
   { context, baseline, probes }: Drill,
   verification: Verification,

@@ -29,7 +29,6 @@ interface Round {
   wait(): Promise<void>
 }
 
-/** Checks a cluster slowly and posts what is new. */
 export async function checkInBackground(
   services: DispatchServices,
   { cluster, channels, signal, wait }: Round,

@@ -102,7 +102,6 @@ export function listFindings(report: Report): ListedFinding[] {
   return [...byId.values()].filter((listed) => !isCovered(listed)).sort((a, b) => rank(a) - rank(b))
 }
 
-/** The findings of each kind, or of each check, in the order of the list. */
 export function groupFindings(findings: readonly ListedFinding[], by: 'kind' | 'check'): ListedFinding[][] {
   const groupKeys = new Set(findings.map((listed) => listed[by]))
   return [...groupKeys].map((key) => findings.filter((listed) => listed[by] === key))

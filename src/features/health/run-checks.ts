@@ -135,7 +135,6 @@ function shareNodeVersions(proxmox: Proxmox): CheckContext['readNodeVersion'] {
   }
 }
 
-/** One check, of the cluster or of one node. */
 interface CheckRun {
   key: string
   check: Check

@@ -47,7 +47,6 @@ export interface Notification {
   once: string
 }
 
-/** One line of the timeline. */
 export interface TimelineEntry {
   /** 1, 2, 3… in this incident. */
   seq: number
@@ -252,7 +251,6 @@ export interface Incidents {
   get(id: string): Promise<Incident | undefined>
   /** The problems that are no incidents because a job has expected them, and that are not over yet. */
   listPending(cluster: string): Promise<readonly { job: string; event: ClusterEvent }[]>
-  /** The incident that the card with this key shows. */
   ofCard(card: string): Promise<Incident | undefined>
   /** Applies an action and updates all cards. The audit trail is written first. */
   act(

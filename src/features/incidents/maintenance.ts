@@ -65,7 +65,6 @@ export function isGuestAnnounced(
   )
 }
 
-/** What a window is for, as cards name it. */
 export const nameWindowSubject = ({ guest, node, cluster }: OncallMaintenanceWindow): string =>
   guest?.title ?? node ?? cluster
 

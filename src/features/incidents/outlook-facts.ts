@@ -19,7 +19,6 @@ import { isOutage } from './outage.ts'
 
 type Guest = HaSnapshot['guests'][number]
 
-/** What the cluster says of a node, for its outlook. */
 export function outlookNode(
   { nodes, entries, manager, cutOffNodes }: HaSnapshot & { cutOffNodes?: readonly string[] },
   name: string,

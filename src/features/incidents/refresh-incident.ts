@@ -29,7 +29,6 @@ export interface Observation extends Partial<ClusterReading>, Pick<Incident, 'ce
   seenAt?: string | undefined
   /** No node has answered for some seconds. */
   isUnseen?: boolean
-  /** Maintenance windows. */
   windows?: readonly OncallMaintenanceWindow[] | undefined
 }
 

@@ -198,7 +198,6 @@ interface LossOptions {
   isOnlyWayIn?: boolean
 }
 
-/** The events to expect from a predicted failure. */
 export function expectNodeLoss({ node, kind, predictions }: Impact, options: LossOptions = {}): ExpectedChange[] {
   const { storages = [], staysOff = false, isOnlyWayIn = false } = options
   if (kind === 'storage') return [{ kinds: ['storage.lost', 'storage.back'], nodes: [node], storages, interrupts: [] }]

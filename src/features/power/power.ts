@@ -52,7 +52,6 @@ export type UpsReading =
   | { state: 'unknown'; fault: UpsFault; presumed?: UpsStatus }
   | ({ state: 'read' } & UpsStatus)
 
-/** The rule in quorum.yaml that shuts a cluster down on battery. */
 export interface UpsRule {
   runtimeLeftMs: number
   countdownMs: number

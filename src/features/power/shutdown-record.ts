@@ -15,7 +15,6 @@ import type { Target } from '../../core/message.ts'
  */
 export type ShutdownPhase = 'stopping' | 'down' | 'starting' | 'started'
 
-/** Who has ordered a shutdown or a start. */
 export type OrderedBy = 'person' | 'ups'
 
 /** A guest that ran when the shutdown began. */

@@ -25,7 +25,6 @@ const cleanUpIteration = 0
 
 export const deletePermissions = [{ path: '/vms/{vmid}', privileges: ['VM.PowerMgmt', 'VM.Allocate'] }]
 
-/** Notes the copy that this restore task creates. */
 export async function noteCopy({ job, restoreTests }: Context, upid: string): Promise<TestCopy> {
   const { node, type, id } = parseUpid(upid)
   const kind = type === 'qmrestore' ? 'qemu' : 'lxc'

@@ -31,7 +31,6 @@ export type TestReason =
   | 'agent-forbidden'
   | 'agent-silent'
 
-/** What is tested. */
 export const TestSubject = z.object({
   vmid: z.int(),
   kind: z.enum(['qemu', 'lxc']),

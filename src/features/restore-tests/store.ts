@@ -18,7 +18,6 @@ const copyPurpose = 'restore-test-copies'
 const screenPurpose = 'restore-test-screen'
 type HashPurpose = typeof historyPurpose | typeof copyPurpose
 
-/** The commands of Redis that this store uses. */
 export interface StoreCommands {
   hget(key: string, field: string): Promise<string | null>
   hgetall(key: string): Promise<Record<string, string>>

@@ -134,7 +134,6 @@ interface ReturnPlan {
   leftAtSeconds: number[]
 }
 
-/** Plans the migrations that bring the drained guests back to the node. */
 export async function planGuestReturn(
   { proxmox, drains, job, signal }: UpdateContext,
   node: string,

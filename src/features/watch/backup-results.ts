@@ -10,7 +10,6 @@ import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Proxmox, Task } from '../../proxmox/port.ts'
 import type { WatchState } from './state.ts'
 
-/** What a backup task did for one guest. */
 export type BackupResult = { vmid: string; outcome: 'done' } | { vmid: string; outcome: 'failed'; error: string }
 
 /** vzdump writes "VM" for containers too. */

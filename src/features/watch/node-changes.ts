@@ -35,7 +35,6 @@ const settledStates = new Set(['started', 'request_stop', 'stopped'])
 const isMigrating = (state: string): boolean => migrationStates.has(state)
 const isFenced = (state: string): boolean => state === 'fence' || state === 'recovery'
 
-/** The node that the guest was on. */
 export const getSourceNode = ({ old, nodes }: Pick<ServiceChange, 'old' | 'nodes'>): NodeState | undefined =>
   old.node === undefined ? undefined : nodes.get(old.node)
 

@@ -84,7 +84,6 @@ const defaultSeverities: Readonly<Record<EventKind, Severity>> = {
   'ups.back': 'info',
 }
 
-/** The configured severity of some kinds. */
 export type Severities = Readonly<Partial<Record<EventKind, Severity>>>
 
 export const isWorse = (a: Severity, b: Severity): boolean => severities.indexOf(a) > severities.indexOf(b)

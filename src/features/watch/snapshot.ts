@@ -58,7 +58,6 @@ export interface ClusterSnapshot {
   startErrors?: StartErrors
   votes?: readonly Votes[]
   qdevice?: QdeviceSample
-  /** The replication jobs of one node. */
   replication?: { node: string; jobs: readonly ReplicationJob[] }
   ceph?: CephSnapshot
   /** Oldest first. */

@@ -48,7 +48,6 @@ type Vm = ReturnType<ReturnType<Api['nodes']['$']>['qemu']['$']>
 /** The calls about a guest. Containers have most of those of VMs. */
 export const guestAt = (api: Api, { node, kind, vmid }: GuestRef): Vm => api.nodes.$(node)[kind].$(vmid) as Vm
 
-/** What the files in calls/ make their requests with. */
 export interface Client {
   pace: Pace
   /** The API for one call. */

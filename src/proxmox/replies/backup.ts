@@ -20,7 +20,6 @@ export const BackupJobsReply = z.array(
   }),
 )
 
-/** The configuration file of the guest in a backup. */
 export const BackupConfigReply = z.string()
 
 export const UtcOffsetReply = z

@@ -101,7 +101,6 @@ export const VolumeGroupsReply = z.object({ children: z.array(Group).default([])
   })),
 )
 
-/** The state and layout of a ZFS pool. */
 export interface ZfsPool {
   /** `ONLINE`, `DEGRADED`, … */
   state: string

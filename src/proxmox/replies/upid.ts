@@ -3,7 +3,6 @@
  * `UPID:pve1:0000107B:0001A2B3:6B2E238D:qmstart:100:quorum@pve!bot:` is the start of VM 100 on pve1 by the token `bot` of the user `quorum@pve`.
  */
 
-/** The parts of a UPID, the id of a task. */
 export interface ParsedUpid {
   /** The node that runs it, which may not be the one that was asked. */
   node: string

@@ -10,7 +10,6 @@ import type { Task, TaskLog, Upid } from '../port.ts'
 import { type ParsedUpid, parseUpid } from '../replies/upid.ts'
 import { parseTaskPercent } from './progress.ts'
 
-/** The last known state of a task. */
 export interface TaskState {
   upid: Upid
   /** A task that does not run and has no `exit` has vanished from its node. */

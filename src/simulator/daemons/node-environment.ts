@@ -34,7 +34,6 @@ import { moveGuest } from '../model/replication.ts'
 import { startTask, type TaskRun } from '../system/tasks.ts'
 
 export interface ClusterLocks {
-  /** The locks of the node's cluster. */
   of(node: SimNode): Locks
   /** When the node joined its cluster, unless it has been a member from the start. */
   watchedSince(node: SimNode): number | undefined

@@ -20,7 +20,6 @@ function occupiedNodes({ state, node, target }: HaService): string[] {
   return [node]
 }
 
-/** Number of services on each node. */
 function countServices(services: Services, nodes: string[]): Map<string, number> {
   const counts = new Map(nodes.map((node) => [node, 0]))
   for (const service of Object.values(services)) {

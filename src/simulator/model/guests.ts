@@ -102,7 +102,6 @@ export const findProcess = (sim: SimCluster, guest: GuestConfig): GuestProcess |
 export const guestsOn = (config: ClusterConfig, node: SimNode): GuestConfig[] =>
   [...config.guests.values()].filter((guest) => guest.node === node.name)
 
-/** Whether the option `agent` of a VM is on. */
 export const hasAgent = ({ agent }: ConfigKeys) => /(^|,)(enabled=)?(1|on|yes|true)(,|$)/i.test(String(agent ?? ''))
 
 /** `VM 100`, `CT 101`: as in Proxmox's texts. */

@@ -71,7 +71,6 @@ export function countTraffic({ vmid, loadChanges = [] }: GuestConfig, from: numb
   return bytes
 }
 
-/** A guest that runs on a node. */
 export interface HostedGuest {
   guest: GuestConfig
   startedAt: number

@@ -248,7 +248,6 @@ export interface SimCluster {
   shared: Map<string, Backing>
   /** LDAP and Active Directory servers, by address. */
   directories: Map<string, Directory>
-  /** Called for each event. */
   listeners: Set<(event: SimEvent) => void>
   /** The gaps that differ from the default, for all nodes. */
   bootGaps?: Partial<BootGaps>

@@ -162,7 +162,6 @@ export function findLostBase({ sim, node }: NodeContext, entry: StorageEntry): S
 export const runsLvm = (place: NodeContext, entry: StorageEntry): boolean =>
   entry.type.startsWith('lvm') && isStorageOnNode(entry, place.node.name) && !findLostBase(place, entry)
 
-/** Used bytes. */
 export const getUsedBytes = (backing: Backing) =>
   backing.volumes.reduce((sum, volume) => sum + (volume.used ?? volume.size), backing.baseUsed)
 

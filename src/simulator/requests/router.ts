@@ -22,7 +22,6 @@ import type { Upload } from './upload.ts'
 /** Verified parameters, those of the path included. Booleans are 0 and 1, arrays only where the schema says array. */
 export type Params = Record<string, string | number | string[]>
 
-/** Typed reading of the parameters. */
 interface ParamReader {
   /** A required parameter as text. */
   str(name: string): string

@@ -12,7 +12,6 @@ const formats = {
   second: { dateStyle: 'medium', timeStyle: 'medium' },
 } as const
 
-/** The messages with their times in this browser's zone. */
 export const withLocalTimes = (timeline: Timeline, language: string): Timeline =>
   new Map([...timeline].map(([id, listed]) => [id, localizeMessage(listed, language)]))
 

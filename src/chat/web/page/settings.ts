@@ -29,7 +29,6 @@ export interface Settings {
 const storageKey = 'quorum'
 const historyLength = 100
 
-/** The stored settings, and a function that changes some of them. */
 export function useSettings(): [Settings, (change: Partial<Settings>) => void] {
   const [settings, setSettings] = useState(loadSettings)
   useEffect(() => saveSettings(settings), [settings])

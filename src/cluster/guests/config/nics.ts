@@ -5,7 +5,6 @@
 import type { GuestConfig } from '../../../proxmox/port.ts'
 import { entriesMatching, isOn, parseOptions } from './grammar.ts'
 
-/** A network card. */
 export interface Nic {
   /** `net0`. */
   key: string

@@ -11,7 +11,6 @@ import type { Strings } from '../../../core/ports.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import { listGuestLocks } from '../guest-job.ts'
 
-/** The locks of a job that gives a guest this name. */
 export const listNamingLocks = (guest: { vmid?: number | undefined; name: string }): string[] => [
   ...listGuestLocks(guest),
   `guest:${guest.name.toLowerCase()}`,

@@ -24,7 +24,6 @@ import { nextVmid } from './create-guest.ts'
 export const presets = ['linux', 'windows-10', 'windows-11', 'thesis', 'thesis-windows-11'] as const
 export type Preset = (typeof presets)[number]
 
-/** A VM to create. */
 export interface VmSpec {
   name: string
   preset?: Preset | undefined

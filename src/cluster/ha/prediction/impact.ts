@@ -71,7 +71,6 @@ export interface Prediction {
 export interface Impact {
   node: string
   kind: DrillKind
-  /** The storage that is lost. */
   storage?: string
   before: Quorum
   after: Quorum

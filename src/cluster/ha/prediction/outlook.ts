@@ -168,7 +168,6 @@ function listCommands({ forecast, guests }: ForecastGroup, node: OutlookNode): s
   })
 }
 
-/** Adds what to do about the node itself to the advice for its guests. */
 function addNodeAdvice(
   advice: Advice,
   facts: OutlookFacts,

@@ -40,7 +40,6 @@ export interface Failure {
 /** What becomes of the guest; `predictGuest` adds which guest it is. */
 type Result = Pick<Prediction, 'outcome' | 'code'> & Partial<Prediction>
 
-/** Predicts what becomes of a guest on a node that fails. */
 export function predictGuest(model: ClusterModel, guest: ModelGuest, failure: Failure): Prediction {
   const { sid, name, node } = guest
   const result = predict(model, guest, failure)

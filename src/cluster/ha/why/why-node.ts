@@ -77,7 +77,6 @@ function explainWithoutNodeAffinity({ affinities, sid, entries }: WhyFacts, node
   return reason('follows', { node, sids: companionSids.join(', '), rule: togetherRule.name })
 }
 
-/** Explains why HA finds no new node for a guest whose node has failed. */
 export function explainNoTarget(facts: WhyFacts, node: string): Reason {
   const { sid, affinities } = facts
   const affinity = findNodeAffinity(affinities, sid)

@@ -128,7 +128,6 @@ function spellKeysFor(release: Release, sections: Record<string, Section>): Reco
   return Object.fromEntries(Object.entries(sections).map(([name, section]) => [name, spellSection(section)]))
 }
 
-/** A release of Proxmox VE. */
 export interface Release {
   major: number
   minor: number
@@ -177,7 +176,6 @@ export const answerKeys = {
   },
 } satisfies Record<string, Record<string, z.ZodType>>
 
-/** The schema of an answer file for one release. */
 export function answerSchema(release: Release): z.ZodType {
   const buildSectionSchema = (keys: Record<string, z.ZodType>) =>
     z.strictObject(Object.fromEntries(Object.entries(keys).map(([key, value]) => [keyFor(key, release), value])))

@@ -105,7 +105,6 @@ export function findFailbacksToDisable({ managed, groups }: HaSnapshot, moves: r
     .map(({ group }) => ({ what: 'group', id: group }))
 }
 
-/** Where the drain of this node has disabled failback, and for which guests. */
 export function findDisabledFailbacks(
   { managed, groups = [], rules = [] }: Pick<HaSnapshot, 'managed' | 'groups' | 'rules'>,
   node: string,

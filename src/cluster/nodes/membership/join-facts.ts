@@ -106,7 +106,6 @@ export async function readTargetCluster(proxmox: ProxmoxPort, options: Options =
   }
 }
 
-/** Reads the facts of a host that may join. */
 export async function readJoiningHost(host: ProxmoxPort): Promise<JoiningHost> {
   const { cluster, members } = await host.clusterStatus()
   const name = members.find(({ local }) => local)?.name ?? members[0]?.name ?? ''

@@ -69,7 +69,6 @@ function formatValue(value: string[] | string | number | boolean | undefined): s
   return value ? String(value) : ''
 }
 
-/** Computes the interface as it is after the change. */
 export function withChange(current: HostInterface | undefined, change: InterfaceChange): HostInterface {
   const defaults = { active: false, autostart: true, ports: [], slaves: [], vlanAware: false }
   return { ...defaults, ...current, ...omitUndefined(change) }

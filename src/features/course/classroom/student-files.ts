@@ -42,7 +42,6 @@ export interface StudentRecord {
 
 export const languageOf = (record: StudentRecord): Language => record.chosenLanguage ?? record.chatLanguage
 
-/** Where the students of a data folder are stored. */
 export const studentsFolder = (dataFolder: string): string => join(dataFolder, 'students')
 
 export const newClusterId = (): string => randomBytes(8).toString('hex')

@@ -11,7 +11,6 @@ import { toCardText } from '../lessons/markdown.ts'
 import { courseTexts } from '../texts.ts'
 import { describePassMark, describeVerdict } from '../verdict.ts'
 
-/** The challenge of one student in one lesson. */
 export interface Challenge {
   lesson: Lesson
   number: number

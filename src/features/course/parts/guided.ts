@@ -86,7 +86,6 @@ function describeTitle(lesson: Lesson, lessons: readonly Lesson[], language: Lan
   return interpolate(lesson.isBuiltIn && values.number <= count ? texts.title : texts.ownTitle, values)
 }
 
-/** Writes the explanation and the new terms as Markdown. */
 function writeTopic({ explanation, terms }: Lesson, language: Language): string {
   const names = terms.map((name) => findTerm(name)![language].name)
   if (names.length === 0) return explanation[language]

@@ -7,7 +7,6 @@
  */
 import type { BandState, Bands, Picture, Trend } from '../report/report-picture.ts'
 
-/** The colour of each state of a band. */
 const colours: Record<BandState, string> = {
   up: '#2f9e63',
   leaving: '#e3b341',
@@ -70,7 +69,6 @@ function buildSecondsAxis(name: string, highest: number) {
   }
 }
 
-/** Dashed lines across the chart, each with its label. */
 const dashedLines = (label: object, data: object[]) => ({
   symbol: 'none',
   silent: true,

@@ -326,7 +326,6 @@ function describeHaPhases(report: DrillReport): string | undefined {
   return phases.length === 0 ? undefined : `${name}: ${phases.join(' → ')}`
 }
 
-/** The report as Markdown for a ticket, and as JSON for programs. */
 export const reportFiles = (
   report: DrillReport,
   context: ReportContext,

@@ -137,6 +137,5 @@ export function drillTrend(
   return { title, axis, bars: bars.slice(-maxBars) }
 }
 
-/** The trend in words. */
 export const describeTrend = ({ bars }: Trend): string =>
   bars.map(({ label, seconds }) => `${label.replaceAll('\n', ' ')}: ${seconds} s`).join('; ')

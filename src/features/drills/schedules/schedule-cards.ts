@@ -27,7 +27,6 @@ export function announcedRun(card: string): { id: string; at: number } | undefin
   return id === undefined ? undefined : { id, at: Number(at) }
 }
 
-/** The card that announces a run, with a button that cancels it. */
 export function announcementCard(schedule: DrillSchedule, at: number, context: RenderContext): Message {
   const { ha } = context.strings
   const texts = ha.drill.schedule

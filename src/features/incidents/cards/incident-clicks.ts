@@ -27,7 +27,6 @@ import { describeIncidentOutlook } from './incident-outlook.ts'
 import { incidentTitle } from './incident-title.ts'
 import { askToResolve, closeQuestion, isResolveQuestion } from './resolve-question.ts'
 
-/** The form field with the text of a note. */
 const noteField = 'text'
 
 /**

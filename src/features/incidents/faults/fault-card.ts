@@ -43,7 +43,6 @@ const maxDowntimes = 6
 
 export const isFaultIncident = (incident: Incident): boolean => faultsOf(incident).length > 0
 
-/** The newest fault of each guest. */
 const keepNewestPerGuest = (faults: readonly FaultProblem[]): FaultProblem[] => [
   ...new Map(faults.map((problem) => [problem.fault.guest, problem])).values(),
 ]

@@ -29,7 +29,6 @@ import { escalationStart, listSteps, type OncallContext } from './paging.ts'
 
 type PagerAction = 'trigger' | 'acknowledge' | 'resolve'
 
-/** What the pager knows of an incident. */
 export interface PagerState {
   /** `Incident.alerts` when it was triggered last. */
   alerts: number
@@ -105,7 +104,6 @@ const dedupKeyPattern = /^quorum-(i-[a-z0-9]+)(?:#(\d+))?$/
 
 const redisKey = (prefix: string, id: string) => `${prefix}:oncall:pager:${id}`
 
-/** What the pager knows of an incident, if anything was sent. */
 const loadPagerState = async ({ redis, prefix, recordCrypto }: Keyspace, id: string): Promise<PagerState | undefined> =>
   recordCrypto.unwrap<PagerState>('pager', id, await redis.get(redisKey(prefix, id)))
 

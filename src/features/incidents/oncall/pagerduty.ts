@@ -15,7 +15,6 @@ import type { Secret } from '../../../core/secret.ts'
 
 const maxAgentIdLength = 64
 
-/** An alert for PagerDuty's Events API v2. */
 export interface PagerEvent {
   action: 'trigger' | 'acknowledge' | 'resolve'
   dedupKey: string

@@ -14,7 +14,6 @@ import { isPowerCut, judgePowerCut } from '../power-cut.ts'
 import type { Oncall, OncallMaintenanceWindow, Swap } from './oncall.ts'
 import { listEscalationOrder, quietUntil } from './rotation.ts'
 
-/** A notification that must have been sent by now. */
 export interface Page {
   /** Made of incident, alert, step and recipient: the same page always has the same id, and is sent once. */
   id: string

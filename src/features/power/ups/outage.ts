@@ -53,7 +53,6 @@ export interface Silence {
   backAtMs?: number
 }
 
-/** The stages while the UPS is on battery. */
 type BatteryStage =
   | 'no-rule'
   | 'watching'
@@ -65,7 +64,6 @@ type BatteryStage =
   | 'shutdown-retry'
   | 'shutdown-failed'
 
-/** The stages while the mains are back. */
 type MainsStage = 'mains-back' | 'awaits-job' | 'awaits-stable' | 'awaits-charge' | 'starting' | 'start-retry'
 
 const endStages = ['over', 'left-to-person', 'started', 'start-incomplete', 'start-failed', 'interrupted'] as const

@@ -123,7 +123,6 @@ function checkStorage(ctx: Context, storage: string) {
   throw fail(`${noInformation}: can't use storage '${storage}' for backups - wrong content type`)
 }
 
-/** The parameters as options of the command line. */
 const renderOptions = ({ params }: Context) =>
   Object.entries(params)
     .filter(([name]) => name !== 'vmid')

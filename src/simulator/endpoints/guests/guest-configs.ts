@@ -20,7 +20,6 @@ const FOLDERS = { qemu: 'qemu-server', lxc: 'lxc' }
 
 const configPath = (node: string, type: GuestType, vmid: number) => `nodes/${node}/${FOLDERS[type]}/${vmid}.conf`
 
-/** The configuration of a guest, if the guest is on this node. */
 export function findGuestOnNode({ node }: Pick<NodeContext, 'node'>, vmid: number): GuestConfig | undefined {
   const guest = getVisibleConfig(node).guests.get(vmid)
   return guest?.node === node.name ? guest : undefined

@@ -114,7 +114,6 @@ function newMac({ sim, node }: NodeContext): string {
   return [prefix, ...missing].join(':')
 }
 
-/** The keys with a new MAC address for each network card. */
 export const withNewMacs = (place: NodeContext, keys: ConfigKeys): ConfigKeys =>
   Object.fromEntries(
     Object.entries(keys).map(([key, value]) => [key, isNetKey(key) ? renewMac(place, String(value)) : value]),

@@ -51,7 +51,6 @@ const listMembers = ({ config }: Context) => (config.corosync?.nodes ?? []).map(
 
 export const otherNodes = (ctx: Context) => listMembers(ctx).filter((name) => name !== ctx.node.name)
 
-/** The node of the parameter `target`. */
 export function requireTargetNode(ctx: Context): SimNode {
   const target = ctx.str('target')
   checkQuorum(ctx)

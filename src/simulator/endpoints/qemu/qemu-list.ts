@@ -90,7 +90,6 @@ async function currentStatus(ctx: Context): Promise<Json> {
   }
 }
 
-/** The HA status of a VM or container. */
 export function haStatus({ config }: Context, guest: GuestConfig): Json {
   const sid = formatSid(guest)
   if (!isHaManaged(config, sid)) return { managed: 0 }

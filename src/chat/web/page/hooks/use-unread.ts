@@ -13,7 +13,6 @@ export interface ChannelMark {
   unread: boolean
 }
 
-/** All channels, with those that have unread messages marked. */
 export function useUnread(
   openChannel: string,
   timeline: Timeline,

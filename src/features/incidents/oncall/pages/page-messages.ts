@@ -62,7 +62,6 @@ interface RenderContext {
 
 type NotifyMethod = Exclude<Notification['how'], 'pager'>
 
-/** The card that answers the command. */
 export function writeStatusCard(page: PageState, context: RenderContext): Message {
   const { request, ack } = page
   const strings = texts[context.language]

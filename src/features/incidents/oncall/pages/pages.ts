@@ -68,7 +68,6 @@ export interface Pages {
   acknowledge(id: string, ack: Omit<PageAck, 'atMs'>, target: Target): Promise<void>
 }
 
-/** The key of the direct message to one account. */
 export const toPageCardKey = (id: string, account: Identity): string => `page.${id}.${account.replace(':', '.')}`
 
 /** The id of the page in the key of its direct message. */
