@@ -12,8 +12,7 @@
 
 import { statSync } from 'node:fs'
 import { dirname, relative, resolve } from 'node:path'
-import type { Config } from './config/assemble.ts'
-import { assemble } from './config/assemble.ts'
+import { assemble, type Config } from './config/assemble.ts'
 import { crossChecks } from './config/cross-checks.ts'
 import { type EnvRole, readEnvFiles } from './config/env-file.ts'
 import { examineEnvironment, readEnvironment as read } from './config/environment.ts'

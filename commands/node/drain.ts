@@ -10,8 +10,7 @@
 
 import { z } from 'zod'
 import { getConfirmedHaState, type HaSnapshot, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
-import type { PlacementFacts } from '../../src/cluster/guests/prediction.ts'
-import { readPlacementAhead } from '../../src/cluster/guests/prediction.ts'
+import { type PlacementFacts, readPlacementAhead } from '../../src/cluster/guests/prediction.ts'
 import { judgeIntake } from '../../src/cluster/guests/receiving-nodes.ts'
 import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
 import { planDrain, type StayingGuest } from '../../src/cluster/ha/drain.ts'

@@ -7,8 +7,7 @@
  * Proxmox answers nearly every refusal with status 500, so most causes are recognised by the message. For example,
  * `VM is locked (backup)` becomes the code `guest-locked` with the value `lock: 'backup'`.
  */
-import type { SharedErrorCode } from '../core/errors.ts'
-import { Unavailable, UserError } from '../core/errors.ts'
+import { type SharedErrorCode, Unavailable, UserError } from '../core/errors.ts'
 import type { Values } from '../core/placeholders.ts'
 import {
   BadReply,

@@ -3,8 +3,7 @@
  *
  * The `read` token makes plans, the `act` token runs jobs, and the `access` token changes users and permissions.
  */
-import type { Permission } from '../core/permissions.ts'
-import { baseJobPermissions, needsAccessToken, privilegesByPath } from '../core/permissions.ts'
+import { baseJobPermissions, needsAccessToken, type Permission, privilegesByPath } from '../core/permissions.ts'
 import type { Worker } from '../core/worker.ts'
 import type { Catalogue, Entry } from './catalogue.ts'
 

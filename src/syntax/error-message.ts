@@ -1,7 +1,6 @@
 /** Turns a refusal, which is a code and its values, into what a person reads: what happened, the next step, and its buttons. */
 
-import type { ErrorText } from '../core/errors.ts'
-import { type Unavailable, UserError } from '../core/errors.ts'
+import { type ErrorText, type Unavailable, UserError } from '../core/errors.ts'
 import { getLanguage, interpolate, interpolateUnchecked } from '../core/language.ts'
 import { type Action, commandButton, type Message, type MessageError } from '../core/message.ts'
 import type { Values } from '../core/placeholders.ts'

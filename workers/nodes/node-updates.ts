@@ -9,8 +9,7 @@
  */
 import { z } from 'zod'
 import { joinFirstNames } from '../../src/core/cards/name-list.ts'
-import type { Language } from '../../src/core/language.ts'
-import { defineTexts, type Translate } from '../../src/core/language.ts'
+import { defineTexts, type Language, type Translate } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { refreshPackageLists } from '../../src/features/updates/refresh-lists.ts'

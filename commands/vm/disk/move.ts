@@ -7,8 +7,7 @@
  */
 
 import { z } from 'zod'
-import type { VolumeDrive } from '../../../src/cluster/guests/config/drives.ts'
-import { formatOf } from '../../../src/cluster/guests/config/drives.ts'
+import { formatOf, type VolumeDrive } from '../../../src/cluster/guests/config/drives.ts'
 import { isOn, printOptions } from '../../../src/cluster/guests/config/grammar.ts'
 import { chooseStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
 import { ownerInName, readDiskBytes, refuseDiskInSnapshot } from '../../../src/cluster/guests/disks/disk-facts.ts'

@@ -32,8 +32,7 @@ import {
   type Translate,
   type WrittenTexts,
 } from '../../core/language.ts'
-import type { Field } from '../../core/message.ts'
-import { optionalField } from '../../core/message.ts'
+import { type Field, optionalField } from '../../core/message.ts'
 import { readPermissions } from '../../core/permissions.ts'
 import type { Placeholders, Template, Translation } from '../../core/placeholders.ts'
 import { formatDuration } from '../../core/time.ts'

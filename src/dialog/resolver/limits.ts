@@ -9,8 +9,7 @@ import { hasTerm, isGrammar, isWordOf } from './lexicon.ts'
 import type { MatchContext } from './match.ts'
 import { type Reading, readRequest } from './reading.ts'
 import type { Sentence } from './sentence.ts'
-import type { Word } from './words.ts'
-import { isName } from './words.ts'
+import { isName, type Word } from './words.ts'
 
 export const hasLimit = (words: readonly Word[] = []): boolean => words.some((word) => hasTerm(word, 'not', 'if'))
 

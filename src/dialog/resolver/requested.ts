@@ -6,8 +6,7 @@
  */
 
 import { hasTerm, isWordOf, type Term } from './lexicon.ts'
-import type { Match, MatchContext } from './match.ts'
-import { listUnmatchedWords } from './match.ts'
+import { listUnmatchedWords, type Match, type MatchContext } from './match.ts'
 import { takesRemarks } from './reading.ts'
 import type { Sentence } from './sentence.ts'
 import { isPlural, isQuestion } from './unaccounted.ts'

@@ -21,8 +21,7 @@ import {
   findQuantity,
   systems,
 } from './entities.ts'
-import type { Lexicon, Meaning } from './lexicon.ts'
-import { hasTerm, isWordOf, type Term } from './lexicon.ts'
+import { hasTerm, isWordOf, type Lexicon, type Meaning, type Term } from './lexicon.ts'
 
 /**
  * A word or an expression of a sentence. Its term is `unknown` if it has no meaning, and `value` if it is only a thing. A guest

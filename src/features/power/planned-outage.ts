@@ -6,8 +6,7 @@
  * Redis. While that record is open, the error "Proxmox is unreachable" keeps its code, but says when and why the
  * cluster was shut down and offers `cluster start`.
  */
-import type { ErrorText } from '../../core/errors.ts'
-import { Unavailable, type UserError } from '../../core/errors.ts'
+import { type ErrorText, Unavailable, type UserError } from '../../core/errors.ts'
 import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import { timestampMarkup } from '../../core/time.ts'

@@ -3,8 +3,7 @@
  * that node knows the task, so the path is built from the UPID.
  */
 import type { CallOptions } from '../http/call-options.ts'
-import type { Upid } from '../replies/task.ts'
-import { TaskLogReply, TaskReply, TasksReply } from '../replies/task.ts'
+import { TaskLogReply, TaskReply, TasksReply, type Upid } from '../replies/task.ts'
 import { parseUpid } from '../replies/upid.ts'
 import { type Client, send } from './api.ts'
 import { maxHistoryTasks, type RecentTask, type RecentTaskOptions, RecentTasks } from './recent-tasks.ts'

@@ -6,8 +6,7 @@
  */
 import { replaceTimestampMarks } from '../../core/time.ts'
 import { BadReply, type Call, PveError, TruncatedReply } from '../errors/errors.ts'
-import type { Reply } from '../replies/reply.ts'
-import { cutText } from '../replies/reply.ts'
+import { cutText, type Reply } from '../replies/reply.ts'
 import type { HttpResponse } from './exchange.ts'
 
 /**

@@ -16,8 +16,7 @@ import { createLocks } from '../ha/locks.ts'
 import { createLrm, type ExitReason, type Lrm } from '../ha/lrm.ts'
 import { createWatchdog } from '../ha/watchdog.ts'
 import { writeLog } from '../logs/journal.ts'
-import type { HaStack, SimCluster, SimEvent, SimNode } from '../model/model.ts'
-import { isRunning } from '../model/model.ts'
+import { type HaStack, isRunning, type SimCluster, type SimEvent, type SimNode } from '../model/model.ts'
 import { type ClusterLocks, createNodeEnvironment } from './node-environment.ts'
 
 /** Seconds between rounds. */

@@ -2,8 +2,7 @@
 
 import type { GuestFileSystem } from './file-systems.ts'
 import type { LoadChange } from './load.ts'
-import type { ClusterConfig, SimCluster, SimNode } from './model.ts'
-import { nodeByName } from './model.ts'
+import { type ClusterConfig, nodeByName, type SimCluster, type SimNode } from './model.ts'
 
 export type GuestType = 'qemu' | 'lxc'
 

@@ -8,8 +8,7 @@
 
 import { listUsedStorages } from './drives.ts'
 import type { ConfigKeys, GuestProcess } from './guests.ts'
-import type { NodeContext, SimCluster, SimNode } from './model.ts'
-import { getVisibleConfig } from './model.ts'
+import { getVisibleConfig, type NodeContext, type SimCluster, type SimNode } from './model.ts'
 
 /** A section of storage.cfg. */
 export interface StorageEntry {

@@ -11,8 +11,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { PveFault } from '../base/fault.ts'
 import type { User } from '../model/access.ts'
-import type { ClusterConfig, NodeContext, SimNode } from '../model/model.ts'
-import { getVisibleConfig, isPve9 } from '../model/model.ts'
+import { type ClusterConfig, getVisibleConfig, isPve9, type NodeContext, type SimNode } from '../model/model.ts'
 import { type Auth, isValid } from './permissions.ts'
 
 const TICKET_LIFETIME_SECONDS = 7200

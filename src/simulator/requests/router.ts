@@ -10,12 +10,9 @@
  */
 import { PveFault } from '../base/fault.ts'
 import { splitList } from '../base/properties.ts'
-import type { Json } from '../base/reply.ts'
-import { Reply } from '../base/reply.ts'
-import type { ClusterConfig, NodeContext, SimNode } from '../model/model.ts'
-import { getVisibleConfig, isQuorate } from '../model/model.ts'
-import type { TaskRun, Worker } from '../system/tasks.ts'
-import { startTask } from '../system/tasks.ts'
+import { type Json, Reply } from '../base/reply.ts'
+import { type ClusterConfig, getVisibleConfig, isQuorate, type NodeContext, type SimNode } from '../model/model.ts'
+import { startTask, type TaskRun, type Worker } from '../system/tasks.ts'
 import { type Auth, authorise, hasPrivileges } from './permissions.ts'
 import type { Upload } from './upload.ts'
 

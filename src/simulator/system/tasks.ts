@@ -11,8 +11,7 @@
  */
 import { logWorkerStart } from '../logs/guest-messages.ts'
 import { daemonPid, writeLog } from '../logs/journal.ts'
-import type { SimCluster, SimNode } from '../model/model.ts'
-import { emit, logToCluster, takePid } from '../model/model.ts'
+import { emit, logToCluster, type SimCluster, type SimNode, takePid } from '../model/model.ts'
 import type { TaskRecord, UpidParts } from '../model/task-record.ts'
 
 interface TaskSpec extends Pick<UpidParts, 'type' | 'user' | 'tokenid'> {

@@ -7,8 +7,7 @@
  *
  * The page has no logic of commands. It posts lines and clicks, and draws the messages that the bot answers with.
  */
-import type { VNode } from 'preact'
-import { render } from 'preact'
+import { render, type VNode } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { complete, postAction, postMessage, type Speaker, toApiError } from './api.ts'
 import { Composer } from './composer.ts'

@@ -9,8 +9,7 @@ import { UserError } from '../../../core/errors.ts'
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import type { Guest, Proxmox } from '../../../proxmox/port.ts'
 import { type HaSnapshot, sidOf } from '../../guests/ha-state.ts'
-import type { PowerReader } from '../power-device.ts'
-import { refuseAmbiguousDevice } from '../power-device.ts'
+import { type PowerReader, refuseAmbiguousDevice } from '../power-device.ts'
 
 /** How long a job waits for a person to paste its lines, and how often it looks for their result. */
 export const pastePolling = { intervalMs: 2000, timeoutMs: 15 * 60_000 }

@@ -19,8 +19,7 @@ import {
   sizeOfDrive,
 } from '../../model/drives.ts'
 import type { GuestConfig } from '../../model/guests.ts'
-import type { Context, Routes } from '../../requests/router.ts'
-import { checkDigest } from '../../requests/router.ts'
+import { type Context, checkDigest, type Routes } from '../../requests/router.ts'
 import type { TaskHandle } from '../../system/tasks.ts'
 import { checkLock, checkProtection, editGuest, findGuest, guestDigest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'

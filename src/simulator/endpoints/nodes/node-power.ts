@@ -24,8 +24,7 @@ import {
   type ShutdownOrigin,
 } from '../../logs/system-messages.ts'
 import { type BootGaps, DEFAULT_BOOT_GAPS } from '../../model/boot.ts'
-import type { SimCluster, SimNode } from '../../model/model.ts'
-import { clusterNodes, emit, isQuorate, isRunning } from '../../model/model.ts'
+import { clusterNodes, emit, isQuorate, isRunning, type SimCluster, type SimNode } from '../../model/model.ts'
 import { bootNewestKernel, endAbandonedDpkg } from '../../model/packages.ts'
 import { rememberGuests, rememberNode, rememberTasks } from '../../model/stats.ts'
 import { isUpsEmpty } from '../../model/ups.ts'

@@ -5,8 +5,7 @@
  * Proxmox, an unreachable storage is no error: it is listed with all figures 0.
  */
 import type { Json } from '../../base/reply.ts'
-import type { StorageEntry } from '../../model/storages.ts'
-import { findBacking, getUsedBytes, isStorageOnNode } from '../../model/storages.ts'
+import { findBacking, getUsedBytes, isStorageOnNode, type StorageEntry } from '../../model/storages.ts'
 import { bit, type Context, type Routes } from '../../requests/router.ts'
 import { findStorage, requireEnabledStorage } from './storage-access.ts'
 import { maySeeStorage } from './storage-config.ts'
