@@ -81,7 +81,6 @@ test('the answers keep their meaning', async () => {
     { isUp: true },
     { node: 'pve3', isUp: false, isIn: true, totalBytes: 0 },
   ])
-  expect(await given('osd.stop.metadata').cephOsdDevices('pve3', 2)).toMatchObject([{ devpaths: ['/dev/loop3'] }])
   expect(await given('flags.put.flags').cephFlags()).toEqual(['noout', 'norebalance'])
   expect(await given('golden.01-versions').cephVersions()).toMatchObject({ pve1: '16.2.15' })
   expect(await given('golden.16-cfg-raw').cephConfig('pve1')).toMatchObject({ public_network: '10.99.0.0/24' })

@@ -19,7 +19,6 @@ import {
   CephManagersReply,
   CephMonitorsReply,
   type CephOsd,
-  CephOsdDevicesReply,
   CephOsdNodesReply,
   CephOsdsReply,
   CephPoolsReply,
@@ -65,9 +64,6 @@ export const cephReads = ({ api, read }: Client) => ({
   /** It needs no Ceph on the node. Before Proxmox VE 9.2, and in its first builds, it fails with 501. */
   cephReleases: (node: string, options?: CallOptions) =>
     read(CephReleasesReply, (api(options).nodes.$(node).ceph as AllCephPaths).releases.$get()),
-  /** The disks that an OSD had at its last start. Only its own node answers. */
-  cephOsdDevices: (node: string, osdId: number, options?: CallOptions) =>
-    read(CephOsdDevicesReply, api(options).nodes.$(node).ceph.osd.$(osdId).metadata.$get()),
   cephPools: (node: string, options?: CallOptions) =>
     read(
       CephPoolsReply,

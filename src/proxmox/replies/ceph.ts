@@ -6,7 +6,7 @@
  * The tree is flattened here, and each OSD keeps the bucket directly above it.
  */
 import { z } from 'zod'
-import { Flag, ListText, Num, Text } from './parse.ts'
+import { Flag, Num, Text } from './parse.ts'
 
 const missingSizeBytes = 1024
 /** How far from a whole number the computed count of data chunks may be, because the rate is a float. */
@@ -90,27 +90,6 @@ export const CephOsdNodesReply: z.ZodType<Map<number, string>> = z
     }
     return nodes
   })
-
-export interface CephOsdDevice {
-  /** `block` holds the data; `db` and `wal` may be on faster disks. */
-  role: string
-  devpaths: string[]
-  sizeBytes: number
-}
-
-export const CephOsdDevicesReply: z.ZodType<CephOsdDevice[]> = z
-  .object({
-    devices: z.array(
-      z.object({ device: z.string(), physical_device: ListText, devices: ListText, size: Num.default(0) }),
-    ),
-  })
-  .transform(({ devices }) =>
-    devices.map((row) => ({
-      role: row.device,
-      devpaths: [...new Set([...row.physical_device, ...row.devices])].map((name) => `/dev/${name}`),
-      sizeBytes: row.size,
-    })),
-  )
 
 export interface CephDaemon {
   name: string
