@@ -42,12 +42,9 @@ export function parseRedisUrl(url: string): RedisAddress {
   return result
 }
 
-/**
- * Reads a URL like `parseRedisUrl`, but returns the fault.
- * @param name the environment variable that holds the URL
- */
-export function redisAddress(url: string, name = 'REDIS_URL'): RedisAddress | Fault {
-  const refuse = (says: string, hint = formsHint) => createExternalFault(name, says, hint)
+/** Reads a URL like `parseRedisUrl`, but returns the fault. */
+export function redisAddress(url: string): RedisAddress | Fault {
+  const refuse = (says: string, hint = formsHint) => createExternalFault('REDIS_URL', says, hint)
 
   const [, typedScheme = '', rest = ''] = /^([a-z+]+):\/\/(.*)$/is.exec(url.trim()) ?? []
   const scheme = typedScheme.toLowerCase()

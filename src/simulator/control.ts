@@ -206,8 +206,8 @@ export interface ControlServer {
   close(): Promise<void>
 }
 
-/** Listens on loopback and checks the `Host` header, so that no web page of another origin can switch nodes off. */
-export async function serveControl(sim: RunningSim, port: number): Promise<ControlServer> {
+/** Listens on a free loopback port and checks the `Host` header, so that no web page of another origin can switch nodes off. */
+export async function serveControl(sim: RunningSim): Promise<ControlServer> {
   const app = new Hono()
   let url = ''
   app.use(async (c, next) => {
@@ -225,7 +225,7 @@ export async function serveControl(sim: RunningSim, port: number): Promise<Contr
   const server = createAdaptorServer({ fetch: app.fetch }) as Server
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
-    server.listen(port, '127.0.0.1', resolve)
+    server.listen(0, '127.0.0.1', resolve)
   })
 
   url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`

@@ -55,8 +55,6 @@ export interface SimOptions {
   speed?: number
   /** Real milliseconds for which each answer is held back. `cluster.answerDelayMs` changes it later. @default 0 */
   delayMs?: number
-  /** Port of the control API. @default any free port */
-  controlPort?: number
 }
 
 export interface RunningSim {
@@ -155,7 +153,7 @@ export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
     },
   }
 
-  const control: ControlServer = await serveControl(running, options.controlPort ?? 0)
+  const control: ControlServer = await serveControl(running)
   running.control = control.url
   return running
 }
