@@ -7,14 +7,10 @@
  */
 import { z } from 'zod'
 import { logPrivilege } from '../../src/cluster/access/log-access.ts'
+import { tokenIdOf } from '../../src/cluster/access/rights.ts'
 import { readBootTime, readEndedBoot } from '../../src/cluster/nodes/logs/previous-boot.ts'
 import { maxLogLines, type NodeLog, readNodeLog } from '../../src/cluster/nodes/logs/read-log.ts'
-import {
-  describeLogZone,
-  describeMissingPrivilege,
-  formatLogLines,
-  formatTokenId,
-} from '../../src/cluster/nodes/logs/show-log.ts'
+import { describeLogZone, describeMissingPrivilege, formatLogLines } from '../../src/cluster/nodes/logs/show-log.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -138,7 +134,7 @@ export default defineCommand({
     const log = await readLog(proxmox, node, { since, service, boot }, signal)
     if (log.outcome === 'no-answer') throw userError('log-no-answer', { node })
     if (log.outcome === 'no-privilege') {
-      const fields = describeMissingPrivilege(formatTokenId(proxmox.identity), caller.language)
+      const fields = describeMissingPrivilege(tokenIdOf(proxmox), caller.language)
       return answer({ title: translate('denied', { node }), state: 'warning', fields })
     }
 

@@ -5,7 +5,7 @@
  * time in a message is written as a neutral mark (`timestampMarkup`) that holds the Unix time and a fixed text. The
  * chat's renderer finds the marks with `splitTimestamps`, and uses the fixed text where it cannot do better.
  */
-import type { Language } from './language.ts'
+import type { Locale } from './language.ts'
 
 /**
  * The monotonic clock for waits, rates and the age of caches, in milliseconds. It begins at the wall clock's time, but does not
@@ -49,13 +49,7 @@ export function formatDuration(seconds: number): string {
   return parts.join(' ') || '0 s'
 }
 
-/** Language and time zone for a time that cannot be shown in each reader's own. */
-interface TimeLocale {
-  language: Language
-  tz: string
-}
-
-const toIntlLocale = ({ language }: TimeLocale) => (language === 'es' ? 'es-419' : 'en-GB')
+const toIntlLocale = ({ language }: Locale) => (language === 'es' ? 'es-419' : 'en-GB')
 
 /** What is shown of a moment: `time` 03:12, `minute` 17 Dec, 03:12, `second` 17 Dec, 03:12:04. */
 export type TimestampStyle = 'time' | 'minute' | 'second'
@@ -73,7 +67,7 @@ const timeFormats = new Map<string, Intl.DateTimeFormat>()
  * A moment (milliseconds since the epoch) as fixed text that names its zone: `17 Dec, 03:12 GMT-5`. For files and other
  * plain text; cards use `timestampMarkup`.
  */
-export function formatTime(ms: number, reader: TimeLocale, style: TimestampStyle = 'minute'): string {
+export function formatTime(ms: number, reader: Locale, style: TimestampStyle = 'minute'): string {
   const key = `${reader.language} ${reader.tz} ${style}`
   const options = { ...formatsByStyle[style], timeZone: reader.tz, hourCycle: 'h23', timeZoneName: 'short' } as const
   const format = timeFormats.get(key) ?? new Intl.DateTimeFormat(toIntlLocale(reader), options)
@@ -100,7 +94,7 @@ const brokenMarkPattern = /\uFDD0[^\uFDD1]*$|[\uFDD0\uFDD1]/g
  * A moment (milliseconds since the epoch) for the text of a message. Each chat shows it in the zone of its reader;
  * where that is impossible (button labels, notifications, code blocks) it is written in the zone of `reader`, named.
  */
-export function timestampMarkup(ms: number, reader: TimeLocale, style: TimestampStyle = 'minute'): string {
+export function timestampMarkup(ms: number, reader: Locale, style: TimestampStyle = 'minute'): string {
   return `\uFDD0${Math.floor(ms / 1000)} ${style} ${formatTime(ms, reader, style)}\uFDD1`
 }
 
@@ -144,7 +138,7 @@ export function isTimeZone(name: string): boolean {
 }
 
 /** The day of a moment in the reader's zone: `3 Mar 2026`. */
-export function formatDay(ms: number, reader: TimeLocale): string {
+export function formatDay(ms: number, reader: Locale): string {
   return new Intl.DateTimeFormat(toIntlLocale(reader), {
     timeZone: reader.tz,
     day: 'numeric',

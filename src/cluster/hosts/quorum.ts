@@ -13,6 +13,7 @@
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { Reason } from '../../core/observed.ts'
+import type { Votes } from '../../proxmox/replies/cluster.ts'
 
 /** Who votes in a cluster, and how many more nodes it can lose. */
 export interface Quorum {
@@ -74,15 +75,10 @@ export interface Voters {
   quorate: boolean
   members: readonly { name: string; online: boolean }[]
   /** The votes in corosync.conf. If that cannot be read, the list is empty and each member counts one vote. */
-  votes: readonly NodeVotes[]
+  votes: readonly Votes[]
   qdevice?: Qdevice | undefined
   /** Why the votes or the QDevice could not be read. */
   unread?: Reason | undefined
-}
-
-interface NodeVotes {
-  name: string
-  votes: number
 }
 
 /** Sums up the votes. A node of `votes` that is no member counts as offline. */
@@ -99,7 +95,7 @@ export function computeQuorum({ quorate, members, votes, qdevice, unread }: Vote
   // If the nodes' own votes are too few for the quorum that corosync reports, the node that answered has the vote.
   const restsOnQdevice = quorate && holders.length > 0 && sumVotes(onlineNodes) < needed
   const isCounted = restsOnQdevice || holders.length === onlineNodes.length
-  const countVotes = (side: readonly NodeVotes[]): number =>
+  const countVotes = (side: readonly Votes[]): number =>
     sumVotes(side) + (qdevice && isCounted && mayGetQdeviceVote(side.length, nodes.length) ? qdevice.votes : 0)
 
   const present = countVotes(onlineNodes)
@@ -109,7 +105,7 @@ export function computeQuorum({ quorate, members, votes, qdevice, unread }: Vote
   const assumedNodes = listUnaskedNodes(qdevice).filter((name) => onlineNames.has(name))
   if (isCounted && assumedNodes.length > 0) quorum.assumedNodes = assumedNodes
 
-  const hasMajority = (side: readonly NodeVotes[]): boolean => countVotes(side) >= needed
+  const hasMajority = (side: readonly Votes[]): boolean => countVotes(side) >= needed
   if (hasMajority(onlineNodes) === quorate) quorum.margin = countTolerableFailures(onlineNodes, hasMajority)
   return quorum
 }
@@ -120,8 +116,8 @@ const mayGetQdeviceVote = (sideSize: number, nodeCount: number): boolean =>
 
 /** Assumes the worst case, in which the nodes with the most votes fail first. One node must always remain. */
 function countTolerableFailures(
-  onlineNodes: readonly NodeVotes[],
-  hasMajority: (side: readonly NodeVotes[]) => boolean,
+  onlineNodes: readonly Votes[],
+  hasMajority: (side: readonly Votes[]) => boolean,
 ): number {
   const heaviestFirst = onlineNodes.toSorted((a, b) => b.votes - a.votes)
 

@@ -7,13 +7,11 @@
 
 import type { Inventory, NamedGroup } from '../conversation.ts'
 import { listUpNodes } from '../evidence/node-liveness.ts'
-import { readResources } from '../guests/find.ts'
+import { type Resources, readResources } from '../guests/find.ts'
 import { bestEffort, observe } from '../observed.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import type { Services } from '../services.ts'
 import type { ArgFacts } from '../values/args.ts'
-
-type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
 
 /** A value that a form or the completion offers for an argument. */
 export interface Choice {

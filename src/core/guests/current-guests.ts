@@ -10,10 +10,8 @@ import { listUpNodes } from '../evidence/node-liveness.ts'
 import { hasFailed } from '../evidence/task-exit.ts'
 import { observe } from '../observed.ts'
 import type { ProxmoxPort } from '../ports.ts'
-import { readFromNodes } from './find.ts'
+import { type Guest, type Resources, readFromNodes } from './find.ts'
 
-type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
-type Guest = Resources['guests'][number]
 type Task = Awaited<ReturnType<ProxmoxPort['clusterTasks']>>[number]
 
 const startingTask = /^(?:qm|vz)(?:start|reboot)$/

@@ -12,8 +12,8 @@ import { observe } from '../observed.ts'
 import { requestEach } from '../parallel.ts'
 import type { ProxmoxPort } from '../ports.ts'
 
-type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
-type Guest = Resources['guests'][number]
+export type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
+export type Guest = Resources['guests'][number]
 
 /** Lists whose new guests have been asked for their names: plans that share a list share the answers too. */
 const namedLists = new WeakMap<Resources, Promise<Resources>>()

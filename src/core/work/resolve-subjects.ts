@@ -3,11 +3,9 @@
  *
  * `vm stop 100`, `vm stop web1`, `vm stop tag:lab` and `node drain pve1` may all concern one guest, although they share no word.
  */
-import type { ProxmoxPort } from '../ports.ts'
-import { changesSelection, listNames, members, type Subjects } from './subjects.ts'
 
-type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
-type Guest = Resources['guests'][number]
+import type { Guest, Resources } from '../guests/find.ts'
+import { changesSelection, listNames, members, type Subjects } from './subjects.ts'
 
 const listAliases = ({ vmid, name }: Guest): string[] => [`guest:${vmid}`, `guest:${name.toLowerCase()}`]
 

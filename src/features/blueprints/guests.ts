@@ -10,7 +10,7 @@ import { createLine, type Preset, wantsDrivers } from '../../cluster/guests/crea
 import { chooseBridge } from '../../cluster/guests/network.ts'
 import { pickDriversIso } from '../../cluster/storage/iso.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
-import { formatSize, parseSize } from '../../core/values/args.ts'
+import { formatSize, GiB, MiB, parseSize } from '../../core/values/args.ts'
 import type { GuestConfig } from '../../proxmox/port.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import { downloadVolid } from './downloads.ts'
@@ -36,9 +36,6 @@ interface CreatePayload {
   /** Makes the worker look for that ISO itself. */
   findDrivers?: true
 }
-
-const MiB = 1024 ** 2
-const GiB = 1024 ** 3
 
 /** Plans one step for each VM. An existing VM is compared and never changed; `vm set` can do that. */
 export function guestSteps(blueprint: Blueprint, current: ClusterFacts): Step[] {

@@ -1,5 +1,6 @@
 /** The services of drills. */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
+import type { TaskFacts } from '../../core/evidence/guest-condition.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import type { Probes } from '../watch/signals/probes.ts'
@@ -46,14 +47,8 @@ export interface WatcherSnapshot {
 }
 
 /** A Proxmox task. Times are seconds on the clock of its node. */
-export interface ClusterTask {
+export interface ClusterTask extends TaskFacts {
   upid?: string
-  type: string
-  id: string
-  node: string
-  starttime: number
-  endtime?: number
-  exit?: string
 }
 
 /** Restores a node without any stored step. It is `unfinished` until the node has booted and its guests are started. */

@@ -23,11 +23,8 @@ export interface Resources {
 }
 
 /** For some seconds after its creation Proxmox knows neither name, sizes nor status of a guest. */
-export interface Guest {
-  vmid: number
-  kind: 'qemu' | 'lxc'
+export interface Guest extends GuestRef {
   name: string
-  node: string
   status: GuestStatus
   /** Set by `markOpenStarts` if its newest start task has not succeeded. */
   openStart?: 'running' | 'failed'

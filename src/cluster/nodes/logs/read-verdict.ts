@@ -12,12 +12,12 @@ import type { AuditTrail } from '../../../core/audit.ts'
 import { isTimeout } from '../../../core/observed.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { ClusterMember, Proxmox } from '../../../proxmox/port.ts'
+import { tokenIdOf } from '../../access/rights.ts'
 import { findRequester } from './find-requester.ts'
 import { judgeAbsence, judgeEndedBoot } from './judge.ts'
 import type { LogLine } from './parse-log.ts'
 import { type BootTime, readBootTime, readEndedBoot } from './previous-boot.ts'
 import { isProxmoxFailure, readNodeLog } from './read-log.ts'
-import { formatTokenId } from './show-log.ts'
 import { kernelTrouble, signs } from './signs.ts'
 import { findDeparture, readSurvivorLogs } from './survivors.ts'
 import { lacksRequester, type Verdict } from './verdict.ts'
@@ -95,7 +95,7 @@ async function explainAbsence(context: VerdictContext, datedAbsence: DatedAbsenc
   const showsOwnLoss = withoutReboot.evidence.some((line) => !kernelTrouble(line))
   if (!showsOwnLoss && (await mayHaveBootedWhileAway(context, absence))) return explainReboot(context, absence)
 
-  if (log.outcome === 'no-privilege' && absence.of === 'node') withoutReboot.token = formatTokenId(proxmox.identity)
+  if (log.outcome === 'no-privilege' && absence.of === 'node') withoutReboot.token = tokenIdOf(proxmox)
   return withoutReboot
 }
 
@@ -134,7 +134,7 @@ async function explainReboot(context: VerdictContext, absence?: Absence): Promis
   const log = await readEndedBoot(proxmox, node, { bootedAtSeconds, runningAtSeconds: absence?.lostAtSeconds }, options)
   if (log.outcome === 'no-answer') return describeUnread(context)
   if (log.outcome === 'no-privilege') {
-    return { node, bootedAtSeconds, cause: 'no-privilege', token: formatTokenId(proxmox.identity), evidence: [] }
+    return { node, bootedAtSeconds, cause: 'no-privilege', token: tokenIdOf(proxmox), evidence: [] }
   }
 
   const lines = log.outcome === 'read' ? log.lines : []

@@ -2,7 +2,6 @@
 import { asDetail } from '../../../core/cards/marks.ts'
 import { defineTexts, interpolate, type Language, type Locale } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
-import type { Proxmox } from '../../../proxmox/port.ts'
 import { listLogGrantLines } from '../../access/log-access.ts'
 import type { LogLine } from './parse-log.ts'
 
@@ -37,10 +36,6 @@ export function formatLogLines(lines: readonly (LogLine & { node?: string })[], 
 /** A code block cannot show times in each reader's zone, so its card names the zone. */
 export const describeLogZone = ({ language, tz }: Locale): Field =>
   asDetail({ name: texts[language].timeZone, value: tz })
-
-/** `user@realm!name`. */
-export const formatTokenId = ({ user, tokenid }: Proxmox['identity']): string =>
-  tokenid === undefined ? user : `${user}!${tokenid}`
 
 /** Names the privilege that a token of an earlier release lacks, with the lines that add it. */
 export function describeMissingPrivilege(token: string, language: Language): Field[] {

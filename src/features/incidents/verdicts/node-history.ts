@@ -4,8 +4,9 @@
  * For a node that is back, that is a "verdict": the cause of its last absence, judged from the logs. For an offline
  * node, whose own log cannot be read, it is how the remaining nodes saw it leave.
  */
+
+import { tokenIdOf } from '../../../cluster/access/rights.ts'
 import { readVerdict, type VerdictSources } from '../../../cluster/nodes/logs/read-verdict.ts'
-import { formatTokenId } from '../../../cluster/nodes/logs/show-log.ts'
 import { type Departure, findDeparture, readSurvivorLogs } from '../../../cluster/nodes/logs/survivors.ts'
 import { hasRebooted, type Verdict } from '../../../cluster/nodes/logs/verdict.ts'
 import type { Services } from '../../../core/command.ts'
@@ -86,6 +87,6 @@ async function readDeparture({ proxmox, members, options }: VerdictSources, node
   const nodeId = members.find(({ name }) => name === node)?.nodeid ?? 0
 
   const isDenied = survivors.some(({ log }) => log.outcome === 'no-privilege')
-  const deniedToken = isDenied ? formatTokenId(proxmox.identity) : undefined
+  const deniedToken = isDenied ? tokenIdOf(proxmox) : undefined
   return { state: 'down', departure: findDeparture(survivors, nodeId), deniedToken }
 }
