@@ -10,6 +10,7 @@
  */
 import type { AuditEntry } from '../../core/audit.ts'
 import { type Decision, jobIdOf, type PendingOrder, type PendingOrders } from '../../core/order.ts'
+import { KeyspaceStore } from '../store/keyspace-store.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import { monitorForMs, type RecordState, type TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
@@ -68,30 +69,25 @@ export const droppedOrderOf = ({ kind, job }: Pick<AuditEntry, 'kind' | 'job'>):
   (kind === 'rejected' || kind === 'dropped') && job !== undefined ? orderId(job) : undefined
 
 /** Orders that wait for a click, in Redis, signed. */
-export class RedisPendingOrders implements PendingOrders {
-  readonly #redis: Redis
-  readonly #prefix: string
-  readonly #recordCrypto: RecordCrypto
+export class RedisPendingOrders extends KeyspaceStore implements PendingOrders {
   readonly #track: TrackRecord
   readonly #hasEnded: (id: string) => Promise<boolean>
 
   /** @param hasEnded asks a source outside Redis; without it, anyone who can write to Redis can put a rejected order back */
   constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto, hasEnded = async (_id: string) => false) {
+    super(redis, prefix, recordCrypto)
     this.#hasEnded = hasEnded
-    this.#redis = redis
-    this.#prefix = prefix
-    this.#recordCrypto = recordCrypto
     this.#track = recordCrypto.monitor.register('pending-order', (id) => this.#readRevision(id))
   }
 
-  #key = (card: string) => `${this.#prefix}:pending:${card}`
-  #indexKey = () => `${this.#prefix}:pending-orders`
-  #decisionKey = (card: string) => `${this.#prefix}:decision:${card}`
+  #key = (card: string) => `${this.prefix}:pending:${card}`
+  #indexKey = () => `${this.prefix}:pending-orders`
+  #decisionKey = (card: string) => `${this.prefix}:decision:${card}`
   #tombstoneKey = (card: string) => `${this.#key(card)}:deleted`
 
   async find(card: string): Promise<PendingOrder | undefined> {
-    const sealed = await this.#redis.hget(this.#key(card), 'sealed')
-    const pending = this.#recordCrypto.unwrap<PendingOrder>('pending', card, sealed)
+    const sealed = await this.redis.hget(this.#key(card), 'sealed')
+    const pending = this.recordCrypto.unwrap<PendingOrder>('pending', card, sealed)
     // Earlier versions of Quorum did not store the time of an order. Such an order would match every task.
     if (pending?.order.askedAt === undefined) return undefined
 
@@ -108,31 +104,31 @@ export class RedisPendingOrders implements PendingOrders {
   }
 
   async #list(field: 'requester' | 'kind', value: string): Promise<PendingOrder[]> {
-    const found = await this.#redis.eval(listScript, 1, this.#indexKey(), this.#key(''), field, value, Date.now())
+    const found = await this.redis.eval(listScript, 1, this.#indexKey(), this.#key(''), field, value, Date.now())
     return (found as [string, string][]).flatMap(
-      ([card, sealed]) => this.#recordCrypto.unwrap<PendingOrder>('pending', card, sealed) ?? [],
+      ([card, sealed]) => this.recordCrypto.unwrap<PendingOrder>('pending', card, sealed) ?? [],
     )
   }
 
   async save(pending: PendingOrder): Promise<boolean> {
     const { version, order, kind, expiresAt } = pending
-    const sealed = this.#recordCrypto.wrap('pending', order.card, pending)
+    const sealed = this.recordCrypto.wrap('pending', order.card, pending)
 
     const values = [version - 1, version, sealed, keepForSeconds, kind, order.requester, order.card, expiresAt]
     const keys = [this.#key(order.card), this.#tombstoneKey(order.card), this.#indexKey()]
-    const isSaved = (await this.#redis.eval(saveScript, keys.length, ...keys, ...values)) === 1
+    const isSaved = (await this.redis.eval(saveScript, keys.length, ...keys, ...values)) === 1
     if (isSaved) this.#track(questionId(pending), openState)
     return isSaved
   }
 
   async remove(pending: PendingOrder, decision?: Decision): Promise<boolean> {
     const { card } = pending.order
-    const sealed = decision === undefined ? '' : this.#recordCrypto.wrap('decision', card, decision)
-    const tombstone = this.#recordCrypto.wrap('tombstone', this.#tombstoneKey(card), true)
+    const sealed = decision === undefined ? '' : this.recordCrypto.wrap('decision', card, decision)
+    const tombstone = this.recordCrypto.wrap('tombstone', this.#tombstoneKey(card), true)
 
     const keys = [this.#key(card), this.#decisionKey(card), this.#tombstoneKey(card)]
     const values = [pending.version, sealed, keepForSeconds, tombstone, monitorForMs]
-    const isRemoved = (await this.#redis.eval(removeScript, keys.length, ...keys, ...values)) === 1
+    const isRemoved = (await this.redis.eval(removeScript, keys.length, ...keys, ...values)) === 1
     if (isRemoved) this.#track(questionId(pending), closedState)
     return isRemoved
   }
@@ -140,10 +136,10 @@ export class RedisPendingOrders implements PendingOrders {
   async #readRevision(id: string): Promise<RecordState | undefined> {
     const [card = '', job, version, expiresAt] = id.split(' ')
     const tombstoneKey = this.#tombstoneKey(card)
-    const [sealed, tombstone] = (await this.#redis.eval(readScript, 2, this.#key(card), tombstoneKey)) as unknown[]
-    const pending = this.#recordCrypto.unwrap<PendingOrder>('pending', card, sealed)
+    const [sealed, tombstone] = (await this.redis.eval(readScript, 2, this.#key(card), tombstoneKey)) as unknown[]
+    const pending = this.recordCrypto.unwrap<PendingOrder>('pending', card, sealed)
 
-    if (!pending) return this.#recordCrypto.unwrap('tombstone', tombstoneKey, tombstone) ? closedState : undefined
+    if (!pending) return this.recordCrypto.unwrap('tombstone', tombstoneKey, tombstone) ? closedState : undefined
     if (questionId(pending) === id) return openState
 
     const isEarlier =
@@ -152,6 +148,6 @@ export class RedisPendingOrders implements PendingOrders {
   }
 
   async decisionOf(card: string): Promise<Decision | undefined> {
-    return this.#recordCrypto.unwrap<Decision>('decision', card, await this.#redis.get(this.#decisionKey(card)))
+    return this.recordCrypto.unwrap<Decision>('decision', card, await this.redis.get(this.#decisionKey(card)))
   }
 }

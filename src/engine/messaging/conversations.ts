@@ -1,8 +1,7 @@
 /** Keeps the last turns of each person in each channel in Redis. All keys expire, so nothing needs to be cleaned up. */
 import { type Conversations, conversationLifetimeMs, type Turn } from '../../core/conversation.ts'
 import type { Speaker } from '../../core/direct-messages.ts'
-import type { RecordCrypto } from '../store/record-crypto.ts'
-import type { Redis } from '../store/redis.ts'
+import { KeyspaceStore } from '../store/keyspace-store.ts'
 import { eventLifetimeMs } from './inbox.ts'
 
 /** Most turns are added twice. */
@@ -19,39 +18,29 @@ const claimScript = `
 redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2])
 return redis.call('GET', KEYS[1])`
 
-export class RedisConversations implements Conversations {
-  readonly #redis: Redis
-  readonly #prefix: string
-  readonly #recordCrypto: RecordCrypto
-
-  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
-    this.#redis = redis
-    this.#prefix = prefix
-    this.#recordCrypto = recordCrypto
-  }
-
-  #id = ({ identity, target }: Speaker): string => this.#recordCrypto.name([identity, target])
-  #key = (id: string): string => `${this.#prefix}:conversation:${id}`
-  #claimKey = (card: string): string => `${this.#prefix}:offer-claim:${card}`
+export class RedisConversations extends KeyspaceStore implements Conversations {
+  #id = ({ identity, target }: Speaker): string => this.recordCrypto.name([identity, target])
+  #key = (id: string): string => `${this.prefix}:conversation:${id}`
+  #claimKey = (card: string): string => `${this.prefix}:offer-claim:${card}`
 
   async add(speaker: Speaker, turn: Turn): Promise<void> {
     const id = this.#id(speaker)
-    const entry = this.#recordCrypto.wrap('turn', id, turn)
-    await this.#redis.eval(addScript, 1, this.#key(id), entry, maxConversationEntries, conversationLifetimeMs)
+    const entry = this.recordCrypto.wrap('turn', id, turn)
+    await this.redis.eval(addScript, 1, this.#key(id), entry, maxConversationEntries, conversationLifetimeMs)
   }
 
   async list(speaker: Speaker): Promise<Turn[]> {
     const id = this.#id(speaker)
-    const entries = await this.#redis.lrange(this.#key(id), 0, -1)
-    return entries.flatMap((entry) => this.#recordCrypto.unwrap<Turn>('turn', id, entry) ?? [])
+    const entries = await this.redis.lrange(this.#key(id), 0, -1)
+    return entries.flatMap((entry) => this.recordCrypto.unwrap<Turn>('turn', id, entry) ?? [])
   }
 
   async claim(card: string, event: string): Promise<boolean> {
-    const claimant = this.#recordCrypto.name(event)
-    return (await this.#redis.eval(claimScript, 1, this.#claimKey(card), claimant, eventLifetimeMs)) === claimant
+    const claimant = this.recordCrypto.name(event)
+    return (await this.redis.eval(claimScript, 1, this.#claimKey(card), claimant, eventLifetimeMs)) === claimant
   }
 
   async release(card: string): Promise<void> {
-    await this.#redis.del(this.#claimKey(card))
+    await this.redis.del(this.#claimKey(card))
   }
 }

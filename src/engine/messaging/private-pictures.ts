@@ -8,7 +8,7 @@
 import { randomBytes } from 'node:crypto'
 import type { Message } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
-import type { RecordCrypto } from '../store/record-crypto.ts'
+import { KeyspaceStore } from '../store/keyspace-store.ts'
 import type { Redis } from '../store/redis.ts'
 
 export interface PrivatePicture {
@@ -31,33 +31,23 @@ export const toTextUrl = (text: string): string => `${textPrefix}${Buffer.from(t
 /** The `url` of a card's image that stands for this picture. */
 export const referenceTo = (id: string): string => `${referencePrefix}${id}`
 
-export class PrivatePictures {
-  readonly #redis: Pick<Redis, 'get' | 'setex'>
-  readonly #prefix: string
-  readonly #recordCrypto: RecordCrypto
-
-  constructor(redis: Pick<Redis, 'get' | 'setex'>, prefix: string, recordCrypto: RecordCrypto) {
-    this.#redis = redis
-    this.#prefix = prefix
-    this.#recordCrypto = recordCrypto
-  }
-
-  #key = (id: string): string => `${this.#prefix}:picture:${id}`
+export class PrivatePictures extends KeyspaceStore<Pick<Redis, 'get' | 'setex'>> {
+  #key = (id: string): string => `${this.prefix}:picture:${id}`
 
   /** Returns the picture's id. */
   async save(picture: PrivatePicture): Promise<string> {
     const id = `p-${randomBytes(idBytes).toString('hex')}`
-    await this.#redis.setex(
+    await this.redis.setex(
       this.#key(id),
       keepForSeconds,
-      this.#recordCrypto.encrypt(encryptionPurpose, id, JSON.stringify(picture)),
+      this.recordCrypto.encrypt(encryptionPurpose, id, JSON.stringify(picture)),
     )
     return id
   }
 
   /** Finds nothing once the hour is over. */
   async find(id: string): Promise<PrivatePicture | undefined> {
-    const json = this.#recordCrypto.decrypt(encryptionPurpose, id, await this.#redis.get(this.#key(id)))
+    const json = this.recordCrypto.decrypt(encryptionPurpose, id, await this.redis.get(this.#key(id)))
     return json === undefined ? undefined : JSON.parse(json)
   }
 

@@ -4,7 +4,8 @@
  * Only the job that holds the cluster's lock for restore tests writes here, so no update can overwrite another. A screen
  * can show anything, so it is encrypted; the other records are only signed.
  */
-import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
+
+import { KeyspaceStore } from '../../engine/store/keyspace-store.ts'
 import type { NotedCopy, RestoreTest, TestCopy, TestHistory } from './restore-tests.ts'
 
 const daySeconds = 86_400
@@ -27,24 +28,14 @@ export interface StoreCommands {
   setex(key: string, seconds: number, value: string): Promise<unknown>
 }
 
-export class RestoreTestStore {
-  readonly #redis: StoreCommands
-  readonly #prefix: string
-  readonly #recordCrypto: RecordCrypto
-
-  constructor(redis: StoreCommands, prefix: string, recordCrypto: RecordCrypto) {
-    this.#redis = redis
-    this.#prefix = prefix
-    this.#recordCrypto = recordCrypto
-  }
-
+export class RestoreTestStore extends KeyspaceStore<StoreCommands> {
   histories(cluster: string): Promise<TestHistory[]> {
     return this.#list(historyPurpose, cluster)
   }
 
   async history(cluster: string, vmid: number): Promise<TestHistory> {
-    const stored = await this.#redis.hget(this.#key(historyPurpose, cluster), String(vmid))
-    return this.#recordCrypto.unwrap<TestHistory>(historyPurpose, `${cluster}/${vmid}`, stored) ?? { vmid, tests: [] }
+    const stored = await this.redis.hget(this.#key(historyPurpose, cluster), String(vmid))
+    return this.recordCrypto.unwrap<TestHistory>(historyPurpose, `${cluster}/${vmid}`, stored) ?? { vmid, tests: [] }
   }
 
   /** Adds a test, or replaces its earlier state. */
@@ -67,7 +58,7 @@ export class RestoreTestStore {
       const { vmid, skip } = history
       const tests = history.tests.filter(isKept)
       const isEmpty = tests.length === 0 && !(skip && isKept(skip))
-      if (isEmpty) await this.#redis.hdel(this.#key(historyPurpose, cluster), String(vmid))
+      if (isEmpty) await this.redis.hdel(this.#key(historyPurpose, cluster), String(vmid))
       else if (tests.length < history.tests.length)
         await this.#save(historyPurpose, cluster, vmid, { ...history, tests })
     }
@@ -76,13 +67,13 @@ export class RestoreTestStore {
   /** Replaces the screen of the test's guest. */
   async saveScreen(cluster: string, { vmid, id }: Pick<RestoreTest, 'vmid' | 'id'>, png: Buffer): Promise<void> {
     const text = JSON.stringify({ testId: id, base64: png.toString('base64') })
-    const encrypted = this.#recordCrypto.encrypt(screenPurpose, [cluster, vmid], text)
-    await this.#redis.setex(this.#screenKey(cluster, vmid), screenRetentionDays * daySeconds, encrypted)
+    const encrypted = this.recordCrypto.encrypt(screenPurpose, [cluster, vmid], text)
+    await this.redis.setex(this.#screenKey(cluster, vmid), screenRetentionDays * daySeconds, encrypted)
   }
 
   async screen(cluster: string, vmid: number): Promise<{ testId: string; png: Buffer } | undefined> {
-    const encrypted = await this.#redis.get(this.#screenKey(cluster, vmid))
-    const text = this.#recordCrypto.decrypt(screenPurpose, [cluster, vmid], encrypted)
+    const encrypted = await this.redis.get(this.#screenKey(cluster, vmid))
+    const text = this.recordCrypto.decrypt(screenPurpose, [cluster, vmid], encrypted)
     if (text === undefined) return undefined
 
     const { testId, base64 } = JSON.parse(text) as { testId: string; base64: string }
@@ -98,21 +89,21 @@ export class RestoreTestStore {
   }
 
   async forgetCopy(cluster: string, { upid }: TestCopy): Promise<void> {
-    await this.#redis.hdel(this.#key(copyPurpose, cluster), upid)
+    await this.redis.hdel(this.#key(copyPurpose, cluster), upid)
   }
 
-  #key = (purpose: string, cluster: string): string => `${this.#prefix}:${purpose}:${cluster}`
+  #key = (purpose: string, cluster: string): string => `${this.prefix}:${purpose}:${cluster}`
   #screenKey = (cluster: string, vmid: number): string => `${this.#key(screenPurpose, cluster)}:${vmid}`
 
   async #list<T>(purpose: HashPurpose, cluster: string): Promise<T[]> {
-    const entries = Object.entries(await this.#redis.hgetall(this.#key(purpose, cluster)))
+    const entries = Object.entries(await this.redis.hgetall(this.#key(purpose, cluster)))
     return entries.flatMap(
-      ([field, stored]) => this.#recordCrypto.unwrap<T>(purpose, `${cluster}/${field}`, stored) ?? [],
+      ([field, stored]) => this.recordCrypto.unwrap<T>(purpose, `${cluster}/${field}`, stored) ?? [],
     )
   }
 
   async #save(purpose: HashPurpose, cluster: string, field: string | number, record: object): Promise<void> {
-    const signed = this.#recordCrypto.wrap(purpose, `${cluster}/${field}`, record)
-    await this.#redis.hset(this.#key(purpose, cluster), String(field), signed)
+    const signed = this.recordCrypto.wrap(purpose, `${cluster}/${field}`, record)
+    await this.redis.hset(this.#key(purpose, cluster), String(field), signed)
   }
 }
