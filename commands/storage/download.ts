@@ -29,7 +29,6 @@ import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { StorageOnNode } from '../../src/proxmox/port.ts'
 import storageDownload from '../../workers/storage/storage-download.ts'
 
-/** The panel of each content type in the web interface. */
 const panels = { iso: 'ISO Images', vztmpl: 'CT Templates', import: 'Import' }
 
 const text = defineTexts({

@@ -23,7 +23,6 @@ export interface ExpectedChange {
   wholeCluster?: 'stays-down' | 'comes-up'
 }
 
-/** For how long a job expects its events. */
 export interface ExpectationLimit {
   forMs: number
   /** How long they stay expected if the job fails or is cancelled, since its command cannot be taken back. Default: not at all. */

@@ -314,7 +314,6 @@ export interface FormField {
   isAdvanced?: boolean
 }
 
-/** The options that are chosen in a field, by their values. */
 export const listChosen = ({ value, isMultiple }: FormField): string[] => {
   if (!value) return []
   return isMultiple ? value.split(',') : [value]

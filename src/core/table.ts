@@ -1,6 +1,5 @@
 import type { Mark, Table } from './message.ts'
 
-/** The text of a cell and how it is shown. */
 export interface Cell extends Mark {
   text: string
 }

@@ -128,7 +128,6 @@ export function possibleApprovers(order: Order, services: DispatchServices): str
   return [...new Set(approvers)]
 }
 
-/** The names of the possible approvers, as cards show them. */
 export const nameApprovers = (order: Order, services: DispatchServices): string[] =>
   possibleApprovers(order, services).map((approver) => services.access.nameOf(approver))
 

@@ -99,7 +99,6 @@ export function introduceForm(order: Order, services: DispatchServices): string 
   return summary === formTitle(order, services) ? texts[order.language].fillIn : summary
 }
 
-/** Names the missing arguments as their fields do. */
 export function describeMissing(
   { path, language }: Order,
   names: readonly string[],

@@ -150,7 +150,6 @@ export function announceDueStart(job: OrderedJob, outbox: Outbox): Promise<void>
   return showDueNote(job, { title, state: 'info' }, CardStage.running, outbox)
 }
 
-/** Notifies the requester of the result that the card of their job shows. */
 export async function notifyOfResult(job: OrderedJob, result: Message, outbox: Outbox): Promise<void> {
   const { title, state, error } = result
   const message: Message = { title, state }

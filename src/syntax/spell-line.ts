@@ -18,7 +18,6 @@ import { locateTokens, type Token, tokenize } from './tokenize.ts'
 /** Spanish speakers say `vm` and `ct`, although these groups have Spanish aliases too. */
 const untranslatedGroups = ['vm', 'ct']
 
-/** The name of a group as a reader of this language types it. */
 export function spellGroup(group: string, language: Language, catalogue: Catalogue): string {
   if (language === 'en' || untranslatedGroups.includes(group)) return group
   return catalogue.groups.get(group)?.aliases?.[language]?.[0] ?? group

@@ -25,7 +25,6 @@ import haConfig from '../ha/ha-config.ts'
 import storageAdd from '../storage/storage-add.ts'
 import storageDownload from '../storage/storage-download.ts'
 
-/** The workers that do the steps of a blueprint. */
 const workers = {
   'ceph-setup': cephSetup,
   'cluster-create': clusterCreate,

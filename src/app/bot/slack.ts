@@ -34,7 +34,6 @@ export async function openSlackClients({ chat, roles, classroom }: Config, { log
 export const slackScopes = async (client: Parameters<typeof import('../../chat/slack/scopes.ts').inspectScopes>[0]) =>
   (await import('../../chat/slack/scopes.ts')).inspectScopes(client)
 
-/** Receives messages from Slack and delivers cards there. */
 export async function openSlack(parts: {
   config: Config
   inbox: Inbox

@@ -3,7 +3,6 @@
  * the bot connects out to Slack, so it needs no public address.
  */
 
-/** The scopes of the app, and what the bot uses each for. */
 const purposeByScope = {
   commands: '/pve',
   'chat:write': 'cards, their edits, refusals to one person',

@@ -107,7 +107,6 @@ export function findRole(input: string, roles: readonly AccessRole[]): AccessRol
   throw new UserError('access-role', { given: input, roles: roles.map(({ name }) => name).join(', ') })
 }
 
-/** A role that somebody has on a path. */
 export interface HeldRole {
   role: string
   /** The path of the entry that gives it. */
@@ -156,7 +155,6 @@ const matchesPathAndSubject =
   (entry: AclEntry): boolean =>
     entry.path === path && entry.type === type && entry.who === who
 
-/** The access control list with the change made. */
 function applyChange(acl: readonly AclEntry[], change: EntryChange): AclEntry[] {
   const { path, type, who, roles, propagate, remove } = change
   const others = acl.filter((entry) => !(matchesPathAndSubject(change)(entry) && roles.includes(entry.role)))

@@ -1,6 +1,5 @@
 import { defineTranslation } from '../../core/language.ts'
 
-/** The texts that the commands and workers for backups share. */
 export const backupsEn = {
   damaged: 'verification failed',
   ofEarlierGuest: 'This backup is of a deleted guest that had VMID {vmid}, not of {guest}.',

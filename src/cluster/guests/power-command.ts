@@ -61,7 +61,6 @@ import {
 } from './selection.ts'
 import { guestsEn, guestsEs } from './texts.ts'
 
-/** The power state that each action leads to. */
 export const stateAfter = {
   start: 'running',
   stop: 'stopped',

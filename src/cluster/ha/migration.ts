@@ -24,7 +24,6 @@ import { findBlocker, isLocalDisk, isLocalStorage, type StartBlocker } from '../
 import { hasLostStorage } from '../storage/lost-storages.ts'
 import { type ClusterModel, type ModelGuest, modelCluster } from './cluster-model.ts'
 
-/** What is needed to plan the migration of some guests. */
 export interface MigrationFacts {
   snapshot: PlacementFacts
   model: ClusterModel

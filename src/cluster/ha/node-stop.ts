@@ -115,7 +115,6 @@ export async function readLossFacts(
   return { ...facts, ha, storageFaults: findStorageFaults(ha) }
 }
 
-/** Reads the cluster, Ceph and the guests of the node. */
 export async function readNodeStop(
   proxmox: Proxmox,
   loss: { node: string; kind: LossKind },

@@ -13,7 +13,6 @@ interface HaPlace {
   settled: boolean
 }
 
-/** Reads where HA has a guest, if it manages it. */
 export async function readHaPlace(proxmox: ProxmoxPort, sid: string): Promise<HaPlace | undefined> {
   const [entries, manager] = await Promise.all([proxmox.haStatus(), proxmox.managerStatus()])
   const entry = entries.find((candidate) => candidate.type === 'service' && candidate.sid === sid)

@@ -4,7 +4,6 @@ import { outlookEn, outlookEs } from './prediction/outlook-texts.ts'
 import { impactEn, impactEs } from './prediction/texts.ts'
 import { reasonsEn, reasonsEs } from './why/texts.ts'
 
-/** The texts about HA that several commands and cards share. */
 export const haEn = {
   /** The state of a guest in HA, by Proxmox's name for it. */
   states: {

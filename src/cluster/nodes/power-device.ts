@@ -37,7 +37,6 @@ export function refuseAmbiguousDevice({ ambiguity }: PowerControl): void {
   if (ambiguity) throw toAmbiguityError(ambiguity)
 }
 
-/** Whether the node has a power device of its own in the configuration. */
 export const hasPowerDevice = ({ restore }: PowerControl): boolean => restore === 'webhook' || restore === 'redfish'
 
 export interface PowerReader {

@@ -77,7 +77,6 @@ interface Download {
   checksum?: Checksum | undefined
 }
 
-/** The shell command that lets a node download a file. */
 export function downloadLine({ node, storage, content, name, url, checksum }: Download): string {
   const path = quoteForShell(`/nodes/${node}/storage/${storage}/download-url`)
   const params = { content, filename: name, url, 'checksum-algorithm': checksum?.algorithm, checksum: checksum?.sum }

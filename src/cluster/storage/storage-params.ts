@@ -149,7 +149,6 @@ export const dataParams = (type: StorageType, args: StorageArgs): Record<string,
 export const dataKeys = (type: string): string[] | undefined =>
   isType(type) ? listArgs(type).map((name) => apiNames[name]) : undefined
 
-/** The `pvesm` command that adds a storage. */
 export const addLine = (type: string, id: string, params: StorageParams): string =>
   `pvesm add ${type} ${quoteForShell(id)} ${shellOptions(params)}`
 

@@ -1,7 +1,6 @@
 import { defineTranslation } from '../../core/language.ts'
 import { translateErrors } from '../../core/translate.ts'
 
-/** Texts about storages that several commands share. */
 export const storageEn = {
   active: 'active',
   room: 'active, {free} of {total} free',

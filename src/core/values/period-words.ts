@@ -1,6 +1,5 @@
 import { normalizeWord } from '../normalize-word.ts'
 
-/** A period of the past that people name with a word. */
 export type PeriodWord = 'today' | 'yesterday' | 'last-night' | 'weekend' | 'day-before-yesterday' | '7d' | '30d'
 
 const spellings: readonly (readonly [PeriodWord, RegExp])[] = [

@@ -31,7 +31,6 @@ export const isDiscord = ({ place }: HelpContext): boolean => place.channel.star
 
 export const typingLanguage = (context: HelpContext): Language => (isDiscord(context) ? 'en' : context.language)
 
-/** A line, a command or a group as this reader types it. */
 export function spellForReader(line: string, context: HelpContext): string {
   const { catalogue } = context.services
   const spell = catalogue.groups.has(line) ? spellGroup : spellLine

@@ -34,7 +34,6 @@ export interface Meaning {
   language?: Language
 }
 
-/** Words that both languages have. */
 const sharedWords: Readonly<Record<string, Term>> = { a: 'to', me: 'filler', no: 'not', d: 'filler' }
 
 /** These English words are no part of a command, so a line with them is English. */

@@ -68,7 +68,6 @@ const orderId = (job: string) => `order-${job}`
 export const droppedOrderOf = ({ kind, job }: Pick<AuditEntry, 'kind' | 'job'>): string | undefined =>
   (kind === 'rejected' || kind === 'dropped') && job !== undefined ? orderId(job) : undefined
 
-/** Orders that wait for a click, in Redis, signed. */
 export class RedisPendingOrders extends KeyspaceStore implements PendingOrders {
   readonly #track: TrackRecord
   readonly #hasEnded: (id: string) => Promise<boolean>

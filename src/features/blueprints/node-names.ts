@@ -1,6 +1,5 @@
 import type { Blueprint } from './schema.ts'
 
-/** The nodes of the cluster that a blueprint builds, if it builds one. */
 export function listClusterNodes({ cluster }: Blueprint): string[] {
   return cluster ? [cluster.first, ...cluster.join] : []
 }

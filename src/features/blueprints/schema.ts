@@ -34,7 +34,6 @@ export type BlueprintFault = Issue & {
 export type FaultCode = keyof (typeof blueprintEn)['faults']
 export type Expected = keyof typeof parsers
 
-/** The blueprints in the configured folder. */
 export interface Blueprints {
   /** Undefined when no folder is configured. */
   list(): Promise<string[] | undefined>

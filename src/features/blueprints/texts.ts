@@ -1,7 +1,6 @@
 import { defineTranslation } from '../../core/language.ts'
 import { translateErrors } from '../../core/translate.ts'
 
-/** Texts of the `blueprint` commands. */
 export const blueprintEn = {
   /** Columns of the plan. */
   step: 'Step',

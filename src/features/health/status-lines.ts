@@ -107,7 +107,6 @@ function findTrouble(guest: Guest, signals: ClusterSignals | undefined): keyof t
   return condition === 'frozen' || condition === 'paused' || condition === 'unfamiliar' ? condition : 'broken'
 }
 
-/** One line for each kind of trouble that some guest has. */
 export function troubleLines(
   guests: readonly Guest[],
   downNodes: ReadonlySet<string>,

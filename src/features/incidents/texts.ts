@@ -3,7 +3,6 @@ import { cephEventTexts } from '../watch/ceph/texts.ts'
 import { faultTexts } from './faults/texts.ts'
 import { powerEventTexts } from './power-cut.ts'
 
-/** What incident cards and the lines of their threads say. */
 export const incidentsEn = {
   /** For each kind of event; with two texts, the second is for many events in one line. */
   lines: {

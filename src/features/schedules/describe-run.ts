@@ -3,7 +3,6 @@ import { timestampMarkup } from '../../core/time.ts'
 import type { RenderContext } from '../incidents/cards/incident-lines.ts'
 import type { RunOutcome, Schedule, SkipReason } from './schedule.ts'
 
-/** The time of a run, in the time zone of its schedule. */
 export const formatRunTime = (
   { tz }: Pick<Schedule, 'tz'>,
   at: number,

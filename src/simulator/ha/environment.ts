@@ -24,7 +24,6 @@ export interface HaSettings {
   loadOf?: (node: string) => number
 }
 
-/** What an LRM does with a guest. */
 export type GuestAction =
   | { do: 'start' }
   | { do: 'stop'; timeoutSeconds: number }

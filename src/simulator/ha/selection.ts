@@ -52,7 +52,6 @@ function countPlanned(sids: string[], services: Services, online: string[]): Map
   return counts
 }
 
-/** The nodes of these services, and the targets of those that move. */
 const nodesAndTargets = (sids: string[], services: Services) =>
   new Set(sids.flatMap((sid) => (services[sid] ? [services[sid].node, services[sid].target] : [])))
 

@@ -17,7 +17,6 @@ import type { NodeStatus } from './node-status.ts'
 import type { Rules } from './rules.ts'
 import { type NodeSelection, type Services, selectNode } from './selection.ts'
 
-/** The data of one round of the CRM. */
 export interface Round {
   env: HaEnvironment
   config: HaConfig

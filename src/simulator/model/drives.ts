@@ -85,7 +85,6 @@ export const isDisk = (drive: Drive) => isVolume(drive) && (!isCdrom(drive) || i
 
 export const sizeOfDrive = (drive: Drive) => parseSize(drive.options.size)
 
-/** The storages with the disks of a VM or container. */
 export const listUsedStorages = (keys: ConfigKeys): string[] =>
   [...listDrives(keys), ...listMounts(keys)]
     .filter(({ drive }) => !isCdrom(drive))

@@ -24,7 +24,6 @@ export interface Notification {
 /** Every installation has this target. Its mails are not simulated. */
 export const builtinTarget = 'mail-to-root'
 
-/** Sends the notifications of the HA manager about fencing. */
 export function notifyOfFencing(sim: SimCluster): void {
   sim.listeners.add((event) => {
     if (event.kind === 'fencing' && isRunning(event.node)) void notify(sim, event)

@@ -5,7 +5,6 @@ import type { Click } from './api.ts'
 import { type Strings, stringsByLanguage } from './texts.ts'
 import type { ApiError } from './wire.ts'
 
-/** What every part of the page may use. */
 export interface Page {
   strings: Strings
   language: Language

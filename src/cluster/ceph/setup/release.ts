@@ -21,7 +21,6 @@ const releaseNames: Readonly<Record<number, string>> = {
   20: 'tentacle',
 }
 
-/** The releases that a node can install. */
 interface ReleaseOffer {
   /** The oldest comes first. */
   releases: string[]

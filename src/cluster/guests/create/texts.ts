@@ -1,7 +1,6 @@
 import { defineTranslation } from '../../../core/language.ts'
 import { translateErrors } from '../../../core/translate.ts'
 
-/** Texts that the commands which create or clone a guest share. */
 export const newGuestEn = {
   bridgesUnknown: 'Node {node} shows no bridge to Quorum. If it has no {bridge}, the guest cannot start.',
   lacksMemory: 'Node {node} has less free memory than this guest may use.',

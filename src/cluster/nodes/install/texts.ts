@@ -1,6 +1,5 @@
 import { defineTranslation } from '../../../core/language.ts'
 
-/** Messages about unattended installations. */
 export const installEn = {
   served: 'Installation of {host} started: disk {disk} is being erased',
   servedText: 'The host at {from} fetched its answer file with the right token, DMI serial and MAC.',

@@ -126,7 +126,6 @@ function writeShellCommand(
 
 export const splitList = (text: string): string[] => text.split(/[\s,;]+/).filter(Boolean)
 
-/** Reads each node's management address and the addresses of its corosync links. */
 export async function readAddresses(proxmox: ProxmoxPort, signal: AbortSignal): Promise<Map<string, string[]>> {
   const [{ members }, corosyncNodes] = await Promise.all([
     proxmox.clusterStatus({ signal }),

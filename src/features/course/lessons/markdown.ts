@@ -77,7 +77,6 @@ function convertLink({ href, tokens, raw }: Tokens.Link): TextNode[] {
   return /^https?:\/\//i.test(href) ? [{ tag: 'a', href, children: convertAll(tokens) }] : [raw]
 }
 
-/** The text of a card, which has no markup but code. */
 export const toCardText = (markdown: string): string => flattenAll(parseMarkdown(markdown)).trim()
 
 const flattenAll = (nodes: readonly TextNode[]): string => nodes.map(flatten).join('')

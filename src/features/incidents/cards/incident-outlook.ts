@@ -83,7 +83,6 @@ const nodeStates = {
   'node.back': 'online',
 } as const
 
-/** The state of the failed node after the newest event about it. */
 export function describeFailedNode(incident: Incident): OutlookNode {
   const { node, timeline, overdue } = incident
   const lost = mainEvent(incident)

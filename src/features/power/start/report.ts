@@ -26,7 +26,6 @@ import { type StartContext, waitUntil } from './context.ts'
 import { listVmids, type Obstacle } from './guests.ts'
 import { type HaResult, readUnmanagedSids } from './ha.ts'
 
-/** What the steps of a start have stored. */
 export interface StepResults {
   missingNodes: string[]
   ceph: CephResult

@@ -65,7 +65,6 @@ export function checkGuestDigest(ctx: Context, guest: GuestConfig) {
   throw fail('checksum mismatch (file change by other user?)')
 }
 
-/** Throws if /etc/pve cannot be written. */
 export function checkWritable(place: NodeContext, vmid: number) {
   if (isQuorate(place.sim, place.node)) return
   const path = `/etc/pve/${configPath(place.node.name, 'qemu', vmid)}.tmp.${takePid(place.node)}`

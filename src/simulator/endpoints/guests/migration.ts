@@ -61,7 +61,6 @@ export function requireTargetNode(ctx: Context): SimNode {
   return node
 }
 
-/** What HA rules mean for the migration of a guest. */
 export function readHaConstraints({ config, vmid }: Context, type: GuestType) {
   const rules = readRules(config.ha)
   const sid = formatSid({ type, vmid })

@@ -141,7 +141,6 @@ export const getLayout = (entry: StorageEntry): Layout => typeFacts(entry.type).
 
 export const isShared = (entry: StorageEntry) => entry.shared || typeFacts(entry.type).shared === true
 
-/** Whether a storage of this type can have the property. */
 export const takesProperty = (type: string, name: string) =>
   COMMON_OPTIONS.includes(name) || typeFacts(type).required.includes(name) || typeFacts(type).optional.includes(name)
 

@@ -140,5 +140,4 @@ const es: typeof en = {
 
 export const clusterStrings = { en, es }
 
-/** The words of the cluster panel, in the language of the page. */
 export const useClusterStrings = (): typeof en => clusterStrings[usePage().language]

@@ -1,7 +1,6 @@
 import { createErrorFactory } from '../../../../core/errors.ts'
 import { defineTexts } from '../../../../core/language.ts'
 
-/** The errors of the command `page`, and of the button of a page. */
 export const pageErrors = defineTexts({
   en: {
     'unknown-person': { says: 'Nobody in the team is named {given}, so nobody was paged.', hint: 'page' },
