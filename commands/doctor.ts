@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import type { Verdict } from '../src/cluster/nodes/node-check.ts'
 import { verdictTones } from '../src/core/cards/marks.ts'
 import { joinFirstNames } from '../src/core/cards/name-list.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
@@ -6,14 +7,14 @@ import type { Language } from '../src/core/language.ts'
 import type { State } from '../src/core/message.ts'
 import { tableOf } from '../src/core/table.ts'
 import { arg } from '../src/core/values/args.ts'
-import { type Check, findWorstVerdict, listCauses, problemsFirst, type Verdict } from '../src/features/doctor/port.ts'
+import { type DoctorCheck, findOverallVerdict, joinCauses, problemsFirst } from '../src/features/doctor/port.ts'
 
 /** More do not fit into a card; `quorum doctor --all` in a shell prints all of them. */
 const maxNextSteps = 8
 const maxNamedCommands = 6
 
 /** People see `short` in place of `found`, which programs go on reading. */
-type Row = Check & { short?: string }
+type Row = DoctorCheck & { short?: string }
 
 /** Checks the whole installation, and shows a command for each problem. */
 export default defineCommand({
@@ -75,7 +76,7 @@ export default defineCommand({
     const checks: Row[] = args.show === 'all' ? all : groupQuietCommands(all, labelsOfGroups, caller.language)
 
     const count = (verdict: Verdict) => all.filter((check) => check.verdict === verdict).length
-    const worst = findWorstVerdict(all)
+    const worst = findOverallVerdict(all)
 
     const nextSteps = groupByNextStep(checks).filter(({ next }) => next.length > 0)
     const fields = nextSteps
@@ -104,11 +105,11 @@ const states: Record<Verdict, State> = { pass: 'ok', unknown: 'info', warn: 'war
 
 /** Puts commands without a next step into one row for each result. */
 function groupQuietCommands(
-  checks: readonly Check[],
+  checks: readonly DoctorCheck[],
   { name, allowed }: { name(count: number): string; allowed: string },
   language: Language,
 ): Row[] {
-  const groups = new Map<string, Check[]>()
+  const groups = new Map<string, DoctorCheck[]>()
   for (const check of checks) {
     const isQuiet = check.area === 'command' && check.next.length === 0
     const key = isQuiet ? `${check.cluster} ${check.verdict}` : String(groups.size)
@@ -123,13 +124,13 @@ function groupQuietCommands(
     const short =
       first.verdict === 'pass'
         ? allowed
-        : `${listCauses(group)}: ${joinFirstNames(commands, language, maxNamedCommands)}`
+        : `${joinCauses(group)}: ${joinFirstNames(commands, language, maxNamedCommands)}`
     return { ...first, what: name(group.length), found: commands.join(', '), short }
   })
 }
 
 /** Problems with the same next step are listed together. */
-function groupByNextStep(checks: readonly Check[]): { what: string; next: readonly string[] }[] {
+function groupByNextStep(checks: readonly DoctorCheck[]): { what: string; next: readonly string[] }[] {
   const steps = new Map<string, { what: string[]; next: readonly string[] }>()
   for (const { what, next } of checks) {
     const key = next.join('\n')

@@ -21,7 +21,7 @@ import { observe } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import type { OwnJob } from '../src/core/work/own-work.ts'
 import { guestsStillDown, isStoppedByHa, type ObservedGuest } from '../src/features/incidents/affected.ts'
-import { createRenderContext, guestTitle } from '../src/features/incidents/cards/incident-lines.ts'
+import { affectedTitle, createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
 import { titleWithAck } from '../src/features/incidents/cards/incident-title.ts'
 import { readFailedStarts } from '../src/features/incidents/faults/failed-starts.ts'
 import { describeNamedCauses } from '../src/features/incidents/faults/fault-card.ts'
@@ -199,7 +199,7 @@ export default defineCommand({
     const haResources = guests.map(({ guest, haState = '' }) => ({ sid: guest, requestState: haState }))
     const [leftIgnored] = warnOfLeftIgnored(await services.power.readShutdown(cluster), haResources, caller.language)
 
-    const locate = (guest: ObservedGuest) => translate('guest', { guest: guestTitle(guest), node: guest.node })
+    const locate = (guest: ObservedGuest) => translate('guest', { guest: affectedTitle(guest), node: guest.node })
     const locateWithStatus = (guest: ObservedGuest) =>
       `${locate(guest)}: ${guest.condition === 'start-failed' ? context.strings.ha.outlook.startFailed : guest.listedStatus}`
     const locateWithJob = (guest: ObservedGuest) =>

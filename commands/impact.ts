@@ -11,7 +11,7 @@ import { type PlacementFacts, readPlacementAhead, readPlacementFacts } from '../
 import { readEachNodeStop, readNodeStop } from '../src/cluster/ha/node-stop.ts'
 import { anyNodeImpactCard } from '../src/cluster/ha/prediction/any-node-card.ts'
 import { drillKinds } from '../src/cluster/ha/prediction/impact.ts'
-import { type NodeFacts, nodeImpactCard, storageImpactCard } from '../src/cluster/ha/prediction/impact-card.ts'
+import { type ImpactFacts, nodeImpactCard, storageImpactCard } from '../src/cluster/ha/prediction/impact-card.ts'
 import { locateQuorumIn } from '../src/cluster/ha/prediction/own-loss.ts'
 import { readSpareNodes } from '../src/cluster/hosts/spare-nodes.ts'
 import { findStorage } from '../src/cluster/storage/find-storage.ts'
@@ -116,7 +116,7 @@ export default defineCommand({
       proxmox.storageConfig({ signal }),
     ])
 
-    const readFacts = async (placement: PlacementFacts): Promise<NodeFacts> => ({
+    const readFacts = async (placement: PlacementFacts): Promise<ImpactFacts> => ({
       placement,
       own: await locateQuorumIn(placement, services.power, cluster),
       isHaDisarmed: disarmedState(placement.ha) !== undefined,

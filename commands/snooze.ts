@@ -10,7 +10,7 @@ import { defineCommand, planAction } from '../src/core/command.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { timestampMarkup } from '../src/core/time.ts'
 import { arg } from '../src/core/values/args.ts'
-import { listSubjects } from '../src/features/health/cards.ts'
+import { joinSubjects } from '../src/features/health/cards.ts'
 import { type Finding, getSubjectOwner } from '../src/features/health/check.ts'
 import { checkIds } from '../src/features/health/checks.ts'
 import { foreverMs, listFindings } from '../src/features/health/report.ts'
@@ -104,7 +104,7 @@ export default defineCommand({
     const ids = new Set(findings.map(({ id }) => id))
     const values = {
       check: first.check.title[caller.language],
-      subjects: listSubjects(
+      subjects: joinSubjects(
         findings.map(({ finding }) => finding.subject),
         caller.language,
       ),

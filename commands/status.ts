@@ -36,7 +36,7 @@ import {
   incidentsLine,
   jobsLine,
   type Line,
-  listProblems,
+  listTitleProblems,
   maxTasks,
   owedStartLines,
   quorumLine,
@@ -183,7 +183,7 @@ export default defineCommand({
 
     const neededNodes = withoutSpares(nodes, spares)
     const cutOffNodes = listCutOffNodes(incidents.isKnown ? incidents.value : [])
-    const problems = listProblems(
+    const problems = listTitleProblems(
       { nodes: neededNodes, cutOffNodes, quorum, otherLines, unknownGuestCount: counts.unknownCount },
       texts,
     )

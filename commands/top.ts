@@ -19,14 +19,14 @@ import { tryWithin } from '../src/core/try-within.ts'
 import { arg } from '../src/core/values/args.ts'
 import { draw } from '../src/features/charts/draw.ts'
 import { toDataUrl } from '../src/features/png/data-url.ts'
-import type { RenderContext } from '../src/features/usage/describe-usage.ts'
+import type { UsageContext } from '../src/features/usage/describe-usage.ts'
 import {
   buildChart,
   collectFacts,
-  describeGuest,
+  describeGuestUsage,
   describeIdleGuest,
   describeUnmeasuredGuest,
-  type GuestFacts,
+  type GuestUsageFacts,
 } from '../src/features/usage/guest-card.ts'
 import { describeHistory, type Period, periods } from '../src/features/usage/history-card.ts'
 import { describeCluster, describeNode } from '../src/features/usage/overview-card.ts'
@@ -141,7 +141,7 @@ export default defineCommand({
 
     const { language, tz, pools } = caller
     const sees = pools === undefined ? 'everything' : 'own-pools'
-    const context: RenderContext = {
+    const context: UsageContext = {
       language,
       tz,
       sees,
@@ -184,7 +184,7 @@ export default defineCommand({
     const facts = collectFacts(guest, usage, past, context)
     if (facts === 'no-statistics') return answer(describeUnmeasuredGuest(guest, usage, context))
 
-    return answer(await addChart(describeGuest(facts, context), facts, context))
+    return answer(await addChart(describeGuestUsage(facts, context), facts, context))
   },
 })
 
@@ -192,7 +192,7 @@ async function showHistory(
   guest: Guest,
   period: Period,
   samples: UsageSample[],
-  context: RenderContext,
+  context: UsageContext,
 ): Promise<Answer> {
   const card = describeHistory(guest, period, samples, context)
   if (!card.fields) return card
@@ -203,7 +203,7 @@ async function showHistory(
   return { ...card, image: { alt: card.title, url: toDataUrl(png) } }
 }
 
-async function addChart(card: Answer, facts: GuestFacts, context: RenderContext): Promise<Answer> {
+async function addChart(card: Answer, facts: GuestUsageFacts, context: UsageContext): Promise<Answer> {
   if (!facts.history.some(({ cpu }) => cpu !== undefined)) return card
 
   const png = await tryWithin(chartTimeoutMs, (signal) => draw(buildChart(facts, context), signal))

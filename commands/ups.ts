@@ -12,7 +12,7 @@ import { type Answer, answer, defineCommand } from '../src/core/command.ts'
 import type { Language } from '../src/core/language.ts'
 import { commandButton, type Field } from '../src/core/message.ts'
 import { formatDuration, timestampMarkup } from '../src/core/time.ts'
-import { offerAbortShortcut } from '../src/features/power/answers/countdown-words.ts'
+import { suggestAbortShortcut } from '../src/features/power/answers/countdown-words.ts'
 import { leadWithCountdown } from '../src/features/power/answers/power-lead.ts'
 import { describeUpsRisk, findUpsRisks } from '../src/features/power/nut/risks.ts'
 import {
@@ -91,7 +91,7 @@ export default defineCommand({
       '(estado del ups|batería del ups|autonomía del ups|estado del sai)',
     ],
   },
-  shortcut: offerAbortShortcut,
+  shortcut: suggestAbortShortcut,
   lead: leadWithCountdown,
   examples: [{ input: 'ups', answers: true }],
   async plan({ proxmox, cluster, services, caller, translate }) {

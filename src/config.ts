@@ -16,7 +16,7 @@ import { assemble, type Config } from './config/assemble.ts'
 import { crossChecks } from './config/cross-checks.ts'
 import { type EnvRole, readEnvFiles } from './config/env-file.ts'
 import { examineEnvironment, readEnvironment as read } from './config/environment.ts'
-import { ConfigFaults, createExternalFault, type Fault, type Finding, pathText } from './config/faults.ts'
+import { ConfigFaults, createExternalFault, type Fault, type PathFault, pathText } from './config/faults.ts'
 import { issueToFaults } from './config/issues.ts'
 import { loadKey as load, locateKey as locate } from './config/key.ts'
 import { type Env, fillReferences } from './config/references.ts'
@@ -103,7 +103,7 @@ function parseConfig(text: string, role: ProcessRole, env: Env, folder: string) 
   return { faults, contents: result.data }
 }
 
-const toFault = ({ path, says, hint }: Finding, source: Source): Fault => ({
+const toFault = ({ path, says, hint }: PathFault, source: Source): Fault => ({
   ...source.at(path),
   path: pathText(path),
   says,

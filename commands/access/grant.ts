@@ -13,8 +13,8 @@ import { accessArgs, changeFields, describeRoles, tokenWarnings } from '../../sr
 import {
   affectsQuorumItself,
   computeAccessDifference,
+  findGrantee,
   findRole,
-  findSubject,
   givesRights,
   isApplied,
   parseAccessPath,
@@ -153,7 +153,7 @@ export default defineCommand({
       requireWholeLists(proxmox, ['acl', 'users'], signal),
     ])
 
-    const subject = findSubject(args.who, facts)
+    const subject = findGrantee(args.who, facts)
     const { type, who } = subject
     const path = parseAccessPath(args.path)
     refuseAbsent(path, { ...resources, storages: resources.storages.map(({ storage }) => storage) })

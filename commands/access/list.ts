@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { describeRoles } from '../../src/cluster/access/describe.ts'
 import {
   affectsQuorumItself,
-  findSubject,
+  findGrantee,
   parseAccessPath,
   readAccess,
   rolesOn,
@@ -76,7 +76,7 @@ export default defineCommand({
       describeHiddenEntries({ proxmox, caller, signal }, ['acl', 'users']),
     ])
 
-    const subject = args.who === undefined ? undefined : findSubject(args.who, facts)
+    const subject = args.who === undefined ? undefined : findGrantee(args.who, facts)
     const path = args.path === undefined ? undefined : parseAccessPath(args.path)
     const entries = selectEntries(facts.acl, subject, path)
     const count = entries.length

@@ -11,7 +11,7 @@ import { accessArgs, changeFields, describeRoles, tokenWarnings } from '../../sr
 import {
   affectsQuorumItself,
   computeAccessDifference,
-  findSubject,
+  findGrantee,
   parseAccessPath,
   readAccess,
   refuseUnconfirmed,
@@ -101,7 +101,7 @@ export default defineCommand({
       requireWholeLists(proxmox, ['acl', 'users'], signal),
     ])
 
-    const subject = findSubject(args.who, facts)
+    const subject = findGrantee(args.who, facts)
     const { type, who } = subject
     const path = parseAccessPath(args.path)
     const subjectEntries = facts.acl.filter((entry) => entry.type === type && entry.who === who)

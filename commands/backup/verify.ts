@@ -22,7 +22,7 @@ import { defineCommand, planJob } from '../../src/core/command.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { createTestOrder } from '../../src/features/restore-tests/plan-test.ts'
+import { createTestPayload } from '../../src/features/restore-tests/plan-test.ts'
 import { requireRoom, roomErrors } from '../../src/features/restore-tests/room.ts'
 import backupVerify from '../../workers/backups/backup-verify.ts'
 
@@ -105,7 +105,7 @@ export default defineCommand({
     if (usesRoot) warnings.push(interpolate(strings.backups.notStarted, { keys: rootOnlyKeys.join(', ') }))
     if (args.anyway) warnings.push(translate('spaceIgnored'))
 
-    const payload = createTestOrder(plan, order, { timeoutSeconds: args.timeout, isSpaceIgnored: args.anyway })
+    const payload = createTestPayload(plan, order, { timeoutSeconds: args.timeout, isSpaceIgnored: args.anyway })
     await requireRoom(context.proxmox, order.node, payload.test, args.guest)
 
     const bootSteps = usesRoot ? [] : ['set VMID --delete net0', 'start VMID', 'stop VMID']

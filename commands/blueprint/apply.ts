@@ -19,9 +19,9 @@ import type { Strings } from '../../src/core/ports.ts'
 import type { Services } from '../../src/core/services.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { everything } from '../../src/core/work/subjects.ts'
-import { describeReason, numbered, stepsTable, stepTitle } from '../../src/features/blueprints/describe.ts'
+import { describeStepReason, numbered, stepsTable, stepTitle } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
-import { type Job, type Step, sections } from '../../src/features/blueprints/step.ts'
+import { type ApplyStep, type Job, sections } from '../../src/features/blueprints/step.ts'
 import { describeWarnings } from '../../src/features/blueprints/warnings.ts'
 import blueprintApply from '../../workers/blueprints/blueprint-apply.ts'
 
@@ -79,7 +79,7 @@ export default defineCommand({
 
     const [blocked] = impossible
     if (blocked) {
-      const reason = describeReason(blocked.reason, strings)
+      const reason = describeStepReason(blocked.reason, strings)
       throw userError('blueprint-cannot', { file, step: stepTitle(blocked, strings), reason })
     }
     if (todo.length === 0) {
@@ -118,7 +118,7 @@ export default defineCommand({
 })
 
 /** Lists every step with its state. Those that will run are numbered. */
-function describeSteps(steps: readonly Step[], todo: readonly Step[], strings: Strings): Field[] {
+function describeSteps(steps: readonly ApplyStep[], todo: readonly ApplyStep[], strings: Strings): Field[] {
   return steps.map((step) => {
     const title = stepTitle(step, strings)
     const name = todo.includes(step) ? numbered(title, todo.indexOf(step)) : title

@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { describeFault, readBlueprint, shortName, stepsTable } from '../../src/features/blueprints/describe.ts'
+import { describeBlueprintFault, readBlueprint, shortName, stepsTable } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
 
 export default defineCommand({
@@ -55,7 +55,7 @@ export default defineCommand({
         state: 'failed',
         table: {
           columns: [line, place, fault],
-          rows: parsed.faults.map((error) => [String(error.line), error.path, describeFault(error, strings)]),
+          rows: parsed.faults.map((error) => [String(error.line), error.path, describeBlueprintFault(error, strings)]),
         },
       })
     }

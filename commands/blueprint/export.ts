@@ -6,7 +6,7 @@ import { exportedAs } from '../../src/core/cards/export.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import type { Message } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import { readClusterFacts } from '../../src/features/blueprints/cluster-facts.ts'
+import { readApplyFacts } from '../../src/features/blueprints/cluster-facts.ts'
 import { exportBlueprint } from '../../src/features/blueprints/export.ts'
 
 export default defineCommand({
@@ -55,7 +55,7 @@ export default defineCommand({
   },
   examples: [{ input: 'blueprint export', answers: true }],
   async plan({ proxmox, cluster, translate, services, signal }) {
-    const facts = await readClusterFacts({ proxmox, volumes: services.volumes(cluster) }, undefined, signal)
+    const facts = await readApplyFacts({ proxmox, volumes: services.volumes(cluster) }, undefined, signal)
     const { blueprint, omitted } = exportBlueprint(facts)
 
     const yamlLines = services.blueprints.write(blueprint).trimEnd().split('\n')

@@ -18,7 +18,7 @@ import {
   listDisks,
   osdsAfter,
 } from '../../src/cluster/ceph/setup/assess.ts'
-import { isComplete, listRootNodes, planLayout } from '../../src/cluster/ceph/setup/layout.ts'
+import { isFullySetUp, listRootNodes, planLayout } from '../../src/cluster/ceph/setup/layout.ts'
 import { chooseInstallOptions, installLine } from '../../src/cluster/ceph/setup/packages.ts'
 import { chooseRelease } from '../../src/cluster/ceph/setup/release.ts'
 import { setupLines } from '../../src/cluster/ceph/setup/services.ts'
@@ -110,7 +110,7 @@ export default defineCommand({
     const survey = await readSurvey(proxmox, cluster, request.nodes, signal)
     const layout = planLayout(survey, request)
     const { storage, network, disks, installNodes } = layout
-    if (isComplete(layout)) return answer({ title: translate('complete', { storage }) })
+    if (isFullySetUp(layout)) return answer({ title: translate('complete', { storage }) })
 
     const [hasRoot, release] = await Promise.all([
       services.hasRootWorker(cluster),

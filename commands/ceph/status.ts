@@ -11,7 +11,7 @@ import { readCeph } from '../../src/cluster/ceph/read.ts'
 import { describeRedundancy, judgeRedundancy } from '../../src/cluster/ceph/redundancy.ts'
 import { copyCount } from '../../src/cluster/ceph/setup/layout.ts'
 import { findSlowOsds, readDetails } from '../../src/cluster/ceph/status/status-details.ts'
-import { statusTexts } from '../../src/cluster/ceph/status/texts.ts'
+import { cephStatusTexts } from '../../src/cluster/ceph/status/texts.ts'
 import { describeForecast } from '../../src/cluster/storage/forecast.ts'
 import { asDetail, percentOf } from '../../src/core/cards/marks.ts'
 import { joinFirstNames } from '../../src/core/cards/name-list.ts'
@@ -84,7 +84,7 @@ export default defineCommand({
   },
   examples: [{ input: 'ceph status', answers: true }],
   async plan({ proxmox, cluster, translate, services, caller, signal }) {
-    const texts = statusTexts[caller.language]
+    const texts = cephStatusTexts[caller.language]
     const { unknown } = services.strings[caller.language].common
 
     const reading = await readCeph(proxmox, { signal })

@@ -9,7 +9,7 @@ import { commandButton, optionalField } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findStudent, studentErrors } from '../../src/features/course/classroom/find-student.ts'
 import { gradebookStrings } from '../../src/features/course/classroom/gradebook.ts'
-import type { Progress } from '../../src/features/course/classroom/student.ts'
+import type { Transcript } from '../../src/features/course/classroom/student.ts'
 import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
 import { findCountedAttempt, isInCountedExam } from '../../src/features/course/exam/attempt.ts'
 
@@ -105,7 +105,7 @@ export default defineCommand({
     const { exam } = teaching
     const teacher = caller.identity
 
-    const listNames = (label: string, fits: (progress: Progress) => boolean) => {
+    const listNames = (label: string, fits: (progress: Transcript) => boolean) => {
       const students = teaching.students().filter(({ progress }) => fits(progress))
       return optionalField(label, students.map(({ name }) => name).join(', '))
     }

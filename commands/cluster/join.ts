@@ -14,7 +14,7 @@ import { inspectNewHost } from '../../src/cluster/nodes/membership/inspect-new-h
 import { formatAddress, isNodeName } from '../../src/cluster/nodes/membership/join-address.ts'
 import {
   isMember,
-  type Membership,
+  type NodeMembership,
   readMembership,
   readTargetCluster,
 } from '../../src/cluster/nodes/membership/join-facts.ts'
@@ -289,7 +289,7 @@ async function warnOfQdevice({ proxmox, translate }: Context, options: CallOptio
 }
 
 /** The host already has a vote but no certificate, so the job only creates the certificate. */
-async function planRepair(context: Context, host: string, { cluster, by: member }: Membership): Promise<Plan> {
+async function planRepair(context: Context, host: string, { cluster, by: member }: NodeMembership): Promise<Plan> {
   const { proxmox, translate, services } = context
   // A join that is still running has no certificate yet either, and needs no repair.
   await refuseIfStillJoining(host, proxmox, services.work)

@@ -8,7 +8,7 @@
 
 import { z } from 'zod'
 import { printOptions } from '../../src/cluster/guests/config/grammar.ts'
-import { nextVmid } from '../../src/cluster/guests/create/create-guest.ts'
+import { shellNextVmid } from '../../src/cluster/guests/create/create-guest.ts'
 import { newGuestArgs, planNewGuest } from '../../src/cluster/guests/create/new-guest.ts'
 import { findTemplate, planProvisioning } from '../../src/cluster/guests/create/provision.ts'
 import type { PlanDetails } from '../../src/cluster/guests/guest-command.ts'
@@ -133,7 +133,7 @@ export default defineCommand({
     if (privileged) warnings.push(translate('privileged'))
 
     const options = shellOptions({ ...params, 'ssh-public-keys': sshKeys && 'FILE', start: order.start })
-    const shellLine = `pct create ${args.vmid ?? nextVmid} ${quoteForShell(template.volid)} ${options}   # ${node}`
+    const shellLine = `pct create ${args.vmid ?? shellNextVmid} ${quoteForShell(template.volid)} ${options}   # ${node}`
 
     const clicks = [translate('clickCreate'), translate('clickGeneral', { node, name })]
     if (privileged) clicks.push(translate('clickPrivileged'))

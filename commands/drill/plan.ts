@@ -18,7 +18,7 @@ import {
   planTypedDrill,
   requiredArguments,
 } from '../../src/features/drills/arguments.ts'
-import type { Check } from '../../src/features/drills/check.ts'
+import type { DrillCheck } from '../../src/features/drills/check.ts'
 import { acceptAll, type DrillOrder, formatOptions, nameFaultTarget } from '../../src/features/drills/order.ts'
 import { describeChecks, describeInDrill, holdField, lacksSecondNode } from '../../src/features/drills/plan-card.ts'
 
@@ -119,13 +119,13 @@ export default defineCommand({
   },
 })
 
-function chooseCardState(checks: readonly Check[]): Message['state'] {
+function chooseCardState(checks: readonly DrillCheck[]): Message['state'] {
   if (checks.some(({ result }) => result === 'fail')) return 'failed'
   if (checks.some(({ result }) => result === 'warn')) return 'warning'
   return 'ok'
 }
 
-function listChecks(checks: readonly Check[], order: DrillOrder, strings: Strings): string[] {
+function listChecks(checks: readonly DrillCheck[], order: DrillOrder, strings: Strings): string[] {
   return worstFirst.flatMap((result) => {
     const sentences = describeChecks(checks, result, order, strings)
     return sentences.map((sentence) => `${marks[result]} ${sentence}`)

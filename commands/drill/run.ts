@@ -21,7 +21,7 @@ import {
   requiredArguments,
 } from '../../src/features/drills/arguments.ts'
 import { shellCommands } from '../../src/features/drills/order.ts'
-import { describeChecks, describeFailure, planFields, summarizePlan } from '../../src/features/drills/plan-card.ts'
+import { describeChecks, describeFailure, drillFields, summarizePlan } from '../../src/features/drills/plan-card.ts'
 import { selectApprovedPart } from '../../src/features/drills/predict.ts'
 import { listRiskierStates } from '../../src/features/drills/riskier-plans.ts'
 import drillWorker from '../../workers/drills/drill.ts'
@@ -141,7 +141,7 @@ export default defineCommand({
     const failure = describeFailure(plan.checks, order, strings)
     if (failure) throw userError('checks-failed', failure)
 
-    const fields = planFields(plan, order, strings)
+    const fields = drillFields(plan, order, strings)
     // HA does not react to a lost storage, so that drill has no time limit for a recovery.
     if (kind !== 'storage') fields.push({ name: translate('within'), value: formatDuration(plan.withinSeconds) })
 

@@ -20,7 +20,7 @@ import {
 } from '../../src/features/drills/arguments.ts'
 import type { CheckCode } from '../../src/features/drills/check.ts'
 import { nameFaultTarget, shellCommands } from '../../src/features/drills/order.ts'
-import { describeChecks, describeFailure, planFields } from '../../src/features/drills/plan-card.ts'
+import { describeChecks, describeFailure, drillFields } from '../../src/features/drills/plan-card.ts'
 import { extractApprovedEffects } from '../../src/features/drills/schedules/schedule-approval.ts'
 import { schedulesCard } from '../../src/features/drills/schedules/schedule-cards.ts'
 import { formatRunTime } from '../../src/features/schedules/describe-run.ts'
@@ -192,7 +192,7 @@ export default defineCommand({
       node: otherNode,
       fields: [
         { name: translate('next'), value: next.map((at) => formatRunTime({ tz }, at, caller)).join('\n') },
-        ...planFields(plan, order, strings),
+        ...drillFields(plan, order, strings),
         { name: texts.notice, value: formatDuration(noticeMs / 1000) },
         { name: texts.canWait, value: formatDuration(withinMs / 1000) },
       ],

@@ -19,7 +19,7 @@ import { checkNewGuest, nameWarnings, warnOfTooFewNodes } from '../../src/cluste
 import { moveWarnings, planChanges, refuseConflicts, summarizeChanges } from '../../src/cluster/ha/config-plan.ts'
 import { listTypedGuests, withoutRepeats } from '../../src/cluster/ha/further-guests.ts'
 import { type Join, planJoins } from '../../src/cluster/ha/group-joins.ts'
-import { draftsAfter, type Group, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
+import { draftsAfter, listGroups, type NodeGroup, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { settleJoiningGroup } from '../../src/cluster/ha/settle-request.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
@@ -231,7 +231,7 @@ function warnOfJoin(
 function refuseIfManaged(
   snapshot: HaSnapshot,
   { sid, guest: { name, vmid } }: GuestFacts,
-  { state, group }: { state: ResourceSettings['state']; group: Group | undefined },
+  { state, group }: { state: ResourceSettings['state']; group: NodeGroup | undefined },
   userError: CommandError,
 ): void {
   const resource = snapshot.managed.find((managed) => managed.sid === sid)

@@ -20,7 +20,7 @@ import { commandButton, type Field } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { type Choice, findAwayGuests } from '../../src/features/incidents/failback/find-homes.ts'
+import { type FailbackFilter, findAwayGuests } from '../../src/features/incidents/failback/find-homes.ts'
 import { findIncident, visibleIncidents } from '../../src/features/incidents/incident-commands.ts'
 import haFailback from '../../workers/ha/ha-failback.ts'
 
@@ -190,7 +190,7 @@ export default defineCommand({
   },
 })
 
-function explainNothing({ translate }: Context, choice: Choice): string {
+function explainNothing({ translate }: Context, choice: FailbackFilter): string {
   if (choice.node !== undefined) return translate('noneOfNode', { node: choice.node })
   if (choice.incident !== undefined) return translate('noneOfIncident', { incident: choice.incident })
   return translate('noneKnown')

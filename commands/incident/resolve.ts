@@ -11,7 +11,7 @@ import { describeState } from '../../src/features/incidents/cards/incident-card.
 import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
 import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
-import { isBroken } from '../../src/features/incidents/incidents.ts'
+import { isOngoing } from '../../src/features/incidents/incidents.ts'
 
 export default defineCommand({
   aliases: { es: ['resolver'] },
@@ -68,7 +68,7 @@ export default defineCommand({
       },
     }
 
-    if (!isBroken(incident)) return planAction(plan)
+    if (!isOngoing(incident)) return planAction(plan)
     return planAction({ ...plan, risk: 'endangers', warnings: [resolveBroken], state: incident.problems.length })
   },
 })

@@ -8,7 +8,7 @@ import { defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { draw } from '../../src/features/charts/draw.ts'
 import { changeLab } from '../../src/features/course/plans.ts'
-import { criteria, findWinners, platforms, totalOf } from '../../src/features/course/platforms.ts'
+import { criteria, findWinners, hypervisors, totalOf } from '../../src/features/course/platforms.ts'
 import { toDataUrl } from '../../src/features/png/data-url.ts'
 
 const weight = arg.integer({ min: 0, max: 5 }).prefault('1')
@@ -90,14 +90,14 @@ export default defineCommand({
       points: totalOf(winners[0]!, weights),
     })
 
-    const columns = [translate('criterion'), translate('weight'), ...platforms.map(({ name }) => name)]
+    const columns = [translate('criterion'), translate('weight'), ...hypervisors.map(({ name }) => name)]
     const rows = criteria.map((criterion) => [
       labels[language][criterion],
       `${criterion}:${weights[criterion]}`,
-      ...platforms.map(({ scores }) => String(scores[criterion])),
+      ...hypervisors.map(({ scores }) => String(scores[criterion])),
     ])
-    rows.push([translate('total'), '-', ...platforms.map((platform) => String(totalOf(platform, weights)))])
-    const alt = platforms.map((platform) => `${platform.name}: ${totalOf(platform, weights)}`).join(', ')
+    rows.push([translate('total'), '-', ...hypervisors.map((platform) => String(totalOf(platform, weights)))])
+    const alt = hypervisors.map((platform) => `${platform.name}: ${totalOf(platform, weights)}`).join(', ')
 
     return changeLab(title, async () => {
       if (student) {

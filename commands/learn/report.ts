@@ -14,8 +14,8 @@ import { describeDiagnosis, sheetCard } from '../../src/features/course/exam/car
 import {
   addDiagnosis,
   causes,
-  findSubject,
-  listSubjects,
+  findSuspect,
+  listSuspects,
   maxDiagnoses,
   subjectKinds,
 } from '../../src/features/course/exam/diagnosis.ts'
@@ -79,9 +79,9 @@ export default defineCommand({
     if (!attempt) throw userError('no-exam')
 
     const scenario = scenarioOf(attempt)
-    const allSubjects = listSubjects(scenario)
+    const allSubjects = listSuspects(scenario)
     const subjects = allSubjects.filter(({ kind }) => cause === 'none' || subjectKinds[cause].includes(kind))
-    const subject = findSubject(subjects, name)?.name
+    const subject = findSuspect(subjects, name)?.name
     if (subject === undefined) {
       const names = subjects.map((candidate) => candidate.name).join(', ')
       throw userError('not-a-subject', { arg: 'name', given: name, names })

@@ -10,9 +10,9 @@ import { listSpareFields, readSpareNodes } from '../../src/cluster/hosts/spare-n
 import {
   checkNodes,
   concernsSite,
-  type Finding,
   findWorstVerdict,
   type NodeFacts,
+  type NodeFinding,
   notMeasured,
   topics,
   type Verdict,
@@ -144,12 +144,12 @@ function rateCounts({
 }
 
 /** Builds one row for each topic: the worst result, what was found, what is required, and what to do. */
-function tabulateTopics(findings: readonly Finding[], standaloneNames: readonly string[], strings: Strings) {
+function tabulateTopics(findings: readonly NodeFinding[], standaloneNames: readonly string[], strings: Strings) {
   const texts = strings.hosts
 
-  const describeResult = (finding: Finding) => fillFinding(texts.found[finding.found], finding)
+  const describeResult = (finding: NodeFinding) => fillFinding(texts.found[finding.found], finding)
 
-  function describeAdvice(finding: Finding): string | undefined {
+  function describeAdvice(finding: NodeFinding): string | undefined {
     if (finding.todo === undefined) return undefined
 
     const isStandalone = standaloneNames.includes(finding.node)
@@ -179,7 +179,7 @@ function tabulateTopics(findings: readonly Finding[], standaloneNames: readonly 
 const sizeKeys = new Set(['total', 'promised', 'wanted', 'size'])
 
 /** node-check.ts has checked the values against the texts of the finding. */
-function fillFinding(text: string, { node, values }: Finding): string {
+function fillFinding(text: string, { node, values }: NodeFinding): string {
   const shownValues = { ...values }
   for (const [key, value] of Object.entries(values)) {
     if (sizeKeys.has(key)) shownValues[key] = formatSize(Number(value))
@@ -189,8 +189,8 @@ function fillFinding(text: string, { node, values }: Finding): string {
 
 /** Writes one line for all nodes with the same text, such as `pve1, pve3: x86_64`. */
 function groupNodesByText(
-  findings: readonly Finding[],
-  describe: (finding: Finding) => string | undefined,
+  findings: readonly NodeFinding[],
+  describe: (finding: NodeFinding) => string | undefined,
   allNodesLabel: string,
 ): string {
   if (findings.length === 1) return describe(findings[0]!) ?? ''

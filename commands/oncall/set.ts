@@ -4,7 +4,7 @@ import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { listEscalationOrder } from '../../src/features/incidents/oncall/rotation.ts'
 import { findInRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
-import { quote } from '../../src/syntax/write-line.ts'
+import { quoteArg } from '../../src/syntax/write-line.ts'
 
 const hoursByChoice = { '1h': 1, '4h': 4, '8h': 8, '12h': 12, '24h': 24, '7d': 168 }
 
@@ -68,7 +68,7 @@ export default defineCommand({
     if (person === undefined) {
       const everyone = plan.rotation?.everyone ?? []
       const people = everyone.join(', ') || translate('none')
-      const suggestion = everyone[0] === undefined ? 'oncall who' : `oncall set ${quote(everyone[0])}`
+      const suggestion = everyone[0] === undefined ? 'oncall who' : `oncall set ${quoteArg(everyone[0])}`
       throw userError('not-in-rotation', { given: args.person, people, next: suggestion })
     }
 

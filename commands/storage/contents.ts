@@ -15,7 +15,7 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { isRoleAtLeast } from '../../src/core/roles.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { StorageOnNode, Volume } from '../../src/proxmox/port.ts'
-import { quote } from '../../src/syntax/write-line.ts'
+import { quoteArg } from '../../src/syntax/write-line.ts'
 
 const maxRows = 60
 
@@ -150,7 +150,7 @@ export default defineCommand({
     if (content === 'iso' && isRoleAtLeast(caller.role, 'operator')) {
       const installers = volumes.map(({ volume }) => volume).filter(({ volid }) => !isDriversIso(volid))
       const links = [...new Set(installers.map(getFileName))].sort().map((name) => ({
-        line: `vm create iso:${quote(name)}${writePreset(suggestPreset(name))}`,
+        line: `vm create iso:${quoteArg(name)}${writePreset(suggestPreset(name))}`,
         label: translate('fromIso', { name }),
       }))
       card.actions = rowButtons(links, { line: 'vm create', label: translate('newVm') })

@@ -13,8 +13,8 @@ import {
   chooseFileName,
   detectContentType,
   downloadLine,
-  parseAddress,
   parseChecksum,
+  parseDownloadUrl,
 } from '../../src/cluster/storage/download.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { closestMatches } from '../../src/core/closest-matches.ts'
@@ -166,7 +166,7 @@ export default defineCommand({
 
     // What is not a URL is taken as the name of a container template.
     const url = args.url.trim()
-    const address = parseAddress(url)
+    const address = parseDownloadUrl(url)
     const name = address
       ? chooseFileName(address, args.name)
       : await requireTemplate(context, url, namedNode ?? onlineNode)

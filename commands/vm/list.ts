@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { guestMemoryCell, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
 import { matchesFilters, refuseHiddenPool } from '../../src/cluster/guests/selection.ts'
-import { isBroken, isTroubled } from '../../src/cluster/guests/troubles.ts'
+import { isGuestBroken, isTroubled } from '../../src/cluster/guests/troubles.ts'
 import { rowButtons } from '../../src/core/cards/row-buttons.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { type GuestCondition, isSwitchedOff, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
@@ -224,7 +224,7 @@ function findGroup(guest: Guest): (typeof groupsInTitle)[number] {
   if (condition === 'stopped') return kind === 'qemu' ? 'stoppedVms' : 'stoppedContainers'
   if (condition === 'frozen' || condition === 'starting' || condition === 'paused' || condition === 'busy')
     return condition
-  return isBroken(condition) ? 'broken' : 'unknown'
+  return isGuestBroken(condition) ? 'broken' : 'unknown'
 }
 
 function buildRow(guest: Guest, strings: Strings): (string | Cell)[] {

@@ -16,7 +16,7 @@ import { serveHttp } from '../chat/http/serve.ts'
 import { buildAnswerFile } from '../cluster/nodes/install/answer-file.ts'
 import type { Installs } from '../cluster/nodes/install/install.ts'
 import { installListener, type Machine, type Refusal } from '../cluster/nodes/install/install-listener.ts'
-import { InstallWindows, installToken, type State } from '../cluster/nodes/install/install-windows.ts'
+import { InstallWindows, installToken, type WindowState } from '../cluster/nodes/install/install-windows.ts'
 import { installEn, installEs } from '../cluster/nodes/install/texts.ts'
 import type { Config } from '../config.ts'
 import { UserError } from '../core/errors.ts'
@@ -170,7 +170,12 @@ class AnswerFileService {
   }
 
   /** The file is written before the window is used up, so that an installer that would not take it changes nothing. */
-  #writeAnswerFile(host: InstallableHost, { window }: State, token: string, { release }: Machine): string | UserError {
+  #writeAnswerFile(
+    host: InstallableHost,
+    { window }: WindowState,
+    token: string,
+    { release }: Machine,
+  ): string | UserError {
     const webhook = { url: `${this.url}/installed/${token}`, fingerprint: readFingerprint(this.#runtime.config) }
     const { passwordHash, filesystem, disk } = host.install
     try {
@@ -182,7 +187,7 @@ class AnswerFileService {
     }
   }
 
-  async #postMisfit(host: InstallableHost, state: State, { code, values }: UserError): Promise<void> {
+  async #postMisfit(host: InstallableHost, state: WindowState, { code, values }: UserError): Promise<void> {
     const { misfit, why } = texts[state.window.language]
     const text = interpolateUnchecked(why[code as keyof typeof why], values)
     await this.#post(host, state, 'misfit', { title: interpolate(misfit, { host: host.name }), state: 'warning', text })
@@ -192,7 +197,13 @@ class AnswerFileService {
     listInstallableHosts(this.#runtime.config).find(({ name }) => this.#windows.tokenOf(name) === token)
 
   /** All refusals of a window share one card, so that nobody fills the channel by asking. */
-  async #postRefusal(host: InstallableHost, state: State, why: Refusal, machine: Machine, from: string): Promise<void> {
+  async #postRefusal(
+    host: InstallableHost,
+    state: WindowState,
+    why: Refusal,
+    machine: Machine,
+    from: string,
+  ): Promise<void> {
     const strings = texts[state.window.language]
     const count = await this.#windows.countRefusal(host.name)
     const values = { host: host.name, count, from, serial: machine.serial, macs: machine.macs.join(', ') }
@@ -208,7 +219,7 @@ class AnswerFileService {
 
   async #post(
     { name }: InstallableHost,
-    { window }: State,
+    { window }: WindowState,
     cardName: string,
     message: Message,
     order = 0,

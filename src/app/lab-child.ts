@@ -11,7 +11,7 @@ import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { UpsConfig } from '../config/assemble.ts'
-import type { ClockReading } from './lab-time.ts'
+import type { ClockSample } from './lab-time.ts'
 
 /** Sent to the child over its private channel, so that no secret is in a file or in the environment. */
 export interface LabSettings {
@@ -40,7 +40,7 @@ export interface LabSettings {
 
 /** The first message to a child has the settings too; later ones only report a new speed of the clock. */
 export interface ClockMessage {
-  clock: ClockReading
+  clock: ClockSample
 }
 
 export interface ReadyMessage {
@@ -62,13 +62,13 @@ export class LabChild {
   readonly ready: Promise<string | undefined>
   readonly #name: 'lab-bot' | 'lab-worker'
   readonly #settings: LabSettings
-  readonly #readClock: () => ClockReading
+  readonly #readClock: () => ClockSample
   #process!: ChildProcess
   #readyProcess: ChildProcess | undefined
   #isStopping = false
   #isRestarting = false
 
-  constructor(name: 'lab-bot' | 'lab-worker', settings: LabSettings, readClock: () => ClockReading) {
+  constructor(name: 'lab-bot' | 'lab-worker', settings: LabSettings, readClock: () => ClockSample) {
     this.#name = name
     this.#settings = settings
     this.#readClock = readClock

@@ -1,5 +1,5 @@
 /** One reading of the simulated clock, from which another process computes its time. */
-export interface ClockReading {
+export interface ClockSample {
   /** Milliseconds of real time. */
   at: number
   /** Milliseconds of simulated time. */
@@ -12,16 +12,16 @@ export interface ClockReading {
  * the time then stays the same until the simulated clock has caught up, because it must never go back.
  */
 export class LabTime {
-  #reading: ClockReading
+  #reading: ClockSample
   #latest = 0
   readonly #realTime: () => number
 
-  constructor(reading: ClockReading, realTime: () => number = Date.now) {
+  constructor(reading: ClockSample, realTime: () => number = Date.now) {
     this.#reading = reading
     this.#realTime = realTime
   }
 
-  follow(reading: ClockReading): void {
+  follow(reading: ClockSample): void {
     this.#reading = reading
   }
 

@@ -10,7 +10,7 @@ import { closestMatches } from '../core/closest-matches.ts'
 import { parseDurationMs } from '../core/values/duration.ts'
 import { hostAndPort, hostOf, isLinkLocal, isLoopback } from './address.ts'
 import { parseEntryKey } from './entry-keys.ts'
-import type { Finding, Path } from './faults.ts'
+import type { Path, PathFault } from './faults.ts'
 import type { ProcessRole } from './secret-places.ts'
 import { isMap } from './shorthands.ts'
 import { upsRuleDefaults } from './ups-kinds.ts'
@@ -54,7 +54,7 @@ class ConfigValue {
     return this.value !== undefined
   }
 
-  finding(says: string, hint: string): Finding {
+  finding(says: string, hint: string): PathFault {
     return { path: this.path, says, hint }
   }
 }
@@ -63,7 +63,7 @@ class ConfigValue {
  * Checks between values: names that do not exist, names that occur twice, sections that need one another. `data` has its
  * references filled in; `written` still has the secrets that this process does not use.
  */
-export function crossChecks(data: unknown, written: unknown, role: ProcessRole): Finding[] {
+export function crossChecks(data: unknown, written: unknown, role: ProcessRole): PathFault[] {
   const file = new ConfigValue(data)
   const withAllSecrets = new ConfigValue(written)
 
@@ -83,7 +83,7 @@ export function crossChecks(data: unknown, written: unknown, role: ProcessRole):
   ]
 }
 
-function* checkDuplicates(file: ConfigValue): Iterable<Finding> {
+function* checkDuplicates(file: ConfigValue): Iterable<PathFault> {
   yield* findRepeated(file.all('clusters.*.name'), 'is the name of another cluster too')
   yield* findRepeated(file.all('clusters.*.endpoints.*'), 'is listed already')
   yield* checkHostNames(file.all('hosts.*'))
@@ -95,7 +95,7 @@ function* checkDuplicates(file: ConfigValue): Iterable<Finding> {
   yield* findRepeated(withFixedPort, 'is taken by another listener of this file')
 }
 
-function* checkHostNames(hosts: ConfigValue[]): Iterable<Finding> {
+function* checkHostNames(hosts: ConfigValue[]): Iterable<PathFault> {
   const getCluster = (host: ConfigValue) => host.at('cluster').text
   const getName = (host: ConfigValue) => host.at('name')
   for (const cluster of new Set(hosts.map(getCluster))) {
@@ -110,7 +110,7 @@ function* checkHostNames(hosts: ConfigValue[]): Iterable<Finding> {
 
 const parseKey = ({ path }: ConfigValue) => parseEntryKey(String(path.at(-1)))
 
-function* findRepeated(places: ConfigValue[], says: string): Iterable<Finding> {
+function* findRepeated(places: ConfigValue[], says: string): Iterable<PathFault> {
   const seen = new Set<string>()
   for (const place of places) {
     const text = place.text?.toLowerCase().replace(/\/$/, '')
@@ -120,7 +120,7 @@ function* findRepeated(places: ConfigValue[], says: string): Iterable<Finding> {
   }
 }
 
-function* checkNames(file: ConfigValue, role: ProcessRole): Iterable<Finding> {
+function* checkNames(file: ConfigValue, role: ProcessRole): Iterable<PathFault> {
   const clusters = ['channels.*.cluster', 'roles.*.clusters.*', 'hosts.*.cluster'].flatMap((path) => file.all(path))
   for (const entry of [...file.all('power.*'), ...file.all('probes.*')]) {
     clusters.push(new ConfigValue(parseKey(entry).cluster, entry.path))
@@ -138,7 +138,12 @@ function* checkNames(file: ConfigValue, role: ProcessRole): Iterable<Finding> {
   yield* findUnlisted(people, 'person', file.all('people.*.name'), 'people')
 }
 
-function* findUnlisted(names: ConfigValue[], kind: string, listed: ConfigValue[], section: string): Iterable<Finding> {
+function* findUnlisted(
+  names: ConfigValue[],
+  kind: string,
+  listed: ConfigValue[],
+  section: string,
+): Iterable<PathFault> {
   const listedNames = listed.flatMap(({ text }) => text ?? [])
   for (const name of names) {
     if (name.text === undefined || listedNames.includes(name.text)) continue
@@ -150,7 +155,7 @@ function* findUnlisted(names: ConfigValue[], kind: string, listed: ConfigValue[]
   }
 }
 
-function* checkClusterTokens(written: ConfigValue): Iterable<Finding> {
+function* checkClusterTokens(written: ConfigValue): Iterable<PathFault> {
   for (const cluster of written.all('clusters.*')) {
     if (!isMap(cluster.value)) continue
 
@@ -165,7 +170,7 @@ function* checkClusterTokens(written: ConfigValue): Iterable<Finding> {
   }
 }
 
-function* checkWebSignIn(file: ConfigValue): Iterable<Finding> {
+function* checkWebSignIn(file: ConfigValue): Iterable<PathFault> {
   const web = file.at('chat').at('web')
   const host = hostAndPort(web.at('listen').text ?? '127.0.0.1:8484')?.host
   if (web.at('signIn').text !== 'none' || host === undefined || isLoopback(host)) return
@@ -174,7 +179,7 @@ function* checkWebSignIn(file: ConfigValue): Iterable<Finding> {
   yield web.at('signIn').finding(says, 'Write signIn: link, or listen on 127.0.0.1.')
 }
 
-function* checkSlackTokens(file: ConfigValue, role: ProcessRole): Iterable<Finding> {
+function* checkSlackTokens(file: ConfigValue, role: ProcessRole): Iterable<PathFault> {
   const slack = file.at('chat').at('slack')
   const [app, bot] = [slack.at('appToken'), slack.at('botToken')]
   if (bot.text?.startsWith('xapp-')) yield bot.finding('is an app-level token', 'The bot token begins with xoxb-.')
@@ -189,7 +194,7 @@ function* checkSlackTokens(file: ConfigValue, role: ProcessRole): Iterable<Findi
   )
 }
 
-function* checkContacts(written: ConfigValue): Iterable<Finding> {
+function* checkContacts(written: ConfigValue): Iterable<PathFault> {
   for (const person of written.all('people.*')) {
     if (!isMap(person.value)) continue
 
@@ -206,7 +211,7 @@ function* checkContacts(written: ConfigValue): Iterable<Finding> {
   }
 }
 
-function* checkOncallPolicy(file: ConfigValue): Iterable<Finding> {
+function* checkOncallPolicy(file: ConfigValue): Iterable<PathFault> {
   const oncall = file.at('oncall')
 
   for (const notified of oncall.all('policy.*.*.notify.*')) {
@@ -230,7 +235,7 @@ function* checkOncallPolicy(file: ConfigValue): Iterable<Finding> {
   }
 }
 
-function* checkPowerSources(written: ConfigValue): Iterable<Finding> {
+function* checkPowerSources(written: ConfigValue): Iterable<PathFault> {
   for (const node of written.all('power.*')) {
     if (node.at('redfish').isGiven && node.at('webhook').isGiven) {
       yield node.finding('has both redfish and webhook', 'Keep the one that switches this node.')
@@ -247,7 +252,7 @@ function* checkPowerSources(written: ConfigValue): Iterable<Finding> {
 }
 
 /** The countdown and the wait for a guest both pass on battery, before any node is shut down. */
-function* checkUpsRules(file: ConfigValue): Iterable<Finding> {
+function* checkUpsRules(file: ConfigValue): Iterable<PathFault> {
   for (const rule of file.all('clusters.*.ups.shutdown')) {
     const readMs = (key: string, defaultText = '') => parseDurationMs(rule.at(key).text ?? defaultText) ?? Number.NaN
     const waitMs = readMs('countdown', upsRuleDefaults.countdown) + readMs('forceAfter', upsRuleDefaults.forceAfter)
@@ -259,7 +264,7 @@ function* checkUpsRules(file: ConfigValue): Iterable<Finding> {
   }
 }
 
-function* checkRunsQuorumOn(file: ConfigValue): Iterable<Finding> {
+function* checkRunsQuorumOn(file: ConfigValue): Iterable<PathFault> {
   for (const place of file.all('clusters.*.runsQuorumOn')) {
     if (isMap(place.value) && place.at('guest').isGiven === place.at('node').isGiven) {
       yield place.finding('needs either guest or node', 'Write { guest: 100 } or { node: pve1 }.')
@@ -267,7 +272,7 @@ function* checkRunsQuorumOn(file: ConfigValue): Iterable<Finding> {
   }
 }
 
-function* checkProbes(file: ConfigValue, role: ProcessRole): Iterable<Finding> {
+function* checkProbes(file: ConfigValue, role: ProcessRole): Iterable<PathFault> {
   for (const probe of file.all('probes.*')) {
     if (!/^(?:vm|ct):[1-9]\d{2,8}$/.test(parseKey(probe).name)) {
       yield probe.finding('is not the name of a guest', 'Write "vm:NUMBER" or "ct:NUMBER", in quotes.')
@@ -291,7 +296,7 @@ function* checkProbes(file: ConfigValue, role: ProcessRole): Iterable<Finding> {
 }
 
 /** An unattended installation erases a disk, so its machine, disk and network must be given completely. */
-function* checkInstallations(written: ConfigValue): Iterable<Finding> {
+function* checkInstallations(written: ConfigValue): Iterable<PathFault> {
   const hosts = written.all('hosts.*').filter((host) => host.at('install').isGiven)
   for (const host of hosts) {
     const install = host.at('install')

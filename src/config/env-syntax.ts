@@ -5,7 +5,7 @@
  * line of spaces, an indented comment or a stray word for the beginning of the next variable's name.
  */
 
-export interface Assignment {
+export interface EnvAssignment {
   name: string
   value: string
   /** Lines count from 1. A quoted value, such as a certificate, can have several. */
@@ -16,7 +16,7 @@ export interface Assignment {
 }
 
 export interface ParsedEnv {
-  assignments: Assignment[]
+  assignments: EnvAssignment[]
   unreadLines: { line: number; text: string }[]
 }
 
@@ -48,7 +48,7 @@ export function parseEnvText(text: string): ParsedEnv {
 }
 
 /** @param beginning what follows the `=` in this line */
-function readValue(beginning: string, lines: readonly string[], line: number): Omit<Assignment, 'name' | 'line'> {
+function readValue(beginning: string, lines: readonly string[], line: number): Omit<EnvAssignment, 'name' | 'line'> {
   const quote = closingQuotes.get(beginning.charAt(0))
   if (quote === undefined) {
     const [uncommented = ''] = beginning.split('#')

@@ -4,12 +4,12 @@
  */
 
 /** What is wrong, and the next step. Neither text ever contains the value of a secret. */
-export interface Problem {
+export interface FaultText {
   says: string
   hint: string
 }
 
-export interface Fault extends Problem {
+export interface Fault extends FaultText {
   /** Lines count from 1. A fault that is not in the file, such as that of an environment variable, has 0. */
   line: number
   column: number
@@ -21,7 +21,7 @@ export interface Fault extends Problem {
 export type Path = readonly (string | number)[]
 
 /** A fault whose line is not looked up yet. */
-export interface Finding extends Problem {
+export interface PathFault extends FaultText {
   path: Path
 }
 

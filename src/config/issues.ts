@@ -7,7 +7,7 @@
  */
 import type { z } from 'zod'
 import { closestMatches } from '../core/closest-matches.ts'
-import { type Fault, type Path, type Problem, pathText } from './faults.ts'
+import { type Fault, type FaultText, type Path, pathText } from './faults.ts'
 import type { IssueParams } from './kinds.ts'
 import { secretPlace } from './secret-places.ts'
 import type { Source } from './source.ts'
@@ -22,7 +22,7 @@ export function issueToFaults(issue: Issue, source: Source): Fault[] {
   return [{ ...source.at(path), path: pathText(path), ...describeIssue(issue, path, source) }]
 }
 
-function describeIssue(issue: Issue, path: Path, source: Source): Problem {
+function describeIssue(issue: Issue, path: Path, source: Source): FaultText {
   if (issue.code === 'custom') {
     const { hint, showValue } = issue.params as IssueParams
     return { says: issue.message + (showValue ? formatValue(path, source) : ''), hint }

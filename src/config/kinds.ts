@@ -66,7 +66,7 @@ export const leaf = <T>(expects: string, hint: string, parse: (text: string) => 
     })
     .register(expectations, { expects })
 
-/** A map that allows no other keys. */
+/** A map that allows no other keys. The message of its error is the list of allowed keys. */
 export const map = <S extends z.core.$ZodLooseShape>(shape: S) =>
   z.strictObject(shape, { error: () => Object.keys(shape).join(' ') })
 

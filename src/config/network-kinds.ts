@@ -11,7 +11,7 @@ import { hostAndPort, hostOf, isLoopback } from './address.ts'
 import { leaf, rejectValue } from './kinds.ts'
 import { describeReadError } from './references.ts'
 
-export const listen = leaf(
+export const listenAddress = leaf(
   'an address and a port',
   'Write ADDRESS:PORT, for example 127.0.0.1:8484 or [::1]:8484; 0.0.0.0 is every address of this machine.',
   hostAndPort,

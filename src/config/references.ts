@@ -8,7 +8,7 @@
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { closestMatches } from '../core/closest-matches.ts'
-import type { Finding, Path, Problem } from './faults.ts'
+import type { FaultText, Path, PathFault } from './faults.ts'
 import { findSecretUse, type ProcessRole } from './secret-places.ts'
 import { describeFileProblem, describeReadError, hasUndecodedBytes, readTextFile } from './text-file.ts'
 
@@ -28,18 +28,18 @@ const dropped = Symbol('dropped')
  * Replaces `${NAME}` and `${file:PATH}` by their values, in which no further references are replaced. `$${` is a plain `${`.
  * Secrets that `role` does not use are left out without being read, and optional ones if they are not set.
  */
-export function fillReferences(data: unknown, options: Options): { data: unknown; findings: Finding[] } {
-  const findings: Finding[] = []
+export function fillReferences(data: unknown, options: Options): { data: unknown; findings: PathFault[] } {
+  const findings: PathFault[] = []
   const filled = fillValue(data, [], options, findings)
   return { data: filled === dropped ? undefined : filled, findings }
 }
 
-function fillValue(value: unknown, path: Path, options: Options, findings: Finding[]): unknown {
+function fillValue(value: unknown, path: Path, options: Options, findings: PathFault[]): unknown {
   const use = findSecretUse(options.role, path)
   // The key of a power webhook stays without its value, so that the bot plans with the same device as the workers.
   if (use === 'never') return path[0] === 'power' ? undefined : dropped
 
-  const findingsBelow: Finding[] = []
+  const findingsBelow: PathFault[] = []
   const filled = fillContents(value, path, options, findingsBelow)
   if (use === 'may' && findingsBelow.length > 0) return dropped
 
@@ -52,7 +52,7 @@ function fillValue(value: unknown, path: Path, options: Options, findings: Findi
   return filled
 }
 
-function fillContents(value: unknown, path: Path, options: Options, findings: Finding[]): unknown {
+function fillContents(value: unknown, path: Path, options: Options, findings: PathFault[]): unknown {
   if (typeof value === 'string') return fillText(value, path, options, findings)
   if (Array.isArray(value)) {
     return value.map((item, i) => fillValue(item, [...path, i], options, findings)).filter((item) => item !== dropped)
@@ -63,7 +63,7 @@ function fillContents(value: unknown, path: Path, options: Options, findings: Fi
   return Object.fromEntries(entries.filter(([, item]) => item !== dropped))
 }
 
-function fillText(text: string, path: Path, options: Options, findings: Finding[]): string {
+function fillText(text: string, path: Path, options: Options, findings: PathFault[]): string {
   return text.replace(/\$\$\{|\$\{([^}]*)(\}?)/g, (match, reference: string | undefined, close: string | undefined) => {
     if (reference === undefined) return '${'
 
@@ -75,18 +75,18 @@ function fillText(text: string, path: Path, options: Options, findings: Finding[
   })
 }
 
-const malformedReference: Problem = {
+const malformedReference: FaultText = {
   says: `has a \${ that is neither \${NAME} nor \${file:PATH}`,
   hint: `Write \${NAME} or \${file:PATH}; a plain \${ is written $\${.`,
 }
 
-function lookUp(reference: string, { env, folder }: Options): string | Problem {
+function lookUp(reference: string, { env, folder }: Options): string | FaultText {
   if (reference.startsWith('file:')) return readReferencedFile(reference.slice('file:'.length), folder)
   if (!/^[A-Za-z_]\w*$/.test(reference)) return malformedReference
   return env[reference] ?? describeUnsetVariable(reference, env)
 }
 
-function describeUnsetVariable(name: string, env: Env): Problem {
+function describeUnsetVariable(name: string, env: Env): FaultText {
   const [similarName] = closestMatches(name, Object.keys(env), 1)
   const suggestion = similarName ? ` Did you mean ${similarName}?` : ''
   return {
@@ -95,9 +95,9 @@ function describeUnsetVariable(name: string, env: Env): Problem {
   }
 }
 
-function readReferencedFile(name: string, folder: string): string | Problem {
+function readReferencedFile(name: string, folder: string): string | FaultText {
   const file = resolve(folder, name)
-  const refuse = (reason: string): Problem => ({
+  const refuse = (reason: string): FaultText => ({
     says: `takes its value from the file ${file}, which ${reason}`,
     hint: `Check the path (a relative one starts at ${folder}) and that this user may read it: ls -l ${file}`,
   })

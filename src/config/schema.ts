@@ -33,7 +33,7 @@ import {
   fingerprint,
   folderPath,
   httpsUrl,
-  listen,
+  listenAddress,
   mac,
   publicUrl,
   safeUrl,
@@ -107,7 +107,7 @@ const chat = map({
     apiUrl: apiUrl('/api').optional(),
   }).optional(),
   web: map({
-    listen: listen.prefault('127.0.0.1:8484'),
+    listen: listenAddress.prefault('127.0.0.1:8484'),
     signIn: oneOf('link', 'none').prefault('link'),
   }).optional(),
 })
@@ -203,11 +203,11 @@ export function fileSchema(role: ProcessRole, folder: string) {
   // Only the bot serves TLS.
   const tlsFile = file(folder, { mustBeReadable: role === 'bot' })
   const http = map({
-    listen: listen.optional(),
+    listen: listenAddress.optional(),
     publicUrl: publicUrl.optional(),
     tls: map({ cert: tlsFile, key: tlsFile }).optional(),
-    monitoring: map({ listen }).prefault({ listen: '127.0.0.1:8487' }),
-    install: map({ listen, url: publicUrl.optional() }).optional(),
+    monitoring: map({ listen: listenAddress }).prefault({ listen: '127.0.0.1:8487' }),
+    install: map({ listen: listenAddress, url: publicUrl.optional() }).optional(),
     hooks: map({
       proxmox: map({ secret: secretFor(secret, 'http', 'hooks', 'proxmox', 'secret') }).optional(),
     }).optional(),

@@ -1,19 +1,19 @@
 /** The sentence and the hint for each way in which a file can fail to be usable YAML. */
 import type { ErrorCode } from 'yaml'
-import type { Problem } from './faults.ts'
+import type { FaultText } from './faults.ts'
 import type { StrayCharacter } from './pasted-yaml.ts'
 import { type ExceededLimit, yamlLimits } from './yaml-limits.ts'
 
 /** Why a text is no usable YAML: an error of the parser, or one of Quorum's own. */
 export type SyntaxCause = ErrorCode | ExceededLimit | StrayCharacter | 'unknown-alias' | 'circular-alias' | 'bad-key'
 
-const otherError: Problem = {
+const otherError: FaultText = {
   says: 'is not valid YAML here',
   hint: 'Look at this line and the one above: an unclosed quote or bracket, a missing ": ", or wrong indentation.',
 }
 
 /** The parser's own messages quote the file, which can contain secrets. */
-const problems: Partial<Record<SyntaxCause, Problem>> = {
+const problems: Partial<Record<SyntaxCause, FaultText>> = {
   'too-deep': {
     says: 'is nested too deeply',
     hint: `The limit is ${yamlLimits.depth} levels. Close the brackets that are open.`,
@@ -64,4 +64,4 @@ const problems: Partial<Record<SyntaxCause, Problem>> = {
   },
 }
 
-export const syntaxProblem = (code: SyntaxCause): Problem => problems[code] ?? otherError
+export const syntaxProblem = (code: SyntaxCause): FaultText => problems[code] ?? otherError

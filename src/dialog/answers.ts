@@ -19,7 +19,7 @@ import { withHintButtons } from './buttons/hint-buttons.ts'
 import type { Unresolved } from './resolver/resolve-line.ts'
 
 /** What somebody typed or clicked, and where they get the answer. */
-export interface Attempt {
+export interface UserRequest {
   identity: Identity
   target: Target
   thread?: string | undefined
@@ -34,7 +34,7 @@ export interface Attempt {
 
 type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'offer' | 'onlyTo'>
 
-export async function putAnswer(answer: Answer, attempt: Attempt, { outbox }: DispatchServices): Promise<void> {
+export async function putAnswer(answer: Answer, attempt: UserRequest, { outbox }: DispatchServices): Promise<void> {
   const { card: key, target, thread, locale } = attempt
   const card: Card = { ...answer, key, target, language: locale.language, order: CardStage.waiting }
   if (thread !== undefined) {
@@ -47,7 +47,7 @@ export async function putAnswer(answer: Answer, attempt: Attempt, { outbox }: Di
 /** The last argument amends the card: `says` replaces the error's sentence, and `remark` becomes the card's text. */
 export async function answerError(
   thrown: unknown,
-  attempt: Attempt,
+  attempt: UserRequest,
   services: DispatchServices,
   { says, remark, buttons = [] }: Omit<Unresolved, 'kind'> = {},
 ): Promise<void> {
@@ -92,7 +92,7 @@ export async function answerError(
 const formsLast = (a: Action, b: Action): number => Number(opensForm(a.id)) - Number(opensForm(b.id))
 
 /** An error that has a text for people. Any other is a bug: it is logged, and the card has the id to find it in the log. */
-function toExpectedError(thrown: unknown, { card, line }: Attempt, services: DispatchServices) {
+function toExpectedError(thrown: unknown, { card, line }: UserRequest, services: DispatchServices) {
   if (thrown instanceof UserError || thrown instanceof Unavailable) return thrown
 
   const explained = services.explain(thrown)
@@ -102,7 +102,7 @@ function toExpectedError(thrown: unknown, { card, line }: Attempt, services: Dis
 
 /** The person gets an answer also when the audit trail cannot be written. */
 export async function auditRefusal(
-  { identity: who, target, thread: card, line, action }: Attempt,
+  { identity: who, target, thread: card, line, action }: UserRequest,
   { path, result }: { path?: string | undefined; result: string },
   services: DispatchServices,
 ): Promise<void> {

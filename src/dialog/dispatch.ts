@@ -27,11 +27,11 @@ import { readLocale, readOrder, tryReadLine } from '../orders/read-order.ts'
 import { explainPresentRefusal } from '../orders/schedule.ts'
 import { expandShortcut } from '../orders/shortcuts.ts'
 import { type NotePlace, startWaitingNote } from '../orders/waiting-note.ts'
-import { type Attempt, answerError, auditRefusal, putAnswer } from './answers.ts'
+import { answerError, auditRefusal, putAnswer, type UserRequest } from './answers.ts'
 import { commandClicks, threadOfAnswer } from './buttons/command-buttons.ts'
 import { converse } from './conversation/converse.ts'
 import { beginTurn, remember, rememberClick, rememberOrder } from './conversation/history.ts'
-import { describeQuestion, offerClicks } from './conversation/offer-buttons.ts'
+import { offerClicks, titleAsStatement } from './conversation/offer-buttons.ts'
 import { findTypedAnswer, type TypedAnswer } from './conversation/open-question.ts'
 import { withImpliedGuest } from './conversation/scene.ts'
 import { readLocaleForLine } from './resolver/guess-line.ts'
@@ -63,7 +63,7 @@ async function handleLine(typed: TypedLine, services: DispatchServices): Promise
   const locale = await readLocaleForLine(typed, services)
   const card = answerCardKey(typed, services)
   // The steps update `attempt` as they learn what the line stands for, so that a refusal names the real command.
-  const attempt: Attempt = { identity, target, thread, card, line: text, locale }
+  const attempt: UserRequest = { identity, target, thread, card, line: text, locale }
 
   // If Proxmox is slow, a note says so until the answer replaces it.
   const endNote = startWaitingNote(async () => ({ key: card, target, thread, language: locale.language }), services)
@@ -111,7 +111,12 @@ async function classifyLine(typed: TypedLine, services: DispatchServices) {
 }
 
 /** Takes a typed "yes", "no" or name as a click on the question's button. */
-async function handleTypedAnswer(typed: TypedLine, answer: TypedAnswer, attempt: Attempt, services: DispatchServices) {
+async function handleTypedAnswer(
+  typed: TypedLine,
+  answer: TypedAnswer,
+  attempt: UserRequest,
+  services: DispatchServices,
+) {
   const { card, turn, pending } = answer.question
   // "No" is both English and Spanish, so the reply has the language of the question.
   attempt.locale = { ...attempt.locale, language: turn.language ?? card.language ?? attempt.locale.language }
@@ -129,7 +134,7 @@ async function handleTypedAnswer(typed: TypedLine, answer: TypedAnswer, attempt:
   if (!isNo && !pending) return
 
   const { confirmed, cancelled } = resolverTexts[attempt.locale.language]
-  const title = interpolate(isNo ? cancelled : confirmed, { title: describeQuestion(card) })
+  const title = interpolate(isNo ? cancelled : confirmed, { title: titleAsStatement(card) })
   const message: Message = { title, state: 'info' }
   if (pending) message.replacedBy = card.key
   await remember(typed, { isAside: false }, services)
@@ -139,7 +144,7 @@ async function handleTypedAnswer(typed: TypedLine, answer: TypedAnswer, attempt:
 /** There is no `order` if the line was refused before it became one, as for its syntax or the person's role. */
 async function handleRefusal(
   refusal: UserError,
-  { typed, order, attempt }: { typed: TypedLine; order: Order | undefined; attempt: Attempt },
+  { typed, order, attempt }: { typed: TypedLine; order: Order | undefined; attempt: UserRequest },
   services: DispatchServices,
 ): Promise<void> {
   // `vm show web1` while a job still creates web1 names that job. The code stays, because programs read it.
@@ -156,7 +161,12 @@ async function handleRefusal(
   else await answerError(refusal, attempt, services, remark === undefined ? {} : { remark })
 }
 
-async function handleSentence(typed: TypedLine, refusal: UserError, asCommand: Attempt, services: DispatchServices) {
+async function handleSentence(
+  typed: TypedLine,
+  refusal: UserError,
+  asCommand: UserRequest,
+  services: DispatchServices,
+) {
   // A line that is delivered again keeps its answer: the conversation has gone on, so "stop it" may now mean another guest.
   const earlierAnswer = await services.outbox.find(asCommand.card)
   if (earlierAnswer && earlierAnswer.message.state !== 'running') return
@@ -216,7 +226,7 @@ async function handleClick(click: Click, services: DispatchServices): Promise<vo
   const locale = await readLocale(click, services)
   const card = replyCardKey(services.hash(click.event))
   const findCommandCard = () => services.outbox.find(answerCardKey(click, services))
-  const attempt: Attempt = { identity, target, thread, card, line: action, action, locale }
+  const attempt: UserRequest = { identity, target, thread, card, line: action, action, locale }
 
   const endNote = startWaitingNote(() => placeWaitingNote(click, locale, services), services)
   try {

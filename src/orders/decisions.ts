@@ -45,7 +45,7 @@ import { auditOrder, planOrder } from './planning.ts'
 import { describeRequest, formatFormLine } from './request.ts'
 import { locateOrder, requireRequesterRole } from './rights.ts'
 import { findNameFault } from './typed-name.ts'
-import { waitFor } from './wait.ts'
+import { deferOrder } from './wait.ts'
 
 type Decider = Pick<Click, 'identity' | 'target' | 'action'>
 
@@ -157,7 +157,7 @@ async function agreeOrWait(click: Click, asked: PendingOrder, services: Dispatch
 
     const dependencies = before.length > 0 ? before : await findEarlierWork()
     if (dependencies.length === 0) throw error
-    await waitFor(dependencies, asked.order, services, asked)
+    await deferOrder(dependencies, asked.order, services, asked)
   }
 }
 

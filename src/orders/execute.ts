@@ -31,7 +31,7 @@ import { readingOnce } from './read-once.ts'
 import { readOrder } from './read-order.ts'
 import { locateOrder, requireRequesterRole } from './rights.ts'
 import { refuseUnseenApproval } from './unseen-approval.ts'
-import { judgeWaitEnd, waitFor } from './wait.ts'
+import { deferOrder, judgeWaitEnd } from './wait.ts'
 
 interface Planned<P extends Plan = Plan> {
   order: Order
@@ -68,7 +68,7 @@ export function planOrWait(
     const opensFormNow = missingNames.length > 0 && order.follows === undefined
     const dependencies = opensFormNow ? [] : await findDependencies(order, shared)
     if (dependencies.length > 0) {
-      await waitFor(dependencies, order, services, before)
+      await deferOrder(dependencies, order, services, before)
       return 'waits'
     }
     if (missingNames.length > 0) {

@@ -71,7 +71,7 @@ export function findComingJobId(order: Order, { catalogue }: DispatchServices): 
 }
 
 /** @param before the form or the wait that this one replaces */
-export async function waitFor(
+export async function deferOrder(
   dependencies: readonly OrderOutcome[],
   typed: Order,
   services: DispatchServices,

@@ -15,15 +15,15 @@ export function writeLine({ path, command }: Entry, values: Readonly<Record<stri
 
     const isFreeText =
       name === command.positionals?.at(-1) && /^[^"'`“”‘’«»:=]*$/.test(value) && !/(?:^| )[-–—]/.test(value)
-    words.push(isFreeText ? value : quote(value))
+    words.push(isFreeText ? value : quoteArg(value))
     delete named[name]
   }
 
-  return [...words, ...Object.entries(named).map(([name, value]) => `${name}:${quote(value)}`)].join(' ')
+  return [...words, ...Object.entries(named).map(([name, value]) => `${name}:${quoteArg(value)}`)].join(' ')
 }
 
 /** A line is shown as code, which a backtick would end. */
-export function quote(value: string): string {
+export function quoteArg(value: string): string {
   const shown = value.replaceAll('`', "'")
   return /[\s"'“”‘’«»]/.test(shown) ? `"${shown.replaceAll('"', "'")}"` : shown
 }

@@ -3,7 +3,7 @@ import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { removeBundle } from './bundle.mjs'
 import { root } from './children.mjs'
-import { Fault } from './fault.mjs'
+import { ToolingFault } from './fault.mjs'
 
 /**
  * What the last build compiled: `{tools, files: {path: version}}`. Written last, so `quorum lab --watch` waits for it.
@@ -16,7 +16,7 @@ const filesAtOnce = 100
 /**
  * Compiles the files that changed since the last build, each by itself, which takes less than a second. Does not check types:
  * `npm run check` does. Returns whether anything changed.
- * @throws Fault with every syntax error
+ * @throws ToolingFault with every syntax error
  */
 export async function build() {
   const tools = versionOf('package-lock.json') + versionOf('src/tooling/build.mjs')
@@ -35,7 +35,7 @@ export async function build() {
     const errorsOfFiles = await Promise.all(changed.slice(i, i + filesAtOnce).map(buildFile))
     errors.push(...errorsOfFiles.flat())
   }
-  if (errors.length > 0) throw new Fault(`${errors.join('\n')}\nThe build failed: see the errors above.`)
+  if (errors.length > 0) throw new ToolingFault(`${errors.join('\n')}\nThe build failed: see the errors above.`)
   await Promise.all(stale.map((path) => rm(join(root, path))))
   await writeFile(record, JSON.stringify({ tools, files }))
   return true

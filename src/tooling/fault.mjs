@@ -1,5 +1,5 @@
 /** The person at the terminal can fix it: only the message is printed. */
-export class Fault extends Error {}
+export class ToolingFault extends Error {}
 
 /** Why this version of Node.js cannot run Quorum; undefined if it can. Our packages exclude 21 and 23. */
 export function nodeFault(version) {

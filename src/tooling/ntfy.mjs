@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { lastLines, root, step } from './children.mjs'
-import { Fault } from './fault.mjs'
+import { ToolingFault } from './fault.mjs'
 
 const condaPackage = 'ntfy=2.21.0'
 const cacheFolder = join(root, 'node_modules', '.cache', 'ntfy')
@@ -19,12 +19,12 @@ const canServe = (program) => /^\s+serve\s/m.test(spawnSync(program, ['--help'],
 
 /** @param micromamba its path, if it is installed */
 export async function installNtfy(micromamba) {
-  if (!micromamba) throw new Fault(missingNtfy)
+  if (!micromamba) throw new ToolingFault(missingNtfy)
 
   console.log(`Installing ${condaPackage} (micromamba) …`)
   // micromamba refuses a folder that an interrupted installation has left.
   rmSync(cacheFolder, { recursive: true, force: true })
   const onlyCondaForge = ['--override-channels', '-c', 'conda-forge']
   const { output } = await step(micromamba, ['create', '-y', '-p', cacheFolder, ...onlyCondaForge, condaPackage])
-  if (!findNtfy()) throw new Fault(`${missingNtfy} micromamba said:\n${lastLines(output, 5)}`)
+  if (!findNtfy()) throw new ToolingFault(`${missingNtfy} micromamba said:\n${lastLines(output, 5)}`)
 }

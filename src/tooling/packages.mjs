@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { copyFile, mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { lastLines, root, step } from './children.mjs'
-import { Fault } from './fault.mjs'
+import { ToolingFault } from './fault.mjs'
 import { findProgram } from './programs.mjs'
 
 const readJson = (path) => JSON.parse(readFileSync(join(root, path), 'utf8'))
@@ -29,7 +29,7 @@ export async function installPackages() {
   if (isFreshClone && (await installWithAddresses()) === 'installed') return
 
   const { ok, output } = await runCleanInstall(root)
-  if (!ok) throw new Fault(`npm could not install the packages:\n${npmErrors(output)}`)
+  if (!ok) throw new ToolingFault(`npm could not install the packages:\n${npmErrors(output)}`)
 }
 
 /**
@@ -73,7 +73,7 @@ function runNpm(args) {
   if (cli.endsWith('npm-cli.js')) return step(process.execPath, [cli, ...args])
 
   const npm = findProgram(['npm'])
-  if (npm === undefined) throw new Fault('npm is missing: it comes with Node from https://nodejs.org.')
+  if (npm === undefined) throw new ToolingFault('npm is missing: it comes with Node from https://nodejs.org.')
   return step(npm, args)
 }
 

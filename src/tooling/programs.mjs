@@ -7,7 +7,7 @@ import { accessSync, constants, statSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { describeOldServer, findServer, isTooOld, serverNames } from '../engine/store/redis-server.mjs'
 import { lastLines, step } from './children.mjs'
-import { Fault } from './fault.mjs'
+import { ToolingFault } from './fault.mjs'
 import { findNtfy, installNtfy } from './ntfy.mjs'
 import { requestSudo } from './sudo.mjs'
 
@@ -129,7 +129,7 @@ export async function ensurePrograms(names) {
 
 export function refuseOldRedis() {
   const server = findServer()
-  if (isTooOld(server?.version)) throw new Fault(describeOldServer(server.path, server.version))
+  if (isTooOld(server?.version)) throw new ToolingFault(describeOldServer(server.path, server.version))
 }
 
 /**
@@ -137,7 +137,7 @@ export function refuseOldRedis() {
  * @param {keyof typeof programs} name
  * @param {keyof typeof managers} manager
  * @returns {Promise<string[]>}
- * @throws Fault if the system is known to offer only those
+ * @throws ToolingFault if the system is known to offer only those
  */
 async function listUsablePackages(name, manager) {
   const candidates = programs[name].packages[manager]
@@ -155,7 +155,7 @@ async function listUsablePackages(name, manager) {
 
   const usable = offers.filter(({ version }) => !isTooOld(version)).map(({ candidate }) => candidate)
   if (usable.length > 0) return usable
-  throw new Fault(describeOldServer(`this system's package ${offers[0].candidate}`, offers[0].version))
+  throw new ToolingFault(describeOldServer(`this system's package ${offers[0].candidate}`, offers[0].version))
 }
 
 /**
@@ -171,7 +171,7 @@ async function installProgram(name) {
   const missing = `This machine lacks ${otherwise}: install it${hint}, and run this again.`
   const question = manager && `This machine lacks ${otherwise}. Run "${verb} ${usual}"?`
   const prefix = manager && (await findCommandPrefix(manager, question))
-  if (!prefix) throw new Fault(missing)
+  if (!prefix) throw new ToolingFault(missing)
 
   const start = [...prefix, 'env', 'DEBIAN_FRONTEND=noninteractive', findProgram([manager])]
   const call = (words) => step(start[0], [...start.slice(1), ...words.split(' ')])
@@ -182,7 +182,7 @@ async function installProgram(name) {
     said = (await call(`${managers[manager].install} ${candidate}`)).output || said
     if (findProgram(names)) return
   }
-  throw new Fault(`${missing} ${manager} said:\n${lastLines(said, 5)}`)
+  throw new ToolingFault(`${missing} ${manager} said:\n${lastLines(said, 5)}`)
 }
 
 /**
@@ -194,7 +194,7 @@ export async function tryToInstallProgram(name) {
   try {
     await ensureProgram(name)
   } catch (error) {
-    if (!(error instanceof Fault)) throw error
+    if (!(error instanceof ToolingFault)) throw error
     console.error(`Going on without ${name}. ${error.message}`)
   }
 }

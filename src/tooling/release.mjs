@@ -8,7 +8,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root, step } from './children.mjs'
-import { Fault } from './fault.mjs'
+import { ToolingFault } from './fault.mjs'
 
 const fixtures = 'test/engine/store/releases'
 
@@ -18,7 +18,7 @@ const stories = ['office', 'queue', 'proofs']
 /**
  * @param {string | undefined} version such as `0.3.0`
  * @returns {Promise<void>}
- * @throws Fault with the step that failed
+ * @throws ToolingFault with the step that failed
  */
 export async function release(version = '') {
   const tag = `v${version}`
@@ -59,22 +59,22 @@ const headingOf = (version) => `## ${version}, unreleased`
 
 /** Returns the changelog. */
 async function requireReadiness(version, tag) {
-  if (!/^\d+\.\d+\.\d+$/.test(version)) throw new Fault('Name the version, such as: npm run release -- 1.2.3')
+  if (!/^\d+\.\d+\.\d+$/.test(version)) throw new ToolingFault('Name the version, such as: npm run release -- 1.2.3')
 
   const current = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).version
   if (version.localeCompare(current, 'en', { numeric: true }) < 0) {
-    throw new Fault(`${version} is below ${current}, the version in package.json. Choose a higher one.`)
+    throw new ToolingFault(`${version} is below ${current}, the version in package.json. Choose a higher one.`)
   }
   if ((await step('git', ['tag', '--list', tag])).output !== '') {
-    throw new Fault(`The tag ${tag} exists. Choose a higher version.`)
+    throw new ToolingFault(`The tag ${tag} exists. Choose a higher version.`)
   }
 
   const changes = (await step('git', ['status', '--porcelain'])).output
-  if (changes !== '') throw new Fault(`Commit or remove these changes first:\n${changes}`)
+  if (changes !== '') throw new ToolingFault(`Commit or remove these changes first:\n${changes}`)
 
   const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8')
   if (!changelog.split('\n').includes(headingOf(version))) {
-    throw new Fault(
+    throw new ToolingFault(
       `CHANGELOG.md needs the heading "${headingOf(version)}", with what users gain and how they upgrade.`,
     )
   }
@@ -85,7 +85,7 @@ async function run(...words) {
   const [file, ...args] = words
   console.log(`$ ${words.join(' ')}`)
   if (!(await step(file, args, { show: true })).ok)
-    throw new Fault(`No release was made. This failed: ${words.join(' ')}`)
+    throw new ToolingFault(`No release was made. This failed: ${words.join(' ')}`)
 }
 
 /** Only what the release writes is put back, because somebody may have edited other files while the checks ran. */

@@ -6,7 +6,7 @@
 import { build } from './build.mjs'
 import { ensureBundle, removeBundle } from './bundle.mjs'
 import { handOver } from './children.mjs'
-import { Fault, nodeFault } from './fault.mjs'
+import { nodeFault, ToolingFault } from './fault.mjs'
 import { unlinkTemporaryClone } from './global-install.mjs'
 import { installPackages } from './packages.mjs'
 import { ensurePrograms, refuseOldRedis, tryToInstallProgram } from './programs.mjs'
@@ -63,13 +63,13 @@ async function main([name = '', ...args]) {
 
 function checkPlatform() {
   const fault = nodeFault(process.versions.node)
-  if (fault) throw new Fault(fault)
-  if (process.platform === 'win32') throw new Fault('Quorum runs on Linux and macOS: on Windows use WSL.')
+  if (fault) throw new ToolingFault(fault)
+  if (process.platform === 'win32') throw new ToolingFault('Quorum runs on Linux and macOS: on Windows use WSL.')
 }
 
 function chooseCommand(name, args) {
   if (!Object.hasOwn(commands, name)) {
-    throw new Fault(`Unknown command "${name}": use one of ${[...Object.keys(commands), 'release'].join(', ')}.`)
+    throw new ToolingFault(`Unknown command "${name}": use one of ${[...Object.keys(commands), 'release'].join(', ')}.`)
   }
   return name === 'test' && namesLongTests(args) ? testAnyFile : commands[name]
 }
@@ -79,7 +79,7 @@ main(process.argv.slice(2)).then(
     process.exitCode = code
   },
   (error) => {
-    console.error(error instanceof Fault ? error.message : error)
+    console.error(error instanceof ToolingFault ? error.message : error)
     process.exitCode = 1
   },
 )

@@ -2,7 +2,7 @@ import { watch } from 'node:fs'
 import { join } from 'node:path'
 import { build } from './build.mjs'
 import { root } from './children.mjs'
-import { Fault } from './fault.mjs'
+import { ToolingFault } from './fault.mjs'
 
 /** Editors write a file in several steps, and some save many files at once. */
 const settleMs = 100
@@ -14,7 +14,7 @@ export function buildOnChange() {
   const run = async () => {
     if (isBuilding) return schedule()
     isBuilding = true
-    await build().catch((error) => console.error(error instanceof Fault ? error.message : error))
+    await build().catch((error) => console.error(error instanceof ToolingFault ? error.message : error))
     isBuilding = false
   }
   const schedule = () => {

@@ -15,7 +15,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import type { CheckResult } from '../../src/app/check/result.ts'
+import type { CheckReport } from '../../src/app/check/result.ts'
 import { lineWith } from '../bench/installation.ts'
 import { plantCommonFaults } from '../features/health/common-faults.ts'
 import { followGuide } from '../fixtures/guides.ts'
@@ -53,7 +53,7 @@ async function expectPlantedFaults(installed: string, pve: '7.2' | '8.4' | '9.2'
   const { code, stdout } = await runQuorumCheck(join(installed, 'bin/quorum'), args, secret)
 
   expect(code).toBe(1)
-  const { findings, impact }: CheckResult = JSON.parse(stdout)
+  const { findings, impact }: CheckReport = JSON.parse(stdout)
   expect(findings.map(({ kind }) => kind).sort()).toEqual(faults.map(({ kind }) => kind).sort())
   for (const { kind, says } of faults) expect(findings.find((found) => found.kind === kind)!.text).toMatch(says)
   expect(impact.map(({ text }) => text)).toEqual(Array(3).fill(expect.stringMatching(/quorum/i)))

@@ -133,6 +133,10 @@ const broken: Record<string, Project[]> = {
     { 'commands/vm/list.ts': `export const list = 1` },
     { 'workers/vm-create.ts': `export const create = 1` },
   ],
+  'two files export no common name': [
+    { 'src/cluster/ha/drain.ts': 'export interface Step {}', 'src/core/steps.ts': 'export type Step = string' },
+    { 'src/chat/slack/post.ts': 'export const cut = 1', 'src/chat/slack/texts.ts': 'export function cut() {}' },
+  ],
   'our files import each other in no circle': [
     {
       'src/engine/jobs/a.ts': `import { b } from './b.ts'\nexport const a = b`,

@@ -214,6 +214,7 @@ export const rules: readonly Rule[] = [
   { says: 'a wait inside a process is measured with steadyNow', faults: findInProduct(wallClockWait) },
   { says: 'a limit for Proxmox is a named kind of wait', faults: findInProduct(privateLimit) },
   { says: 'a table of texts is checked by defineTexts or defineTranslation', faults: findInProduct(annotatedTexts) },
+  { says: 'two files export no common name', faults: sharedNames },
   { says: 'our files import each other in no circle', faults: circles },
 ]
 
@@ -300,6 +301,42 @@ const wrongEndings = (module: Module): string[] =>
 
 const isNamelessPiece = (module: Module): boolean =>
   /^(commands|workers)\//.test(module.path) && !module.path.endsWith('/group.ts') && !module.exportsDefault
+
+/** A re-export declares nothing, so it does not match. */
+const exportedName = /(?<=^export (?:async |abstract )?(?:function\*?|const|class|interface|type) )\w+/gm
+
+/** The simulator and the browser's page are separate programs, with their own names. */
+const hasOwnNames = /^(?:test|src\/simulator|src\/chat\/web\/page)\//
+
+/** Names that have the same role in every file that exports them. */
+const twins = new Set([
+  'configure', // Each command of the CLI.
+  'texts', // A folder's own texts.
+  'strings',
+  'Services', // core/command.ts passes on the interface that modules augment.
+  'loadKey', // src/config.ts wraps these three to supply the environment.
+  'locateKey',
+  'readEnvironment',
+  'Resources', // core cannot import Proxmox's types, so it derives these two from its port.
+  'Guest',
+])
+
+/** Slack and Discord name their matching parts alike. */
+const isChatPair = (files: readonly string[]): boolean =>
+  files.length === 2 && ['slack', 'discord'].every((chat) => files.some((file) => file.startsWith(`src/chat/${chat}/`)))
+
+function sharedNames(modules: readonly Module[]): string[] {
+  const filesByName = new Map<string, string[]>()
+  for (const { path, source } of modules) {
+    if (hasOwnNames.test(path)) continue
+    for (const name of new Set(source.match(exportedName)))
+      filesByName.set(name, [...(filesByName.get(name) ?? []), path])
+  }
+
+  return [...filesByName]
+    .filter(([name, files]) => files.length > 1 && !twins.has(name) && !isChatPair(files))
+    .map(([name, files]) => `${files.join(' and ')} export ${name}; merge them or rename one`)
+}
 
 /** Circles of imports that run while loading; types are erased and `import()` comes later. */
 function circles(modules: readonly Module[]): string[] {

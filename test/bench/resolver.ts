@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { loadCatalogue } from '../../src/app/runtime.ts'
-import { type Context, completeLine } from '../../src/dialog/conversation/complete-line.ts'
+import { completeLine, type TurnContext } from '../../src/dialog/conversation/complete-line.ts'
 import { createReader } from '../../src/dialog/conversation/completion.ts'
 import { warmUpResolver } from '../../src/dialog/conversation/warm-up.ts'
 import { languageOfLine } from '../../src/dialog/resolver/guess-line.ts'
@@ -35,7 +35,7 @@ const inventory = {
 }
 
 /** Each line is typed under an open offer, so that it is also tried as a correction and with a subject. */
-const conversation: Context = {
+const conversation: TurnContext = {
   subject: {
     guests: ['db'],
     nodes: [],

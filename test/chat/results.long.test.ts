@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { openClients } from '../../src/chat/slack/clients.ts'
-import { Pace } from '../../src/chat/slack/pace.ts'
+import { RateLimiter } from '../../src/chat/slack/pace.ts'
 import { threadKey } from '../../src/chat/slack/place.ts'
 import { SlackSender } from '../../src/chat/slack/sender.ts'
 import { CardStage } from '../../src/core/cards/outbox.ts'
@@ -130,7 +130,7 @@ describe('in Slack', () => {
     const names = { members: false, groups: false }
     const sender = new SlackSender({
       clients: openClients({ botToken: new Secret(slack.botToken), apiUrl: slack.apiUrl, log, names }),
-      pace: new Pace(() => Date.now() * tempo),
+      pace: new RateLimiter(() => Date.now() * tempo),
       getStyle: () => ({ language: 'en' }),
       findRequester: async () => `slack:${slack.users.luis}`,
     })

@@ -21,5 +21,5 @@ test.each([
   ['open the console of dns', 'ct console dns'],
   ['consola de web', 'vm console web'],
 ])('"%s" means %s', (typed, line) => {
-  expect(interpret(typed, catalogue, inventory).readings[0]?.line).toEqual(line)
+  expect(interpret(typed, catalogue, inventory).candidates[0]?.line).toEqual(line)
 })

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { afterAll, describe, expect, test } from 'vitest'
 import { reference } from '../../src/dialog/help/reference.ts'
-import { findEffect, findRequester } from '../../src/dialog/help/requirements.ts'
+import { findEffect, findRequesterRole } from '../../src/dialog/help/requirements.ts'
 import type { Entry } from '../../src/syntax/catalogue.ts'
 import { prepareExamples } from '../commands/fixtures/example-cluster.ts'
 import { CommandHarness, catalogue, strings } from '../commands/fixtures/harness.ts'
@@ -20,7 +20,7 @@ const readSource = ({ file }: Entry) => readFileSync(`commands/${file.replaceAll
 describe('in the whole catalogue', () => {
   test('the role that is shown can request each example', async () => {
     for (const entry of entries) {
-      const role = findRequester(entry)
+      const role = findRequesterRole(entry)
       if (role === 'admin' || entry.command.somePlansNeed?.includes('admin')) continue
 
       for (const { input, refuses } of entry.command.examples) {
@@ -33,7 +33,7 @@ describe('in the whole catalogue', () => {
 
   test('a command whose plan can ask for an admin says so', () => {
     const shown = listPaths(
-      (entry) => findRequester(entry) === 'admin' || entry.command.somePlansNeed?.includes('admin'),
+      (entry) => findRequesterRole(entry) === 'admin' || entry.command.somePlansNeed?.includes('admin'),
     )
     expect(shown).toEqual(
       expect.arrayContaining(listPaths((entry) => /\brole(?::| =) 'admin'/.test(readSource(entry)))),
@@ -48,7 +48,7 @@ describe('in the whole catalogue', () => {
   })
 
   test('the commands shown for teachers are those that refuse everybody else', () => {
-    const shown = listPaths((entry) => findRequester(entry) === 'teacher')
+    const shown = listPaths((entry) => findRequesterRole(entry) === 'teacher')
     expect(shown).toEqual(listPaths(({ command }) => command.text.en.errors?.['not-a-teacher']))
   })
 })

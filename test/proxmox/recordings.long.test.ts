@@ -15,7 +15,7 @@ import {
   HaRulesReply,
 } from '../../src/proxmox/replies/ha-config.ts'
 import { parseReply } from '../../src/proxmox/replies/parse.ts'
-import type { Reply } from '../../src/proxmox/replies/reply.ts'
+import type { ApiReply } from '../../src/proxmox/replies/reply.ts'
 import { createAuthority, failureOf, startNode, type TestNode } from './server.ts'
 
 /** What real Proxmox answered (test/recordings), given out again by a server to the real client. */
@@ -273,7 +273,7 @@ describe('every recorded answer', () => {
   })
 
   test('of a trace and of the HA time lines is understood', () => {
-    const reply = (data: unknown): Reply => ({ method: 'GET', path: '/', endpoint: pve.url, data, total: undefined })
+    const reply = (data: unknown): ApiReply => ({ method: 'GET', path: '/', endpoint: pve.url, data, total: undefined })
     let counted = 0
     const ha = (data: unknown) => expect(parseReply(HaStatusReply, reply(data)).length).toBe((data as unknown[]).length)
     for (const name of ['trace-failback', 'trace-seed-validation']) {
@@ -377,7 +377,7 @@ describe('what is made of them', () => {
   })
 
   test('rules and groups of the time lines, whatever order Perl gave them, and the answer to a wish to move', () => {
-    const reply = (data: unknown): Reply => ({ method: 'GET', path: '/', endpoint: pve.url, data, total: undefined })
+    const reply = (data: unknown): ApiReply => ({ method: 'GET', path: '/', endpoint: pve.url, data, total: undefined })
     const timelines = join(folder, 'ha-timelines')
     const seen = { resources: 0, rules: 0, groups: 0 }
     for (const scenario of readdirSync(timelines)) {

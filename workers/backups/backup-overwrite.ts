@@ -11,7 +11,7 @@
 import { z } from 'zod'
 import {
   needsRoot,
-  RestoreOrder,
+  RestorePayload,
   restoreParams,
   restorePermissions,
   warnOfMissingSettings,
@@ -27,7 +27,7 @@ import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 export default defineWorker({
-  payload: RestoreOrder.extend({ vmid: z.int().min(100) }),
+  payload: RestorePayload.extend({ vmid: z.int().min(100) }),
   permissions: restorePermissions,
   unstoppable: true,
   needsRoot,

@@ -10,7 +10,7 @@
 import { z } from 'zod'
 import {
   needsRoot,
-  RestoreOrder,
+  RestorePayload,
   restoreCopy,
   restorePermissions,
   warnOfMissingSettings,
@@ -24,7 +24,7 @@ import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 export default defineWorker({
-  payload: RestoreOrder.extend({ vmid: z.int().min(100).optional(), keepsMacs: z.boolean().optional() }),
+  payload: RestorePayload.extend({ vmid: z.int().min(100).optional(), keepsMacs: z.boolean().optional() }),
   permissions: restorePermissions,
   needsRoot,
   locks: listNamingLocks,

@@ -28,7 +28,7 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker, type RunContext, type TaskEnd, wholeJobId } from '../../src/core/worker.ts'
 import { cleanUpCopy, deleteCopy, deletePermissions, noteCopy } from '../../src/features/restore-tests/copy.ts'
 import { isFailure } from '../../src/features/restore-tests/history.ts'
-import { TestOrder } from '../../src/features/restore-tests/plan-test.ts'
+import { TestPayload } from '../../src/features/restore-tests/plan-test.ts'
 import { type RestoreTest, restoreTestLock, type TestCopy } from '../../src/features/restore-tests/restore-tests.ts'
 import { requireRoom, roomErrors } from '../../src/features/restore-tests/room.ts'
 import { describeMissingScreen, saveScreen, screenButton } from '../../src/features/restore-tests/screen.ts'
@@ -101,7 +101,7 @@ const text = defineTexts({
   },
 })
 
-type Context = RunContext<TestOrder, typeof text.en>
+type Context = RunContext<TestPayload, typeof text.en>
 
 /** How far the copy got. A step that an earlier release has stored has only the two texts. */
 interface Boot {
@@ -111,7 +111,7 @@ interface Boot {
 }
 
 export default defineWorker({
-  payload: TestOrder,
+  payload: TestPayload,
   permissions: [...restorePermissions, readPermissions.nodes, guestAgentPermission, ...deletePermissions],
   needsRoot,
   interruptible: true,

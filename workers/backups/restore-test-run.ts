@@ -18,7 +18,7 @@ import { tableOf } from '../../src/core/table.ts'
 import { defineWorker, type Leftover, type OutcomeWith, partJobId, type RunContext } from '../../src/core/worker.ts'
 import { cleanUpCopy, deleteCopy } from '../../src/features/restore-tests/copy.ts'
 import { isProof } from '../../src/features/restore-tests/history.ts'
-import type { TestOrder } from '../../src/features/restore-tests/plan-test.ts'
+import type { TestPayload } from '../../src/features/restore-tests/plan-test.ts'
 import { type RestoreTest, restoreTestLock } from '../../src/features/restore-tests/restore-tests.ts'
 import { requireMemory } from '../../src/features/restore-tests/room.ts'
 import { screenButton } from '../../src/features/restore-tests/screen.ts'
@@ -46,7 +46,7 @@ type RunOrder = z.output<typeof RunOrder>
 type Skip = { skipCode: string }
 type GuestResult = RestoreTest | Skip
 
-const prepareTest = defineStep('prepare').returning<TestOrder | Skip | 'window-ended'>()
+const prepareTest = defineStep('prepare').returning<TestPayload | Skip | 'window-ended'>()
 const finishTest = defineStep('test').returning<GuestResult>()
 
 const text = defineTexts({
@@ -121,7 +121,7 @@ export default defineWorker({
   },
 })
 
-async function prepare(context: Context, vmid: number): Promise<TestOrder | Skip | 'window-ended'> {
+async function prepare(context: Context, vmid: number): Promise<TestPayload | Skip | 'window-ended'> {
   const { payload, restoreTests } = context
   if (Date.now() >= payload.windowEndsAtMs) return 'window-ended'
 
@@ -138,7 +138,7 @@ async function prepare(context: Context, vmid: number): Promise<TestOrder | Skip
 }
 
 /** Only waits. The test itself decides whether its copy fits. */
-async function waitForMemory({ proxmox, pollUntil }: Context, { node, test }: TestOrder): Promise<void> {
+async function waitForMemory({ proxmox, pollUntil }: Context, { node, test }: TestPayload): Promise<void> {
   const memoryBytes = test?.needed.memoryBytes ?? 0
   const hasMemory = () =>
     bestEffort(
@@ -152,7 +152,7 @@ async function waitForMemory({ proxmox, pollUntil }: Context, { node, test }: Te
 async function testGuest(
   context: Context,
   { n, vmid }: { n: number; vmid: number },
-  prepared: TestOrder | Skip,
+  prepared: TestPayload | Skip,
 ): Promise<GuestResult> {
   const { payload, proxmox, job, runChild } = context
   const { store } = context.restoreTests

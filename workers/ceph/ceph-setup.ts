@@ -24,7 +24,7 @@ import {
   initCeph,
 } from '../../src/cluster/ceph/setup/services.ts'
 import { readSurvey } from '../../src/cluster/ceph/setup/survey.ts'
-import { readStatus, startTimeoutMs, waitFor } from '../../src/cluster/ceph/setup/wait.ts'
+import { readStatus, startTimeoutMs, waitForCeph } from '../../src/cluster/ceph/setup/wait.ts'
 import { terminalPermission } from '../../src/cluster/hosts/packages/install-packages.ts'
 import { installErrors } from '../../src/cluster/hosts/packages/texts.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
@@ -139,7 +139,7 @@ export default defineWorker({
 
     return runStep('verify', async () => {
       const { fields, warnings } = await checkEveryNode(storage, context)
-      const status = await waitFor(context, startTimeoutMs, () => readStatus(proxmox, layout.firstNode))
+      const status = await waitForCeph(context, startTimeoutMs, () => readStatus(proxmox, layout.firstNode))
       if (!status) throw new UserError('ceph-not-answering')
 
       const checks = listCountedChecks(status).map(({ message }) => message)

@@ -9,13 +9,13 @@
  */
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
-import { listLeftovers, offerNextSteps } from '../../src/features/power/shutdown/outcome.ts'
+import { listShutdownLeftovers, suggestNextSteps } from '../../src/features/power/shutdown/outcome.ts'
 import { runShutdown } from '../../src/features/power/shutdown/run-shutdown.ts'
-import { ShutdownOrder } from '../../src/features/power/shutdown/shutdown-job.ts'
+import { ShutdownPayload } from '../../src/features/power/shutdown/shutdown-job.ts'
 import { shutdownTexts } from '../../src/features/power/shutdown/texts.ts'
 
 export default defineWorker({
-  payload: ShutdownOrder,
+  payload: ShutdownPayload,
   permissions: [
     readPermissions.cluster,
     readPermissions.storages,
@@ -29,6 +29,6 @@ export default defineWorker({
   locks: ({ orderedBy }) => (orderedBy === 'ups' ? ['power'] : ['ceph', 'cluster', 'ha', 'power']),
   text: shutdownTexts,
   run: runShutdown,
-  cleanUp: offerNextSteps,
-  leftovers: listLeftovers,
+  cleanUp: suggestNextSteps,
+  leftovers: listShutdownLeftovers,
 })

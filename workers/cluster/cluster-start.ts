@@ -15,17 +15,17 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectClusterToStart, expectClusterToStayOff } from '../../src/features/power/expected-events.ts'
 import { restoreCeph } from '../../src/features/power/start/ceph.ts'
-import { requirePower, StartOrder, updateRecord } from '../../src/features/power/start/context.ts'
+import { requirePower, StartPayload, updateRecord } from '../../src/features/power/start/context.ts'
 import { stopGuestsStartedAtBoot } from '../../src/features/power/start/guest-power.ts'
 import { startGuests } from '../../src/features/power/start/guests.ts'
 import { restoreHa } from '../../src/features/power/start/ha.ts'
 import { bringNodesBack } from '../../src/features/power/start/nodes.ts'
-import { findRemainingWork, readReport } from '../../src/features/power/start/report.ts'
+import { findRemainingWork, readStartReport } from '../../src/features/power/start/report.ts'
 import { describeReport } from '../../src/features/power/start/result-card.ts'
 import { startTexts } from '../../src/features/power/start/texts.ts'
 
 export default defineWorker({
-  payload: StartOrder,
+  payload: StartPayload,
   permissions: [
     readPermissions.cluster,
     readPermissions.storages,
@@ -62,7 +62,7 @@ export default defineWorker({
     const ha = await runStep('ha', () => restoreHa(context, record, obstacles))
 
     return runStep('check', async () => {
-      const report = await readReport(context, record, { missingNodes, ceph, obstacles, unwanted, ha })
+      const report = await readStartReport(context, record, { missingNodes, ceph, obstacles, unwanted, ha })
       await updateRecord(context, () => findRemainingWork(record, report))
       return describeReport(report, context)
     })

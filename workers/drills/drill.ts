@@ -19,10 +19,10 @@ import { armDeadManSwitch } from '../../src/features/drills/job/dead-man-switch.
 import { findEarlyStop, injectFault, undoUnrecordedFault } from '../../src/features/drills/job/inject-fault.ts'
 import { measure } from '../../src/features/drills/job/measure.ts'
 import { checkStep, type Drill, type DrillContext, prepareDrill } from '../../src/features/drills/job/prepare.ts'
-import { listLeftovers } from '../../src/features/drills/job/remains.ts'
+import { listDrillLeftovers } from '../../src/features/drills/job/remains.ts'
 import { restore } from '../../src/features/drills/job/restore.ts'
 import { drillJobTexts } from '../../src/features/drills/job/texts.ts'
-import { verify } from '../../src/features/drills/job/verify.ts'
+import { verifyRecovery } from '../../src/features/drills/job/verify.ts'
 import { drillOrder } from '../../src/features/drills/order.ts'
 import { probedStep, reportFailedJob } from '../../src/features/drills/report/failed-job.ts'
 import { type DrillReport, type DrillResult, reportDrill } from '../../src/features/drills/report/report.ts'
@@ -78,7 +78,7 @@ export default defineWorker({
     // Before the step `inject` nothing was broken, so there is no baseline to compare with and no report to point to.
     const prepared = results.has('inject') ? results.get(checkStep) : undefined
     const noout = await listNooutLeftovers(context.proxmox, results, context.job.language)
-    const lines = await listLeftovers(context, prepared)
+    const lines = await listDrillLeftovers(context, prepared)
     if (prepared) lines.push(context.translate('seeReport', { id: context.job.id }))
     return [...lines, ...noout]
   },
@@ -98,7 +98,7 @@ async function breakAndRestore(drill: Drill): Promise<DrillResult> {
   const measurements = await measure(drill, fault)
   try {
     const restored = await restore(drill, fault, measurements)
-    const verified = await verify(drill, measurements, restored)
+    const verified = await verifyRecovery(drill, measurements, restored)
     return { restored, ...verified }
   } catch (error) {
     // The samples of the probes are only in memory, and the report of a failed job needs them.

@@ -10,7 +10,7 @@
 
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
-import { BulkOrder, joinGuestNames } from '../../src/cluster/guests/selection.ts'
+import { BulkPayload, joinGuestNames } from '../../src/cluster/guests/selection.ts'
 import type { UserError } from '../../src/core/errors.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { type MessageError, optionalField } from '../../src/core/message.ts'
@@ -40,7 +40,7 @@ const workers = {
   'backup-run': backupRun,
 }
 
-const listParts = ({ worker, guests, options }: BulkOrder): JobRequest[] =>
+const listParts = ({ worker, guests, options }: BulkPayload): JobRequest[] =>
   guests.map((guest) => workers[worker].job({ ...options, ...guest } as never))
 
 const maxListedReasons = 10
@@ -85,7 +85,7 @@ const text = defineTexts({
 })
 
 export default defineWorker({
-  payload: BulkOrder,
+  payload: BulkPayload,
   // Each command also names the worker for a single guest, with its privileges.
   permissions: [readPermissions.guests],
   parts: listParts,
@@ -137,9 +137,9 @@ export default defineWorker({
 
 /** Lists each reason once, with the guests that it applies to. `errors` has one entry for each guest, so at least one. */
 function explainTotalFailure(
-  guests: BulkOrder['guests'],
+  guests: BulkPayload['guests'],
   errors: readonly MessageError[],
-  { strings, userError }: Pick<RunContext<BulkOrder, typeof text.en>, 'strings' | 'userError'>,
+  { strings, userError }: Pick<RunContext<BulkPayload, typeof text.en>, 'strings' | 'userError'>,
 ): UserError {
   const reasons = errors.map(({ says, raw = '' }) => `${says} ${raw}`.trim())
   const lines = [...new Set(reasons)].map((reason) => {

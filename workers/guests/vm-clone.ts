@@ -5,7 +5,7 @@
  * `cloneGuest` therefore also checks that a task creates the VMID that this job has chosen, and only then waits for it.
  * If Redis has lost the steps, `hasCreatedGuest` recognizes the clone by the job's id in its description.
  */
-import { CloneOrder, cloneGuest, clonePermissions } from '../../src/cluster/guests/create/clone-guest.ts'
+import { ClonePayload, cloneGuest, clonePermissions } from '../../src/cluster/guests/create/clone-guest.ts'
 import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { hasCreatedGuest } from '../../src/cluster/guests/create/own-guest.ts'
@@ -15,7 +15,7 @@ import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 export default defineWorker({
-  payload: CloneOrder,
+  payload: ClonePayload,
   permissions: clonePermissions,
   locks(payload) {
     const locks = listNamingLocks(payload)

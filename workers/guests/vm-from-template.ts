@@ -9,7 +9,7 @@
 import { parseList, parseOptions, printOptions } from '../../src/cluster/guests/config/grammar.ts'
 import { cloneGuest, clonePermissions } from '../../src/cluster/guests/create/clone-guest.ts'
 import { describeStartedGuest, startNewGuest, waitForAddress } from '../../src/cluster/guests/create/first-start.ts'
-import { TemplateOrder } from '../../src/cluster/guests/create/from-template.ts'
+import { TemplatePayload } from '../../src/cluster/guests/create/from-template.ts'
 import { describeCreationLeftovers } from '../../src/cluster/guests/create/left-guests.ts'
 import { listNamingLocks } from '../../src/cluster/guests/create/namesakes.ts'
 import { hasCreatedGuest, hasGuestOfEarlierRun, resumeOrCreate } from '../../src/cluster/guests/create/own-guest.ts'
@@ -27,7 +27,7 @@ import type { GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 const readBackIteration = 2
 
 export default defineWorker({
-  payload: TemplateOrder,
+  payload: TemplatePayload,
   permissions: [
     ...clonePermissions,
     ...configPermissions,
@@ -95,7 +95,7 @@ export default defineWorker({
   leftovers: describeCreationLeftovers,
 })
 
-type Context = RunContext<TemplateOrder, { steps: { configure: string }; done: string }>
+type Context = RunContext<TemplatePayload, { steps: { configure: string }; done: string }>
 
 /** Sends the settings that differ from the template's. @throws UserError if Proxmox accepts them but does not show them */
 async function applySettings({ payload, proxmox, applyOnce, runStep }: Context, guest: GuestRef): Promise<void> {
@@ -112,7 +112,7 @@ async function applySettings({ payload, proxmox, applyOnce, runStep }: Context, 
   if (missingKeys.length > 0) throw new UserError('not-there-after', { what: missingKeys.join(', ') })
 }
 
-function findMissingSettings({ settings, nic }: TemplateOrder, config: GuestConfig): Record<string, string> {
+function findMissingSettings({ settings, nic }: TemplatePayload, config: GuestConfig): Record<string, string> {
   const wanted = { ...settings }
   if (nic) {
     // The adapter's other options are sent back unchanged. Without its MAC address, Proxmox would generate a new one.

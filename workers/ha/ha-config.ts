@@ -14,7 +14,7 @@ import { z } from 'zod'
 import { titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { GroupSettings, HaChange } from '../../src/cluster/ha/changes.ts'
-import { followMoves, type Move, moveTimeoutMs, readDueMoves } from '../../src/cluster/ha/follow-moves.ts'
+import { type FollowedMove, followMoves, followTimeoutMs, readDueMoves } from '../../src/cluster/ha/follow-moves.ts'
 import { areAllWritten, isWritten, writeChange } from '../../src/cluster/ha/write-changes.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { defineTexts } from '../../src/core/language.ts'
@@ -195,14 +195,14 @@ function describeWrites({ payload: { changes, savedDrafts = [], deletedDrafts = 
   return { what: ids.join(', '), now: translate('written') }
 }
 
-async function waitForMoves(context: Context, due: Omit<Move, 'from'>[]): Promise<Observed<Move[]>> {
+async function waitForMoves(context: Context, due: Omit<FollowedMove, 'from'>[]): Promise<Observed<FollowedMove[]>> {
   if (due.length === 0) return known([])
   // Declared as expected, these migrations are shown in the job's thread and alert nobody.
-  await context.expectChanges(expectMoves(due.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
+  await context.expectChanges(expectMoves(due.map(({ sid }) => sid)), { forMs: followTimeoutMs })
   return context.runStep('moved', () => observe(followMoves(context, context.payload.changes, due)))
 }
 
-function describeMoves({ translate }: Context, moves: Move[]) {
+function describeMoves({ translate }: Context, moves: FollowedMove[]) {
   const moved = moves.filter(({ from, node }) => from !== node)
   const lines = moved.map(({ name, from, node }) => translate('move', { name, from, node }))
   const stuck = moves.filter(({ isDue }) => isDue)

@@ -12,9 +12,9 @@ import { readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import { readGuestBridges, refuseUsedBridge } from '../../src/cluster/nodes/network/bridge-users.ts'
 import {
   describeInterface,
-  hasChange,
   type InterfaceChange,
   interfaceChange,
+  isChangeApplied,
   noInterface,
   toApiParams,
 } from '../../src/cluster/nodes/network/network.ts'
@@ -177,7 +177,7 @@ async function readInterface(proxmox: ProxmoxWriterPort, { node, settings }: Pic
 
 async function isConfigured(proxmox: ProxmoxWriterPort, nodeChange: NodeChange): Promise<boolean> {
   const { current } = await readInterface(proxmox, nodeChange)
-  return nodeChange.remove ? current === undefined : hasChange(current, nodeChange.settings)
+  return nodeChange.remove ? current === undefined : isChangeApplied(current, nodeChange.settings)
 }
 
 /** Proxmox keeps a change of the network pending until it is applied. */

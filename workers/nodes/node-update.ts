@@ -20,10 +20,10 @@ import { hasLeftCluster } from '../../src/core/evidence/node-liveness.ts'
 import { withCurrentGuests } from '../../src/core/guests/current-guests.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker, type Outcome, type Worker } from '../../src/core/worker.ts'
-import { type Downtime, formatDowntime } from '../../src/features/updates/downtime.ts'
+import { type Downtime, formatDowntimeMs } from '../../src/features/updates/downtime.ts'
 import { findWork, type NodeWork } from '../../src/features/updates/node-packages.ts'
 import { updateTexts } from '../../src/features/updates/texts.ts'
-import { type UpdateContext, updateOrder } from '../../src/features/updates/update-job.ts'
+import { type UpdateContext, updatePayload } from '../../src/features/updates/update-job.ts'
 import { type NodeResult, NodeUpdate, partNumber } from '../../src/features/updates/update-node.ts'
 import drain from './node-drain.ts'
 import power from './node-power.ts'
@@ -31,8 +31,8 @@ import undrain from './node-undrain.ts'
 
 const maxTableRows = 20
 
-const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
-  payload: updateOrder,
+const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker({
+  payload: updatePayload,
   permissions: [
     ...[drain, power, undrain].flatMap(({ permissions = [] }) => permissions),
     { path: '/nodes/{node}', privileges: ['Sys.Modify'] },
@@ -145,7 +145,7 @@ function summarize(
     .slice(0, maxTableRows)
     .map(({ name, sid, downtimeMs }) => [
       `${name} (${sid})`,
-      downtimeMs === 'unknown' ? translate('unknown') : formatDowntime(downtimeMs),
+      downtimeMs === 'unknown' ? translate('unknown') : formatDowntimeMs(downtimeMs),
     ])
   if (downtimes.length > rows.length)
     rows.push([translate('moreGuests', { count: downtimes.length - rows.length }), translate('notLonger')])

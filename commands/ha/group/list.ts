@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { formatRankedNodes } from '../../../src/cluster/ha/affinity.ts'
 import { type GroupFacts, nameGuests, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
-import type { Group } from '../../../src/cluster/ha/groups.ts'
+import type { NodeGroup } from '../../../src/cluster/ha/groups.ts'
 import { rowButtons } from '../../../src/core/cards/row-buttons.ts'
 import { type Answer, answer, defineCommand } from '../../../src/core/command.ts'
 import { hasSecondNode } from '../../../src/core/evidence/second-node.ts'
@@ -99,7 +99,7 @@ export default defineCommand({
 })
 
 /** On Proxmox VE 9 each guest has its own setting. Where they differ, those without failback are named. */
-function describeNofailback({ snapshot, strings }: GroupFacts, { sids, nofailback }: Group): string {
+function describeNofailback({ snapshot, strings }: GroupFacts, { sids, nofailback }: NodeGroup): string {
   if (!snapshot.rules || sids.length === 0) return nofailback ? strings.common.yes : strings.common.no
 
   const withoutFailback = snapshot.managed.filter(({ sid, failback }) => sids.includes(sid) && !failback)

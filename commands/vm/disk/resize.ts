@@ -6,7 +6,7 @@
  * be retried.
  */
 import { z } from 'zod'
-import { findStorage, refuseUnfitStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
+import { findStorageOnNode, refuseUnfitStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
 import { readDiskBytes } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findVolumeDrive } from '../../../src/cluster/guests/disks/disks.ts'
 import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
@@ -104,7 +104,7 @@ export default defineCommand({
     const bytes = Math.ceil(typedBytes / MiB) * MiB
     if (bytes <= oldBytes) throw userError('not-larger', { vmid: guest.vmid, disk, size: formatSize(oldBytes) })
 
-    const onNode = findStorage(storages, guest.node, storage)
+    const onNode = findStorageOnNode(storages, guest.node, storage)
     if (onNode) refuseUnfitStorage(onNode, bytes - oldBytes, guest.kind)
 
     return planGuestJob(context, facts, diskResize.job({ ...toGuestId(guest), disk, bytes, digest: config.digest }), {

@@ -55,7 +55,7 @@ import { openSlack, openSlackClients, slackScopes } from './slack.ts'
 import { deliverToChats } from './store-alarm-chats.ts'
 import { openWeb } from './web.ts'
 
-export interface Running {
+export interface RunningBot {
   /** Address of the web chat, if it is on. */
   web?: string
   /** Address that serves health, webhooks and one-time links. */
@@ -89,7 +89,7 @@ interface BotOptions {
 /** Indexing the phrases blocks the process for 0.3 s. An exact command needs no index, so those that are waiting go first. */
 const warmUpAfterMs = 3000
 
-export async function startBot(options: BotOptions): Promise<Running> {
+export async function startBot(options: BotOptions): Promise<RunningBot> {
   const { config, environment, key, classKeys, tempo = 1, lab = false } = options
   // What was started last is closed first.
   const closers: (() => unknown)[] = []
@@ -245,7 +245,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
   const warmUp = setTimeout(warmUpResolver, warmUpAfterMs, services.catalogue)
   closers.push(() => clearTimeout(warmUp))
 
-  const running: Running = {
+  const running: RunningBot = {
     ...http.urls,
     registry,
     async close() {

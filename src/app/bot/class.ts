@@ -9,7 +9,7 @@ import { type Config, type Environment, loadConfig, loadKey } from '../../config
 import { type ClassKeys, teacherIdentity } from '../classroom/admission.ts'
 import type { Host } from '../classroom/installation.ts'
 import { localMembership } from '../membership.ts'
-import { type Running, startBot } from './bot.ts'
+import { type RunningBot, startBot } from './bot.ts'
 
 interface ClassOptions {
   environment: Environment
@@ -26,7 +26,7 @@ export async function startClass({
   publicUrl,
   size,
   lessons,
-}: ClassOptions): Promise<Running & ClassKeys> {
+}: ClassOptions): Promise<RunningBot & ClassKeys> {
   const key = loadKey({ dataDir: environment.dataDir, env: {} })
 
   const defaults = loadConfig({ role: 'lab', env: {} })

@@ -49,7 +49,7 @@ export async function openSlack(parts: {
   const { config, inbox, runtime, forms, note, clients, lab, tempo } = parts
   const { connectSlack } = await import('../../chat/slack/slack.ts')
   const { SlackSender } = await import('../../chat/slack/sender.ts')
-  const { Pace } = await import('../../chat/slack/pace.ts')
+  const { RateLimiter } = await import('../../chat/slack/pace.ts')
 
   const { log, recordCrypto } = runtime
   const { botToken, ...access } = config.chat.slack!
@@ -68,7 +68,7 @@ export async function openSlack(parts: {
     log,
   })
 
-  const pace = new Pace(() => steadyNow() * tempo)
+  const pace = new RateLimiter(() => steadyNow() * tempo)
   const sender = new SlackSender({
     clients,
     pace,

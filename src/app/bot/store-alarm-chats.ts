@@ -81,6 +81,6 @@ async function openPoster(platform: string, runtime: Runtime): Promise<Poster> {
   if (!clients) throw new Gone(`${platform} has no token`)
 
   const { SlackSender } = await import('../../chat/slack/sender.ts')
-  const { Pace } = await import('../../chat/slack/pace.ts')
-  return new SlackSender({ getStyle, clients, pace: new Pace(steadyNow) })
+  const { RateLimiter } = await import('../../chat/slack/pace.ts')
+  return new SlackSender({ getStyle, clients, pace: new RateLimiter(steadyNow) })
 }

@@ -13,7 +13,7 @@ import { askForToken, logIn, readLoginUser, requireReadAccess } from '../wizard/
 import { confirmCertificate } from '../wizard/trust.ts'
 
 /** Returns a client that has no method to change anything. @throws CliError with the cause and the next step */
-export async function connect(
+export async function connectReadOnly(
   address: string | undefined,
   context: AccessContext,
 ): Promise<ReturnType<typeof createProxmox>> {

@@ -4,7 +4,7 @@ import { marks } from '../../features/doctor/report.ts'
 import { describeFindingCount } from '../../features/health/cards.ts'
 import { texts as healthTexts } from '../../features/health/texts.ts'
 import type { CheckFinding } from './outages.ts'
-import type { CheckResult } from './result.ts'
+import type { CheckReport } from './result.ts'
 import { texts } from './texts.ts'
 
 const severityMarks = { critical: marks.fail, warning: marks.warn, notice: '·' } as const
@@ -13,7 +13,7 @@ const stateMarks = { failed: marks.fail, warning: marks.warn, ok: marks.pass } a
 /** A large cluster has thousands of findings of one kind, which would hide the others. */
 const maxLinesPerKind = 10
 
-export function formatResult(result: CheckResult, language: Language): string[] {
+export function formatResult(result: CheckReport, language: Language): string[] {
   const { cluster, version, nodeCount, guestCount, findings, impact, unread, isComplete } = result
   const strings = texts[language]
   const count = describeFindingCount(findings, { isComplete, language })

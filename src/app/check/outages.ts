@@ -10,7 +10,7 @@ import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { interpolate, type Language } from '../../core/language.ts'
 import type { FindingKind } from '../../features/health/check.ts'
 import type { Guest } from '../../proxmox/port.ts'
-import type { ClusterReading } from './read-cluster.ts'
+import type { ClusterSurvey } from './read-cluster.ts'
 import { chatTexts, texts } from './texts.ts'
 
 export interface CheckFinding {
@@ -22,7 +22,7 @@ export interface CheckFinding {
   text: string
 }
 
-export function findOutages({ node, status, resources }: ClusterReading, language: Language): CheckFinding[] {
+export function findOutages({ node, status, resources }: ClusterSurvey, language: Language): CheckFinding[] {
   const { quorum, noQuorum, nodes, nodeOffline } = texts[language]
   const outages: CheckFinding[] = []
   if (status.cluster?.quorate === false) {

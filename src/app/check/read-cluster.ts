@@ -6,7 +6,7 @@
  */
 import { disarmedState } from '../../cluster/guests/ha-state.ts'
 import { readEachNodeStop } from '../../cluster/ha/node-stop.ts'
-import type { NodeLoss } from '../../cluster/ha/prediction/any-node-card.ts'
+import type { PredictedLoss } from '../../cluster/ha/prediction/any-node-card.ts'
 import { withPossibleQdevice } from '../../cluster/hosts/voters.ts'
 import { listRemainingNodes } from '../../core/evidence/node-liveness.ts'
 import { readResources } from '../../core/guests/find.ts'
@@ -17,7 +17,7 @@ import { readReport } from '../../features/health/run-checks.ts'
 import type { ClusterStatus, GuestConfig, Proxmox, Resources } from '../../proxmox/port.ts'
 import { askStorages } from './ask-storages.ts'
 
-export interface ClusterReading {
+export interface ClusterSurvey {
   /** The node that answered. */
   node: string
   /** The other node of a pair. Only it knows whether it has the vote of a QDevice. */
@@ -25,7 +25,7 @@ export interface ClusterReading {
   status: ClusterStatus
   resources: Resources
   health: Summary
-  losses: Observed<NodeLoss[]>
+  losses: Observed<PredictedLoss[]>
 }
 
 /** After this time the rest counts as not checked, so that a node that hangs cannot keep the check from ending. */
@@ -39,7 +39,7 @@ const nothingStored: Parameters<typeof summarize>[0] = {
 }
 
 /** @param onProgress gets the share of the guests that have been read, from 0 to 1 */
-export async function readCluster(client: Proxmox, onProgress: (share: number) => void): Promise<ClusterReading> {
+export async function surveyCluster(client: Proxmox, onProgress: (share: number) => void): Promise<ClusterSurvey> {
   const signal = AbortSignal.timeout(timeoutMs)
   const gate = untilAborted(signal)
   const [status, listed] = await Promise.all([client.clusterStatus(), readResources(client)])
@@ -79,14 +79,14 @@ function withSharedConfigs(proxmox: Proxmox, onRead: (readCount: number) => void
   }
 }
 
-async function readLosses(proxmox: Proxmox, nodes: string[], signal: AbortSignal): Promise<NodeLoss[]> {
+async function readLosses(proxmox: Proxmox, nodes: string[], signal: AbortSignal): Promise<PredictedLoss[]> {
   const { stops, snapshot } = await readEachNodeStop(
     proxmox,
     { nodes, kind: 'power' },
     (guest) => !guest.template && nodes.includes(guest.node),
     signal,
   )
-  const facts: NodeLoss['facts'] = {
+  const facts: PredictedLoss['facts'] = {
     placement: snapshot,
     own: { kind: 'not-found', redisNodes: [] },
     isHaDisarmed: disarmedState(snapshot.ha) !== undefined,

@@ -6,31 +6,31 @@
  * does not show, such as the file systems of a VM without an agent, or the backups to an auditor. What the failure of a node would do is a
  * prediction and no finding, since a guest without HA is often meant to stay down.
  */
-import { anyNodeImpactCard, type NodeLoss } from '../../cluster/ha/prediction/any-node-card.ts'
+import { anyNodeImpactCard, type PredictedLoss } from '../../cluster/ha/prediction/any-node-card.ts'
 import { rateSurvival } from '../../cluster/ha/prediction/impact-card.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
 import { timestampsAsText } from '../../core/time.ts'
-import { describeUnknowns, isComplete, listSubjects, type Summary } from '../../features/health/cards.ts'
-import { describeCause, findSharedFix, groupByCause, maxNamesPerCause } from '../../features/health/causes.ts'
-import { severities } from '../../features/health/check.ts'
+import { describeUnknowns, isFullyRead, joinSubjects, type Summary } from '../../features/health/cards.ts'
+import { describeSharedCause, findSharedFix, groupByCause, maxNamesPerCause } from '../../features/health/causes.ts'
+import { findingSeverities } from '../../features/health/check.ts'
 import { describeFileSystemCoverage } from '../../features/health/file-systems/coverage.ts'
 import { describeFinding, type LineContext } from '../../features/health/finding-lines.ts'
 import type { ListedFinding } from '../../features/health/report.ts'
 import { texts as healthTexts } from '../../features/health/texts.ts'
 import { type CheckFinding, findOutages } from './outages.ts'
-import type { ClusterReading } from './read-cluster.ts'
+import type { ClusterSurvey } from './read-cluster.ts'
 import { chatTexts, texts } from './texts.ts'
 
 export const exitCodes = { sound: 0, findings: 1, failed: 2, incomplete: 3 } as const
 
-export interface NodeImpact {
+export interface ImpactSummary {
   node: string
   state: ReturnType<typeof rateSurvival>
   text: string
   guests: { sid: string; outcome: string }[]
 }
 
-export interface CheckResult {
+export interface CheckReport {
   result: Exclude<keyof typeof exitCodes, 'failed'>
   cluster: string
   version: string
@@ -39,16 +39,16 @@ export interface CheckResult {
   /** Worst first. */
   findings: CheckFinding[]
   /** Worst first. */
-  impact: NodeImpact[]
+  impact: ImpactSummary[]
   unread: string[]
   /** False if a read has failed. */
   isComplete: boolean
 }
 
 /** On a `terminal`, findings with one cause are one finding, and predictions are worded as in the chat. */
-export type Reader = 'program' | 'terminal'
+export type OutputMode = 'program' | 'terminal'
 
-export function judgeCluster(reading: ClusterReading, version: string, locale: Locale, reader: Reader): CheckResult {
+export function judgeCluster(reading: ClusterSurvey, version: string, locale: Locale, reader: OutputMode): CheckReport {
   const { health, resources, losses } = reading
   const lineContext = { ...locale, checkedAtMs: health.checkedAtMs }
   const outages = findOutages(reading, locale.language)
@@ -57,14 +57,14 @@ export function judgeCluster(reading: ClusterReading, version: string, locale: L
   const findings = [
     ...outages,
     ...groups.map((group) => limitToOwnVote(toCheckFinding(group, lineContext), reading, locale)),
-  ].sort((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity))
+  ].sort((a, b) => findingSeverities.indexOf(a.severity) - findingSeverities.indexOf(b.severity))
 
   const unreadLosses = listUnreadLosses(reading, locale)
   // With one address, the other nodes' view of a QDevice can never be read. It is listed, and fails no daily run.
   const unknowns = health.unknowns.filter(
     (unknown) => !isHiddenFromAuditor(unknown) && unknown.reason !== 'out-of-reach',
   )
-  const hasReadAll = unreadLosses.length === 0 && isComplete({ ...health, unknowns })
+  const hasReadAll = unreadLosses.length === 0 && isFullyRead({ ...health, unknowns })
   const withoutFindings = hasReadAll ? 'sound' : 'incomplete'
   return {
     result: findings.length > 0 ? 'findings' : withoutFindings,
@@ -81,7 +81,7 @@ export function judgeCluster(reading: ClusterReading, version: string, locale: L
 
 function toCheckFinding(group: readonly ListedFinding[], context: LineContext): CheckFinding {
   const { kind, finding, check } = group[0]!
-  let text = group.length === 1 ? describeFinding(group[0]!, context) : describeCause(group, context)
+  let text = group.length === 1 ? describeFinding(group[0]!, context) : describeSharedCause(group, context)
   if (group.length > 1 && finding.fix !== undefined) {
     const fix = group.length <= maxNamesPerCause ? findSharedFix(group) : undefined
     text += ` \`/pve ${fix?.line ?? `health ${check.id}`}\``
@@ -92,7 +92,7 @@ function toCheckFinding(group: readonly ListedFinding[], context: LineContext): 
 }
 
 /** These findings speak of the whole cluster, and only one node of the pair was asked. */
-function limitToOwnVote(finding: CheckFinding, { node, partner }: ClusterReading, { language }: Locale): CheckFinding {
+function limitToOwnVote(finding: CheckFinding, { node, partner }: ClusterSurvey, { language }: Locale): CheckFinding {
   if (partner === undefined || !['votes-too-few', 'qdevice-disconnected'].includes(finding.kind)) return finding
   return { ...finding, text: interpolate(texts[language].lacksVote, { node, partner }) }
 }
@@ -102,7 +102,7 @@ function isHiddenFromAuditor({ check, reason, detail }: Summary['unknowns'][numb
   return check === 'backups' && reason === 'privilege' && /^(?:VM\.Backup|Datastore\.Allocate)/.test(detail)
 }
 
-function describeLosses(losses: readonly NodeLoss[], { language }: Locale, reader: Reader): NodeImpact[] {
+function describeLosses(losses: readonly PredictedLoss[], { language }: Locale, reader: OutputMode): ImpactSummary[] {
   if (losses.length === 0) return []
 
   const card = anyNodeImpactCard(losses, { language, strings: chatTexts[language] })
@@ -137,7 +137,7 @@ function listUnreadHealth(health: Summary, locale: Locale): string[] {
   return lines
 }
 
-function listUnreadLosses({ health, losses }: ClusterReading, locale: Locale): string[] {
+function listUnreadLosses({ health, losses }: ClusterSurvey, locale: Locale): string[] {
   const strings = texts[locale.language]
   if (!losses.isKnown) {
     const reason = interpolate(getReasonTexts(locale)[losses.reason.kind], { detail: losses.reason.detail })
@@ -146,11 +146,11 @@ function listUnreadLosses({ health, losses }: ClusterReading, locale: Locale): s
   const uncertainNodes = losses.value.filter(isUncertain).map(({ stop }) => stop.impact.node)
   if (uncertainNodes.length === 0) return []
 
-  const values = { subjects: listSubjects(uncertainNodes, locale.language), reason: strings.unreadPrediction }
+  const values = { subjects: joinSubjects(uncertainNodes, locale.language), reason: strings.unreadPrediction }
   return [interpolate(strings.unreadImpact, values)]
 }
 
-const isUncertain = ({ stop: { impact, cephLoss, objections } }: NodeLoss): boolean =>
+const isUncertain = ({ stop: { impact, cephLoss, objections } }: PredictedLoss): boolean =>
   (objections.includes('quorum-unknown') && !impact.after.assumedNodes) ||
   cephLoss.verdict === 'unknown' ||
   impact.predictions.some(({ outcome }) => outcome === 'unknown')

@@ -6,10 +6,10 @@ import { CliError } from '../cli-error.ts'
 import { type AccessContext, type AccessFlags, refuseWith } from '../wizard/context.ts'
 import { createFlagDialog } from '../wizard/dialog.ts'
 import { textsIn } from '../wizard/texts.ts'
-import { connect } from './connect.ts'
+import { connectReadOnly } from './connect.ts'
 import { formatResult, toTerminalText } from './format.ts'
-import { type ClusterReading, readCluster } from './read-cluster.ts'
-import { type CheckResult, exitCodes, judgeCluster } from './result.ts'
+import { type ClusterSurvey, surveyCluster } from './read-cluster.ts'
+import { type CheckReport, exitCodes, judgeCluster } from './result.ts'
 import { accessTexts, texts } from './texts.ts'
 
 export interface CheckFlags extends AccessFlags {
@@ -31,7 +31,7 @@ export async function runCheck(address: string | undefined, flags: CheckFlags): 
 
   try {
     const context = { flags, dialog, translate }
-    const proxmox = await connect(address, context)
+    const proxmox = await connectReadOnly(address, context)
     const result = await checkCluster(proxmox, context).finally(() => proxmox.close())
     console.log(json ? JSON.stringify(result, null, 2) : await formatForPerson(result, language))
     return exitCodes[result.result]
@@ -49,7 +49,7 @@ const noteAfterMs = 1200
 async function checkCluster(
   proxmox: Proxmox,
   { flags, translate }: AccessContext & { flags: CheckFlags },
-): Promise<CheckResult> {
+): Promise<CheckReport> {
   const { language, json } = flags
   const explain = refuseWith(translate, 'proxmoxFailed')
   const note = process.stderr.isTTY ? setTimeout(() => console.error(texts[language].waiting), noteAfterMs) : undefined
@@ -59,13 +59,13 @@ async function checkCluster(
     .finally(() => clearTimeout(note))
   if (isOld(version)) throw new CliError(translate('versionOld', { version: version.version }))
 
-  const read = process.stderr.isTTY ? readWithBar(proxmox, language) : readCluster(proxmox, () => {})
+  const read = process.stderr.isTTY ? readWithBar(proxmox, language) : surveyCluster(proxmox, () => {})
   const reading = await read.catch(explain)
   const locale = { language, tz: Intl.DateTimeFormat().resolvedOptions().timeZone }
   return judgeCluster(reading, version.version, locale, process.stdout.isTTY && !json ? 'terminal' : 'program')
 }
 
-async function readWithBar(proxmox: Proxmox, language: Language): Promise<ClusterReading> {
+async function readWithBar(proxmox: Proxmox, language: Language): Promise<ClusterSurvey> {
   const { progress } = await import('@clack/prompts')
   const { cancelled, reading } = texts[language]
   // At Ctrl-C the library ends the process with 0, which would mean a sound cluster, and at a signal it goes on.
@@ -76,7 +76,7 @@ async function readWithBar(proxmox: Proxmox, language: Language): Promise<Cluste
   bar.start(reading)
   process.once('exit', exitAsFailed)
   try {
-    return await readCluster(proxmox, (share) => {
+    return await surveyCluster(proxmox, (share) => {
       bar.advance(share - shownShare)
       shownShare = share
     })
@@ -86,7 +86,7 @@ async function readWithBar(proxmox: Proxmox, language: Language): Promise<Cluste
   }
 }
 
-async function formatForPerson(result: CheckResult, language: Language): Promise<string> {
+async function formatForPerson(result: CheckReport, language: Language): Promise<string> {
   const lines = toTerminalText(formatResult(result, language))
   if (language === 'en' || result.findings.length === 0) return lines
 

@@ -24,7 +24,7 @@ export async function answerLine(
   await services.outbox.put({ ...card, message: write(language), order: CardStage.waiting })
 }
 
-export async function refuse<Code extends NoticeCode>(
+export async function decline<Code extends NoticeCode>(
   event: TypedLine | Click,
   services: DispatchServices,
   code: Code,

@@ -19,7 +19,7 @@ import { expandReply } from '../../features/course/student-replies.ts'
 import { isOutdatedCountdown } from '../../orders/countdown.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { readLocale } from '../../orders/read-order.ts'
-import { answerLine, findCommandGroup, refuse } from './answers.ts'
+import { answerLine, decline, findCommandGroup } from './answers.ts'
 import type { Host } from './installation.ts'
 import type { Registry } from './registry.ts'
 import type { Seat } from './seat.ts'
@@ -51,12 +51,12 @@ export class ClassDispatch {
     const group = findCommandGroup(typed.text, services)
     if (group === 'class') return this.#teachers.handleLine(typed)
 
-    if (!(await this.#registry.mayStudy(identity))) return refuse(typed, services, 'not-a-student', { identity })
-    if (group === 'doctor') return refuse(typed, services, 'no-doctor')
-    if (group !== 'learn' && !this.#registry.seatOf(identity)) return refuse(typed, services, 'not-started')
+    if (!(await this.#registry.mayStudy(identity))) return decline(typed, services, 'not-a-student', { identity })
+    if (group === 'doctor') return decline(typed, services, 'no-doctor')
+    if (group !== 'learn' && !this.#registry.seatOf(identity)) return decline(typed, services, 'not-started')
 
     const seat = this.#registry.seatOf(identity) ?? (await this.#enroll(typed))
-    if (seat === 'class-full') return refuse(typed, services, seat, { size: this.#registry.size })
+    if (seat === 'class-full') return decline(typed, services, seat, { size: this.#registry.size })
 
     await this.#registry.chats.copyLine(seat.record, typed)
 
@@ -81,14 +81,14 @@ export class ClassDispatch {
     const card = await services.outbox.find(clicked.card)
     if (card?.student === undefined) return this.#teachers.click(clicked)
 
-    if (card.student !== identity) return refuse(clicked, services, 'not-your-cluster')
-    if (!(await this.#registry.mayStudy(identity))) return refuse(clicked, services, 'not-a-student', { identity })
+    if (card.student !== identity) return decline(clicked, services, 'not-your-cluster')
+    if (!(await this.#registry.mayStudy(identity))) return decline(clicked, services, 'not-a-student', { identity })
 
     const line = card.message.actions?.find(({ id }) => id === clicked.action)?.line ?? ''
-    if (findCommandGroup(line, services) === 'doctor') return refuse(clicked, services, 'no-doctor')
+    if (findCommandGroup(line, services) === 'doctor') return decline(clicked, services, 'no-doctor')
 
     const seat = this.#registry.seatOf(identity)
-    if (!seat) return refuse(clicked, services, 'not-started')
+    if (!seat) return decline(clicked, services, 'not-started')
     await this.#runInLab(seat, clicked, (dispatch) => dispatch.click({ ...clicked, target: card.target }))
   }
 
@@ -121,14 +121,14 @@ export class ClassDispatch {
     const services = this.#services
     const { language } = await readLocale(event, services)
     if (seat.queue.waitingCount >= maxWaitingEvents && !('endsWait' in event))
-      return refuse(event, services, 'too-many-lines', { count: maxWaitingEvents })
+      return decline(event, services, 'too-many-lines', { count: maxWaitingEvents })
 
     try {
       await seat.use((lab) => lab.handle(language, (labServices) => run(new Dispatch(labServices))))
     } catch (error) {
       // The inbox hands the event in again when Redis is back.
       if (error instanceof Unavailable) throw error
-      await refuse(event, services, 'lab-failed', { incident: services.report(error, { student: event.identity }) })
+      await decline(event, services, 'lab-failed', { incident: services.report(error, { student: event.identity }) })
     }
   }
 }

@@ -7,7 +7,7 @@
  */
 import { type ArgumentHelp, argumentHelp } from '../../chat/discord/argument-help.ts'
 import { Forms, type OpenForm } from '../../dialog/forms.ts'
-import { conversationOf, type Speaker } from '../../features/course/classroom/conversation.ts'
+import { conversationOf, type LineOrigin } from '../../features/course/classroom/conversation.ts'
 import { type NoteForm, noteForm } from '../../features/incidents/cards/incident-clicks.ts'
 import type { Click, DispatchServices } from '../../orders/events.ts'
 import { findCommandGroup } from './answers.ts'
@@ -16,7 +16,7 @@ import type { Router } from './router.ts'
 export type DialogForms = Pick<Forms, keyof Forms>
 export type DialogNoteForm = NoteForm
 
-const inConversation = <T extends Speaker>(caller: T): T => ({ ...caller, target: conversationOf(caller.identity) })
+const inConversation = <T extends LineOrigin>(caller: T): T => ({ ...caller, target: conversationOf(caller.identity) })
 
 export function routeForms(forms: Forms, services: DispatchServices, router: Router): DialogForms {
   async function findStudentForms(student: string): Promise<Forms | undefined> {
@@ -64,7 +64,7 @@ export function routeNoteForm(services: DispatchServices, router: Router): Dialo
 }
 
 export function routeArgumentHelp(help: ArgumentHelp, router: Router): ArgumentHelp {
-  async function chooseHelp(speaker: Speaker): Promise<ArgumentHelp | undefined> {
+  async function chooseHelp(speaker: LineOrigin): Promise<ArgumentHelp | undefined> {
     if (!(await router.isPractice(speaker))) return help
 
     const studentServices = await router.servicesOf(speaker.identity)

@@ -44,7 +44,7 @@ export interface Host {
   lessons: readonly Lesson[]
 }
 
-export interface Installation {
+export interface StudentInstallation {
   services: DispatchServices
   /** The language in which its incidents are posted. */
   language: Language
@@ -67,7 +67,7 @@ interface Options {
 const studentPrefix = ({ runtime }: Host, clusterId: string): string => `${runtime.prefix}-student-${clusterId}`
 const practiceFolder = ({ folder }: Host, clusterId: string): string => join(folder, 'practice', clusterId)
 
-export async function startInstallation(options: Options): Promise<Installation> {
+export async function startInstallation(options: Options): Promise<StudentInstallation> {
   const { host, record, sim, language, outbox } = options
 
   const dataDir = practiceFolder(host, record.clusterId)

@@ -7,7 +7,7 @@
  * out would take its grades out of the gradebook.
  */
 import type { Language } from '../../core/language.ts'
-import type { Lesson, Task } from '../../features/course/lesson.ts'
+import type { Lesson, LessonTask } from '../../features/course/lesson.ts'
 import { arrangeCourse, readOwnLessons } from '../../features/course/lessons/lesson-folder.ts'
 import {
   type LessonFault,
@@ -16,7 +16,7 @@ import {
   type Trials,
 } from '../../features/course/lessons/parse-lesson.ts'
 import { listStartingSteps, toStartingState } from '../../features/course/lessons/start-steps.ts'
-import { runCheck } from '../../features/course/run-check.ts'
+import { checkGoal } from '../../features/course/run-check.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
 import { createProxmox } from '../../proxmox/client.ts'
 import { loadCatalogue, type Runtime } from '../runtime.ts'
@@ -93,7 +93,7 @@ async function findWarnings({ commands, challenges }: Trials): Promise<LessonFau
 }
 
 /** Runs `learn check` for a student who has done nothing. A start that cannot be built is not met. */
-async function isMetAtStart(task: Task): Promise<boolean> {
+async function isMetAtStart(task: LessonTask): Promise<boolean> {
   const { StepFailed, startSimulation } = await import('./simulation.ts')
   const { switchesOf } = await import('./run-step.ts')
   const sim = await startSimulation(task.start).catch((error) => {
@@ -105,7 +105,7 @@ async function isMetAtStart(task: Task): Promise<boolean> {
   const proxmox = createProxmox({ cluster: 'trial', endpoints, auth: { token: readToken }, tls: { ca } })
   try {
     const cluster = { proxmox: () => proxmox, nodes: () => sim.cluster.nodes.map(switchesOf), history: () => [] }
-    return (await runCheck(task, { cluster, progress: () => ({ results: {} }) })).length === 0
+    return (await checkGoal(task, { cluster, progress: () => ({ results: {} }) })).length === 0
   } finally {
     await proxmox.close()
     await sim.close()

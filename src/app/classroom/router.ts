@@ -16,12 +16,12 @@ import {
   conversationOf,
   isCourseChannel,
   isInOwnConversation,
-  type Speaker,
+  type LineOrigin,
 } from '../../features/course/classroom/conversation.ts'
 import type { Student } from '../../features/course/classroom/student.ts'
 import type { Teaching } from '../../features/course/classroom/teaching.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
-import { findCommandGroup, refuse } from './answers.ts'
+import { decline, findCommandGroup } from './answers.ts'
 import { classPrefixOf, hostClass } from './hosting.ts'
 import type { Host } from './installation.ts'
 import { Registry } from './registry.ts'
@@ -43,7 +43,7 @@ export interface Router {
   handleLine(typed: TypedLine): Promise<void>
   click(clicked: Click): Promise<void>
   /** Whether what this person types in this place must stay away from the installation's clusters. */
-  isPractice(speaker: Speaker): Promise<boolean>
+  isPractice(speaker: LineOrigin): Promise<boolean>
   /** Finds the services of a student's cluster, if this process runs it. */
   servicesOf(student: Identity): Promise<DispatchServices | undefined>
   close(): Promise<void>
@@ -60,7 +60,7 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
   const classInbox = new Inbox(runtime.queueRedis, classPrefixOf(host), runtime.recordCrypto)
   const hosting = await hostClass(host, registry, classInbox)
 
-  async function isPractice(speaker: Speaker): Promise<boolean> {
+  async function isPractice(speaker: LineOrigin): Promise<boolean> {
     if (isCourseChannel(speaker.target)) return true
     if (!isInOwnConversation(speaker) || !(await registry.isEnrolled(speaker.identity))) return false
 
@@ -122,17 +122,17 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
 /** The cards and channels of a course that has ended must not begin to act on a real cluster. */
 function withoutCourse(services: DispatchServices): Router {
   const dispatch = new Dispatch(services)
-  const isOwnChannel = ({ identity, target }: Speaker): boolean =>
+  const isOwnChannel = ({ identity, target }: LineOrigin): boolean =>
     isCourseChannel(target) && target === conversationOf(identity)
 
   return {
     isPractice: async (speaker) => isOwnChannel(speaker),
     servicesOf: async () => undefined,
-    handleLine: (typed) => (isOwnChannel(typed) ? refuse(typed, services, 'course-off') : dispatch.handleLine(typed)),
+    handleLine: (typed) => (isOwnChannel(typed) ? decline(typed, services, 'course-off') : dispatch.handleLine(typed)),
     async click(clicked): Promise<void> {
       const card = await services.outbox.find(clicked.card)
       if (card?.student === undefined) await dispatch.click(clicked)
-      else await refuse(clicked, services, 'course-off')
+      else await decline(clicked, services, 'course-off')
     },
     close: async () => {},
   }

@@ -35,7 +35,7 @@ import type { RunningSim } from '../../simulator/sim.ts'
 import { readExamState } from './class-exam.ts'
 import { readHistory, recordHistory } from './cluster-history.ts'
 import { nameReadyMadeCluster, withClusterIdentity } from './cluster-identity.ts'
-import { deleteInstallation, type Host, type Installation, startInstallation } from './installation.ts'
+import { deleteInstallation, type Host, type StudentInstallation, startInstallation } from './installation.ts'
 import { changeHardware, switchesOf } from './run-step.ts'
 import { StepFailed, startSimulation } from './simulation.ts'
 
@@ -53,7 +53,7 @@ export class StudentLab {
   readonly student: Student
   #lastLineAtMs = steadyNow()
   #sim!: RunningSim
-  #installation!: Installation
+  #installation!: StudentInstallation
   /** The cluster that runs. After a reset the record names another one. */
   #clusterId!: string
 

@@ -14,8 +14,8 @@ import { conversationOf, isCourseChannel } from '../../features/course/classroom
 import {
   abbreviateEntry,
   describeResult,
-  type Entry,
   explainSigns,
+  type GradeEntry,
   gradebookStrings,
   gradeStudent,
 } from '../../features/course/classroom/gradebook.ts'
@@ -135,7 +135,7 @@ function createClassroomPorts(registry: Registry): ClassroomPorts {
 }
 
 function describeGradebook(registry: Registry, language: Language): Gradebook {
-  function describeEntry(entry: Entry): GradebookEntry {
+  function describeEntry(entry: GradeEntry): GradebookEntry {
     const { challenge: _challenge, ...marks } = entry
     return {
       ...marks,

@@ -30,7 +30,7 @@ import { connect, type Redis } from '../../engine/store/redis.ts'
 import { inspectRedis } from '../../engine/store/redis-info.ts'
 import type { ChatInspectors } from '../../features/doctor/chat-checks.ts'
 import { createDoctor } from '../../features/doctor/doctor.ts'
-import { type Check, type Doctor, findWorstVerdict, problemsFirst } from '../../features/doctor/port.ts'
+import { type Doctor, type DoctorCheck, findOverallVerdict, problemsFirst } from '../../features/doctor/port.ts'
 import type { SecretsOfProcess } from '../../features/doctor/process-checks.ts'
 import { countLines, marks, nameOf, problemLines, summaryLines } from '../../features/doctor/report.ts'
 import { RightsReportStore } from '../../features/doctor/rights-board.ts'
@@ -38,9 +38,9 @@ import { OncallStore } from '../../features/incidents/oncall/oncall-store.ts'
 import { ShutdownStore } from '../../features/power/shutdown-store.ts'
 import { discordPermissions } from '../bot/discord.ts'
 import {
-  connectTimeoutMs,
   inspectInstallation,
   openClusterInspector,
+  reachTimeoutMs,
   slackCardValidator,
 } from '../features/doctor/doctor.ts'
 import { network } from '../features/power/own-place.ts'
@@ -65,14 +65,14 @@ export function configure(command: Command): void {
     try {
       const checks = await examine({ language, signal: AbortSignal.timeout(examineTimeoutMs) })
       console.log(formatReport(checks, { language, all }).join('\n'))
-      process.exitCode = findWorstVerdict(checks) === 'fail' ? 1 : 0
+      process.exitCode = findOverallVerdict(checks) === 'fail' ? 1 : 0
     } finally {
       await close()
     }
   })
 }
 
-function formatReport(checks: readonly Check[], { language, all }: Options): string[] {
+function formatReport(checks: readonly DoctorCheck[], { language, all }: Options): string[] {
   if (all) return tableLines(problemsFirst(checks), language)
   if (process.stdout.isTTY) return summaryLines(checks, language, process.stdout.columns || fallbackColumns)
 
@@ -185,7 +185,7 @@ function findKey(dataDir: string, env: Env | undefined): Buffer | undefined {
 }
 
 async function requireReady(redis: Redis): Promise<void> {
-  if (redis.status !== 'ready') await once(redis, 'ready', { signal: AbortSignal.timeout(connectTimeoutMs) })
+  if (redis.status !== 'ready') await once(redis, 'ready', { signal: AbortSignal.timeout(reachTimeoutMs) })
 }
 
 /** Asks Slack and Discord directly, so that a wrong token is found before the bot starts. */
@@ -201,7 +201,7 @@ function createChatInspectors({ slack, discord }: Partial<Config['chat']>): Chat
 }
 
 /** A line for each check, followed by the commands that fix it. */
-export function tableLines(checks: readonly Check[], language: Language): string[] {
+export function tableLines(checks: readonly DoctorCheck[], language: Language): string[] {
   const names = checks.map(nameOf)
   const { verdicts } = strings[language]
   const nameWidth = Math.min(maxNameColumns, Math.max(...names.map((name) => name.length)))

@@ -24,7 +24,7 @@ import { describeState, isOffOnPurpose } from '../../features/incidents/cards/in
 import { createRenderContext } from '../../features/incidents/cards/incident-lines.ts'
 import { incidentTitle } from '../../features/incidents/cards/incident-title.ts'
 import { cardKey } from '../../features/incidents/cards/post-incident.ts'
-import { buildOutageMessage, isSilence } from '../../features/power/planned-outage.ts'
+import { buildShutdownNotice, isNoAnswer } from '../../features/power/planned-outage.ts'
 import { listCopies } from '../../orders/approvals.ts'
 import { knownClusters } from '../../orders/choose-cluster.ts'
 import { checkDecider } from '../../orders/deciders.ts'
@@ -139,9 +139,9 @@ export class HomeReader {
       services.clusters.get(cluster).pace.within('routine', () => reading),
       'the tab says that the cluster does not answer',
     )
-    if (status && !isSilence(status.message.error?.code)) return status
+    if (status && !isNoAnswer(status.message.error?.code)) return status
 
-    const outage = await buildOutageMessage(services.power, cluster, locale)
+    const outage = await buildShutdownNotice(services.power, cluster, locale)
     if (outage) return { message: outage, readAt: services.now() }
 
     const title = interpolate(translate('clusterSilent', [locale.language]), { name: cluster })

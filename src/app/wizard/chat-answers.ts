@@ -1,5 +1,5 @@
 /** What the steps of `quorum setup` for Slack, Discord and the web chat have in common. */
-import { isSameName } from '../../cluster/access/team-record.ts'
+import { isSamePerson } from '../../cluster/access/team-record.ts'
 import { apiUrl } from '../../config/network-kinds.ts'
 import type { Config } from '../../config.ts'
 import { closestMatches } from '../../core/closest-matches.ts'
@@ -7,8 +7,8 @@ import type { Role } from '../../core/roles.ts'
 import type { ChatRights } from '../../features/doctor/chat-checks.ts'
 import { CliError } from '../cli-error.ts'
 import type { Platform, SetupContext } from './context.ts'
-import type { Question } from './dialog.ts'
-import type { TextName, Translate } from './texts.ts'
+import type { Prompt } from './dialog.ts'
+import type { TextName, WizardTranslate } from './texts.ts'
 
 /** A person, channel or server of a chat. The first name is the one to show. */
 export interface Named {
@@ -16,7 +16,7 @@ export interface Named {
   names: string[]
 }
 
-export interface Colleague extends Named {
+export interface Invitee extends Named {
   role: Role
 }
 
@@ -28,7 +28,7 @@ export interface ChatAnswers {
   /** The secret keys, each with its variable in quorum.env. */
   secrets: { key: string; variable: string; value: string }[]
   admin: Named
-  colleagues: Colleague[]
+  colleagues: Invitee[]
   channelId: string
 }
 
@@ -38,8 +38,13 @@ const maxSuggestions = 3
 const describeNamed = ({ id, names }: Named): string => `${names[0]} (${id})`
 
 /** Only a whole name counts, and only if nobody else has it: the answer decides who becomes admin. */
-export function findByNameOrId(typed: string, candidates: Named[], translate: Translate, notFoundHint?: string): Named {
-  const matches = candidates.filter(({ id, names }) => id === typed || names.some((name) => isSameName(name, typed)))
+export function findByNameOrId(
+  typed: string,
+  candidates: Named[],
+  translate: WizardTranslate,
+  notFoundHint?: string,
+): Named {
+  const matches = candidates.filter(({ id, names }) => id === typed || names.some((name) => isSamePerson(name, typed)))
 
   const [match, another] = matches
   if (another)
@@ -61,7 +66,7 @@ export function readNameOrId(typed: string): string {
   return linked ?? typed.replace(/^(?:[@#]|(?:slack|discord|web):)/, '')
 }
 
-export function adminQuestion(platform: Platform, { flags, translate, installation }: SetupContext): Question {
+export function adminQuestion(platform: Platform, { flags, translate, installation }: SetupContext): Prompt {
   const { people, roles } = installation.config
   const admins = roles.filter(isFullAdminGrant).flatMap(({ who }) => who)
   const accounts = admins.flatMap((who) => people.find(({ name }) => name === who)?.ids ?? who)
@@ -74,7 +79,7 @@ export function adminQuestion(platform: Platform, { flags, translate, installati
   }
 }
 
-export function channelQuestion(platform: Platform, { flags, translate, installation }: SetupContext): Question {
+export function channelQuestion(platform: Platform, { flags, translate, installation }: SetupContext): Prompt {
   const targets = installation.config.channels.flatMap(({ post }) => post)
   return {
     message: translate('channel'),
@@ -92,7 +97,7 @@ const findFirstId = (platform: Platform, identities: string[]): string | undefin
   identities.find((identity) => new RegExp(`^${platform}:[^:*]+$`).test(identity))?.split(':')[1]
 
 /** Applies the rule of the configuration before a token is sent there: https, or http on this machine. */
-export function readApiUrl(url: string, ending: '/api/' | '/api', translate: Translate): string {
+export function readApiUrl(url: string, ending: '/api/' | '/api', translate: WizardTranslate): string {
   const parsed = apiUrl(ending).safeParse(url)
   if (!parsed.success) throw new CliError(translate('apiUrlMalformed', { ending }))
   return parsed.data
@@ -101,7 +106,7 @@ export function readApiUrl(url: string, ending: '/api/' | '/api', translate: Tra
 export function requireAllGranted(
   { held, wanted }: ChatRights,
   refusal: TextName<'missing'>,
-  translate: Translate,
+  translate: WizardTranslate,
 ): void {
   const missing = wanted.filter((right) => !held.includes(right)).join(', ')
   if (missing) throw new CliError(translate(refusal, { missing }))

@@ -7,9 +7,9 @@
 import { type Role, roles } from '../../core/roles.ts'
 import { parseChoice } from '../../core/values/choice.ts'
 import { CliError } from '../cli-error.ts'
-import { adminQuestion, type ChatAnswers, type Colleague, type Named, readNameOrId } from './chat-answers.ts'
+import { adminQuestion, type ChatAnswers, type Invitee, type Named, readNameOrId } from './chat-answers.ts'
 import type { Platform, SetupContext, Solo } from './context.ts'
-import type { Translate } from './texts.ts'
+import type { WizardTranslate } from './texts.ts'
 
 /** Finds the one account with this name or ID. @throws CliError */
 type FindAccount = (nameOrId: string) => Promise<Named>
@@ -33,7 +33,7 @@ export async function askForPeople(platform: Platform, context: SetupContext, fi
     colleagues.push(...(await dialog.ask(question, (typed) => readColleagues(splitList(typed), find, translate))))
   }
 
-  const isFirstMention = ({ id }: Colleague, index: number): boolean =>
+  const isFirstMention = ({ id }: Invitee, index: number): boolean =>
     id !== admin.id && colleagues.findIndex((other) => other.id === id) === index
   return { admin, colleagues: colleagues.filter(isFirstMention) }
 }
@@ -51,7 +51,7 @@ export async function askForSolo(people: People | 'keep', { dialog, flags, trans
   ])
 }
 
-async function readPeople(typed: string, find: FindAccount, translate: Translate): Promise<People> {
+async function readPeople(typed: string, find: FindAccount, translate: WizardTranslate): Promise<People> {
   try {
     // A full name can have a comma in it.
     return { admin: await find(readNameOrId(typed)), colleagues: [] }
@@ -67,9 +67,9 @@ const splitList = (typed: string): string[] => typed.split(',').flatMap((entry) 
 async function readColleagues(
   entries: readonly string[],
   find: FindAccount,
-  translate: Translate,
-): Promise<Colleague[]> {
-  const colleagues: Colleague[] = []
+  translate: WizardTranslate,
+): Promise<Invitee[]> {
+  const colleagues: Invitee[] = []
   for (const entry of entries) {
     const [nameOrId = '', typedRole = 'operator'] = readNameOrId(entry).split(':')
     const role: Role | undefined = parseChoice(roles, typedRole)

@@ -3,7 +3,7 @@ import { summarizeError } from '../../features/doctor/say.ts'
 import { CliError } from '../cli-error.ts'
 import type { Dialog } from './dialog.ts'
 import type { Installation } from './installation.ts'
-import type { TextName, Translate } from './texts.ts'
+import type { TextName, WizardTranslate } from './texts.ts'
 
 export const platforms = ['slack', 'discord', 'web'] as const
 export type Platform = (typeof platforms)[number]
@@ -47,7 +47,7 @@ export interface SetupFlags extends AccessFlags {
 export interface AccessContext {
   flags: AccessFlags
   dialog: Dialog
-  translate: Translate
+  translate: WizardTranslate
 }
 
 /** What each step of the setup works with. */
@@ -58,13 +58,13 @@ export interface SetupContext extends AccessContext {
 
 /** For `catch`: turns the failure of a request into a text, whose `{why}` is the service's own reason. */
 export const refuseWith =
-  (translate: Translate, text: TextName<'why'>) =>
+  (translate: WizardTranslate, text: TextName<'why'>) =>
   (error: unknown): never => {
     throw new CliError(translate(text, { why: summarizeError(error) }))
   }
 
 /** A pasted token without the spaces and quotes around it. @throws CliError if no request could carry it */
-export function readToken(pasted: string, translate: Translate): string {
+export function readToken(pasted: string, translate: WizardTranslate): string {
   const token = pasted.trim().replace(/^(['"])(.*)\1$/, '$2')
   if (!/^[\w.~+/=-]+$/.test(token)) throw new CliError(translate('tokenMalformed'))
   return token

@@ -6,9 +6,9 @@
  * setup.
  */
 import { CliError } from '../cli-error.ts'
-import type { Translate } from './texts.ts'
+import type { WizardTranslate } from './texts.ts'
 
-export interface Question {
+export interface Prompt {
   message: string
   /** The flag that answers it. */
   flag: string
@@ -18,7 +18,7 @@ export interface Question {
   suggestion?: string | undefined
 }
 
-export interface Choice<T extends string> {
+export interface PromptChoice<T extends string> {
   value: T
   label: string
 }
@@ -28,10 +28,10 @@ export type Accept<T> = (answer: string) => Promise<T>
 
 /** How the steps of the setup talk to the person: with prompts in a terminal, or by flags alone. */
 export interface Dialog {
-  ask<T>(question: Question, accept: Accept<T>): Promise<T>
-  askSecret<T>(question: Question, accept: Accept<T>): Promise<T>
+  ask<T>(question: Prompt, accept: Accept<T>): Promise<T>
+  askSecret<T>(question: Prompt, accept: Accept<T>): Promise<T>
   /** The first choice is the default. */
-  choose<T extends string>(message: string, choices: readonly [Choice<T>, ...Choice<T>[]]): Promise<T>
+  choose<T extends string>(message: string, choices: readonly [PromptChoice<T>, ...PromptChoice<T>[]]): Promise<T>
   /** Asks before the changes that the person has described. Flags need no such question. */
   confirmChanges(message: string): Promise<void>
   /** Asks for what only a person can check; Enter alone says no. Without a terminal the setup ends with `refusal`. */
@@ -47,8 +47,8 @@ export interface Dialog {
 }
 
 /** Never asks: a missing or wrong answer ends the setup and names its flag. */
-export function createFlagDialog(translate: Translate, print: (text: string) => void): Dialog {
-  async function ask<T>({ message, flag, answer, suggestion }: Question, accept: Accept<T>): Promise<T> {
+export function createFlagDialog(translate: WizardTranslate, print: (text: string) => void): Dialog {
+  async function ask<T>({ message, flag, answer, suggestion }: Prompt, accept: Accept<T>): Promise<T> {
     const value = answer || suggestion
     if (!value) throw new CliError(translate('flagMissing', { flag, message }))
 

@@ -1,5 +1,5 @@
 /** The step of `quorum setup` that connects Discord: the bot's token, its server, the people and the channel. */
-import { type Access, inspectPermissions, inviteLink } from '../../chat/discord/permissions.ts'
+import { type BotAuth, inspectPermissions, inviteLink } from '../../chat/discord/permissions.ts'
 import { listServers, listTextChannels, postText, searchMembers } from '../../chat/discord/setup.ts'
 import { Secret } from '../../core/secret.ts'
 import {
@@ -41,7 +41,7 @@ export async function askForDiscord(context: SetupContext): Promise<ChatAnswers>
   return { platform: 'discord', settings: { guilds, apiUrl: access.apiUrl }, secrets, ...people, channelId }
 }
 
-function askForToken({ flags, dialog, translate, installation }: SetupContext): Promise<Access> {
+function askForToken({ flags, dialog, translate, installation }: SetupContext): Promise<BotAuth> {
   const saved = installation.config.chat.discord
   const apiUrl = flags.discordApiUrl ? readApiUrl(flags.discordApiUrl, '/api', translate) : saved?.apiUrl
   const answer = flags.discordToken || saved?.token?.reveal() || installation.env.DISCORD_TOKEN
@@ -60,7 +60,7 @@ function askForToken({ flags, dialog, translate, installation }: SetupContext): 
   )
 }
 
-async function askForServer(access: Access, { flags, dialog, translate, installation }: SetupContext): Promise<Named> {
+async function askForServer(access: BotAuth, { flags, dialog, translate, installation }: SetupContext): Promise<Named> {
   dialog.info(translate('discordInvite'))
   dialog.link(await inviteLink(access))
 

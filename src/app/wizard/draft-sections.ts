@@ -6,7 +6,7 @@ import { loadKey, locateKey, readEnvironment } from '../../config.ts'
 import { Secret } from '../../core/secret.ts'
 import type { ChatAnswers } from './chat-answers.ts'
 import type { SetupContext, Solo } from './context.ts'
-import type { Draft } from './draft.ts'
+import type { ConfigDraft } from './draft.ts'
 import { draftTeam } from './draft-team.ts'
 import type { ClusterNodes } from './nodes.ts'
 import type { Tokens } from './proxmox-access.ts'
@@ -17,7 +17,7 @@ function findClusterPath({ configured }: ClusterNodes, { installation }: SetupCo
   return ['clusters', configured ? clusters.indexOf(configured) : clusters.length]
 }
 
-export function draftCluster(draft: Draft, cluster: ClusterNodes, trust: Trust, context: SetupContext): void {
+export function draftCluster(draft: ConfigDraft, cluster: ClusterNodes, trust: Trust, context: SetupContext): void {
   const { name, endpoints, configured } = cluster
   const path = findClusterPath(cluster, context)
 
@@ -33,7 +33,7 @@ export function draftCluster(draft: Draft, cluster: ClusterNodes, trust: Trust, 
   }
 }
 
-export function draftTokens(draft: Draft, cluster: ClusterNodes, tokens: Tokens, context: SetupContext): void {
+export function draftTokens(draft: ConfigDraft, cluster: ClusterNodes, tokens: Tokens, context: SetupContext): void {
   const path = findClusterPath(cluster, context)
   const hasOtherClusters = context.installation.config.clusters.some(({ name }) => name !== cluster.name)
   const prefix = hasOtherClusters ? `PVE_${cluster.name.toUpperCase().replace(/\W/g, '_')}` : 'PVE'
@@ -51,7 +51,7 @@ export function draftTokens(draft: Draft, cluster: ClusterNodes, tokens: Tokens,
   }
 }
 
-export function draftChat(draft: Draft, chat: ChatAnswers, clusterName: string, context: SetupContext): void {
+export function draftChat(draft: ConfigDraft, chat: ChatAnswers, clusterName: string, context: SetupContext): void {
   const { config, shellEnv } = context.installation
   const saved: Record<string, unknown> = config.chat[chat.platform] ?? {}
 
@@ -75,7 +75,7 @@ export function draftChat(draft: Draft, chat: ChatAnswers, clusterName: string, 
 }
 
 /** Writes the settings that only a new quorum.yaml gets. Without `solo`, its only admin could never delete a VM. */
-export function draftFirstSettings(draft: Draft, solo: Solo, { translate }: SetupContext): void {
+export function draftFirstSettings(draft: ConfigDraft, solo: Solo, { translate }: SetupContext): void {
   draft.set(['oncall', 'tz'], Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC')
   draft.set(['approvals', 'solo'], solo)
   if (draft.has(['chat', 'discord'])) draft.set(['chat', 'discord', 'commands'], 'daily')
@@ -86,7 +86,7 @@ export function draftFirstSettings(draft: Draft, solo: Solo, { translate }: Setu
 }
 
 /** Stored data opens only with the key that signed it, so a key that exists is never replaced. */
-export function draftKey(draft: Draft, { installation, dialog, translate }: SetupContext): void {
+export function draftKey(draft: ConfigDraft, { installation, dialog, translate }: SetupContext): void {
   const { env, config, configPath } = installation
   if (readEnvFiles({ QUORUM_CONFIG: configPath }, ['tool']).variables.QUORUM_KEY) return
 

@@ -5,13 +5,17 @@
  * that is held already is not granted twice, and a rotation of several people is left alone.
  */
 import { isRoleAtLeast, isUnlimited, type Role } from '../../core/roles.ts'
-import type { ChatAnswers, Colleague } from './chat-answers.ts'
+import type { ChatAnswers, Invitee } from './chat-answers.ts'
 import { findFreeName, type Platform, type SetupContext } from './context.ts'
-import type { Draft } from './draft.ts'
+import type { ConfigDraft } from './draft.ts'
 
 const maxNameLength = 50
 
-export function draftTeam(draft: Draft, { platform, admin, colleagues }: ChatAnswers, context: SetupContext): void {
+export function draftTeam(
+  draft: ConfigDraft,
+  { platform, admin, colleagues }: ChatAnswers,
+  context: SetupContext,
+): void {
   const { dialog, translate, installation } = context
   const takenNames = installation.config.people.map(({ name }) => name)
   const responders: string[] = []
@@ -30,7 +34,11 @@ export function draftTeam(draft: Draft, { platform, admin, colleagues }: ChatAns
 }
 
 /** Everybody who can acknowledge an incident is on call in turn, so that a failure reaches a person and not only a channel. */
-function draftRotation(draft: Draft, responders: string[], { dialog, translate, installation }: SetupContext): void {
+function draftRotation(
+  draft: ConfigDraft,
+  responders: string[],
+  { dialog, translate, installation }: SetupContext,
+): void {
   const current = installation.config.oncall.rotation?.everyone ?? []
   const hasColleagues = responders.length > 1
   if (current.length > 0 && !hasColleagues) return
@@ -55,8 +63,8 @@ const listHolders = (role: Role, { installation }: SetupContext): string[] =>
 
 /** Returns the name under `people`, and adds a new one to `takenNames`. */
 function draftPerson(
-  draft: Draft,
-  { platform, member, takenNames }: { platform: Platform; member: Colleague; takenNames: string[] },
+  draft: ConfigDraft,
+  { platform, member, takenNames }: { platform: Platform; member: Invitee; takenNames: string[] },
   context: SetupContext,
 ): string {
   const { installation, flags, dialog, translate } = context

@@ -21,7 +21,7 @@ export interface DraftFile {
   mode: number
 }
 
-export class Draft {
+export class ConfigDraft {
   readonly variables: Record<string, string> = {}
   readonly otherFiles: DraftFile[] = []
   readonly #document: Document

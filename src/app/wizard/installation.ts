@@ -16,7 +16,7 @@ import { describeFileProblem, readTextFile } from '../../config/text-file.ts'
 import { type Config, type Env, loadConfig } from '../../config.ts'
 import { summarizeError } from '../../features/doctor/say.ts'
 import { CliError } from '../cli-error.ts'
-import type { Translate } from './texts.ts'
+import type { WizardTranslate } from './texts.ts'
 
 /** What is there before the setup. A file that does not exist has the empty text. */
 export interface Installation {
@@ -39,7 +39,7 @@ export interface Installation {
 const maxFileBytes = 1024 * 1024
 
 /** Fails before the first question if the files have faults or could not be written. */
-export function readInstallation(shellEnv: Env, translate: Translate): Installation {
+export function readInstallation(shellEnv: Env, translate: WizardTranslate): Installation {
   const configPath = resolve(shellEnv.QUORUM_CONFIG || 'quorum.yaml')
   const folder = dirname(configPath)
   try {

@@ -5,7 +5,7 @@ import { type Certificate, readCertificate } from '../../proxmox/http/certificat
 import { endpointOrigin } from '../../proxmox/http/endpoints.ts'
 import { CliError } from '../cli-error.ts'
 import type { SetupContext } from './context.ts'
-import type { Translate } from './texts.ts'
+import type { WizardTranslate } from './texts.ts'
 
 export interface OnlineNode {
   endpoint: string
@@ -82,7 +82,7 @@ async function reachNodes(
 }
 
 /** Also reads what people copy from the browser, such as `https://pve1:8006/#v1:0:18`, and an IPv6 address without brackets. */
-export function readAddress(address: string, translate: Translate): string {
+export function readAddress(address: string, translate: WizardTranslate): string {
   try {
     return endpointOrigin(isIPv6(address) ? `[${address}]` : address.replace(/\/(?:[#?].*|api2\/json\/?)$/, ''))
   } catch {

@@ -15,7 +15,7 @@ import { type ApiToken, withSetupClient } from '../../proxmox/setup-client.ts'
 import { CliError } from '../cli-error.ts'
 import { type AccessContext, readToken, refuseWith, type SetupContext } from './context.ts'
 import type { ClusterNodes } from './nodes.ts'
-import type { TextName, Translate } from './texts.ts'
+import type { TextName, WizardTranslate } from './texts.ts'
 
 /** `USER@REALM!NAME`, such as `quorum@pve!read`. */
 const tokenIdPattern = /^[^\s:/!=$]+@[A-Za-z][\w.-]*![A-Za-z][\w.-]+$/
@@ -26,7 +26,7 @@ export interface Tokens {
 }
 
 /** Where the tokens come from. `auth` serves the requests of the setup itself. */
-export type ProxmoxAccess =
+export type TokenSource =
   | { method: 'login'; auth: Auth; validTokens: Partial<Tokens> }
   | { method: 'token' | 'keep'; auth: Auth; tokens: Tokens }
 
@@ -35,7 +35,7 @@ export async function askForAccess(
   node: TrustedNode,
   cluster: ClusterNodes,
   context: SetupContext,
-): Promise<ProxmoxAccess> {
+): Promise<TokenSource> {
   const { flags, dialog, translate } = context
   if (flags.tokenId) return askForToken(node, context)
 
@@ -46,7 +46,7 @@ export async function askForAccess(
   const token = { value: 'token', label: translate('methodToken') } as const
   const keep = { value: 'keep', label: translate('methodKeep') } as const
   const { read, act } = validTokens
-  const method = await dialog.choose<ProxmoxAccess['method']>(
+  const method = await dialog.choose<TokenSource['method']>(
     translate('method'),
     read && act ? [keep, login, token] : [login, token],
   )
@@ -109,7 +109,7 @@ export async function logIn(node: TrustedNode, context: AccessContext): Promise<
 export async function askForToken(
   node: TrustedNode,
   { flags, dialog, translate }: AccessContext,
-): Promise<ProxmoxAccess> {
+): Promise<TokenSource> {
   const id = await dialog.ask(
     { message: translate('tokenId'), flag: '--token-id', answer: flags.tokenId },
     async (typed) => {
@@ -133,7 +133,7 @@ export async function askForToken(
 }
 
 /** Proxmox answers an account without permissions with empty lists, so a request that succeeds proves too little. */
-export async function requireReadAccess(node: TrustedNode, auth: Auth, translate: Translate): Promise<void> {
+export async function requireReadAccess(node: TrustedNode, auth: Auth, translate: WizardTranslate): Promise<void> {
   const permissions = await withSetupClient(node, auth, (client) => client.permissions()).catch(
     explainRefusal(translate, 'tokenRefused'),
   )
@@ -149,6 +149,6 @@ export async function requireReadAccess(node: TrustedNode, auth: Auth, translate
 const isUnauthorized = (error: unknown): boolean => error instanceof PveError && error.status === 401
 
 const explainRefusal =
-  (translate: Translate, unauthorized: TextName<'why'>) =>
+  (translate: WizardTranslate, unauthorized: TextName<'why'>) =>
   (error: unknown): never =>
     refuseWith(translate, isUnauthorized(error) ? unauthorized : 'proxmoxFailed')(error)

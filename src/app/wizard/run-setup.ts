@@ -20,16 +20,16 @@ import type { ChatAnswers } from './chat-answers.ts'
 import { askForSolo } from './colleagues.ts'
 import type { SetupContext, SetupFlags } from './context.ts'
 import type { Dialog } from './dialog.ts'
-import { Draft } from './draft.ts'
+import { ConfigDraft } from './draft.ts'
 import { draftChat, draftCluster, draftFirstSettings, draftKey, draftTokens } from './draft-sections.ts'
 import { readInstallation } from './installation.ts'
 import { askForNodes, type ClusterNodes } from './nodes.ts'
-import { askForAccess, type ProxmoxAccess, requireReadAccess } from './proxmox-access.ts'
+import { askForAccess, requireReadAccess, type TokenSource } from './proxmox-access.ts'
 import { provideAccount, readNeededPrivileges } from './proxmox-account.ts'
 import { Rollback } from './rollback.ts'
 import { saveDraft } from './save.ts'
 import { askForScreens, provideScreens } from './screens.ts'
-import { type Translate, textsIn } from './texts.ts'
+import { textsIn, type WizardTranslate } from './texts.ts'
 import { chooseTrust, confirmCertificate } from './trust.ts'
 
 /** Holds every answer, each of them tested. Apart from the test message, nothing has been changed for it yet. */
@@ -37,10 +37,10 @@ interface Plan {
   context: SetupContext
   cluster: ClusterNodes
   node: TrustedNode
-  access: ProxmoxAccess
+  access: TokenSource
   wantsScreens: boolean
   chat: ChatAnswers | 'keep'
-  draft: Draft
+  draft: ConfigDraft
 }
 
 const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
@@ -67,7 +67,7 @@ async function askForPlan(context: SetupContext): Promise<Plan> {
   const { flags, dialog, translate, installation } = context
   for (const warning of installation.warnings) dialog.warn(warning)
 
-  const draft = new Draft(installation)
+  const draft = new ConfigDraft(installation)
   draftKey(draft, context)
 
   const cluster = await askForNodes(context)
@@ -147,7 +147,7 @@ async function warnOfUnreadableLogs(
   dialog.warn(translate('logsMissing', { token: token.id, lines: listLogGrantLines(token.id, roles).join('\n') }))
 }
 
-function describeFailure(error: unknown, remainingLines: string[], translate: Translate): CliError {
+function describeFailure(error: unknown, remainingLines: string[], translate: WizardTranslate): CliError {
   const cause = error instanceof Error ? error.message : String(error)
   const state = remainingLines.length === 0 ? translate('nothingChanged') : translate('notUndone')
   return new CliError([cause, state, ...remainingLines].join('\n'), { cause: error })

@@ -13,7 +13,7 @@ import {
 } from 'node:fs'
 import { dirname } from 'node:path'
 import { loadConfig } from '../../config.ts'
-import type { Draft, DraftFile } from './draft.ts'
+import type { ConfigDraft, DraftFile } from './draft.ts'
 import type { Installation } from './installation.ts'
 
 /** A link is followed, so that it still leads to the file afterwards. */
@@ -21,7 +21,7 @@ const resolveLink = (path: string): string => (existsSync(path) ? realpathSync(p
 const temporaryPathFor = (path: string): string => `${resolveLink(path)}.${process.pid}.new`
 
 /** The files get their names only when all are on disk and the configuration loads, so a full disk changes none of them. */
-export function saveDraft(draft: Draft, { configPath, env }: Installation): void {
+export function saveDraft(draft: ConfigDraft, { configPath, env }: Installation): void {
   const configMode = statSync(configPath, { throwIfNoEntry: false })?.mode ?? 0o644
   const files: DraftFile[] = [
     ...draft.otherFiles,

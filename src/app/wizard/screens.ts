@@ -9,14 +9,14 @@ import type { TrustedNode } from '../../proxmox/http/login.ts'
 import { type ApiToken, type SetupClient, withSetupClient } from '../../proxmox/setup-client.ts'
 import { CliError } from '../cli-error.ts'
 import type { SetupContext } from './context.ts'
-import type { ProxmoxAccess, Tokens } from './proxmox-access.ts'
+import type { TokenSource, Tokens } from './proxmox-access.ts'
 import { provideConsolePrivilege } from './proxmox-account.ts'
 import type { Rollback } from './rollback.ts'
 
 /** Asks only if the answer can change something. No comes first, so a setup without questions gives nothing. */
 export async function askForScreens(
   node: TrustedNode,
-  access: ProxmoxAccess,
+  access: TokenSource,
   { flags, dialog, translate }: SetupContext,
 ): Promise<boolean> {
   if (flags.screens !== undefined) return flags.screens
@@ -35,7 +35,7 @@ export async function askForScreens(
 
 interface Account {
   node: TrustedNode
-  access: ProxmoxAccess
+  access: TokenSource
   tokens: Tokens
   client: SetupClient
   rollback: Rollback

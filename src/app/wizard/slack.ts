@@ -14,7 +14,7 @@ import {
 } from './chat-answers.ts'
 import { askForPeople } from './colleagues.ts'
 import { readToken, refuseWith, type SetupContext } from './context.ts'
-import type { Translate } from './texts.ts'
+import type { WizardTranslate } from './texts.ts'
 
 /** An app with token rotation has a bot token that expires (`xoxe.xoxb-`) and a refresh token (`xoxe-`). */
 const rotatingTokenPrefix = /^xoxe(?:\.xoxb)?-/
@@ -82,7 +82,7 @@ function askForAppToken(
   })
 }
 
-function readSlackToken(pasted: string, prefix: string, translate: Translate): Secret {
+function readSlackToken(pasted: string, prefix: string, translate: WizardTranslate): Secret {
   const token = readToken(pasted, translate)
   if (!token.startsWith(prefix)) throw new CliError(translate('slackTokenPrefix', { prefix }))
   return new Secret(token)

@@ -1,8 +1,8 @@
 import type { Readable, Writable } from 'node:stream'
 import { confirm, intro, log, outro, password, select, text } from '@clack/prompts'
 import { CliError } from '../cli-error.ts'
-import type { Accept, Choice, Dialog, Question } from './dialog.ts'
-import type { Translate } from './texts.ts'
+import type { Accept, Dialog, Prompt, PromptChoice } from './dialog.ts'
+import type { WizardTranslate } from './texts.ts'
 
 /** The person has ended the setup. Unlike a wrong answer, this is not followed by the same question. */
 class Cancelled extends Error {}
@@ -11,7 +11,7 @@ const marginColumns = 4
 
 /** Asks for what the flags leave open, and again after a wrong answer. */
 export function openTerminalDialog(
-  translate: Translate,
+  translate: WizardTranslate,
   streams: { input: Readable; output: Writable & { columns?: number } },
 ): Dialog {
   /** The library wraps questions but not messages, which the terminal would then break inside a word. */
@@ -29,7 +29,7 @@ export function openTerminalDialog(
   }
 
   async function askUntilAccepted<T>(
-    question: Question,
+    question: Prompt,
     prompt: () => Promise<string | symbol>,
     accept: Accept<T>,
   ): Promise<T> {
@@ -64,7 +64,7 @@ export function openTerminalDialog(
     },
     askSecret: (question, accept) =>
       askUntilAccepted(question, () => password({ ...streams, message: question.message }), accept),
-    async choose<T extends string>(message: string, choices: readonly Choice<T>[]): Promise<T> {
+    async choose<T extends string>(message: string, choices: readonly PromptChoice<T>[]): Promise<T> {
       // The library has its instructions in English only.
       const prompt = select<string>({ ...streams, message, options: [...choices], showInstructions: false })
       return (await awaitAnswer(prompt)) as T

@@ -1,9 +1,4 @@
-import {
-  createTranslate,
-  defineTranslation,
-  type Language,
-  type Translate as TranslateTable,
-} from '../../core/language.ts'
+import { createTranslate, defineTranslation, type Language, type Translate } from '../../core/language.ts'
 import type { Placeholders } from '../../core/placeholders.ts'
 
 const en = {
@@ -300,7 +295,7 @@ const es = defineTranslation(en, {
     'Mientras nadie más pueda aprobar un borrado o un simulacro, lo confirmas dos veces (5m) o escribes su objetivo (name).',
 })
 
-export type Translate = TranslateTable<typeof es>
+export type WizardTranslate = Translate<typeof es>
 
 /** The names of the texts that need no value but the `Supplied` ones. */
 export type TextName<Supplied extends string> = {
@@ -308,5 +303,7 @@ export type TextName<Supplied extends string> = {
 }[keyof typeof es]
 
 /** @param replacements for another command that shares steps of the setup */
-export const textsIn = (language: Language, replacements: Partial<Record<keyof typeof es, string>> = {}): Translate =>
-  createTranslate({ ...{ en, es }[language], ...replacements } as typeof es)
+export const textsIn = (
+  language: Language,
+  replacements: Partial<Record<keyof typeof es, string>> = {},
+): WizardTranslate => createTranslate({ ...{ en, es }[language], ...replacements } as typeof es)

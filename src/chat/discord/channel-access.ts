@@ -16,7 +16,7 @@ import { localesOf } from './interaction.ts'
 const fetchTimeoutMs = 900
 
 /** Returns what must be changed in the channel, in the person's language, or undefined if the bot can post there. */
-export async function findObstacle(interaction: Interaction): Promise<string | undefined> {
+export async function findChannelProblem(interaction: Interaction): Promise<string | undefined> {
   if (interaction.guildId === null) return undefined
 
   const locales = localesOf(interaction)

@@ -13,13 +13,13 @@ import { mayAcceptSimpler } from './errors.ts'
 import { filesOf, type Rendered, render, renderShort, withOverflowFiles, withoutFiles } from './render.ts'
 
 /** One way to show a card. */
-export interface Drawing<Body = Rendered> {
+export interface CardDrawing<Body = Rendered> {
   body: Body
   files?: RawFile[]
 }
 
 /** The card as it should look, then simpler ones for when Discord refuses it. */
-export function buildDrawings(message: Message, key: string, style: CardStyle): Drawing[] {
+export function buildDrawings(message: Message, key: string, style: CardStyle): CardDrawing[] {
   const short = { body: renderShort(message, key, undefined, style) }
   const messageWithFiles = withOverflowFiles(message, style.language)
   const files = filesOf(messageWithFiles)
@@ -29,15 +29,15 @@ export function buildDrawings(message: Message, key: string, style: CardStyle): 
 }
 
 /** A drawing as an edit. Discord would otherwise keep the earlier content and files of the message. */
-export function asEdit({ body, files = [] }: Drawing<object>): Drawing<object> {
+export function asEdit({ body, files = [] }: CardDrawing<object>): CardDrawing<object> {
   const attachments = files.map(({ name }, index) => ({ id: String(index), filename: name }))
   return { body: { ...body, content: null, attachments }, files }
 }
 
 /** Sends the first drawing that Discord accepts, and returns the id of the message. */
 export async function sendFirstAccepted<Body>(
-  drawings: Drawing<Body>[],
-  request: (drawing: Drawing<Body>) => Promise<unknown>,
+  drawings: CardDrawing<Body>[],
+  request: (drawing: CardDrawing<Body>) => Promise<unknown>,
 ): Promise<string> {
   const [drawing, ...fallbacks] = drawings
   try {

@@ -12,7 +12,7 @@ import type { Click, TypedLine } from '../../orders/events.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { translate } from '../texts.ts'
 import type { ArgumentHelp } from './argument-help.ts'
-import { findObstacle } from './channel-access.ts'
+import { findChannelProblem } from './channel-access.ts'
 import { handleButton, handleModalSubmit, handleMoreMenu } from './clicks.ts'
 import { completeOption, handleSlashCommand } from './commands.ts'
 import { isAnswered, localesOf } from './interaction.ts'
@@ -44,7 +44,7 @@ export async function handleInteraction(interaction: Interaction, ports: ListenP
     if (!isServed(interaction, ports))
       return await refuse(interaction, translate('otherServer', localesOf(interaction)))
 
-    const obstacle = await findObstacle(interaction)
+    const obstacle = await findChannelProblem(interaction)
     if (obstacle) await refuse(interaction, obstacle)
     else if (interaction.isAutocomplete()) await completeOption(interaction, ports)
     else if (interaction.isChatInputCommand()) await handleSlashCommand(interaction, ports)

@@ -11,7 +11,7 @@ import type { Identity, Membership } from '../../core/roles.ts'
 import { AnswerCache } from '../answer-cache.ts'
 import { Code, isCode } from './errors.ts'
 
-export interface Member {
+export interface ServerMember {
   roles: readonly string[]
   /** Has not accepted the rules of the server yet. */
   isPending: boolean
@@ -36,7 +36,7 @@ export interface MembershipOptions {
  */
 export class DiscordMembership implements Membership {
   readonly #options: MembershipOptions
-  readonly #members: AnswerCache<Member | undefined>
+  readonly #members: AnswerCache<ServerMember | undefined>
   readonly #names = new Map<Identity, string>()
 
   constructor(options: MembershipOptions) {
@@ -56,7 +56,7 @@ export class DiscordMembership implements Membership {
   }
 
   /** Remembers what an interaction says about its author. */
-  set(guild: string, user: string, member: Member): void {
+  set(guild: string, user: string, member: ServerMember): void {
     if (this.#options.guilds.includes(guild)) this.#members.set(`${guild} ${user}`, member)
   }
 
@@ -69,7 +69,7 @@ export class DiscordMembership implements Membership {
     this.#names.set(`discord:${user}`, name)
   }
 
-  async #fetchMember(guild: string, user: string): Promise<Member | undefined> {
+  async #fetchMember(guild: string, user: string): Promise<ServerMember | undefined> {
     try {
       const member = (await this.#options.rest.get(Routes.guildMember(guild, user))) as {
         roles: string[]
@@ -86,7 +86,7 @@ export class DiscordMembership implements Membership {
   }
 }
 
-function listGroups({ roles, isPending, isBot, isGuest }: Member): string[] {
+function listGroups({ roles, isPending, isBot, isGuest }: ServerMember): string[] {
   if (isBot) return []
 
   const groups = roles.map((role) => `discord:role:${role}`)

@@ -4,7 +4,7 @@
  */
 import { ComponentType } from 'discord.js'
 import type { Identity } from '../../core/roles.ts'
-import type { Drawing } from './drawings.ts'
+import type { CardDrawing } from './drawings.ts'
 
 /** Together with a title, so many fit into the 2000 characters of a message. */
 const maxMentions = 50
@@ -26,7 +26,7 @@ function readIds(identities: readonly Identity[]): { users: string[]; roles: str
  * Mentions users and roles in a drawing. `allowed_mentions` lists exactly these, so no other text notifies anybody. An edit
  * needs the list too: Discord rebuilds the mentions of the message from it.
  */
-export function withMentions(drawing: Drawing<object>, identities: readonly Identity[] = []): Drawing<object> {
+export function withMentions(drawing: CardDrawing<object>, identities: readonly Identity[] = []): CardDrawing<object> {
   const { users, roles } = readIds(identities)
   const line = [...users.map((id) => `<@${id}>`), ...roles.map((id) => `<@&${id}>`)].join(' ')
   if (line === '') return drawing

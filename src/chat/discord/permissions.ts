@@ -15,13 +15,13 @@ const usedPermissions = {
   'Read Message History': PermissionFlagsBits.ReadMessageHistory,
 }
 
-export interface Access {
+export interface BotAuth {
   token: Secret
   /** Replaces Discord's own address, and ends in `/api`. */
   apiUrl?: string | undefined
 }
 
-export function createRest({ token, apiUrl }: Access): REST {
+export function createRest({ token, apiUrl }: BotAuth): REST {
   const api = apiUrl === undefined ? {} : { api: apiUrl }
   return new REST({ ...api, retries: 0, timeout: 5000 }).setToken(token.reveal())
 }
@@ -30,21 +30,21 @@ export function createRest({ token, apiUrl }: Access): REST {
  * The link that adds the bot to a server with the permissions that it uses.
  * @throws DiscordAPIError with `status` 401 if Discord refuses the token
  */
-export async function inviteLink(access: Access): Promise<string> {
+export async function inviteLink(access: BotAuth): Promise<string> {
   const { id } = (await createRest(access).get(Routes.currentApplication())) as { id: string }
   const permissions = Object.values(usedPermissions).reduce((all, bit) => all | bit, 0n)
   return `https://discord.com/oauth2/authorize?client_id=${id}&scope=bot+applications.commands&permissions=${permissions}`
 }
 
-export const readServers = async (access: Access) =>
+export const readServers = async (access: BotAuth) =>
   (await createRest(access).get(Routes.userGuilds())) as { id: string; name: string; permissions: string }[]
 
-export const joinedServers = async (access: Access): Promise<string[]> =>
+export const joinedServers = async (access: BotAuth): Promise<string[]> =>
   (await readServers(access)).map(({ id }) => id)
 
 /** The permissions that the bot has in all of the servers. A channel can still take some of them away. */
 export async function inspectPermissions(
-  access: Access & { guilds: readonly string[] },
+  access: BotAuth & { guilds: readonly string[] },
 ): Promise<{ held: string[]; wanted: string[] }> {
   const servedServers = (await readServers(access)).filter(
     ({ id }) => access.guilds.length === 0 || access.guilds.includes(id),

@@ -11,7 +11,7 @@
 import { ChannelType, type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
 import type { Message } from '../../core/message.ts'
 import { idOf, type ShownCard } from '../cards.ts'
-import { asEdit, type Drawing, sendFirstAccepted } from './drawings.ts'
+import { asEdit, type CardDrawing, sendFirstAccepted } from './drawings.ts'
 import { Code, isCode, isGone, isPlaceClosed } from './errors.ts'
 import { withMentions } from './mentions.ts'
 import { ephemeral, type MessageLocation, parsePlace, threadIdOf } from './place.ts'
@@ -30,7 +30,7 @@ export interface PosterOptions {
 export interface Post {
   card: ShownCard
   /** The forms of the card, the richest first. If Discord refuses one, the next is sent. */
-  drawings: Drawing<object>[]
+  drawings: CardDrawing<object>[]
   nonce: string
   /** An earlier try may have posted it. */
   isRetry: boolean
@@ -118,7 +118,11 @@ export class DiscordPoster {
     return `${channel}/${id}`
   }
 
-  async update({ mentions }: ShownCard, { channel, message }: MessageLocation, drawings: Drawing[]): Promise<string> {
+  async update(
+    { mentions }: ShownCard,
+    { channel, message }: MessageLocation,
+    drawings: CardDrawing[],
+  ): Promise<string> {
     await sendFirstAccepted(drawings, (drawing) =>
       this.#options.rest.patch(Routes.channelMessage(channel, message), asEdit(withMentions(drawing, mentions))),
     )

@@ -6,7 +6,7 @@
  */
 import { MessageFlags, type REST, Routes } from 'discord.js'
 import { clickOn } from '../cards.ts'
-import { asEdit, type Drawing, sendFirstAccepted } from './drawings.ts'
+import { asEdit, type CardDrawing, sendFirstAccepted } from './drawings.ts'
 import { Code, isCode, type SendResult, toRejection } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
 import { ephemeral } from './place.ts'
@@ -34,7 +34,7 @@ export class PrivateReplies {
     return interaction && (await interaction.acknowledged) ? interaction : undefined
   }
 
-  async show(draw: () => Drawing[], interaction: OpenInteraction | undefined): Promise<ReplyResult> {
+  async show(draw: () => CardDrawing[], interaction: OpenInteraction | undefined): Promise<ReplyResult> {
     if (!interaction) return { kind: 'no-token' }
 
     try {
@@ -46,7 +46,7 @@ export class PrivateReplies {
   }
 
   /** Edits the private message of a card, if a token still reaches it. */
-  edit(cardKey: string, messageId: string, drawings: Drawing[]): Promise<void> {
+  edit(cardKey: string, messageId: string, drawings: CardDrawing[]): Promise<void> {
     return this.#change(cardKey, messageId, (route) =>
       sendFirstAccepted(drawings, (drawing) => this.#options.rest.patch(route, { ...asEdit(drawing), auth: false })),
     )
@@ -80,7 +80,7 @@ export class PrivateReplies {
     rest.delete(Routes.webhookMessage(applicationId, interaction.token), { auth: false }).catch(() => {})
   }
 
-  #send({ body, files = [] }: Drawing, { kind, token }: OpenInteraction): Promise<unknown> {
+  #send({ body, files = [] }: CardDrawing, { kind, token }: OpenInteraction): Promise<unknown> {
     const { rest, applicationId } = this.#options
 
     // A command was acknowledged with a private "is thinking…", which the answer replaces.

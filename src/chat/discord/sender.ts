@@ -24,7 +24,7 @@ import {
   withMovedNote,
 } from '../cards.ts'
 import { describeRefusedAnswer, describeUnsentAnswer } from '../texts.ts'
-import { buildDrawings, type Drawing } from './drawings.ts'
+import { buildDrawings, type CardDrawing } from './drawings.ts'
 import { requirePosted, type SendResult, throwDeliveryError, trySend } from './errors.ts'
 import type { OpenInteraction } from './interaction-tokens.ts'
 import { asNotice, ephemeral, type MessageLocation, parsePlace, threadIdOf } from './place.ts'
@@ -264,11 +264,11 @@ export class DiscordSender {
   }
 
   /** The card in full, then in simpler forms. The first drawing that Discord accepts is shown. */
-  #draw(card: ShownCard): Drawing[] {
+  #draw(card: ShownCard): CardDrawing[] {
     return buildDrawings(this.#options.syntax.rewrite(card.message), card.key, this.#options.getStyle(card))
   }
 
-  #drawShort(card: ShownCard, addressee: string | undefined): Drawing[] {
+  #drawShort(card: ShownCard, addressee: string | undefined): CardDrawing[] {
     const { syntax, getStyle } = this.#options
     return [{ body: renderShort(syntax.rewrite(card.message), card.key, addressee, getStyle(card)) }]
   }

@@ -1,6 +1,6 @@
 /** The requests with which `quorum setup` and `team add` find servers, channels and people in Discord. */
 import { type APIGuildMember, ChannelType, Routes } from 'discord.js'
-import { type Access, createRest, readServers } from './permissions.ts'
+import { type BotAuth, createRest, readServers } from './permissions.ts'
 
 /** A server, channel or member, with the names that Discord shows for it. */
 interface Named {
@@ -8,12 +8,12 @@ interface Named {
   names: string[]
 }
 
-export async function listServers(access: Access): Promise<Named[]> {
+export async function listServers(access: BotAuth): Promise<Named[]> {
   const servers = await readServers(access)
   return servers.map(({ id, name }) => ({ id, names: [name] }))
 }
 
-export async function listTextChannels(access: Access, serverId: string): Promise<Named[]> {
+export async function listTextChannels(access: BotAuth, serverId: string): Promise<Named[]> {
   const channels = (await createRest(access).get(Routes.guildChannels(serverId))) as {
     id: string
     name: string
@@ -25,7 +25,7 @@ export async function listTextChannels(access: Access, serverId: string): Promis
 }
 
 /** The person with this ID, or those whose name begins like this. Unlike the list of members, it needs no privileged intent. */
-export async function searchMembers(access: Access, serverId: string, nameOrId: string): Promise<Named[]> {
+export async function searchMembers(access: BotAuth, serverId: string, nameOrId: string): Promise<Named[]> {
   const rest = createRest(access)
   if (/^\d{17,20}$/.test(nameOrId)) {
     return toPeople([(await rest.get(Routes.guildMember(serverId, nameOrId))) as APIGuildMember])
@@ -43,7 +43,7 @@ const toPeople = (members: APIGuildMember[]): Named[] =>
       names: [user.username, user.global_name, nick].flatMap((name) => name || []),
     }))
 
-export async function postText(access: Access, channelId: string, content: string): Promise<void> {
+export async function postText(access: BotAuth, channelId: string, content: string): Promise<void> {
   await createRest(access).post(Routes.channelMessages(channelId), {
     body: { content, allowed_mentions: { parse: [] } },
   })

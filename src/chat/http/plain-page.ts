@@ -28,19 +28,19 @@ export const plainPageHeaders = {
   'cache-control': 'no-store',
 }
 
-/** @param body HTML, in which texts from outside are `escaped` */
+/** @param body HTML, in which texts from outside have passed `escapeHtml` */
 export const plainPage = (page: { language: Language; title: string; body: string }): string =>
   `<!doctype html>
 <html lang="${page.language}">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${escaped(page.title)} · Quorum</title>
+<title>${escapeHtml(page.title)} · Quorum</title>
 <style>${style}</style>
 </head>
 <body>
 <main>
-<h1>${escaped(page.title)}</h1>
+<h1>${escapeHtml(page.title)}</h1>
 ${page.body}
 </main>
 </body>
@@ -50,4 +50,4 @@ ${page.body}
 const entities: Record<string, string> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' }
 
 /** A text for HTML and for quoted attributes. */
-export const escaped = (text: string): string => text.replace(/[&<>"']/g, (sign) => entities[sign]!)
+export const escapeHtml = (text: string): string => text.replace(/[&<>"']/g, (sign) => entities[sign]!)

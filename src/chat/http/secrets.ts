@@ -12,7 +12,7 @@ import type { Log } from '../../core/log.ts'
 import { en } from '../../text/en.ts'
 import { es } from '../../text/es.ts'
 import { isOurHost, isOurOrigin } from './origin.ts'
-import { escaped, plainPage, plainPageHeaders } from './plain-page.ts'
+import { escapeHtml, plainPage, plainPageHeaders } from './plain-page.ts'
 
 const maxBodyBytes = 32 * 1024
 
@@ -61,7 +61,10 @@ export function secretPages(ports: SecretPorts): Hono {
     const strings = texts[request.language]
     if (result === 'gone') return sendGonePage(c)
     if (result === 'given') {
-      return sendPage(c, 200, request.language, { title: strings.given, body: `<p>${escaped(strings.givenText)}</p>` })
+      return sendPage(c, 200, request.language, {
+        title: strings.given,
+        body: `<p>${escapeHtml(strings.givenText)}</p>`,
+      })
     }
 
     if (result === 'unfit')
@@ -121,7 +124,10 @@ function sendPage(c: Context, status: 200 | 403 | 404 | 422, language: Language,
 function sendGonePage(c: Context): Response {
   const language = pickLanguage(...acceptLanguage(c.req.header('accept-language'))) ?? 'en'
   const strings = texts[language]
-  return sendPage(c, 404, language, { title: strings.requestGone, body: `<p>${escaped(strings.requestGoneHint)}</p>` })
+  return sendPage(c, 404, language, {
+    title: strings.requestGone,
+    body: `<p>${escapeHtml(strings.requestGoneHint)}</p>`,
+  })
 }
 
 function buildFormPage(request: SecretRequest, fault?: string): Page {
@@ -129,17 +135,17 @@ function buildFormPage(request: SecretRequest, fault?: string): Page {
   const { job, step = '' } = request
 
   const lines = [
-    fault === undefined ? '' : `<p role="alert">${escaped(fault)}</p>`,
-    `<p>${escaped(interpolate(strings.handOverAsk, { label: request.label }))}</p>`,
-    job === undefined ? '' : `<p>${escaped(interpolate(strings.handOverJob, { job, step }))}</p>`,
-    `<p>${escaped(strings.handOverNote)}</p>`,
+    fault === undefined ? '' : `<p role="alert">${escapeHtml(fault)}</p>`,
+    `<p>${escapeHtml(interpolate(strings.handOverAsk, { label: request.label }))}</p>`,
+    job === undefined ? '' : `<p>${escapeHtml(interpolate(strings.handOverJob, { job, step }))}</p>`,
+    `<p>${escapeHtml(strings.handOverNote)}</p>`,
     '<form method="post" autocomplete="off">',
-    `<label for="code">${escaped(strings.code)}</label>`,
+    `<label for="code">${escapeHtml(strings.code)}</label>`,
     '<input id="code" name="code" required inputmode="numeric" autocomplete="off" maxlength="12" aria-describedby="code-note">',
-    `<p class="note" id="code-note">${escaped(strings.codeNote)}</p>`,
-    `<label for="secret">${escaped(strings.secret)}</label>`,
+    `<p class="note" id="code-note">${escapeHtml(strings.codeNote)}</p>`,
+    `<label for="secret">${escapeHtml(strings.secret)}</label>`,
     '<input id="secret" name="secret" type="password" required autocomplete="off" spellcheck="false">',
-    `<button type="submit">${escaped(strings.send)}</button>`,
+    `<button type="submit">${escapeHtml(strings.send)}</button>`,
     '</form>',
   ]
   return { title: strings.handOver, body: lines.filter((line) => line !== '').join('\n') }

@@ -39,20 +39,20 @@ export interface SlackClients {
 }
 
 /** The clients retry nothing: a post whose answer is lost may have succeeded, and the delivery of cards looks for it. */
-export function clientOptions(apiUrl: string | undefined, timeout: number) {
+export function sdkOptions(apiUrl: string | undefined, timeout: number) {
   const options = { retryConfig: { retries: 0 }, rejectRateLimitedCalls: true, timeout }
   return apiUrl === undefined ? options : { slackApiUrl: apiUrl, ...options }
 }
 
 /** A client for the setup and its checks, which have no running bot and no log. */
 export const createQuietClient = (token: Secret, apiUrl: string | undefined, timeoutMs = callTimeoutMs) =>
-  new webApi.WebClient(token.reveal(), { ...clientOptions(apiUrl, timeoutMs), logLevel: webApi.LogLevel.ERROR })
+  new webApi.WebClient(token.reveal(), { ...sdkOptions(apiUrl, timeoutMs), logLevel: webApi.LogLevel.ERROR })
 
 /** @param names which groups the configuration names: for the others Slack is not asked, so their scope is not needed */
 export function openClients(options: SlackAccess & { names: { members: boolean; groups: boolean } }): SlackClients {
   const { botToken, apiUrl, log, names } = options
   const createClient = (timeout: number) =>
-    new webApi.WebClient(botToken.reveal(), { ...clientOptions(apiUrl, timeout), logger: sdkLogger(log) })
+    new webApi.WebClient(botToken.reveal(), { ...sdkOptions(apiUrl, timeout), logger: sdkLogger(log) })
   const health = new SlackHealth(log)
   const interactive = createClient(interactiveTimeoutMs)
   return {

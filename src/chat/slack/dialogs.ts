@@ -29,7 +29,7 @@ import {
   selectOptions,
   submittedValues,
   withFields,
-  withNote,
+  withModalNote,
 } from './modal.ts'
 import { identityOf } from './place.ts'
 import { cut } from './texts.ts'
@@ -72,10 +72,10 @@ async function expandDialog(view: OpenView, user: string, ports: ListenPorts): P
   try {
     const form = metadata && (await ports.forms.reopen({ ...metadata, identity: identityOf(user) }))
     if (form) return withFields(view, form, listHiddenFields(view, form))
-    return withNote(view, translate('formClosed', await ports.membership.localesOf(user)))
+    return withModalNote(view, translate('formClosed', await ports.membership.localesOf(user)))
   } catch (error) {
     ports.log.warn({ error: (error as Error).message }, 'the advanced fields of a form could not be read')
-    return withNote(view, translate('noMoreOptions', await ports.membership.localesOf(user)))
+    return withModalNote(view, translate('noMoreOptions', await ports.membership.localesOf(user)))
   }
 }
 
@@ -134,7 +134,7 @@ function listenToSubmissions(app: App, { inbox, forms, membership, log }: Listen
       log.error({ error: (error as Error).message }, 'a form from Slack could not be stored')
       const reason = translate('notStored', locales)
       const [firstField] = Object.keys(values)
-      if (firstField === undefined) return ack({ response_action: 'update', view: withNote(view, reason) })
+      if (firstField === undefined) return ack({ response_action: 'update', view: withModalNote(view, reason) })
       return ack({ response_action: 'errors', errors: { [firstField]: reason } })
     }
     await ack()

@@ -45,7 +45,7 @@ export const closedThreadCodes = [
   'restricted_action_non_threadable_channel',
 ] as const
 
-export interface Failure {
+export interface SlackFailure {
   kind: FailureKind
   /** Slack's error code; absent if Slack did not answer with one. */
   code?: string | undefined
@@ -57,7 +57,7 @@ export interface Failure {
 }
 
 /** Reads an error of Slack's SDK. */
-export function classifyFailure(error: unknown): Failure {
+export function classifyFailure(error: unknown): SlackFailure {
   const { code, retryAfter, data } = error as {
     code?: string
     retryAfter?: number

@@ -7,7 +7,7 @@
  */
 
 import type { Log } from '../../core/log.ts'
-import { classifyFailure, type Failure } from './failure.ts'
+import { classifyFailure, type SlackFailure } from './failure.ts'
 
 /** Refusals that concern one message or one dialog, so there is nothing to repair. */
 const harmlessCodes = new Set([
@@ -54,7 +54,7 @@ export class SlackHealth {
     }
   }
 
-  #recordFailure(key: string, method: string, channel: string | undefined, failure: Failure): void {
+  #recordFailure(key: string, method: string, channel: string | undefined, failure: SlackFailure): void {
     const { kind, code, scope } = failure
     if (kind === 'revoked') this.#isRevoked = true
     if (code === undefined || harmlessCodes.has(code)) return
@@ -68,7 +68,7 @@ export class SlackHealth {
   }
 }
 
-function describeRemedy({ kind, code, scope = '' }: Failure): string {
+function describeRemedy({ kind, code, scope = '' }: SlackFailure): string {
   if (kind === 'revoked') return 'Slack refuses the bot token: install the app again and configure the new token'
   if (kind === 'missing-scope') {
     return `the Slack app lacks the scope ${scope}: apply the manifest of "quorum register slack --manifest" and install the app again`

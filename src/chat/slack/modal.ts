@@ -106,7 +106,7 @@ export function withFields(view: OpenView, form: OpenForm, fields: readonly Form
 }
 
 /** The dialog with a sentence at its end, in place of an earlier one. */
-export function withNote(view: OpenView, note: string): ModalView {
+export function withModalNote(view: OpenView, note: string): ModalView {
   const blocks = view.blocks.filter(({ block_id }) => block_id !== noteBlock)
   return withBlocks(view, [...blocks, { ...section(`⚠️ ${note}`), block_id: noteBlock }])
 }

@@ -69,7 +69,7 @@ class Schedule {
   }
 }
 
-export class Pace {
+export class RateLimiter {
   readonly #now: () => number
   readonly #edits = new Schedule(editRate)
   readonly #posts = new Map<string, Schedule>()

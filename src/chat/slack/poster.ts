@@ -14,7 +14,7 @@ import type { SlackClients } from './clients.ts'
 import { classifyFailure, closedThreadCodes, tryCall } from './failure.ts'
 import { listUploads, uploadFiles } from './files.ts'
 import { withMentions } from './mentions.ts'
-import type { Pace } from './pace.ts'
+import type { RateLimiter } from './pace.ts'
 import { inThread, type MessageLocation, parsePlace, threadOf } from './place.ts'
 import { type Rendered, render, renderFallbacks } from './render.ts'
 import { Retries } from './retries.ts'
@@ -22,7 +22,7 @@ import { cutCode } from './texts.ts'
 
 export interface PosterOptions {
   clients: SlackClients
-  pace: Pace
+  pace: RateLimiter
   getStyle: GetCardStyle
 }
 
@@ -40,7 +40,7 @@ const maxPushLength = 300
 
 export class SlackPoster {
   readonly #clients: SlackClients
-  readonly #pace: Pace
+  readonly #pace: RateLimiter
   readonly #getStyle: GetCardStyle
   /** Makes an unknown error code count as temporary a few times, so that the delivery retries before it gives up. */
   readonly #retries = new Retries()

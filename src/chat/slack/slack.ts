@@ -9,7 +9,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { App, HTTPReceiver, type Receiver } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
 import { withTimeLimit } from '../time-limit.ts'
-import { callTimeoutMs, clientOptions, type SlackAccess, type SlackClients, sdkLogger } from './clients.ts'
+import { callTimeoutMs, type SlackAccess, type SlackClients, sdkLogger, sdkOptions } from './clients.ts'
 import { listenToHome, type ReadHome } from './home.ts'
 import { type ListenPorts, listen } from './listen.ts'
 import { openSocket, type Socket } from './sockets.ts'
@@ -89,5 +89,5 @@ function createApp(receiver: Receiver, options: SlackOptions): App {
     return self ? { botToken, botUserId: self.user, teamId: self.team } : { botToken }
   }
 
-  return new App({ receiver, authorize, clientOptions: clientOptions(apiUrl, callTimeoutMs), logger: sdkLogger(log) })
+  return new App({ receiver, authorize, clientOptions: sdkOptions(apiUrl, callTimeoutMs), logger: sdkLogger(log) })
 }

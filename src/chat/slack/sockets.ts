@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { type Logger, SocketModeReceiver } from '@slack/bolt'
 import type { Log } from '../../core/log.ts'
 import type { Secret } from '../../core/secret.ts'
-import { callTimeoutMs, clientOptions } from './clients.ts'
+import { callTimeoutMs, sdkOptions } from './clients.ts'
 
 const firstRetryDelayMs = 500
 const maxRetryDelayMs = 30_000
@@ -38,7 +38,7 @@ export function openSocket({ appToken, apiUrl, logger, log }: SocketOptions): So
     appToken: appToken.reveal(),
     logger,
     autoReconnectEnabled: false,
-    installerOptions: { clientOptions: clientOptions(apiUrl, callTimeoutMs) },
+    installerOptions: { clientOptions: sdkOptions(apiUrl, callTimeoutMs) },
   })
   const { client } = receiver
   const closeController = new AbortController()

@@ -120,11 +120,11 @@ export interface FaultPorts {
   report(error: unknown, about: Record<string, unknown>): string
 }
 
-export const localesOf = (c: Context): string[] => acceptLanguage(c.req.header('accept-language'))
+export const webLocales = (c: Context): string[] => acceptLanguage(c.req.header('accept-language'))
 
 /** Answers a request with what went wrong, in the language of the person. */
-export function answerError(error: unknown, c: Context, { explain, report }: FaultPorts): Response {
-  const language = pickLanguage(...localesOf(c)) ?? 'en'
+export function respondWithError(error: unknown, c: Context, { explain, report }: FaultPorts): Response {
+  const language = pickLanguage(...webLocales(c)) ?? 'en'
   const sendError = (code: string, texts: readonly [string, string], values: Values, status: number) => {
     const [says, hint] = texts.map((text) => interpolateUnchecked(text, values))
     return c.json({ error: { code, says, hint } }, status as 400)

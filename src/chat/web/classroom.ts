@@ -9,7 +9,7 @@ import type { Context, Hono } from 'hono'
 import { z } from 'zod'
 import { type Language, pickLanguage } from '../../core/language.ts'
 import type { ListedMessage } from '../../core/message.ts'
-import { ApiFault, localesOf } from './api-fault.ts'
+import { ApiFault, webLocales } from './api-fault.ts'
 import type { CourseState, Gradebook, Invitation, Member, Roster } from './page/wire.ts'
 import { withPlainTimes } from './plain-times.ts'
 import { readBody, readQuery, requests } from './requests.ts'
@@ -43,7 +43,7 @@ const changeKinds = { off: 'cut-power', on: 'restore-power', cut: 'cut-network',
 const clockChange = z.object({ speed: z.number().min(1).max(50) })
 
 const readIdentity = (c: Context<SessionEnv>): string => readQuery(c, userQuery).user
-const chooseLanguage = (c: Context): Language => pickLanguage(...localesOf(c)) ?? 'en'
+const chooseLanguage = (c: Context): Language => pickLanguage(...webLocales(c)) ?? 'en'
 
 /** What the page shows of the course. A student's routes name no student: each one is about the person who asks. */
 export function classroomRoutes(app: Hono<SessionEnv>, classroom: ClassroomPorts): void {

@@ -9,8 +9,8 @@ import { getConnInfo } from '@hono/node-server/conninfo'
 import { type Context, Hono } from 'hono'
 import { defineTexts, interpolate, type Language, pickLanguage } from '../../core/language.ts'
 import { steadyNow } from '../../core/time.ts'
-import { escaped, plainPage } from '../http/plain-page.ts'
-import { localesOf } from './api-fault.ts'
+import { escapeHtml, plainPage } from '../http/plain-page.ts'
+import { webLocales } from './api-fault.ts'
 import { formHeaders, type Sessions, sessionCookie, setSessionCookie } from './sign-in.ts'
 
 const countingWindowMs = 60_000
@@ -150,14 +150,14 @@ function limitWrongPins(admit: Admit): (address: string, applicant: Applicant) =
   }
 }
 
-const chooseLanguage = (c: Context): Language => pickLanguage(c.req.query('language'), ...localesOf(c)) ?? 'en'
+const chooseLanguage = (c: Context): Language => pickLanguage(c.req.query('language'), ...webLocales(c)) ?? 'en'
 
 function joinPage(language: Language, name: string, alertHtml: string): string {
   const strings = texts[language]
   const body = `${alertHtml}
 <form method="post" action="join?language=${language}">
 <label for="name">${strings.name}</label>
-<input id="name" name="name" value="${escaped(name)}" autocomplete="name" required>
+<input id="name" name="name" value="${escapeHtml(name)}" autocomplete="name" required>
 <label for="pin">${strings.pin}</label>
 <input id="pin" name="pin" inputmode="numeric" autocomplete="off" aria-describedby="note" required>
 <p class="note" id="note">${strings.note}</p>
@@ -170,7 +170,7 @@ function joinPage(language: Language, name: string, alertHtml: string): string {
 function teachPage(language: Language, key: string): string {
   const strings = texts[language]
   const body = `<form method="post" action="join?language=${language}">
-<input type="hidden" name="pin" value="${escaped(key)}">
+<input type="hidden" name="pin" value="${escapeHtml(key)}">
 <button type="submit">${strings.join}</button>
 </form>`
   return plainPage({ language, title: strings.teach, body })

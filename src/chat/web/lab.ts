@@ -3,7 +3,7 @@
  * cluster and causes failures in it through `/api/lab`, which is a proxy for the simulator's control API.
  */
 import type { Context, Hono } from 'hono'
-import { ApiFault, localesOf } from './api-fault.ts'
+import { ApiFault, webLocales } from './api-fault.ts'
 import type { SessionEnv } from './session.ts'
 
 const forwardTimeoutMs = 5000
@@ -21,7 +21,7 @@ export interface LabPorts {
 export function labRoutes(app: Hono<SessionEnv>, { labControl, labIsChanging }: LabPorts): void {
   if (labControl === undefined) return
   app.post('/api/lab/*', (c, next) => {
-    labIsChanging?.(localesOf(c))
+    labIsChanging?.(webLocales(c))
     return next()
   })
   app.post('/api/lab/reset', (c) => forward(c, labControl, resetTimeoutMs))

@@ -9,7 +9,7 @@ import type { Hono } from 'hono'
 import type { Message } from '../../core/message.ts'
 import type { Click, TypedLine } from '../../orders/events.ts'
 import type { Completion } from '../../syntax/complete.ts'
-import { ApiFault, localesOf } from './api-fault.ts'
+import { ApiFault, webLocales } from './api-fault.ts'
 import { readBody, readQuery, requests } from './requests.ts'
 import type { SessionEnv } from './session.ts'
 import { type ReadPorts, readVisible } from './visible-messages.ts'
@@ -50,7 +50,7 @@ export function messageRoutes(app: Hono<SessionEnv>, ports: MessagePorts): void 
 
     const id = `m-${newId()}`
     const entry: ChannelEntry = { id, author: user, message: { title: text, state: 'info' } }
-    const typedLine: TypedLine = { event: id, identity: user, target: `web:${channel}`, text, locales: localesOf(c) }
+    const typedLine: TypedLine = { event: id, identity: user, target: `web:${channel}`, text, locales: webLocales(c) }
     if (thread !== undefined) {
       entry.threadId = thread
       entry.message.thread = thread
@@ -74,7 +74,7 @@ export function messageRoutes(app: Hono<SessionEnv>, ports: MessagePorts): void 
       target: `web:${channel}`,
       card: messageId,
       action: actionId,
-      locales: localesOf(c),
+      locales: webLocales(c),
     }
     if (plan !== undefined) click.plan = plan
     if (values !== undefined)
@@ -99,7 +99,7 @@ export function messageRoutes(app: Hono<SessionEnv>, ports: MessagePorts): void 
 
   app.get('/api/complete', async (c) => {
     const { user, channel, text } = readQuery(c, requests.completion)
-    const completionRequest = { identity: user, channel: `web:${channel}`, text, locales: localesOf(c) }
+    const completionRequest = { identity: user, channel: `web:${channel}`, text, locales: webLocales(c) }
     return c.json({ items: await ports.complete(completionRequest) })
   })
 }

@@ -8,7 +8,7 @@
 import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { isOurHost, isOurOrigin } from '../http/origin.ts'
-import { ApiFault, answerError, type FaultPorts } from './api-fault.ts'
+import { ApiFault, type FaultPorts, respondWithError } from './api-fault.ts'
 import { type ClassroomPorts, classroomRoutes } from './classroom.ts'
 import { type ClusterPorts, clusterRoute } from './clusters.ts'
 import { type Admit, joinPages } from './join.ts'
@@ -40,8 +40,8 @@ const maxBodyBytes = 64 * 1024
 export function webChat(ports: WebPorts): Hono<SessionEnv> {
   const { signIn, publicUrl, classroom } = ports
   const app = new Hono<SessionEnv>()
-  app.onError((error, c) => answerError(error, c, ports))
-  app.notFound((c) => answerError(new ApiFault('not-found'), c, ports))
+  app.onError((error, c) => respondWithError(error, c, ports))
+  app.notFound((c) => respondWithError(new ApiFault('not-found'), c, ports))
 
   app.use((c, next) => refuseOtherSites(c, publicUrl, next))
   // Looking for a body builds a whole `Request`, which costs more than the rest of a GET. No route reads the body of one.

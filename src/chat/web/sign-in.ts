@@ -11,7 +11,7 @@ import { acceptLanguage, defineTexts, interpolate, type Language, pickLanguage }
 import { en } from '../../text/en.ts'
 import { es } from '../../text/es.ts'
 import { isPublicHost } from '../http/origin.ts'
-import { escaped, plainPage, plainPageHeaders } from '../http/plain-page.ts'
+import { escapeHtml, plainPage, plainPageHeaders } from '../http/plain-page.ts'
 
 const texts = defineTexts({ en: en.pages, es: es.pages })
 
@@ -114,10 +114,10 @@ function sendSignInPage(c: Context, link: string, identity: string): Response {
   const language = chooseLanguage(c)
   const strings = texts[language]
   const who = identity.replace(/^web:/, '')
-  const body = `<p>${escaped(interpolate(strings.signInAsk, { who }))}</p>
+  const body = `<p>${escapeHtml(interpolate(strings.signInAsk, { who }))}</p>
 <form method="post" action="sign-in">
-<input type="hidden" name="link" value="${escaped(link)}">
-<button type="submit">${escaped(interpolate(strings.signInButton, { who }))}</button>
+<input type="hidden" name="link" value="${escapeHtml(link)}">
+<button type="submit">${escapeHtml(interpolate(strings.signInButton, { who }))}</button>
 </form>`
   return c.body(plainPage({ language, title: strings.signIn, body }), 200, formHeaders)
 }
@@ -127,7 +127,7 @@ function sendLinkFailure(c: Context, failure: LinkFailure): Response {
   const strings = texts[language]
   const hint =
     failure === 'slow' ? strings.slow : interpolate(strings.linkGoneHint, { command: 'quorum web-login NAME' })
-  const page = plainPage({ language, title: strings.linkGone, body: `<p>${escaped(hint)}</p>` })
+  const page = plainPage({ language, title: strings.linkGone, body: `<p>${escapeHtml(hint)}</p>` })
   return failure === 'slow'
     ? c.body(page, 429, { ...formHeaders, 'retry-after': '60' })
     : c.body(page, 404, formHeaders)

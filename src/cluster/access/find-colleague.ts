@@ -10,7 +10,7 @@ import type { Target } from '../../core/message.ts'
 import { type Grant, type Identity, type Person, type Role, roles } from '../../core/roles.ts'
 import type { Services } from '../../core/services.ts'
 import { personError } from './team-errors.ts'
-import { isSameName } from './team-record.ts'
+import { isSamePerson } from './team-record.ts'
 
 /** An account in Slack or Discord. The first name is the user name. */
 export interface ChatAccount {
@@ -53,7 +53,7 @@ export async function findColleague(typed: string, channel: Target, directory: D
   const platform = channel.split(':')[0]!
   const person =
     access.people.find((member) => member.name === name) ??
-    access.people.find((member) => isSameName(member.name, name))
+    access.people.find((member) => isSamePerson(member.name, name))
   // Somebody who has only a push contact has no account.
   const firstAccount = person?.ids[0]
   const teamMatch = firstAccount === undefined ? undefined : { account: firstAccount, person }
@@ -85,7 +85,7 @@ async function findAccountsNamed(name: string, platform: string, { searchAccount
 
   const candidates = await searchAccounts(platform, name)
   const matches = candidates.filter(
-    ({ id, names }) => id === name || names.some((accountName) => isSameName(accountName, name)),
+    ({ id, names }) => id === name || names.some((accountName) => isSamePerson(accountName, name)),
   )
   return [...new Set(matches.map(({ id }) => `${platform}:${id}`))]
 }

@@ -25,7 +25,7 @@ export function accessClient(access: ProxmoxAccessPort, cluster: string): Access
   return client
 }
 
-export interface Subject {
+export interface Grantee {
   type: 'user' | 'group' | 'token'
   /** `user@realm`, `user@realm!token`, or a group. */
   who: string
@@ -57,7 +57,7 @@ export async function readAccess(proxmox: Proxmox, signal: AbortSignal): Promise
  * The user (`ana@pve`), token (`ana@pve!x`) or group (`helpdesk`) with this name.
  * @throws UserError `access-who`
  */
-export function findSubject(input: string, { users, groups }: Pick<AccessFacts, 'users' | 'groups'>): Subject {
+export function findGrantee(input: string, { users, groups }: Pick<AccessFacts, 'users' | 'groups'>): Grantee {
   const who = input.trim()
   const type = inferSubjectType(who)
   const namesByType = {
@@ -73,7 +73,7 @@ export function findSubject(input: string, { users, groups }: Pick<AccessFacts, 
   throw new UserError('access-who', { given: who, near: suggestions.slice(0, maxSuggestionCount).join(', ') })
 }
 
-function inferSubjectType(name: string): Subject['type'] {
+function inferSubjectType(name: string): Grantee['type'] {
   if (name.includes('!')) return 'token'
   return name.includes('@') ? 'user' : 'group'
 }
@@ -119,7 +119,7 @@ export interface HeldRole {
  * The roles that somebody has on a path, by the rules of Proxmox: entries on a longer path replace all inherited ones, and
  * entries of a user replace those of the user's groups.
  */
-export function rolesOn({ acl, groups }: Pick<AccessFacts, 'acl' | 'groups'>, subject: Subject, path: string) {
+export function rolesOn({ acl, groups }: Pick<AccessFacts, 'acl' | 'groups'>, subject: Grantee, path: string) {
   const userGroups = subject.type === 'user' ? groups.filter(({ members }) => members.includes(subject.who)) : []
   const groupNames = userGroups.map(({ group }) => group)
 
@@ -143,7 +143,7 @@ function listPathPrefixes(path: string): string[] {
   return ['/', ...parts.map((_, i) => `/${parts.slice(0, i + 1).join('/')}`)]
 }
 
-export interface EntryChange extends Subject {
+export interface EntryChange extends Grantee {
   path: string
   roles: readonly string[]
   propagate: boolean
@@ -178,7 +178,7 @@ export const privilegesOf = (heldRoles: readonly HeldRole[], roles: readonly Acc
 
 /** Whether this is a token of Quorum, its user, or a group of that user: a change then affects Quorum itself. */
 export function affectsQuorumItself(
-  { type, who }: Subject,
+  { type, who }: Grantee,
   ownTokens: readonly string[],
   groups: readonly Group[],
 ): boolean {

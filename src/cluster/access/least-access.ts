@@ -76,14 +76,14 @@ function appliesTo(rolePath: string, checkedPath: string): boolean {
   return roleKind === checkedKind || (roleKind === 'pool' && ['vms', 'storage'].includes(checkedKind))
 }
 
-export interface Choice {
+export interface RoleChoice {
   role: AccessRole
   /** Privileges of the role that were not wanted. */
   surplus: string[]
 }
 
 /** The role with all these privileges and the fewest others; undefined when no role has them all. */
-export function smallestRole(roles: readonly AccessRole[], privileges: readonly string[]): Choice | undefined {
+export function smallestRole(roles: readonly AccessRole[], privileges: readonly string[]): RoleChoice | undefined {
   const [role] = roles
     .filter((candidate) => privileges.every((privilege) => candidate.privileges.includes(privilege)))
     .sort((a, b) => a.privileges.length - b.privileges.length || a.name.localeCompare(b.name))

@@ -14,7 +14,7 @@ import type { Services } from '../../core/services.ts'
 import { type Colleague, grantsOfAccounts, highestRole, isPersonName, suggestName } from './find-colleague.ts'
 import { grantedInFile } from './granted-in-file.ts'
 import { memberError, nameError } from './team-errors.ts'
-import { isSameName, type Member } from './team-record.ts'
+import { isSamePerson, type Member } from './team-record.ts'
 
 /** What `team add` would change. */
 interface MemberPlan {
@@ -90,14 +90,14 @@ async function choosePerson(
 ): Promise<{ name: string; person: Person | undefined }> {
   const { account, person } = colleague
   if (person) {
-    const isRenamed = typedName !== undefined && !isSameName(typedName, person.name)
+    const isRenamed = typedName !== undefined && !isSamePerson(typedName, person.name)
     if (isRenamed) throw nameError('has-name', { account, name: person.name })
     return { name: person.name, person }
   }
 
   if (typedName !== undefined && !isPersonName(typedName)) throw nameError('bad-name', { arg: 'name' })
   const name = typedName ?? (await suggestName(colleague, services))
-  const namesake = services.access.people.find((other) => isSameName(other.name, name))
+  const namesake = services.access.people.find((other) => isSamePerson(other.name, name))
   if (namesake && typedName === undefined) {
     const line = ['team add', account, role].filter(Boolean).join(' ')
     const quoted = namesake.name.includes(' ') ? `"${namesake.name}"` : namesake.name

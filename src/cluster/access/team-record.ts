@@ -45,7 +45,7 @@ export interface Roster {
   names: Map<Member, string>
 }
 
-export const isSameName = (a: string, b: string): boolean => foldName(a) === foldName(b)
+export const isSamePerson = (a: string, b: string): boolean => foldName(a) === foldName(b)
 
 /** Members are matched with the file by account, never by name: a namesake who is added to the file later is somebody else. */
 export function buildRoster(configured: readonly Person[], members: readonly Member[]): Roster {
@@ -63,7 +63,7 @@ export function buildRoster(configured: readonly Person[], members: readonly Mem
     if (person) {
       people[index] = { ...person, ids: [...person.ids, ...newAccounts] }
     } else {
-      const isNameTaken = people.some(({ name }) => isSameName(name, member.name))
+      const isNameTaken = people.some(({ name }) => isSamePerson(name, member.name))
       const name = isNameTaken ? member.accounts[0]! : member.name
       person = { name, ids: newAccounts, isUnverified: !member.isApproved }
       people.push(person)

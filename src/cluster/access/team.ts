@@ -14,7 +14,7 @@ import { memberError } from './team-errors.ts'
 import {
   buildRoster,
   type ConfiguredTeam,
-  isSameName,
+  isSamePerson,
   type Member,
   type Roster,
   type TeamRecord,
@@ -117,7 +117,7 @@ export class Team implements ChatTeam {
     await this.#update((record) => {
       const others = this.#membersWithout(before, member.name, record)
       const isTaken = others.some(
-        ({ name, accounts }) => isSameName(name, member.name) || accounts.some((id) => member.accounts.includes(id)),
+        ({ name, accounts }) => isSamePerson(name, member.name) || accounts.some((id) => member.accounts.includes(id)),
       )
       if (isTaken) throw memberError('team-changed')
       return { ...record, members: [...others, member] }

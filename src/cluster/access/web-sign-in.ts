@@ -9,7 +9,7 @@
 import type { Identity } from '../../core/roles.ts'
 import type { Keyspace } from '../../engine/store/record-crypto.ts'
 
-export interface Session {
+export interface WebSession {
   identity: Identity
   /** Milliseconds since the epoch. */
   until: number
@@ -87,7 +87,7 @@ export class WebSignIn {
   }
 
   /** Uses a token and opens a session. Of several calls at once exactly one succeeds. */
-  async redeem(token: string): Promise<(Session & { cookie: string }) | NoLink> {
+  async redeem(token: string): Promise<(WebSession & { cookie: string }) | NoLink> {
     const owner = await this.checkLink(token)
     if (typeof owner === 'string') return owner
 
@@ -106,7 +106,7 @@ export class WebSignIn {
   }
 
   /** Opens a session for somebody whom the caller has identified. */
-  async open(identity: Identity): Promise<Session & { cookie: string }> {
+  async open(identity: Identity): Promise<WebSession & { cookie: string }> {
     const ticket: Ticket = {
       id: this.#options.random(byteCounts.sessionId).toString('hex'),
       identity,
@@ -119,7 +119,7 @@ export class WebSignIn {
   }
 
   /** The session of a cookie. Undefined if it is forged, changed, expired or signed out. */
-  async readSession(cookie: string | undefined): Promise<Session | undefined> {
+  async readSession(cookie: string | undefined): Promise<WebSession | undefined> {
     const ticket = this.#readTicket(cookie)
     if (!ticket || (await this.#options.redis.exists(this.#sessionKey(ticket.id))) !== 1) return undefined
     if (await this.#options.history?.has(ticket.id)) return undefined
@@ -163,7 +163,7 @@ interface Link {
   until: number
 }
 
-interface Ticket extends Session {
+interface Ticket extends WebSession {
   id: string
 }
 

@@ -18,7 +18,7 @@ import { formatSize } from '../../core/values/args.ts'
 import type { GuestConfig, GuestRef, Resources, StorageOnNode } from '../../proxmox/port.ts'
 import type { StorageConfig } from '../../proxmox/replies/storage.ts'
 import { parseConfigFile } from '../guests/config/file.ts'
-import { findStorage, storagesFor } from '../guests/create/choose-storage.ts'
+import { findStorageOnNode, storagesFor } from '../guests/create/choose-storage.ts'
 import { readVolumes, storageLabel } from '../storage/volumes.ts'
 
 export interface BackupContext extends Pick<CommonPlanContext, 'proxmox' | 'cluster' | 'signal'> {
@@ -132,7 +132,7 @@ export function chooseBackupStorage(
     return preferred
   }
 
-  const chosen = findStorage(candidates, node, typedStorage)
+  const chosen = findStorageOnNode(candidates, node, typedStorage)
   if (chosen) return chosen
 
   throw new UserError('not-for-backups', {

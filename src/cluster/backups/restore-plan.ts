@@ -40,8 +40,8 @@ import {
   looksLikeOtherGuest,
   readGuestBackups,
 } from './ownership.ts'
-import { findRootOnlyKeys, type RestoreOrder } from './restore.ts'
-import { describeDisks, isOnOneStorage, mountParams, type Placement, placeDisks } from './restore-storage.ts'
+import { findRootOnlyKeys, type RestorePayload } from './restore.ts'
+import { type DiskPlacement, describeDisks, isOnOneStorage, mountParams, placeDisks } from './restore-storage.ts'
 
 export const restoreArgs = {
   guest: arg.guest(),
@@ -67,7 +67,7 @@ export interface RestorePlan extends ChosenBackup {
   resources: Resources
   node: string
   nodeChoice: Omit<GuestPlacement, 'name'>
-  placement: Placement
+  placement: DiskPlacement
   /** The settings that Proxmox restores only for root@pam. */
   rootOnlyKeys: string[]
   /** What cards call the guest of the backup. */
@@ -188,7 +188,7 @@ function chooseRestoreNode(
 
 /** A restore before its guest has a name, with what people should know about the way it is done. */
 export interface RestoreMethod {
-  order: Omit<RestoreOrder, 'name'>
+  order: Omit<RestorePayload, 'name'>
   warnings: string[]
 }
 

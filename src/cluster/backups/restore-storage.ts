@@ -19,7 +19,7 @@ interface Target extends Pick<GuestRef, 'kind' | 'node'> {
   current: GuestConfig
 }
 
-export interface Placement {
+export interface DiskPlacement {
   /** The storage of the system disk. */
   storage: string
   /** The disks in the backup, each with the storage that it goes to. */
@@ -30,7 +30,7 @@ export interface Placement {
  * A disk goes where the original has it now, else where it was at the backup, else to the storage of the system disk.
  * @throws UserError as `chooseStorage`
  */
-export function placeDisks({ kind, node, storages, given, archived, current }: Target): Placement {
+export function placeDisks({ kind, node, storages, given, archived, current }: Target): DiskPlacement {
   const usable = storagesFor(storages, node, diskContent(kind)).map(({ storage }) => storage)
   const findUsableStorage = (...disks: (Disk | undefined)[]): string | undefined =>
     disks.find((disk) => disk && usable.includes(disk.storage))?.storage
@@ -52,13 +52,13 @@ export function placeDisks({ kind, node, storages, given, archived, current }: T
   }
 }
 
-export const isOnOneStorage = ({ storage, disks }: Placement): boolean =>
+export const isOnOneStorage = ({ storage, disks }: DiskPlacement): boolean =>
   disks.every((disk) => disk.storage === storage)
 
 const bytesPerGiB = 2 ** 30
 
 /** The parameters that create each volume of a container on its own storage. Proxmox needs the size of all of them. */
-export function mountParams({ disks }: Placement): Record<string, string> | undefined {
+export function mountParams({ disks }: DiskPlacement): Record<string, string> | undefined {
   const hasRootfs = disks.some(({ key }) => key === 'rootfs')
   const hasAllSizes = disks.every(({ bytes }) => bytes !== undefined)
   if (!hasRootfs || !hasAllSizes) return undefined

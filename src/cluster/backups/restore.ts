@@ -17,7 +17,7 @@ import type { RunContext } from '../../core/worker.ts'
 import type { Params } from '../../proxmox/http/params.ts'
 import type { GuestConfig, GuestRef } from '../../proxmox/port.ts'
 import { parseConfig } from '../guests/config/parse.ts'
-import { createGuest, nextVmid } from '../guests/create/create-guest.ts'
+import { createGuest, shellNextVmid } from '../guests/create/create-guest.ts'
 import { nameKey } from '../guests/guest.ts'
 import { createPermissions } from '../guests/guest-job.ts'
 import { logInAsRoot, readRootPassword } from '../hosts/root-login.ts'
@@ -27,7 +27,7 @@ import { backupId, backupPermissions } from './backups.ts'
 const configIteration = 0
 
 /** What to restore, and where. */
-export const RestoreOrder = z.object({
+export const RestorePayload = z.object({
   volid: z.string(),
   kind: z.enum(['qemu', 'lxc']),
   name: z.string(),
@@ -41,9 +41,9 @@ export const RestoreOrder = z.object({
   /** The settings for which root@pam makes the restore. */
   rootOnlyKeys: z.array(z.string()).optional(),
 })
-export type RestoreOrder = z.output<typeof RestoreOrder>
+export type RestorePayload = z.output<typeof RestorePayload>
 
-type Context<Step extends string, Payload = RestoreOrder> = Omit<
+type Context<Step extends string, Payload = RestorePayload> = Omit<
   RunContext<Payload, { steps: Record<Step, string>; done: string }>,
   'translate'
 >
@@ -66,27 +66,27 @@ export function findRootOnlyKeys(kind: GuestRef['kind'], config: GuestConfig): s
   return lxcLines.length > 0 ? [...keys, lxcLinesKey] : keys
 }
 
-export const needsRoot = ({ rootOnlyKeys = [] }: RestoreOrder): boolean => rootOnlyKeys.length > 0
+export const needsRoot = ({ rootOnlyKeys = [] }: RestorePayload): boolean => rootOnlyKeys.length > 0
 
-export const restoreParams = ({ kind, volid, storage, mounts }: RestoreOrder): Params =>
+export const restoreParams = ({ kind, volid, storage, mounts }: RestorePayload): Params =>
   kind === 'qemu' ? { archive: volid, storage } : { ostemplate: volid, restore: true, storage, ...mounts }
 
 /** The shell command that makes the same restore. */
-export function restoreLine(order: RestoreOrder, vmid: number | undefined, options: Params): string {
+export function restoreLine(order: RestorePayload, vmid: number | undefined, options: Params): string {
   const { kind, volid, storage, mounts, hostMounts = {} } = order
   const allOptions = shellOptions({ storage, ...mounts, ...options })
-  if (kind === 'qemu') return `qmrestore ${quoteForShell(volid)} ${vmid ?? nextVmid} ${allOptions}`
+  if (kind === 'qemu') return `qmrestore ${quoteForShell(volid)} ${vmid ?? shellNextVmid} ${allOptions}`
 
   const source = `${quoteForShell(volid)} ${allOptions}`
-  if (Object.keys(hostMounts).length === 0) return `pct restore ${vmid ?? nextVmid} ${source}`
-  return `vmid=${vmid ?? nextVmid} && pct restore $vmid ${source} && pct set $vmid ${shellOptions(hostMounts)}`
+  if (Object.keys(hostMounts).length === 0) return `pct restore ${vmid ?? shellNextVmid} ${source}`
+  return `vmid=${vmid ?? shellNextVmid} && pct restore $vmid ${source} && pct set $vmid ${shellOptions(hostMounts)}`
 }
 
 /**
  * Calls `restore` with the rights that the backup needs: those of the token, or those of root@pam.
  * @throws UserError as `logInAsRoot`
  */
-export async function withRestoreRights<Step extends string, Payload extends RestoreOrder>(
+export async function withRestoreRights<Step extends string, Payload extends RestorePayload>(
   context: Context<Step, Payload>,
   step: Step,
   restore: (context: Context<Step, Payload>) => Promise<GuestRef>,
@@ -135,7 +135,10 @@ export async function withRestoreRights<Step extends string, Payload extends Res
  * neither the original's tags nor its start at boot.
  */
 export function restoreCopy(
-  context: Context<'choose' | 'create', RestoreOrder & { vmid?: number | undefined; keepsMacs?: boolean | undefined }>,
+  context: Context<
+    'choose' | 'create',
+    RestorePayload & { vmid?: number | undefined; keepsMacs?: boolean | undefined }
+  >,
   moreTags: readonly string[] = [],
 ): Promise<GuestRef> {
   const { kind, name, keepsMacs } = context.payload

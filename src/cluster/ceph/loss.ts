@@ -25,7 +25,7 @@ import {
   countNeededPieces,
   findAffectedPools,
   findUnlocatedOsd,
-  type Placement,
+  type PoolPlacement,
   readLayout,
 } from './placement.ts'
 import { chooseCephNode, readCeph } from './read.ts'
@@ -166,7 +166,7 @@ interface PoolOutcome {
 }
 
 /** @param placement with only those OSDs that hold data now */
-function predictPoolLoss({ pool, osds }: Placement, isTarget: (osd: CephOsd) => boolean): PoolOutcome {
+function predictPoolLoss({ pool, osds }: PoolPlacement, isTarget: (osd: CephOsd) => boolean): PoolOutcome {
   const { name, size, minSize } = pool
   const isErasureCoded = pool.type === 'erasure'
   const remainingCount = Math.max(0, Math.min(size, countFailureDomains(osds)) - 1)

@@ -20,7 +20,7 @@ import { readPresence } from '../hosts/node-presence.ts'
 import { buildFlagChange } from './flags.ts'
 import { readCeph } from './read.ts'
 import { describeRedundancy, judgeRedundancy } from './redundancy.ts'
-import { statusTexts } from './status/texts.ts'
+import { cephStatusTexts } from './status/texts.ts'
 
 export const nooutPermission: Permission = { path: '/', privileges: ['Sys.Modify'] }
 
@@ -106,7 +106,7 @@ async function waitForRedundancy({
   pollUntil,
   readStopRequest,
 }: Context): Promise<{ isWhole: boolean; text: string }> {
-  let latest = { isWhole: false, text: statusTexts[job.language].redundancy.unknown }
+  let latest = { isWhole: false, text: cephStatusTexts[job.language].redundancy.unknown }
   await pollUntil(async () => {
     const reading = await readCeph(proxmox)
     if (reading.state !== 'running') return undefined

@@ -27,7 +27,7 @@ export interface PlacedOsd extends CephOsd {
   failureDomain: string
 }
 
-export interface Placement {
+export interface PoolPlacement {
   pool: CephPool
   osds: PlacedOsd[]
   /** Whether the rule keeps the pool to one device class. */
@@ -72,8 +72,8 @@ export function findAffectedPools(
   layout: CephLayout,
   status: CephStatus,
   stoppingOsds: readonly CephOsd[],
-): Placement[] | LayoutUncertainty {
-  const placements: Placement[] = []
+): PoolPlacement[] | LayoutUncertainty {
+  const placements: PoolPlacement[] = []
   for (const pool of layout.pools) {
     const placement = placePool(layout, pool)
     if (!placement) return { reason: 'unknown-rule', values: { pool: pool.name, rule: pool.crushRule || '?' } }
@@ -113,7 +113,7 @@ function findNodeInSeveralDomains(osds: readonly PlacedOsd[]): string | undefine
 }
 
 /** Finds the OSDs that the pool's rule can choose. It finds no placement for a type or a rule that it does not understand. */
-export function placePool({ osds, crush }: CephLayout, pool: CephPool): Placement | undefined {
+export function placePool({ osds, crush }: CephLayout, pool: CephPool): PoolPlacement | undefined {
   const rule = crush.rules.find(({ name }) => name === pool.crushRule)
   const choice = rule && parseSimpleRule(rule, pool.size)
   if (!choice || !['replicated', 'erasure'].includes(pool.type)) return undefined

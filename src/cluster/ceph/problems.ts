@@ -14,7 +14,7 @@ import { quote } from '../../core/observed.ts'
 import type { CephCheck, CephStatus } from '../../proxmox/replies/ceph-status.ts'
 import type { CephReading } from './read.ts'
 import { findUnfamiliarPgState, judgeRedundancy } from './redundancy.ts'
-import { checkTexts, statusTexts } from './status/texts.ts'
+import { cephStatusTexts, checkTexts } from './status/texts.ts'
 
 export interface CephProblem {
   /** The name of Ceph's health check, `NO_QUORUM` or `UNKNOWN`. */
@@ -36,7 +36,7 @@ export const listCountedChecks = ({ checks }: CephStatus): CephCheck[] =>
 
 /** Puts what is wrong with Ceph into words, the critical problems first. */
 export function listProblems(reading: CephReading, language: Language): CephProblem[] {
-  const texts = statusTexts[language]
+  const texts = cephStatusTexts[language]
   if (reading.state === 'silent') return [{ code: 'NO_QUORUM', severity: 'critical', ...texts.silent }]
   if (reading.state === 'unreadable') return [{ code: 'UNKNOWN', severity: 'warning', ...texts.unreadable }]
   if (reading.state !== 'running') return []
@@ -61,7 +61,7 @@ function inferProblems(status: CephStatus, language: Language): CephProblem[] {
   const problems: CephProblem[] = []
 
   if (status.upOsdCount < status.osdCount) {
-    const { downAndOut } = statusTexts[language]
+    const { downAndOut } = cephStatusTexts[language]
     const cause = interpolate(downAndOut.cause, { up: status.upOsdCount, count: status.osdCount })
     problems.push({ code: 'OSD_DOWN', severity: 'warning', cause, next: downAndOut.next })
   }
@@ -75,7 +75,7 @@ function inferProblems(status: CephStatus, language: Language): CephProblem[] {
 
   const unfamiliarState = findUnfamiliarPgState(status)
   if (unfamiliarState !== undefined) {
-    const { cause, next } = statusTexts[language].unfamiliar
+    const { cause, next } = cephStatusTexts[language].unfamiliar
     problems.push({
       code: 'UNKNOWN',
       severity: 'warning',
@@ -93,9 +93,9 @@ function describeCheck(check: CephCheck, language: Language): CephProblem {
   const texts = checkTexts[language]
   const text = texts[code as keyof typeof texts] ?? texts.other
 
-  const names = joinFirstNames(extractNames(check), language, maxCephNames) || statusTexts[language].unnamed
+  const names = joinFirstNames(extractNames(check), language, maxCephNames) || cephStatusTexts[language].unnamed
   let cause = interpolate(text.cause, { names, summary: message })
-  if (check.isMuted) cause += ` ${statusTexts[language].mutedButShown}`
+  if (check.isMuted) cause += ` ${cephStatusTexts[language].mutedButShown}`
 
   const isCritical = check.severity === 'HEALTH_ERR' || criticalCodes.includes(code) || isPaused(check)
   return { code, severity: isCritical ? 'critical' : 'warning', cause, next: text.next }
@@ -127,7 +127,7 @@ export function stateOfProblems(problems: readonly CephProblem[]): 'ok' | 'warni
 export function summarizeCeph(reading: CephReading, language: Language): (Field & { state: State })[] {
   if (reading.state === 'absent') return []
 
-  const texts = statusTexts[language]
+  const texts = cephStatusTexts[language]
   const problems = listProblems(reading, language)
   const state = stateOfProblems(problems)
 

@@ -11,7 +11,7 @@ import { interpolate, type Language } from '../../core/language.ts'
 import { formatDuration } from '../../core/time.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { CephStatus } from '../../proxmox/replies/ceph-status.ts'
-import { statusTexts } from './status/texts.ts'
+import { cephStatusTexts } from './status/texts.ts'
 
 /** Ceph's data is `whole` if all of it has all of its copies, and `unavailable` if some has too few to be read or written. */
 export type Redundancy = 'whole' | 'degraded' | 'unavailable' | 'unknown'
@@ -53,7 +53,7 @@ export function judgeRedundancy(status: CephStatus): Redundancy {
 /** Says whether all copies exist, and how far the recovery is if one runs. */
 export function describeRedundancy(status: CephStatus, language: Language): string {
   const redundancy = judgeRedundancy(status)
-  const sentence = statusTexts[language].redundancy[redundancy]
+  const sentence = cephStatusTexts[language].redundancy[redundancy]
 
   const pendingCopyCount = status.degradedCopyCount + status.misplacedCopyCount
   if (redundancy === 'unknown' || pendingCopyCount === 0) return sentence
@@ -61,7 +61,7 @@ export function describeRedundancy(status: CephStatus, language: Language): stri
 }
 
 function describeRecovery(status: CephStatus, pendingCopyCount: number, language: Language): string {
-  const texts = statusTexts[language]
+  const texts = cephStatusTexts[language]
   const placedRatio = 1 - status.degradedRatio - status.misplacedRatio
   const percent = Math.max(0, Math.min(99, Math.floor(100 * placedRatio)))
 

@@ -6,8 +6,8 @@
  */
 import { percentOf, usageCell } from '../../core/cards/marks.ts'
 import {
+  type ConditionFacts,
   type GuestCondition,
-  type GuestFacts,
   isSwitchedOff,
   isWorking,
   judgeGuest,
@@ -41,7 +41,7 @@ export function describeStatus(status: string, { guestStates }: Pick<Strings, 'g
 }
 
 /** Like its status, but a process whose start has not succeeded is not called running. */
-export function describeCondition(guest: GuestFacts, strings: Strings): string {
+export function describeCondition(guest: ConditionFacts, strings: Strings): string {
   const condition = judgeGuest(guest)
   if (condition === 'in-backup')
     return interpolate(strings.ha.outlook.inBackup, { state: describePower(guest, strings) })
@@ -50,10 +50,10 @@ export function describeCondition(guest: GuestFacts, strings: Strings): string {
   return condition === 'starting' ? strings.guestStates.prelaunch : describePower(guest, strings)
 }
 
-export const describePower = (guest: GuestFacts, strings: Strings): string =>
+export const describePower = (guest: ConditionFacts, strings: Strings): string =>
   describeStatus(isSwitchedOff(guest) ? 'stopped' : guest.status, strings)
 
-export function guestStateCell(guest: GuestFacts & Pick<Guest, 'template'>, strings: Strings): Cell {
+export function guestStateCell(guest: ConditionFacts & Pick<Guest, 'template'>, strings: Strings): Cell {
   if (guest.template) return { text: strings.guestStates.template, tone: 'off' }
 
   const condition = judgeGuest(guest)

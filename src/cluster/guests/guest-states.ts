@@ -55,7 +55,7 @@ export async function readConditions(proxmox: Proxmox, vmids: readonly number[])
 }
 
 /** The tasks of a node since a time on its clock, oldest first. */
-export async function readTasks(proxmox: Proxmox, node: string, sinceSeconds: number): Promise<Task[]> {
+export async function readTasksSince(proxmox: Proxmox, node: string, sinceSeconds: number): Promise<Task[]> {
   const newestFirst = await proxmox.tasks(node, { source: 'all', since: Math.floor(sinceSeconds), limit: maxTaskCount })
   return newestFirst.toReversed().sort((a, b) => a.starttime - b.starttime)
 }

@@ -8,8 +8,8 @@
  * task shows that, so the node's tasks are read too.
  */
 import {
+  type ConditionFacts,
   type GuestCondition,
-  type GuestFacts,
   judgeGuest,
   markOpenStarts,
 } from '../../core/evidence/guest-condition.ts'
@@ -61,7 +61,7 @@ const texts = defineTexts({
 })
 
 /** The state alone is enough right after a task of the job has made QEMU answer, such as its own start. */
-export const judgeState = ({ status, lock }: Pick<GuestFacts, 'status' | 'lock'>): ConditionReading => ({
+export const judgeState = ({ status, lock }: Pick<ConditionFacts, 'status' | 'lock'>): ConditionReading => ({
   status,
   condition: judgeGuest({ status, lock }),
 })

@@ -125,7 +125,7 @@ export const matchesFilters = (
   (tag === undefined || guest.tags.some((guestTag) => guestTag.toLowerCase() === tag.toLowerCase()))
 
 /** The payload of the worker `guest-bulk`. */
-export const BulkOrder = z.object({
+export const BulkPayload = z.object({
   /** The worker for each guest. Its payload is the guest together with `options`. */
   worker: z.enum(['guest-power', 'guest-keep', 'snapshot-create', 'snapshot-delete', 'backup-run']),
   options: z.record(z.string(), z.unknown()),
@@ -133,14 +133,14 @@ export const BulkOrder = z.object({
   limit: z.int().min(1),
   title: z.string(),
 })
-export type BulkOrder = z.output<typeof BulkOrder>
+export type BulkPayload = z.output<typeof BulkPayload>
 
 /** The plan of the same job on each selected guest. @param bulk the worker `guest-bulk` */
 export function planBulkJob<Name extends string = never>(
   { args, translate, services, caller }: WithStrings<PlanTextKey, 'guest' | NoInfer<Name>, SelectionArgs>,
   selected: Resources,
-  bulk: { job(order: BulkOrder): JobRequest },
-  plan: Pick<BulkOrder, 'worker' | 'options'> & Omit<GuestPlan<Name>, 'shell'> & { shell(guest: Guest): string },
+  bulk: { job(order: BulkPayload): JobRequest },
+  plan: Pick<BulkPayload, 'worker' | 'options'> & Omit<GuestPlan<Name>, 'shell'> & { shell(guest: Guest): string },
 ): Plan {
   const { guests } = selected
   const { worker, options, fields = [], warnings = [] } = plan

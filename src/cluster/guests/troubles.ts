@@ -3,17 +3,17 @@
  * example, a VM on a full storage has a process, and only the state that QEMU reports for it, `io-error`, shows that it
  * is frozen.
  */
-import { type GuestCondition, type GuestFacts, judgeGuest } from '../../core/evidence/guest-condition.ts'
+import { type ConditionFacts, type GuestCondition, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import type { Guest } from '../../proxmox/port.ts'
 
 const brokenConditions: readonly GuestCondition[] = ['frozen', 'halted', 'start-failed', 'storage-unavailable']
 
-export const isBroken = (condition: GuestCondition): boolean => brokenConditions.includes(condition)
+export const isGuestBroken = (condition: GuestCondition): boolean => brokenConditions.includes(condition)
 
 /** Whether somebody should look at it. A lock alone excuses no pause, because its task may have died without resuming the VM. */
-export function isTroubled(guest: GuestFacts): boolean {
+export function isTroubled(guest: ConditionFacts): boolean {
   const condition = judgeGuest(guest)
-  return isBroken(condition) || condition === 'paused' || condition === 'unfamiliar'
+  return isGuestBroken(condition) || condition === 'paused' || condition === 'unfamiliar'
 }
 
 /**

@@ -11,7 +11,7 @@ import type { Redis } from '../../engine/store/redis.ts'
  * What Proxmox VE 9 cannot store of an HA group: it accepts no node affinity rule without guests, and has no failback
  * setting for a rule. While a rule of this name exists, the nodes and strictness of that rule count.
  */
-export interface Draft {
+export interface GroupDraft {
   name: string
   /** Highest priority first. */
   nodes: { node: string; priority: number }[]
@@ -22,13 +22,13 @@ export interface Draft {
 
 export interface Drafts {
   /** Sorted by name. */
-  list(cluster: string): Promise<Draft[]>
-  keep(cluster: string, draft: Draft): Promise<void>
+  list(cluster: string): Promise<GroupDraft[]>
+  keep(cluster: string, draft: GroupDraft): Promise<void>
   forget(cluster: string, name: string): Promise<void>
 }
 
 /** Stores the drafts in Redis, signed so that they cannot be forged. */
-export class RedisDrafts extends ClusterRecords<Draft> implements Drafts {
+export class RedisDrafts extends ClusterRecords<GroupDraft> implements Drafts {
   constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
     super({
       redis,
@@ -40,7 +40,7 @@ export class RedisDrafts extends ClusterRecords<Draft> implements Drafts {
     })
   }
 
-  async keep(cluster: string, draft: Draft): Promise<void> {
+  async keep(cluster: string, draft: GroupDraft): Promise<void> {
     // A hash that an earlier release of Quorum has written may have an expiry, which would delete all drafts.
     await this.removeExpiry(cluster)
     await this.save(cluster, draft)

@@ -17,7 +17,7 @@ import { allowedNodes, preferredNodes } from './affinity.ts'
 import { type ClusterModel, type ManagedGuest, type ModelGuest, openNodesOf } from './cluster-model.ts'
 import { findObstacles, localDisksOf, type MigrationFacts } from './migration.ts'
 import { type Prediction, predictNodeLoss } from './prediction/impact.ts'
-import { chooseNode, type Placement } from './selection.ts'
+import { chooseRecoveryNode, type Placement } from './selection.ts'
 
 export interface Move {
   sid: string
@@ -127,7 +127,7 @@ function chooseByHa(
   }
 
   const predictedTarget = candidates.find((candidate) => candidate === prediction?.to)
-  const target = predictedTarget ?? chooseNode({ sid, affinities, places, online: candidates })
+  const target = predictedTarget ?? chooseRecoveryNode({ sid, affinities, places, online: candidates })
   if (target !== undefined && candidates.includes(target)) return { target }
 
   const isBarredByRule = candidates.length > 0 && allowedNodes(affinities, sid, candidates).length === 0

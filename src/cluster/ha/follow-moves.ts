@@ -18,7 +18,7 @@ import { findDueMoves, listConcernedSids, toEffectiveAffinities } from './due-mo
 /** An idle HA needs some rounds of 10 s to take up a guest. */
 const beginTimeoutMs = 60_000
 /** No other job changes HA meanwhile, so a longer migration is left to itself. */
-export const moveTimeoutMs = 30 * 60_000
+export const followTimeoutMs = 30 * 60_000
 
 interface Place {
   sid: string
@@ -29,7 +29,7 @@ interface Place {
   state: string
 }
 
-export type Move = Place & { from: string }
+export type FollowedMove = Place & { from: string }
 
 const isMoving = (state: string): boolean => state === 'migrate' || state === 'relocate'
 
@@ -65,9 +65,9 @@ export async function followMoves(
   }: Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'job' | 'pollUntil' | 'readStopRequest'>,
   changes: readonly HaChange[],
   due: readonly Place[],
-): Promise<Move[]> {
+): Promise<FollowedMove[]> {
   const sources = new Map(due.map(({ sid, node }) => [sid, node]))
-  let moves: Move[] = []
+  let moves: FollowedMove[] = []
 
   async function readProgress(): Promise<'ended' | 'moving' | undefined> {
     const [places, tasks] = await Promise.all([readPlaces(proxmox, changes), proxmox.clusterTasks()])
@@ -85,7 +85,7 @@ export async function followMoves(
 
   if ((await pollUntil(readProgress, { intervalMs: 2000, timeoutMs: beginTimeoutMs })) === 'moving') {
     const hasEnded = async (): Promise<true | undefined> => (await readProgress()) === 'ended' || undefined
-    await pollUntil(hasEnded, { intervalMs: 2000, timeoutMs: moveTimeoutMs })
+    await pollUntil(hasEnded, { intervalMs: 2000, timeoutMs: followTimeoutMs })
   }
   return moves
 }

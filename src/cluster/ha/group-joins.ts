@@ -5,7 +5,7 @@ import type { HaSnapshot } from '../guests/ha-state.ts'
 import type { HaChange } from './changes.ts'
 import { isInError } from './config-plan.ts'
 import { isStartedState } from './due-moves.ts'
-import { changeResource, failbackAfterJoining, type Group } from './groups.ts'
+import { changeResource, failbackAfterJoining, type NodeGroup } from './groups.ts'
 
 /** A guest that HA manages already, and that only joins the group. */
 export interface Join {
@@ -21,8 +21,8 @@ export interface Join {
 export function planJoins(
   snapshot: HaSnapshot,
   guests: readonly GuestFacts[],
-  groups: readonly Group[],
-  group: Group,
+  groups: readonly NodeGroup[],
+  group: NodeGroup,
 ): Join[] {
   return guests.flatMap(({ sid, guest: { name, vmid, node } }) => {
     const resource = snapshot.managed.find((managed) => managed.sid === sid)

@@ -27,13 +27,13 @@ import { type HaChange, withoutUnchanged } from './changes.ts'
 import { listClicks } from './clicks.ts'
 import { planChanges, refuseConflicts, summarizeChanges } from './config-plan.ts'
 import { describeChanges, shellCommand } from './describe-changes.ts'
-import type { Draft } from './drafts.ts'
+import type { GroupDraft } from './drafts.ts'
 import {
   changeResource,
   draftsAfter,
   failbackAfterJoining,
-  type Group,
   listGroups,
+  type NodeGroup,
   requireResource,
   saveAsNativeGroup,
   saveAsRule,
@@ -50,7 +50,7 @@ interface ConfigWorker {
 
 interface ConfigPayload {
   changes: HaChange[]
-  savedDrafts?: Required<Draft>[]
+  savedDrafts?: Required<GroupDraft>[]
   deletedDrafts?: string[]
   awaits?: { sid: string; name: string; state: 'started' }
   alsoAwaits?: { sid: string; name: string }[]
@@ -59,7 +59,7 @@ interface ConfigPayload {
 
 export interface GroupFacts extends Context {
   snapshot: HaSnapshot
-  groups: Group[]
+  groups: NodeGroup[]
   strings: Strings
 }
 
@@ -81,14 +81,14 @@ interface GroupArguments {
 export async function planSavingGroup(
   worker: ConfigWorker,
   facts: GroupFacts,
-  currentGroup: Group,
+  currentGroup: NodeGroup,
   args: GroupArguments,
 ): Promise<Plan> {
   const { snapshot, groups, cluster, strings } = facts
   refuseWithoutQuorum(snapshot, cluster)
 
   const addedGuests = findNamedGuests(snapshot, args.guests ?? '', cluster)
-  const group: Group = {
+  const group: NodeGroup = {
     name: currentGroup.name,
     nodes: args.nodes === undefined ? currentGroup.nodes : resolveNodes(facts, args.nodes),
     strict: args.restricted ?? currentGroup.strict,
@@ -144,7 +144,7 @@ function resolveNodes({ snapshot, cluster }: GroupFacts, typedNodes: string): Ra
 /** Failback is disabled before the rule changes and enabled after it, so that HA moves no guest by a half-made setting. */
 export function computeRuleChanges(
   { snapshot, groups }: Pick<GroupFacts, 'snapshot' | 'groups'>,
-  group: Group,
+  group: NodeGroup,
   { nofailback }: GroupArguments,
 ): HaChange[] {
   const changes = saveAsRule(snapshot, group)
@@ -161,14 +161,14 @@ export function computeRuleChanges(
   return changes
 }
 
-function listWarnings({ strings }: GroupFacts, { nodes, strict, nofailback, sids }: Group): string[] {
+function listWarnings({ strings }: GroupFacts, { nodes, strict, nofailback, sids }: NodeGroup): string[] {
   const warnings: string[] = []
   if (sids.length > 0 && !nofailback) warnings.push(strings.ha.groups.failsBack)
   if (strict && nodes.length === 1) warnings.push(interpolate(strings.ha.groups.oneNode, { node: nodes[0]!.node }))
   return warnings
 }
 
-function planSavingDraft(facts: GroupFacts, group: Group): Plan {
+function planSavingDraft(facts: GroupFacts, group: NodeGroup): Plan {
   const { snapshot, services, cluster, strings } = facts
   const texts = strings.ha.groups
 
@@ -193,7 +193,7 @@ function planSavingDraft(facts: GroupFacts, group: Group): Plan {
 }
 
 /** Plans to delete a group. If it has guests, people must confirm; the guests stay in HA. */
-export function planDeletingGroup(worker: ConfigWorker, facts: GroupFacts, group: Group): Plan {
+export function planDeletingGroup(worker: ConfigWorker, facts: GroupFacts, group: NodeGroup): Plan {
   const { snapshot, cluster, strings } = facts
   if (snapshot.rules && group.sids.length === 0) return planDeletingDraft(facts, group)
 
@@ -214,7 +214,7 @@ export function planDeletingGroup(worker: ConfigWorker, facts: GroupFacts, group
   return planJob(worker.job({ changes, deletedDrafts: [group.name] }), plan)
 }
 
-function deleteRule({ snapshot, groups }: GroupFacts, { name, nodes, strict, sids }: Group): HaChange[] {
+function deleteRule({ snapshot, groups }: GroupFacts, { name, nodes, strict, sids }: NodeGroup): HaChange[] {
   const members = snapshot.managed.filter(({ sid }) => sids.includes(sid))
   const failbackChanges = members.map((member) =>
     changeResource(snapshot, member.sid, { failback: failbackAfterJoining(member, groups, undefined) }),
@@ -227,12 +227,12 @@ function deleteRule({ snapshot, groups }: GroupFacts, { name, nodes, strict, sid
 }
 
 /** Proxmox deletes a group only after all guests have left it. */
-function deleteNativeGroup({ snapshot }: GroupFacts, { name, sids, ...settings }: Group): HaChange[] {
+function deleteNativeGroup({ snapshot }: GroupFacts, { name, sids, ...settings }: NodeGroup): HaChange[] {
   const departures = sids.map((sid) => changeResource(snapshot, sid, { group: undefined }))
   return [...departures, { what: 'group', id: name, was: settings, to: null }]
 }
 
-function planDeletingDraft({ services, cluster, strings }: GroupFacts, { name }: Group): Plan {
+function planDeletingDraft({ services, cluster, strings }: GroupFacts, { name }: NodeGroup): Plan {
   return planAction({
     title: interpolate(strings.ha.groups.delete, { group: name }),
     fields: [],

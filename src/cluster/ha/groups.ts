@@ -16,11 +16,11 @@ import { type HaSnapshot, vmidOfSid } from '../guests/ha-state.ts'
 import { wordUnmanaged } from '../guests/site-advice.ts'
 import { sortByPriority, toAffinities } from './affinity.ts'
 import { groupSettings, type HaChange, type ResourceSettings, ruleSettings, toResourceSettings } from './changes.ts'
-import type { Draft } from './drafts.ts'
+import type { GroupDraft } from './drafts.ts'
 import { hasDrainMark } from './drain.ts'
 
 /** An HA group on any version. On Proxmox VE 9 it is a node affinity rule, or a draft while it has no guests. */
-export interface Group {
+export interface NodeGroup {
   name: string
   nodes: RankedNode[]
   /** Called `restricted` in a group and `strict` in a rule. */
@@ -33,12 +33,12 @@ export interface Group {
 }
 
 /** All groups of a cluster, sorted by name. */
-export function listGroups(snapshot: HaSnapshot, drafts: readonly Draft[]): Group[] {
+export function listGroups(snapshot: HaSnapshot, drafts: readonly GroupDraft[]): NodeGroup[] {
   const groups = snapshot.rules ? listRulesAndDrafts(snapshot, drafts) : listNativeGroups(snapshot)
   return groups.sort((a, b) => a.name.localeCompare(b.name))
 }
 
-function listNativeGroups({ groups = [], managed }: HaSnapshot): Group[] {
+function listNativeGroups({ groups = [], managed }: HaSnapshot): NodeGroup[] {
   return groups.map((nativeGroup) => ({
     name: nativeGroup.group,
     ...groupSettings(nativeGroup),
@@ -46,7 +46,7 @@ function listNativeGroups({ groups = [], managed }: HaSnapshot): Group[] {
   }))
 }
 
-function listRulesAndDrafts(snapshot: HaSnapshot, drafts: readonly Draft[]): Group[] {
+function listRulesAndDrafts(snapshot: HaSnapshot, drafts: readonly GroupDraft[]): NodeGroup[] {
   // A drain disables failback only for its duration, so that does not count.
   const neverFailsBack = (sid: string): boolean =>
     snapshot.managed.some((resource) => resource.sid === sid && !resource.failback && !hasDrainMark(resource.comment))
@@ -72,7 +72,7 @@ function listRulesAndDrafts(snapshot: HaSnapshot, drafts: readonly Draft[]): Gro
 }
 
 /** The group with this name. The upgrade to Proxmox VE 9 renames the group NAME to `ha-group-NAME`. */
-export function findGroup(groups: readonly Group[], typedName: string): Group | undefined {
+export function findGroup(groups: readonly NodeGroup[], typedName: string): NodeGroup | undefined {
   return groups.find(({ name }) => name === typedName) ?? groups.find(({ name }) => name === ruleOfGroup(typedName))
 }
 
@@ -85,7 +85,7 @@ export function findStoredName({ rules = [] }: Pick<HaSnapshot, 'rules'>, name: 
  * Finds a group by its exact name, or else by ignoring case if that leaves only one.
  * @throws UserError `ha-no-group`
  */
-export function requireGroup(groups: readonly Group[], typedName: string): Group {
+export function requireGroup(groups: readonly NodeGroup[], typedName: string): NodeGroup {
   const group = findGroup(groups, typedName)
   if (group) return group
 
@@ -100,7 +100,7 @@ export function requireGroup(groups: readonly Group[], typedName: string): Group
  * @throws UserError `twice`, `ha-no-group`
  */
 export function readGroupArgument(
-  groups: readonly Group[],
+  groups: readonly NodeGroup[],
   { group, prefer }: { group?: string | undefined; prefer?: string | undefined },
 ): string | undefined {
   if (group === undefined) return prefer && (findGroup(groups, prefer)?.name ?? prefer)
@@ -111,8 +111,8 @@ export function readGroupArgument(
 /** Decides the failback of a guest that joins a group, or leaves all, so that Proxmox VE 9 behaves like older versions. */
 export function failbackAfterJoining(
   resource: HaResource,
-  groups: readonly Group[],
-  newGroup: Group | undefined,
+  groups: readonly NodeGroup[],
+  newGroup: NodeGroup | undefined,
 ): boolean {
   const currentGroup = groups.find(({ sids }) => sids.includes(resource.sid))
   const staysInGroup = currentGroup?.name === newGroup?.name
@@ -136,7 +136,10 @@ export function changeResource(snapshot: HaSnapshot, sid: string, settings: Part
 }
 
 /** Before Proxmox VE 9: saves the group, then lets its guests name it. */
-export function saveAsNativeGroup(snapshot: HaSnapshot, { name, sids, nodes, strict, nofailback }: Group): HaChange[] {
+export function saveAsNativeGroup(
+  snapshot: HaSnapshot,
+  { name, sids, nodes, strict, nofailback }: NodeGroup,
+): HaChange[] {
   const existingGroup = snapshot.groups?.find(({ group }) => group === name)
   const current = existingGroup ? groupSettings(existingGroup) : null
 
@@ -147,7 +150,7 @@ export function saveAsNativeGroup(snapshot: HaSnapshot, { name, sids, nodes, str
 }
 
 /** Proxmox VE 9: takes the guests out of other node affinity rules, since each may have only one, then saves the rule. */
-export function saveAsRule({ rules = [] }: HaSnapshot, { name, sids, nodes, strict }: Group): HaChange[] {
+export function saveAsRule({ rules = [] }: HaSnapshot, { name, sids, nodes, strict }: NodeGroup): HaChange[] {
   const departures = rules
     .filter(({ type, rule }) => type === 'node-affinity' && rule !== name)
     .filter(({ resources }) => resources.some((sid) => sids.includes(sid)))
@@ -163,7 +166,7 @@ export function saveAsRule({ rules = [] }: HaSnapshot, { name, sids, nodes, stri
   return [...departures, { what: 'rule', id: name, was: current, to: { kind: 'prefer', sids, nodes, strict } }]
 }
 
-export const toDraft = ({ name, nodes, strict, nofailback }: Group): Required<Draft> => ({
+export const toDraft = ({ name, nodes, strict, nofailback }: NodeGroup): Required<GroupDraft> => ({
   name,
   nodes,
   strict,
@@ -171,7 +174,7 @@ export const toDraft = ({ name, nodes, strict, nofailback }: Group): Required<Dr
 })
 
 /** The drafts to store with these changes, so that a group outlives the rule that Proxmox VE 9 deletes with its last guest. */
-export function draftsAfter(groups: readonly Group[], changes: readonly HaChange[]): Required<Draft>[] {
+export function draftsAfter(groups: readonly NodeGroup[], changes: readonly HaChange[]): Required<GroupDraft>[] {
   return changes.flatMap(({ what, id, was, to }) => {
     if (what !== 'rule') return []
 

@@ -14,9 +14,9 @@ import {
   toResourceSettings,
   withoutUnchanged,
 } from './changes.ts'
-import type { Draft } from './drafts.ts'
+import type { GroupDraft } from './drafts.ts'
 import { computeRuleChanges } from './group-plans.ts'
-import { failbackAfterJoining, findGroup, type Group, listGroups } from './groups.ts'
+import { failbackAfterJoining, findGroup, listGroups, type NodeGroup } from './groups.ts'
 import { joinNodeAffinity, leaveRules } from './rule-members.ts'
 
 export function involvesGroup(change: HaChange): change is GroupChange | ResourceChange {
@@ -27,7 +27,7 @@ export function involvesGroup(change: HaChange): change is GroupChange | Resourc
 /** What is still to be written, or why it cannot be. A change of a group in the list is for its draft. */
 export function translateToRules(
   snapshot: HaSnapshot,
-  drafts: readonly Draft[],
+  drafts: readonly GroupDraft[],
   change: GroupChange | ResourceChange,
 ): HaChange[] | UserError {
   const groups = listGroups(snapshot, drafts)
@@ -55,7 +55,7 @@ export function translateToRules(
   ])
 }
 
-function translateGroup(snapshot: HaSnapshot, groups: Group[], change: GroupChange): HaChange[] | UserError {
+function translateGroup(snapshot: HaSnapshot, groups: NodeGroup[], change: GroupChange): HaChange[] | UserError {
   const { id, was, to } = change
   const group = findGroup(groups, id)
   if (!group || group.sids.length === 0) {

@@ -15,7 +15,7 @@ import type { Params } from '../../proxmox/http/params.ts'
 import type { Guest, GuestConfig, GuestRef, Proxmox } from '../../proxmox/port.ts'
 import type { Disk } from '../guests/config/drives.ts'
 import { parseConfig } from '../guests/config/parse.ts'
-import { findStorage } from '../guests/create/choose-storage.ts'
+import { findStorageOnNode } from '../guests/create/choose-storage.ts'
 import { guestCliName } from '../guests/guest.ts'
 import { runTask, type WithSteps } from '../guests/guest-job.ts'
 import { vmidOfSid } from '../guests/ha-state.ts'
@@ -130,7 +130,7 @@ export function findObstacles(
   return obstacles
 
   function hasTargetStorage(storage: string): boolean {
-    return findStorage(snapshot.ha.storages, target, copy.storage ?? storage) !== undefined
+    return findStorageOnNode(snapshot.ha.storages, target, copy.storage ?? storage) !== undefined
   }
 
   /** Unlike a recovery by HA, a migration can move a template and copy what is local. */
@@ -152,7 +152,7 @@ export function findObstacles(
     if (!hasTargetStorage(storage)) return 'storage'
 
     // Thin LVM cannot export snapshots. While the VM runs, they get to the target only by replication.
-    const isThinLvm = findStorage(snapshot.ha.storages, guest.node, storage)?.type === 'lvmthin'
+    const isThinLvm = findStorageOnNode(snapshot.ha.storages, guest.node, storage)?.type === 'lvmthin'
     if (withSnapshots.has(vmid) && (isThinLvm || isLive)) return 'snapshots'
     if (copy.isAllowed) return undefined
     return isLate ? 'unknown' : 'local-disk'

@@ -15,7 +15,7 @@ import { readVoters } from '../hosts/voters.ts'
 import type { HaChange } from './changes.ts'
 import { checkNewGuest, nameWarnings, warnOfTooFewNodes } from './check-new-guest.ts'
 import { maxFurtherGuests } from './further-guests.ts'
-import type { Group } from './groups.ts'
+import type { NodeGroup } from './groups.ts'
 
 type Context = Omit<PlanContext<unknown, CommandStrings>, 'translate'> & { snapshot: HaSnapshot }
 
@@ -60,7 +60,7 @@ export function withNewMembers(
 export async function checkNewMembers(
   context: Context,
   members: readonly GuestFacts[],
-  group: Group,
+  group: NodeGroup,
   changes: readonly HaChange[],
 ): Promise<string[]> {
   if (members.length === 0) return []

@@ -36,7 +36,7 @@ interface Choice {
  * Finds the node on which the HA manager starts a guest that lost its own: rules first, then the node with the fewest guests,
  * then the first by name. This is Proxmox's `basic` scheduler; the others use CPU and memory.
  */
-export function chooseNode(choice: Choice): string | undefined {
+export function chooseRecoveryNode(choice: Choice): string | undefined {
   return findLeastLoadedNode(choice, findBestNodes(choice))
 }
 
@@ -47,7 +47,7 @@ export function chooseNode(choice: Choice): string | undefined {
 export function findPossibleNodes(choice: Choice, scheduler = 'basic'): string[] {
   if (scheduler !== 'basic') return findBestNodes(choice)
 
-  const node = chooseNode(choice)
+  const node = chooseRecoveryNode(choice)
   return node === undefined ? [] : [node]
 }
 

@@ -17,7 +17,7 @@ import {
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { ClusterStatus, Proxmox } from '../../proxmox/port.ts'
-import { readTasks } from '../guests/guest-states.ts'
+import { readTasksSince } from '../guests/guest-states.ts'
 import { askNode } from '../hosts/node-probe.ts'
 
 const intervalMs = 2000
@@ -47,7 +47,7 @@ async function readProgress(
   if ((await askNode(proxmox, node)).uptime === undefined) return judgeBoot({ seen: 'no-api', secondsSinceVote })
 
   const { atSeconds, uptimeSeconds } = await readBoot(proxmox, node)
-  const [haEntries, tasks] = await Promise.all([proxmox.haStatus(), readTasks(proxmox, node, atSeconds - 1)])
+  const [haEntries, tasks] = await Promise.all([proxmox.haStatus(), readTasksSince(proxmox, node, atSeconds - 1)])
   const seen = { node, bootedAtSeconds: atSeconds, nowSeconds: atSeconds + uptimeSeconds, haEntries, tasks }
   if (!isRecentBoot(uptimeSeconds) && !findBootStart(seen)) return { verdict: 'booted' }
   return judgeBoot({ seen, secondsSinceVote })

@@ -8,7 +8,7 @@
 
 import type { Log } from '../../core/log.ts'
 import type { HostMeasurements } from '../../core/services.ts'
-import { answerQuestions, type Installation, RemoteAnswers, type Topic } from '../../engine/messaging/remote-answers.ts'
+import { answerQuestions, RemoteAnswers, type RemoteStore, type Topic } from '../../engine/messaging/remote-answers.ts'
 import type { Clusters } from '../../proxmox/port.ts'
 
 const topic: Topic = { queue: 'host-looks', freshMs: 10_000, waitMs: 2500, checkIntervalMs: 50 }
@@ -18,7 +18,7 @@ interface Question {
   names: readonly string[]
 }
 
-type MeasuringWorker = Installation & {
+type MeasuringWorker = RemoteStore & {
   look(cluster: string, names: readonly string[]): Promise<HostMeasurements>
   log: Pick<Log, 'warn'>
 }
@@ -39,7 +39,7 @@ export class HostMeasurer {
   readonly #answers: RemoteAnswers<Question, HostMeasurements>
   readonly #clusters: Pick<Clusters, 'get'> | undefined
 
-  constructor(installation: Installation, clusters?: Pick<Clusters, 'get'>) {
+  constructor(installation: RemoteStore, clusters?: Pick<Clusters, 'get'>) {
     this.#clusters = clusters
     this.#answers = new RemoteAnswers(topic, installation)
   }

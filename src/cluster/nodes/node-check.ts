@@ -17,14 +17,15 @@ import { isQdeviceFaulty, listUnaskedNodes, type Qdevice } from '../hosts/quorum
 import { classifySmartHealth } from '../hosts/smart.ts'
 import type { hostsEn } from './texts.ts'
 
+/** `unknown`: the check could not run. It never counts as passed. */
 export type Verdict = 'pass' | 'warn' | 'fail' | 'unknown'
 
 type Texts = typeof hostsEn
 type Found = keyof Texts['found']
 type Todo = keyof Texts['todo']
 
-export interface Finding {
-  topic: Topic
+export interface NodeFinding {
+  topic: CheckTopic
   node: string
   verdict: Verdict
   /** Text of the measured value: a key of `found`. */
@@ -93,7 +94,7 @@ const reportedMemoryRatio = 0.9
 const minVoteCount = 3
 const clockOffsetSeconds = { warnAbove: 2, failAbove: 60 }
 
-type Result = Omit<Finding, 'topic' | 'node'>
+type Result = Omit<NodeFinding, 'topic' | 'node'>
 type Check = (host: NodeFacts, cluster: ClusterFacts) => Result
 
 const checks = {
@@ -162,14 +163,14 @@ const checks = {
     return createResult(majors.size > 1 ? 'fail' : 'warn', 'version', values, 'same-version')
   },
   updates: checkRepositories,
-} satisfies Record<Topic, Check>
+} satisfies Record<CheckTopic, Check>
 
-export type Topic = keyof Texts['topics']
+export type CheckTopic = keyof Texts['topics']
 /** In the order in which they are shown. */
-export const topics = Object.keys(checks) as Topic[]
+export const topics = Object.keys(checks) as CheckTopic[]
 
 /** All findings, in the order of `topics`. A node that is offline is checked for `reach` only. */
-export function checkNodes(cluster: ClusterFacts): Finding[] {
+export function checkNodes(cluster: ClusterFacts): NodeFinding[] {
   return topics.flatMap((topic) =>
     cluster.hosts
       .filter(({ online }) => online || topic === 'reach')
@@ -179,10 +180,10 @@ export function checkNodes(cluster: ClusterFacts): Finding[] {
 }
 
 /** Topics that make no sense for a host without a cluster. */
-const clusterTopics: ReadonlySet<Topic> = new Set(['links', 'votes'])
+const clusterTopics: ReadonlySet<CheckTopic> = new Set(['links', 'votes'])
 
 /** A site with one host needs neither links nor votes. With a second, even one that has not joined yet, a cluster is being built. */
-export const concernsSite = ({ topic }: Finding, { hosts, corosync = [] }: ClusterFacts): boolean =>
+export const concernsSite = ({ topic }: NodeFinding, { hosts, corosync = [] }: ClusterFacts): boolean =>
   hasSecondNode(hosts) || hasSecondNode(corosync) || !clusterTopics.has(topic)
 
 const severity: readonly Verdict[] = ['pass', 'unknown', 'warn', 'fail']
@@ -193,7 +194,7 @@ export const findWorstVerdict = (verdicts: readonly Verdict[]): Verdict =>
 const notReadable: Result = { verdict: 'unknown', found: 'unread', values: {} }
 
 /** The values that the texts of a result show. The card adds the node. */
-type ResultValues<FoundKey extends Found, TodoKey extends Todo> = Finding['values'] &
+type ResultValues<FoundKey extends Found, TodoKey extends Todo> = NodeFinding['values'] &
   Record<Exclude<Placeholders<Texts['found'][FoundKey] | Texts['todo'][TodoKey]>, 'node'>, string | number>
 
 function createResult<FoundKey extends Found, TodoKey extends Todo = never>(

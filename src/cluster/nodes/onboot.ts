@@ -15,7 +15,7 @@ import { isSameGuestSince, readVmidEvents } from '../../core/guests/guest-histor
 import { requestEach } from '../../core/parallel.ts'
 import type { Guest, GuestRef, Proxmox } from '../../proxmox/port.ts'
 import { parseConfig } from '../guests/config/parse.ts'
-import { hasProcess, isStartTask, readGuests, readTasks } from '../guests/guest-states.ts'
+import { hasProcess, isStartTask, readGuests, readTasksSince } from '../guests/guest-states.ts'
 import { readBoot, waitForBoot } from './boot.ts'
 
 /** What the job that has caused the boot contributes. */
@@ -92,7 +92,7 @@ async function readStartedByBoot(context: BootUndo, node: string, before: Before
   await waitForBoot({ proxmox, pollUntil }, node)
 
   const { atSeconds } = await readBoot(proxmox, node)
-  const tasks = await readTasks(proxmox, node, atSeconds - 1)
+  const tasks = await readTasksSince(proxmox, node, atSeconds - 1)
   const bootStart = findBootStart({ node, bootedAtSeconds: atSeconds, tasks })
   if (!bootStart) return []
 

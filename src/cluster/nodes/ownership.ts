@@ -35,7 +35,7 @@ export type Lookup<Entry> =
   | { kind: 'ambiguous'; entry: Entry; ambiguity: Ambiguity }
   | { kind: 'none' }
 
-export const isSameName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase()
+export const equalsIgnoringCase = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase()
 
 export function createScope(
   cluster: string,
@@ -44,7 +44,7 @@ export function createScope(
 ): ClusterScope {
   const mayHave = (other: string, name: string): boolean => {
     const names = namesIn(other)
-    return names === 'unknown' || names.some((known) => isSameName(known, name))
+    return names === 'unknown' || names.some((known) => equalsIgnoringCase(known, name))
   }
   return { cluster, listRivals: (name) => clusters.filter((other) => other !== cluster && mayHave(other, name)) }
 }
@@ -59,7 +59,7 @@ export function findEntry<Entry extends EntryName>(
   name: string,
   { cluster, listRivals }: ClusterScope,
 ): Lookup<Entry> {
-  const candidates = entries.filter((entry) => isSameName(entry.name, name))
+  const candidates = entries.filter((entry) => equalsIgnoringCase(entry.name, name))
   const assigned = candidates.find((entry) => entry.cluster === cluster)
   if (assigned) return { kind: 'own', entry: assigned }
 

@@ -7,7 +7,7 @@
  */
 import type { Services } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
-import { answerQuestions, type Installation, RemoteAnswers, type Topic } from '../../engine/messaging/remote-answers.ts'
+import { answerQuestions, RemoteAnswers, type RemoteStore, type Topic } from '../../engine/messaging/remote-answers.ts'
 import { waitLimitsMs } from '../../proxmox/http/time-limits.ts'
 
 /** Why the root worker cannot act on a node. `raw` is the text of the error. */
@@ -48,7 +48,7 @@ export async function requireRootAccess(
 
 /** In a root worker: answers the questions of `openRootChecks`. */
 export function answerRootChecks(
-  installation: Installation,
+  installation: RemoteStore,
   findProblems: (cluster: string, nodes: readonly string[]) => Promise<RootProblem[]>,
   onError: (error: Error) => void,
 ): { close(): Promise<void> } {
@@ -58,7 +58,7 @@ export function answerRootChecks(
 
 /** The service `checkRootAccess`. */
 export function openRootChecks(
-  installation: Installation,
+  installation: RemoteStore,
 ): Pick<Services, 'checkRootAccess'> & { close(): Promise<void> } {
   const answers = new RemoteAnswers<Question, RootProblem[]>(topic, installation)
   return {

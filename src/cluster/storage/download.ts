@@ -16,7 +16,7 @@ const isLocalHost = (host: string) =>
  * The URL that was typed; undefined if it is not one.
  * @throws UserError `url-secret`, `url-local`
  */
-export function parseAddress(typedUrl: string): URL | undefined {
+export function parseDownloadUrl(typedUrl: string): URL | undefined {
   if (!/^https?:\/\//i.test(typedUrl) || !URL.canParse(typedUrl)) return undefined
   const url = new URL(typedUrl)
   if (url.username !== '' || url.password !== '') throw new UserError('url-secret')

@@ -10,7 +10,7 @@ import { randomUUID } from 'node:crypto'
 import type { Services } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { redact } from '../../core/redact.ts'
-import { answerQuestions, type Installation, RemoteAnswers, type Topic } from '../../engine/messaging/remote-answers.ts'
+import { answerQuestions, RemoteAnswers, type RemoteStore, type Topic } from '../../engine/messaging/remote-answers.ts'
 import { waitLimitsMs } from '../../proxmox/http/time-limits.ts'
 import type { Clusters, Proxmox, Volume } from '../../proxmox/port.ts'
 import type { TokenRights } from '../access/rights.ts'
@@ -48,7 +48,7 @@ async function readSubject(proxmox: Proxmox, subject: Subject): Promise<Answer> 
 
 /** In a worker: answers the signed questions of `openVolumeLists`. */
 export const answerVolumeLists = (
-  installation: Installation,
+  installation: RemoteStore,
   clusters: Pick<Clusters, 'get'>,
   onError: (error: Error) => void,
 ) =>
@@ -69,7 +69,7 @@ export const answerVolumeLists = (
 
 /** The service `volumes` of the bot. */
 export function openVolumeLists(
-  installation: Installation,
+  installation: RemoteStore,
   clusters: Pick<Clusters, 'get'>,
 ): Pick<Services, 'volumes'> & { close(): Promise<void> } {
   const answers = new RemoteAnswers<string, Answer>(topic, installation)

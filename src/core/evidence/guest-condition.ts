@@ -72,7 +72,7 @@ export interface TaskFacts {
 }
 
 /** What has been read about a guest. Its row of `/cluster/resources` or its `status/current` fits as it is. */
-export interface GuestFacts {
+export interface ConditionFacts {
   status: string
   /** The list keeps the last state of a guest for a while after its node has gone. */
   nodeLiveness?: Liveness | undefined
@@ -93,9 +93,9 @@ export interface RunningBackup {
   hasOtherPause?: boolean
 }
 
-export function judgeGuest(guest: GuestFacts & { signal: GuestSignal | undefined }): SignalledCondition
-export function judgeGuest(guest: GuestFacts): GuestCondition
-export function judgeGuest(guest: GuestFacts & { signal?: GuestSignal | undefined }): SignalledCondition {
+export function judgeGuest(guest: ConditionFacts & { signal: GuestSignal | undefined }): SignalledCondition
+export function judgeGuest(guest: ConditionFacts): GuestCondition
+export function judgeGuest(guest: ConditionFacts & { signal?: GuestSignal | undefined }): SignalledCondition {
   const { status, nodeLiveness, openStart, isStorageUnavailable, signal } = guest
   if (nodeLiveness === 'powered-off') return 'stopped'
   if (nodeLiveness === 'not-in-cluster' || nodeLiveness === 'unknown') return 'unknown'
@@ -111,9 +111,9 @@ export function judgeGuest(guest: GuestFacts & { signal?: GuestSignal | undefine
   return openStart === 'failed' ? 'start-failed' : (signal ?? 'works')
 }
 
-export const isWorking = (guest: GuestFacts): boolean => judgeGuest(guest) === 'works'
+export const isWorking = (guest: ConditionFacts): boolean => judgeGuest(guest) === 'works'
 
-function isHeldByBackup({ status, lock, backup, wasStopped }: GuestFacts): boolean {
+function isHeldByBackup({ status, lock, backup, wasStopped }: ConditionFacts): boolean {
   if (lock !== 'backup') return false
   if (status === 'running') return wasStopped === true
   if (!backup) return false
@@ -121,7 +121,7 @@ function isHeldByBackup({ status, lock, backup, wasStopped }: GuestFacts): boole
 }
 
 /** It has no process, or only the one that a backup has started. HA counts in the same way. */
-export const isSwitchedOff = ({ status, lock }: Pick<GuestFacts, 'status' | 'lock'>): boolean =>
+export const isSwitchedOff = ({ status, lock }: Pick<ConditionFacts, 'status' | 'lock'>): boolean =>
   status === 'stopped' || (status === 'prelaunch' && lock === 'backup')
 
 /** A job for several guests names none of them. A node runs one backup at a time, and later ones wait for the oldest. */
@@ -155,7 +155,7 @@ export const isPauseTask = ({ type }: Pick<TaskFacts, 'type'>): boolean => type 
 /** A start that fails like this has not touched the process that was there. */
 export const harmlessStartError = /already running|is locked|can't lock file|no quorum/
 
-interface StartedGuest extends GuestFacts {
+interface StartedGuest extends ConditionFacts {
   vmid: number
   node: string
   counters?: { diskread: number; netin: number; netout: number } | undefined

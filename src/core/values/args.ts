@@ -110,7 +110,7 @@ const size = (options: { bare: 'M' | 'G' }) =>
     { kind: 'size' },
   )
 
-export interface Disk {
+export interface DiskArgument {
   /** Without one, the command suggests a storage. */
   storage?: string
   bytes: number
@@ -119,7 +119,7 @@ export interface Disk {
 /** `32G`, or with the storage before it: `Storage:32G`. A bare number counts GiB, as in Proxmox. */
 const disk = () =>
   withMeta(
-    token().transform((value, context): Disk => {
+    token().transform((value, context): DiskArgument => {
       const colon = value.lastIndexOf(':')
       const bytes = parseSize(value.slice(colon + 1), 'G')
       if (bytes === undefined || colon === 0) return refuse(context)

@@ -18,7 +18,7 @@ import { rightsFor, toRoleScope } from '../../orders/rights.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import { fixButtons, type OwnErrors, withCommands } from '../../syntax/error-message.ts'
 import { readArguments, type Token, tokenize } from '../../syntax/parse.ts'
-import { quote } from '../../syntax/write-line.ts'
+import { quoteArg } from '../../syntax/write-line.ts'
 
 interface CommandLine {
   entry: Entry
@@ -90,7 +90,7 @@ function keepTime(error: MessageError, read: CommandLine, { catalogue }: Dispatc
     if (!lacksTime) continue
 
     const written = hint.includes(`\`${line}\``) ? `\`${line}\`` : line
-    hint = hint.replace(written, () => written.replace(line, () => `${line} at:${quote(at)}`))
+    hint = hint.replace(written, () => written.replace(line, () => `${line} at:${quoteArg(at)}`))
   }
   return { ...error, hint }
 }

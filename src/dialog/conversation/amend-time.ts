@@ -10,7 +10,7 @@ import { normalizeWord } from '../../core/normalize-word.ts'
 import { takesAt } from '../../syntax/at-argument.ts'
 import { hasTerm } from '../resolver/lexicon.ts'
 import { findTimeOfChange } from '../resolver/time-of-change.ts'
-import type { Reader } from './completion.ts'
+import type { Resolver } from './completion.ts'
 
 const dayPattern =
   /\b(?:(?:on|next|this|el|este) )?(?:today|tonight|tomorrow|hoy|esta noche|(?:pasado )?(?<!la )ma[nñ]ana|(?:mon|tues|wednes|thurs|fri|satur|sun)day|sat|sun|lunes|martes|mi[eé]rcoles|jueves|viernes|s[aá]bado|domingo)\b/i
@@ -28,7 +28,7 @@ const lastAmbiguousHour = 12
 export function amendTime(
   { line, rest }: { line: string; rest: string },
   { at: old = '', values, path }: Request,
-  reader: Reader,
+  reader: Resolver,
 ): { at: string | undefined; rest: string } | undefined {
   if (!takesAt(reader.readRequest({ path, values }).entry.command)) return undefined
 

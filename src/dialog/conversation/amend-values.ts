@@ -10,10 +10,10 @@ import { isPeriod } from '../resolver/days.ts'
 import { findGuestNamed } from '../resolver/entities.ts'
 import { hasTerm, isGrammar, type Term } from '../resolver/lexicon.ts'
 import { toMemorySize } from '../resolver/quantities.ts'
-import { type Reading, takesRemarks } from '../resolver/reading.ts'
+import { type Candidate, takesRemarks } from '../resolver/reading.ts'
 import type { Sentence } from '../resolver/sentence.ts'
 import { isName, isUnknown, type Word } from '../resolver/words.ts'
-import { listItems, type Reader, readComplete } from './completion.ts'
+import { listItems, type Resolver, readComplete } from './completion.ts'
 import type { Relation } from './markers.ts'
 
 /** How a follow-up relates to the request. */
@@ -49,7 +49,12 @@ function withoutSource({ values: { iso: _iso, template: _template, ...values }, 
 const isManner = (word: Word): boolean => isPeriod(word) || hasTerm(word, 'force', 'gracefully')
 
 /** Undefined if a word has no place in the request. */
-export function putValues(before: Reading, sentence: Sentence, manner: Manner, reader: Reader): Request | undefined {
+export function putValues(
+  before: Candidate,
+  sentence: Sentence,
+  manner: Manner,
+  reader: Resolver,
+): Request | undefined {
   const request = widen(before.request, sentence, reader)
   // After "from an iso", "the debian one" is an ISO image, and Quorum keeps asking until it has one.
   const owed = reader.read(request.unplaced?.join(' ') ?? '').words.filter(isSourceLabel)
@@ -96,7 +101,7 @@ export function putValues(before: Reading, sentence: Sentence, manner: Manner, r
 }
 
 /** A clone has the hardware of its template, so with other hardware or an ISO it is a new VM. */
-function widen(request: Request, sentence: Sentence, reader: Reader): Request {
+function widen(request: Request, sentence: Sentence, reader: Resolver): Request {
   const { source = '', ...values } = request.values
   if (request.path !== 'vm clone' || !findGuestNamed(source, reader.inventory)?.template) return request
 
@@ -159,7 +164,7 @@ const withoutNumber = (name = ''): string => name.replace(/\d/g, '')
 /** A bare number is the last amount again, with its unit. Without an amount, "the 2" is pve2. */
 function placeNumber(
   { thing }: Word,
-  { request: { values }, entry }: Reading,
+  { request: { values }, entry }: Candidate,
   { words }: Sentence,
 ): Values | undefined {
   const number = thing!.value
@@ -173,7 +178,7 @@ function placeNumber(
 }
 
 /** An unknown word may be small talk or even a password, unless a name is expected or it resembles one. */
-function placeName(word: Word, before: Reading, { words }: Sentence, manner: Manner): Values | undefined {
+function placeName(word: Word, before: Candidate, { words }: Sentence, manner: Manner): Values | undefined {
   const { values, unplaced } = before.request
   const { command } = before.entry
   const { text, thing } = word
@@ -209,10 +214,10 @@ function placeName(word: Word, before: Reading, { words }: Sentence, manner: Man
 
 /** "By force", "last month" and a node in place of a guest choose another phrase or command with the same verb. */
 function askOtherCommand(
-  { entry, request }: Reading,
+  { entry, request }: Candidate,
   { words }: Sentence,
   manner: Manner,
-  reader: Reader,
+  reader: Resolver,
 ): Request | undefined {
   const content = words.filter(({ term, text }) => !linkingTerms.includes(term) && !/^(?:for|para)\b/i.test(text))
 

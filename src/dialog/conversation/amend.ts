@@ -13,7 +13,7 @@ import { questionTerms } from '../resolver/sentence.ts'
 import { looksLikeName, type Word } from '../resolver/words.ts'
 import { amendTime } from './amend-time.ts'
 import { type Manner, putValues } from './amend-values.ts'
-import { listItems, type Reader, readComplete } from './completion.ts'
+import { listItems, type Resolver, readComplete } from './completion.ts'
 import { stripValueMarkers } from './markers.ts'
 
 export interface Previous {
@@ -30,7 +30,7 @@ export interface Amendment {
   isCorrection: boolean
 }
 
-export function amend(line: string, { request, isOpen }: Previous, reader: Reader): Amendment | undefined {
+export function amend(line: string, { request, isOpen }: Previous, reader: Resolver): Amendment | undefined {
   const before = reader.readRequest(request)
   const { rest: withoutDenied, denied } = dropDeniedValue(line, request)
   const clauses = withoutDenied.split(/(?<=[,.;!]) /)
@@ -70,7 +70,7 @@ export function amend(line: string, { request, isOpen }: Previous, reader: Reade
 }
 
 /** Such as "it hangs" in "by force, it hangs", and "db1 is there" in "db1 is there, do pve3 instead". */
-function isRemark(clause: string, reader: Reader): boolean {
+function isRemark(clause: string, reader: Resolver): boolean {
   const { words, doubts } = reader.read(stripValueMarkers(clause).rest)
   const bearsOnRequest = (word: Word): boolean =>
     word.form === 'imperative' ||

@@ -10,14 +10,14 @@ import { normalizeWord } from '../../core/normalize-word.ts'
 import { hasTerm, isGrammar } from '../resolver/lexicon.ts'
 import { isName, isTooLong, type Word } from '../resolver/words.ts'
 import { amend, type Previous } from './amend.ts'
-import type { Completion, Reader } from './completion.ts'
+import type { FullSentence, Resolver } from './completion.ts'
 import { completeName, findByPlace } from './descriptions.ts'
 import { stripSentenceMarkers, stripValueMarkers } from './markers.ts'
 import { fillSubject, hasPronoun, maxNamesAtOnce } from './pronouns.ts'
 import type { Subject } from './subjects.ts'
 import { fillSubjectAndTopic } from './topics.ts'
 
-export interface Context {
+export interface TurnContext {
   subject: Subject
   /** The last request that was understood. */
   previous?: Previous | undefined
@@ -27,7 +27,7 @@ export interface Context {
   offered: readonly string[]
 }
 
-export interface CompletedLine extends Completion {
+export interface CompletedLine extends FullSentence {
   /** The request before, with other values. The sentence is then its exact line. */
   request?: Request | undefined
   unused?: string
@@ -49,7 +49,7 @@ export const asTyped = (sentence: string): CompletedLine => ({
 })
 
 /** @param exact why the line was refused, if it begins with an exact command */
-export function completeLine(text: string, context: Context, reader: Reader, exact?: UserError): CompletedLine {
+export function completeLine(text: string, context: TurnContext, reader: Resolver, exact?: UserError): CompletedLine {
   if (isTooLong(text) || text.split(/\s+/).length > maxWordsOfFollowUp) return asTyped(text)
 
   // `drain` is a command, and "drain the second one" a sentence.
@@ -63,12 +63,12 @@ export function completeLine(text: string, context: Context, reader: Reader, exa
 }
 
 /** An exact command means the same whatever was said before, unless it has a pronoun: "why is it down". */
-function fillPronoun(text: string, { subject }: Context, reader: Reader): CompletedLine {
+function fillPronoun(text: string, { subject }: TurnContext, reader: Resolver): CompletedLine {
   const filled = hasPronoun(text) ? fillSubject(text, subject, reader) : undefined
   return filled ? { ...asTyped(text), ...filled, source: 'subject' } : asTyped(text)
 }
 
-function fillFromMemory(typed: string, context: Context, reader: Reader): CompletedLine {
+function fillFromMemory(typed: string, context: TurnContext, reader: Resolver): CompletedLine {
   const { subject, previous, asked, offered } = context
   const { relations } = stripSentenceMarkers(typed)
   const isRefusal = relations.has('refusal')
@@ -101,7 +101,11 @@ function fillFromMemory(typed: string, context: Context, reader: Reader): Comple
 }
 
 /** The offered command or the entry of a list that the line means by its place. Under a question, "2" is a place too. */
-function findPlace(text: string, { subject, asked, offered }: Context, reader: Reader): ReturnType<typeof findByPlace> {
+function findPlace(
+  text: string,
+  { subject, asked, offered }: TurnContext,
+  reader: Resolver,
+): ReturnType<typeof findByPlace> {
   const list = offered.length > 1 ? offered : subject.list
   const isAsked = asked !== undefined || offered.length > 1
   const number = isAsked ? /^#?(\d\d?)\W*$/.exec(text)?.[1] : undefined
@@ -117,7 +121,7 @@ const nameOnlySnapshot = (text: string, [only, second]: readonly string[]): stri
     : text
 
 /** The sentence with a `blank` for its guest or node. */
-function toBlank(sentence: string, reader: Reader): string {
+function toBlank(sentence: string, reader: Resolver): string {
   const name = reader.read(sentence).words.find(isName)
   return name && !sentence.includes(blank) ? sentence.replace(name.text, blank) : sentence
 }
@@ -125,7 +129,7 @@ function toBlank(sentence: string, reader: Reader): string {
 const allPattern = /^(?:both|all|amb[oa]s|(?:las|los) dos|tod[oa]s)(?: of them)?\W*$/
 
 /** The answer to "which one?", if the line is only that. */
-function readNames(text: string, choices: readonly string[], reader: Reader): string | undefined {
+function readNames(text: string, choices: readonly string[], reader: Resolver): string | undefined {
   const { rest } = stripValueMarkers(text)
   const areAll = allPattern.test(normalizeWord(rest)) && choices.length > 1 && choices.length <= maxNamesAtOnce
   if (areAll) return choices.join(' and ')

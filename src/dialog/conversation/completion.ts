@@ -3,19 +3,19 @@
 import type { Inventory, Request } from '../../core/conversation.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { emptyInventory } from '../resolver/entities.ts'
-import { findMeantReading, type Interpretation, interpret } from '../resolver/interpret.ts'
+import { findMeantCandidate, type Interpretation, interpret } from '../resolver/interpret.ts'
 import { fillArguments } from '../resolver/match.ts'
 import { getPhraseIndex } from '../resolver/phrase-index.ts'
-import { parseRequest, type Reading, readRequest } from '../resolver/reading.ts'
+import { type Candidate, parseRequest, readRequest } from '../resolver/reading.ts'
 import { readSentence, type Sentence } from '../resolver/sentence.ts'
 import { isName, type Word } from '../resolver/words.ts'
 
 /** The resolver, with the names that the person may see. */
-export interface Reader {
+export interface Resolver {
   inventory: Inventory
   read(text: string): Sentence
   interpret(text: string): Interpretation
-  readRequest(request: Request): Reading
+  readRequest(request: Request): Candidate
   parseRequest(line: string): Request | undefined
   /** `isOwnWord`: whether a word that is left only says the command again. */
   fill(path: string, sentence: Sentence): ReturnType<typeof fillArguments> & { isOwnWord(word: Word): boolean }
@@ -26,7 +26,7 @@ export function createReader(
   inventory: Inventory | undefined,
   catalogue: Catalogue,
   teamNames: readonly string[],
-): Reader {
+): Resolver {
   const names = inventory ?? emptyInventory
   const index = getPhraseIndex(catalogue)
   const { lexicon } = index
@@ -59,19 +59,19 @@ function withCache<T>(compute: (text: string) => T): (text: string) => T {
   }
 }
 
-export interface Completion {
+export interface FullSentence {
   /** It stands alone, unless Quorum must ask. Then it has a `blank` for the answer. */
   sentence: string
   asks?: { choices: string[]; cause?: 'subject-gone' }
 }
 
-export const listNames = (sentence: string, reader: Reader): string[] =>
+export const listMentionedNames = (sentence: string, reader: Resolver): string[] =>
   reader.read(sentence).words.flatMap((word) => (isName(word) ? word.thing!.value : []))
 
 /** The command that a sentence surely means, if nothing is missing. */
-export function readComplete(text: string, reader: Reader): Reading | undefined {
-  const { verdict, readings } = reader.interpret(text)
-  return verdict === 'sure' && !readings[0]!.isIncomplete ? readings[0] : undefined
+export function readComplete(text: string, reader: Resolver): Candidate | undefined {
+  const { verdict, candidates } = reader.interpret(text)
+  return verdict === 'sure' && !candidates[0]!.isIncomplete ? candidates[0] : undefined
 }
 
 /** Replaces words in the text that they were read from. The first gets the replacement, and the others are removed. */
@@ -86,7 +86,7 @@ export function replaceWords(text: string, words: readonly Word[], replacement: 
 }
 
 /** Adds words at the end of the clause that has the request, so that they do not become a part of its reason. */
-export function append(text: string, addition: string, reader: Reader): string {
+export function append(text: string, addition: string, reader: Resolver): string {
   const { words, requested } = reader.read(text)
   const request = words.find((word) => requested.has(word) && (word.form === 'imperative' || word.term === 'need'))
   const last = words.findLast((word) => word.clause === request?.clause)
@@ -97,8 +97,8 @@ export function append(text: string, addition: string, reader: Reader): string {
 }
 
 /** The command that a sentence means, if that is one on this guest or node. */
-export function readWithName(sentence: string, name: string, reader: Reader): Reading | undefined {
-  const first = findMeantReading(reader.interpret(sentence))
+export function readWithName(sentence: string, name: string, reader: Resolver): Candidate | undefined {
+  const first = findMeantCandidate(reader.interpret(sentence))
   if (!first) return undefined
 
   const { name: _newName, text: _freeText, ...values } = first.request.values

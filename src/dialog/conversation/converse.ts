@@ -14,7 +14,7 @@ import { tryReadLine } from '../../orders/read-order.ts'
 import { questionCard } from '../resolver/cards.ts'
 import type { Entity } from '../resolver/entities.ts'
 import { languageOfLine } from '../resolver/guess-line.ts'
-import { findMeantReading, type Interpretation } from '../resolver/interpret.ts'
+import { findMeantCandidate, type Interpretation } from '../resolver/interpret.ts'
 import { hasTerm } from '../resolver/lexicon.ts'
 import { type Resolution, resolveLine, splitOptions } from '../resolver/resolve-line.ts'
 import { questionTerms } from '../resolver/sentence.ts'
@@ -22,9 +22,9 @@ import { resolverTexts } from '../resolver/texts.ts'
 import { futureVerbPattern } from '../resolver/time-of-change.ts'
 import { isTooLong, isUnknown, looksLikeName, type Word } from '../resolver/words.ts'
 import type { CompletedLine } from './complete-line.ts'
-import { listNames, type Reader } from './completion.ts'
+import { listMentionedNames, type Resolver } from './completion.ts'
 import { recall, remember } from './history.ts'
-import { describeQuestion } from './offer-buttons.ts'
+import { titleAsStatement } from './offer-buttons.ts'
 import { findAgreeButton, findOpenQuestion, type OpenQuestion, repeats, withdraw } from './open-question.ts'
 import { readReply, splitOpeningYes } from './replies.ts'
 import { type Understood, understand } from './understand.ts'
@@ -77,7 +77,7 @@ export async function converse(
   const isWithdrawn = question !== undefined && withdraws(completed, interpretation, scene.reader)
   if (isWithdrawn) await withdraw(question, typed, language, services)
   if (isWithdrawn && onlyExplainsNo(understood)) {
-    const title = interpolate(texts.cancelled, { title: describeQuestion(question.card) })
+    const title = interpolate(texts.cancelled, { title: titleAsStatement(question.card) })
     return {
       kind: 'card',
       locale,
@@ -102,7 +102,7 @@ export async function converse(
 }
 
 /** "Start it" and "yes, it is quiet now" most likely agree. They are no clear yes, and no new request either. */
-function mayAgree(text: string, question: OpenQuestion, reader: Reader, services: DispatchServices): boolean {
+function mayAgree(text: string, question: OpenQuestion, reader: Resolver, services: DispatchServices): boolean {
   if (isTooLong(text) || text.includes('?') || !findAgreeButton(question)) return false
 
   const rest = splitOpeningYes(text)?.rest
@@ -118,28 +118,28 @@ function describeTurn({ scene: { cluster, reader }, completed, interpretation }:
   const { sentence, asks } = completed
   if (asks) return { cluster, sentence, choices: asks.choices.slice(0, maxChoices) }
 
-  const reading = findMeantReading(interpretation)
+  const candidate = findMeantCandidate(interpretation)
   const unplaced = interpretation.unaccounted?.map(({ text }) => text)
-  if (reading) return { cluster, sentence, line: reading.line, request: { ...reading.request, unplaced } }
+  if (candidate) return { cluster, sentence, line: candidate.line, request: { ...candidate.request, unplaced } }
 
   // A line that was not understood may be anything, such as a password, so only its names are kept.
-  return { cluster, sentence: listNames(sentence, reader).join(' ') || undefined }
+  return { cluster, sentence: listMentionedNames(sentence, reader).join(' ') || undefined }
 }
 
 /** "No, people are still using it" needs no answer but the cancellation. */
 function onlyExplainsNo({ completed, interpretation }: Understood): boolean {
-  const reading = findMeantReading(interpretation)
-  const isRequest = reading !== undefined && (reading.isChange || reading.score >= minScoreAfterRefusal)
+  const candidate = findMeantCandidate(interpretation)
+  const isRequest = candidate !== undefined && (candidate.isChange || candidate.score >= minScoreAfterRefusal)
   return !isRequest && !completed.asks && completed.source !== 'amendment'
 }
 
 /** A question in between, such as "wait, is it running?", withdraws nothing. */
 function withdraws(
   { sentence, isCorrection, isRefusal, source }: CompletedLine,
-  { verdict, readings }: Interpretation,
-  reader: Reader,
+  { verdict, candidates }: Interpretation,
+  reader: Resolver,
 ): boolean {
-  if (verdict === 'sure' && !readings[0]!.isChange)
+  if (verdict === 'sure' && !candidates[0]!.isChange)
     return (isRefusal && !sentence.includes('?')) || (isCorrection && source === 'amendment')
   return isCorrection || reader.read(sentence).doubts.some(({ term }) => term === 'not')
 }
@@ -153,7 +153,7 @@ function leavesOpen(
   text: string,
   { scene: { reader }, completed, interpretation }: Understood,
 ): boolean {
-  if ((completed.asks && !text.includes('?')) || findMeantReading(interpretation)?.isChange || isTooLong(text))
+  if ((completed.asks && !text.includes('?')) || findMeantCandidate(interpretation)?.isChange || isTooLong(text))
     return false
 
   const { words } = reader.read(text)

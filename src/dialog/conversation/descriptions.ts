@@ -11,7 +11,7 @@ import { likeliestOf } from '../resolver/interpret.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { isVague } from '../resolver/weights.ts'
 import { isUnknown } from '../resolver/words.ts'
-import { type Completion, type Reader, readComplete, readWithName, replaceWords } from './completion.ts'
+import { type FullSentence, type Resolver, readComplete, readWithName, replaceWords } from './completion.ts'
 
 const ordinals = [
   'first|1st|former|primer[oa]?',
@@ -34,7 +34,7 @@ export function findByPlace(
   text: string,
   list: readonly string[],
   current: readonly string[],
-  reader: Reader,
+  reader: Resolver,
 ): { sentence: string; entry: string | undefined } | undefined {
   const match = ordinalPattern.exec(normalizeWord(text))
   if (!match) return undefined
@@ -76,7 +76,7 @@ const isAmong = (spellings: string, word: string): boolean => new RegExp(`^(?:${
 const maxCompletedWords = 12
 
 /** Completes a word that is the beginning of names: "web" for web1 and web2. */
-export function completeName(text: string, reader: Reader): Completion | undefined {
+export function completeName(text: string, reader: Resolver): FullSentence | undefined {
   const understood = readComplete(text, reader)
   const { guest: _guest, node: _node, ...otherValues } = understood?.values ?? {}
 

@@ -78,12 +78,12 @@ type Successor = Pick<Message, 'replacedBy'>
 
 /** @throws UserError `nothing-waits` if it was answered meanwhile */
 export function withdrawOffer(card: Card, event: string, services: DispatchServices, next?: Successor): Promise<void> {
-  const title = interpolate(resolverTexts[card.language ?? 'en'].cancelled, { title: describeQuestion(card) })
+  const title = interpolate(resolverTexts[card.language ?? 'en'].cancelled, { title: titleAsStatement(card) })
   return closeOffer(card, { title, ...next }, event, services)
 }
 
 /** The title of a card that asks, as a statement. */
-export const describeQuestion = ({ message }: Card): string => message.title.replace(/^¿|\?$/g, '')
+export const titleAsStatement = ({ message }: Card): string => message.title.replace(/^¿|\?$/g, '')
 
 async function closeOffer(
   card: Card,

@@ -24,7 +24,7 @@ import { takesRemarks } from '../resolver/reading.ts'
 import { isTooLong, readWords, type Word } from '../resolver/words.ts'
 import { isLatestOfAll, recall } from './history.ts'
 import { withdrawOffer } from './offer-buttons.ts'
-import { type Reply, readReply, splitOpeningYes } from './replies.ts'
+import { readReply, splitOpeningYes, type YesOrNo } from './replies.ts'
 
 export interface OpenQuestion {
   turn: Turn
@@ -82,7 +82,7 @@ export async function findTypedAnswer(typed: TypedLine, services: DispatchServic
   if (reply === 'no' && !mayMeanJob) return { question, click: toRefusal(question, typed) }
   if (question.isLeftBehind) return undefined
 
-  const agreement: Reply | undefined =
+  const agreement: YesOrNo | undefined =
     reply ?? (opening && repeats(opening.rest, question, services) ? opening.reply : undefined)
   const button = findAgreeButton(question)
   if (!agreement || !button) return undefined

@@ -9,12 +9,12 @@ import { blank } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { likeliestOf } from '../resolver/interpret.ts'
 import { hasTerm } from '../resolver/lexicon.ts'
-import type { Reading } from '../resolver/reading.ts'
+import type { Candidate } from '../resolver/reading.ts'
 import type { Sentence } from '../resolver/sentence.ts'
 import { isPlural } from '../resolver/unaccounted.ts'
 import { isSilent } from '../resolver/weights.ts'
 import { isName, isUnknown, looksLikeName, type Word } from '../resolver/words.ts'
-import { append, type Completion, type Reader, readComplete, readWithName, replaceWords } from './completion.ts'
+import { append, type FullSentence, type Resolver, readComplete, readWithName, replaceWords } from './completion.ts'
 import { anyOf } from './markers.ts'
 import type { Subject } from './subjects.ts'
 
@@ -60,7 +60,7 @@ interface Gap {
 
 export const hasPronoun = (text: string): boolean => normalizeWord(text).search(pronounPattern) !== -1
 
-export function fillSubject(text: string, subject: Subject, reader: Reader): Completion | undefined {
+export function fillSubject(text: string, subject: Subject, reader: Resolver): FullSentence | undefined {
   const sentence = reader.read(text)
   const gap = findGap(sentence, reader)
   const alone = readAlone(sentence, reader)
@@ -72,10 +72,10 @@ export function fillSubject(text: string, subject: Subject, reader: Reader): Com
 
   const fill = (names: readonly string[]): string => gap.sentence.replaceAll(blank, () => names.join(' and '))
   const fits = (names: readonly string[]): boolean => {
-    const reading = names[0] === undefined ? undefined : readWithName(fill(names), names[0], reader)
-    if (!reading || !alone) return reading !== undefined
+    const candidate = names[0] === undefined ? undefined : readWithName(fill(names), names[0], reader)
+    if (!candidate || !alone) return candidate !== undefined
 
-    return reading.score >= alone.score - scoreMargin && (reading.isChange || !alone.isChange || alone.score < 1)
+    return candidate.score >= alone.score - scoreMargin && (candidate.isChange || !alone.isChange || alone.score < 1)
   }
 
   const fitting = listCandidates(subject, sentence, gap).filter((group) => fits(group.slice(0, 1)))
@@ -84,7 +84,7 @@ export function fillSubject(text: string, subject: Subject, reader: Reader): Com
     const { guests, nodes } = reader.inventory
     const examples = [guests[0]?.vmid.toString(), nodes[0]?.name].filter((name) => name !== undefined)
     const needsSubject = gap.isPointedAt && !alone && examples.some((name) => fits([name]))
-    const asks: Completion['asks'] = subject.isGone ? { choices: [], cause: 'subject-gone' } : { choices: [] }
+    const asks: FullSentence['asks'] = subject.isGone ? { choices: [], cause: 'subject-gone' } : { choices: [] }
     return needsSubject ? { sentence: gap.sentence, asks } : undefined
   }
 
@@ -121,16 +121,16 @@ const mayDeleteOtherObject = ({ words }: Sentence, { kind }: Gap): boolean =>
   )
 
 /** What the line means without a subject, if it is complete so. */
-function readAlone({ text, words }: Sentence, reader: Reader): Reading | undefined {
-  const reading = readComplete(text, reader)
+function readAlone({ text, words }: Sentence, reader: Resolver): Candidate | undefined {
+  const candidate = readComplete(text, reader)
 
   // "Back it up" fits the list of backups, but an order is not answered by a list.
   const isOrder = words[0]?.form === 'imperative' && /\bit\b|l[ao]$/i.test(text)
-  return isOrder && !reading?.isChange ? undefined : reading
+  return isOrder && !candidate?.isChange ? undefined : candidate
 }
 
 /** Without a pronoun, a complete line keeps its meaning, and small talk is not answered with the card of the subject. */
-function mayHaveSubject({ text, words }: Sentence, gap: Gap, alone: Reading | undefined, reader: Reader): boolean {
+function mayHaveSubject({ text, words }: Sentence, gap: Gap, alone: Candidate | undefined, reader: Resolver): boolean {
   if (gap.isPointedAt) return true
 
   if (alone) {
@@ -139,12 +139,12 @@ function mayHaveSubject({ text, words }: Sentence, gap: Gap, alone: Reading | un
     return !alone.isChange && !isAboutAll && continuationPattern.test(normalizeWord(text))
   }
 
-  const { readings, hasUnknownWords } = reader.interpret(text)
-  const hasTopic = readings.length > 0 || !hasUnknownWords || words.some(({ form }) => form === 'imperative')
+  const { candidates, hasUnknownWords } = reader.interpret(text)
+  const hasTopic = candidates.length > 0 || !hasUnknownWords || words.some(({ form }) => form === 'imperative')
   return hasTopic && words.some(({ term }) => !isSilent(term))
 }
 
-function findGap({ text, words }: Sentence, reader: Reader): Gap | undefined {
+function findGap({ text, words }: Sentence, reader: Resolver): Gap | undefined {
   const normalized = normalizeWord(text)
   const all = [...normalized.matchAll(pronounPattern)]
   // In "enable it for both", only the plural is the subject.
@@ -188,7 +188,7 @@ function findGap({ text, words }: Sentence, reader: Reader): Gap | undefined {
 }
 
 /** The pronoun that Spanish writes onto an order: "la" in "apágala". */
-function findEnding({ text, form, language, term }: Word, reader: Reader): string | undefined {
+function findEnding({ text, form, language, term }: Word, reader: Resolver): string | undefined {
   const [, verb, ending] = /^(\w{3,}?|da)(?:me|se)?(l[aoe]s?)$/.exec(normalizeWord(text)) ?? []
   const isOrder = verb !== undefined && form === 'imperative' && language === 'es'
   return isOrder && reader.read(verb).words[0]?.term === term ? ending : undefined

@@ -5,7 +5,7 @@ import { unwrapLine } from '../../syntax/pasted.ts'
 import { anyOf } from './markers.ts'
 
 /** People also say `ok` about other things, so it counts for less than `yes`. */
-export type Reply = 'yes' | 'ok' | 'no'
+export type YesOrNo = 'yes' | 'ok' | 'no'
 
 const yes = anyOf(
   `yes+, yse, yep, yeah, yea, yup, si+, sip, confirm(?:ed|ar|ado|a|o)?, affirmative, afirmativo, approved?, aprobado`,
@@ -36,7 +36,7 @@ const withRefusal = anyOf(`it, that, this, actually, sorry, ok, eso, asi, mejor,
 const createPattern = (main: string, others: string): RegExp =>
   new RegExp(`^(?=(?:.* )?(?:${main}) )(?:(?:${main}|${others}) ){1,8}$`, 'u')
 
-const patterns: readonly (readonly [Reply, RegExp])[] = [
+const patterns: readonly (readonly [YesOrNo, RegExp])[] = [
   ['yes', createPattern(yes, `${ok}|${now}|${courtesy}|${thanks}`)],
   // "Ok, thanks" ends a conversation more often than it agrees.
   ['ok', createPattern(ok, `${now}|${courtesy}`)],
@@ -45,7 +45,7 @@ const patterns: readonly (readonly [Reply, RegExp])[] = [
 
 const maxReplyLength = 80
 
-export function readReply(text: string): Reply | undefined {
+export function readReply(text: string): YesOrNo | undefined {
   if (text.length > maxReplyLength) return undefined
 
   const words = normalizeWord(unwrapLine(text))
@@ -58,7 +58,7 @@ export function readReply(text: string): Reply | undefined {
 const openingYesPattern = new RegExp(`^(?:(${yes})|(?!y )(?:${ok}))[\\s¡!.,;]+(?:(?:${ok})[\\s,]+){0,2}`, 'u')
 
 /** The agreement that a longer line begins with, and the words after it: "yes, reboot it". */
-export function splitOpeningYes(text: string): { reply: Reply; rest: string } | undefined {
+export function splitOpeningYes(text: string): { reply: YesOrNo; rest: string } | undefined {
   const line = unwrapLine(text).normalize('NFC')
   const [opening, plainYes] = openingYesPattern.exec(normalizeWord(line)) ?? []
   return opening === undefined ? undefined : { reply: plainYes ? 'yes' : 'ok', rest: line.slice(opening.length) }

@@ -12,7 +12,7 @@ import { listMissingArguments } from '../../syntax/parse.ts'
 import { findNamed } from '../resolver/entities.ts'
 import { type InexactLine, readInventory } from '../resolver/preview.ts'
 import { splitOptions } from '../resolver/resolve-line.ts'
-import { createReader, type Reader } from './completion.ts'
+import { createReader, type Resolver } from './completion.ts'
 import { recall } from './history.ts'
 import { findAlertsAbove, findSubject, isNewer, type Subject } from './subjects.ts'
 
@@ -24,7 +24,7 @@ export interface Scene {
   /** These are unknown without a role, and while the cluster does not answer. */
   inventory: Inventory | undefined
   subject: Subject | undefined
-  reader: Reader
+  reader: Resolver
   isUnderAlert: boolean
   /** The person's turns in this cluster, the newest first. */
   turns: Turn[]

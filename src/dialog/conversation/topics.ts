@@ -11,9 +11,9 @@ import { findDescribed, listTemplates } from '../resolver/described.ts'
 import { findGuestNamed } from '../resolver/entities.ts'
 import { type Interpretation, likeliestOf } from '../resolver/interpret.ts'
 import { hasTerm, type Term } from '../resolver/lexicon.ts'
-import type { Reading } from '../resolver/reading.ts'
+import type { Candidate } from '../resolver/reading.ts'
 import { isName, type Word } from '../resolver/words.ts'
-import { append, type Completion, type Reader } from './completion.ts'
+import { append, type FullSentence, type Resolver } from './completion.ts'
 import { fillSubject } from './pronouns.ts'
 import type { Subject } from './subjects.ts'
 
@@ -31,7 +31,7 @@ const termsByTopic: Record<string, Term[]> = {
 }
 
 /** @param said the last line and the command that it was understood as */
-function listTopics(said: string, reader: Reader): string[] {
+function listTopics(said: string, reader: Resolver): string[] {
   const { words } = reader.read(said)
   const { groups = [], listed } = reader.inventory
   const topics = Object.entries(termsByTopic).flatMap(([topic, terms]) =>
@@ -51,7 +51,7 @@ function listTopics(said: string, reader: Reader): string[] {
 /** These may take a thing out of something. "Delete" and "destroy" leave no doubt. */
 const mildVerbPattern = /\b(?:remove|take|drop|pull|kick|quit|sac|retir|remov|remuev)/
 
-function isRequest(text: string, reader: Reader): boolean {
+function isRequest(text: string, reader: Resolver): boolean {
   const { words, requested, isHowTo } = reader.read(text)
   const asks = ({ form, term, text: word }: Word): boolean =>
     form !== undefined || hasTerm({ term }, 'please', 'need', 'more', 'run', 'get') || /^(?:use|[uú]sa)/i.test(word)
@@ -62,7 +62,7 @@ function isRequest(text: string, reader: Reader): boolean {
 }
 
 /** The line with its subject and, where that helps, its topic. Undefined if it needs neither. */
-export function fillSubjectAndTopic(text: string, subject: Subject, reader: Reader): Completion | undefined {
+export function fillSubjectAndTopic(text: string, subject: Subject, reader: Resolver): FullSentence | undefined {
   const plain = fillSubject(text, subject, reader)
   if (!isRequest(text, reader)) return plain
 
@@ -95,10 +95,10 @@ export function fillSubjectAndTopic(text: string, subject: Subject, reader: Read
   return groups.length === 0 ? plain : { sentence: append(plain?.sentence ?? text, blank, reader), asks: { choices } }
 }
 
-/** Whether the line with a topic is taken in place of `meant`, its reading without one. */
+/** Whether the line with a topic is taken in place of `meant`, its candidate without one. */
 function isBetter(
-  { verdict, readings: [reading] }: Interpretation,
-  meant: Reading | undefined,
+  { verdict, candidates: [candidate] }: Interpretation,
+  meant: Candidate | undefined,
   topic: string,
   words: readonly Word[],
 ): boolean {
@@ -106,25 +106,25 @@ function isBetter(
   const lacksSource =
     meant?.entry.path === 'vm create' && !meant.isIncomplete && !/ (?:iso|template|image):/.test(meant.line)
   if (verdict === 'partial') return lacksSource && ['iso', 'template'].includes(topic)
-  if (verdict !== 'sure' || !reading?.isChange) return false
+  if (verdict !== 'sure' || !candidate?.isChange) return false
 
-  const isFinal = reading.entry.command.risk === 'destroys' || reading.entry.file === 'vm template'
-  const isTopicTakenAsName = topic in termsByTopic && Object.values(reading.values).includes(topic)
+  const isFinal = candidate.entry.command.risk === 'destroys' || candidate.entry.file === 'vm template'
+  const isTopicTakenAsName = topic in termsByTopic && Object.values(candidate.values).includes(topic)
   // "Create a vm" lacks a value, and is clear about its command.
   const namesCommand =
     meant?.isChange && !words.some(isName) && words.some((word) => hasTerm(word, 'vm', 'node', 'drill'))
-  if (isFinal || isTopicTakenAsName || (namesCommand && reading.entry !== meant.entry)) return false
+  if (isFinal || isTopicTakenAsName || (namesCommand && candidate.entry !== meant.entry)) return false
   // "Grow it by 20G" fits the memory as well, until the topic decides.
-  return reading.line !== meant?.line || topic === 'disk'
+  return candidate.line !== meant?.line || topic === 'disk'
 }
 
 /** Whether a topic changes a line that is a clear request without it. */
 function outweighs(
   topic: string,
-  { entry, values }: Reading,
+  { entry, values }: Candidate,
   text: string,
   { said }: Subject,
-  reader: Reader,
+  reader: Resolver,
 ): boolean {
   const { words } = reader.read(text)
   const kind = reader.read(topic).words[0]?.thing?.kind ?? topic

@@ -7,8 +7,8 @@ import { opensForm } from '../../core/message.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import type { Interpretation } from '../resolver/interpret.ts'
 import { splitOptions } from '../resolver/resolve-line.ts'
-import { asTyped, type CompletedLine, type Context, completeLine } from './complete-line.ts'
-import { listNames, replaceWords } from './completion.ts'
+import { asTyped, type CompletedLine, completeLine, type TurnContext } from './complete-line.ts'
+import { listMentionedNames, replaceWords } from './completion.ts'
 import { findAgreeButton, type OpenQuestion } from './open-question.ts'
 import { readReply } from './replies.ts'
 import { openScene, type Scene } from './scene.ts'
@@ -45,10 +45,10 @@ export async function understand(talk: Talk, services: DispatchServices): Promis
 function interpretCompleted({ request, sentence, unused = '' }: CompletedLine, { reader }: Scene): Interpretation {
   if (!request) return reader.interpret(sentence)
 
-  const reading = { ...reader.readRequest(request), unused }
+  const candidate = { ...reader.readRequest(request), unused }
   const unaccounted = [...reader.read(request.unplaced?.join(' ') ?? '').words]
-  if (unaccounted.length === 0) return { verdict: 'sure', readings: [reading], hasUnknownWords: false }
-  return { verdict: 'partial', readings: [], blocked: reading, unaccounted, hasUnknownWords: true }
+  if (unaccounted.length === 0) return { verdict: 'sure', candidates: [candidate], hasUnknownWords: false }
+  return { verdict: 'partial', candidates: [], blocked: candidate, unaccounted, hasUnknownWords: true }
 }
 
 async function complete(
@@ -70,7 +70,7 @@ async function complete(
   const completed = completeLine(text, { subject, ...previous, offered }, reader, exact)
   if (completed.source === 'typed' || completed.asks) return completed
 
-  const typedNames = listNames(text, reader)
+  const typedNames = listMentionedNames(text, reader)
   const listed = completed.sentence.replace(/\b(?:vmids|guests?):(\S+)/, (_, names) => names.replaceAll(',', ' '))
   const { words } = reader.read(listed)
   const remembered = words.filter(({ thing }) => thing?.guest && !typedNames.includes(thing.value))
@@ -84,7 +84,7 @@ async function findPrevious(
   { turns, reader }: Scene,
   question: OpenQuestion | undefined,
   { outbox }: DispatchServices,
-): Promise<Pick<Context, 'previous' | 'asked'>> {
+): Promise<Pick<TurnContext, 'previous' | 'asked'>> {
   const turn = turns.find(
     ({ line, choices, isAside }) => (line ?? choices) && !line?.startsWith('hello') && !(question && isAside),
   )

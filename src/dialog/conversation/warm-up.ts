@@ -5,12 +5,12 @@
  * so they do not call this.
  */
 import type { Catalogue } from '../../syntax/catalogue.ts'
-import { type Context, completeLine } from './complete-line.ts'
+import { completeLine, type TurnContext } from './complete-line.ts'
 import { createReader } from './completion.ts'
 
 const guest = { vmid: 100, name: 'web1', kind: 'qemu', node: 'pve1', template: false, maxMemory: 0, cpus: 1 } as const
 
-const context: Context = {
+const context: TurnContext = {
   subject: {
     guests: [guest.name],
     nodes: [],

@@ -6,7 +6,7 @@ import { isRoleAtLeast, type Role, type RoleScope, roleToRequest } from '../../c
 import type { Services } from '../../core/services.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import { spellGroup, spellLine } from '../../syntax/spell-line.ts'
-import { findRequester } from './requirements.ts'
+import { findRequesterRole } from './requirements.ts'
 
 /** Who asks for help, and where. */
 export interface HelpContext {
@@ -42,7 +42,7 @@ export const mayRunCommand = (entry: Entry, context: HelpContext): boolean =>
   isRoleAtLeast(context.role, roleToRequest(entry.command)) || poolsFor(entry, context).length > 0
 
 export function nameRequester(entry: Entry, { translate, language, services }: HelpContext): string {
-  const requester = findRequester(entry)
+  const requester = findRequesterRole(entry)
   if (requester === 'anyone' || requester === 'student' || requester === 'teacher') return translate(requester)
   return services.strings[language].roles[requester]
 }

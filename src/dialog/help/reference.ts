@@ -9,7 +9,7 @@ import { describeExpectedValue } from '../../syntax/error-message.ts'
 import { spellKey, spellOption } from '../../syntax/spanish-arguments.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
 import { referenceTexts } from './reference-texts.ts'
-import { findEffect, findRequester } from './requirements.ts'
+import { findEffect, findRequesterRole } from './requirements.ts'
 
 /** The command reference as Markdown: every command with its words, arguments and examples. */
 export function reference(catalogue: Catalogue, language: Language, strings: Strings): string {
@@ -67,7 +67,7 @@ function writeSection(entry: Entry, catalogue: Catalogue, language: Language): s
 
 function describeRequirements(entry: Entry, language: Language): string[] {
   const { facts, members, effects, somePlansNeed } = referenceTexts[language]
-  const requester = findRequester(entry)
+  const requester = findRequesterRole(entry)
   const role = requester === 'student' || requester === 'teacher' ? members[requester] : requester
   const risk = interpolate(effects[findEffect(entry)], { risk: entry.command.risk })
 

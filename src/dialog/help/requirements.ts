@@ -7,9 +7,9 @@
 import { type RequiredRole, roleToRequest } from '../../core/roles.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 
-export type Requester = RequiredRole | 'student' | 'teacher'
+export type RequesterRole = RequiredRole | 'student' | 'teacher'
 
-export function findRequester({ command, file }: Entry): Requester {
+export function findRequesterRole({ command, file }: Entry): RequesterRole {
   if (file.startsWith('learn ')) return 'student'
   if (file.startsWith('class ')) return 'teacher'
   return roleToRequest(command)
@@ -24,6 +24,6 @@ export function findEffect(entry: Entry): Effect {
   if (risk === 'endangers') return 'confirmation'
   if (risk === 'changes') return 'changes'
 
-  if (findRequester(entry) === 'student') return 'ownCourse'
+  if (findRequesterRole(entry) === 'student') return 'ownCourse'
   return entry.file === 'language' ? 'ownSettings' : 'reads'
 }

@@ -31,16 +31,16 @@ import { listMissingArguments } from '../../syntax/parse.ts'
 import type { Interpretation } from './interpret.ts'
 import { hasLimit } from './limits.ts'
 import type { InexactLine, Preview } from './preview.ts'
-import type { Reading } from './reading.ts'
+import type { Candidate } from './reading.ts'
 import { resolverTexts } from './texts.ts'
 import { looksLikeName, quoteWords } from './words.ts'
 
 export type Offer = Exclude<Preview, { kind: 'refused' }>
 
-export const buttonOf = ({ reading: { line } }: Offer): Action => commandButton(line, line)
+export const buttonOf = ({ candidate: { line } }: Offer): Action => commandButton(line, line)
 
 /** A command without arguments has no form. */
-export const editButtons = ({ line, entry }: Reading, language: Language): Action[] =>
+export const editButtons = ({ line, entry }: Candidate, language: Language): Action[] =>
   Object.keys(entry.command.args.shape).length === 0 ? [] : [formButton(line, resolverTexts[language].edit)]
 
 /** Names the words that had no effect. An answer to only a part of the question is not green. */
@@ -51,7 +51,7 @@ export function withUnused(card: Message, words: string, language: Language): Me
 }
 
 /** An answer with the line that asks for it exactly. */
-export function withExactLine(answer: Answer, { unused }: Reading, { line, language }: Order): Answer {
+export function withExactLine(answer: Answer, { unused }: Candidate, { line, language }: Order): Answer {
   const note = interpolate(resolverTexts[language].exactLine, { line })
   return amendText(withUnused({ state: 'info', ...answer }, unused, language), (text) => `${text}\n${note}`)
 }
@@ -68,13 +68,13 @@ export function withButtons(answer: Answer, offers: readonly Offer[]): Answer {
 export function offerCard(offers: readonly Offer[], { clusterArgument, locale, services }: InexactLine): Message {
   const { language } = locale
   const texts = resolverTexts[language]
-  const commands = offers.map(({ reading }) => reading.line + clusterArgument)
+  const commands = offers.map(({ candidate }) => candidate.line + clusterArgument)
   const [only, ...others] = offers
 
   // A question that fits less well than the change only gets a button.
-  if (only?.reading.isChange && only.kind !== 'answer' && !others.some(({ reading }) => reading.isChange)) {
+  if (only?.candidate.isChange && only.kind !== 'answer' && !others.some(({ candidate }) => candidate.isChange)) {
     const { question, says, label } = phraseOffer(only.order)
-    const button = commandButton(only.reading.line, only.kind === 'form' ? texts.openForm : label)
+    const button = commandButton(only.candidate.line, only.kind === 'form' ? texts.openForm : label)
     // The title of some plans is a question already.
     const title = shortTitle(only.title).replace(/^¿|\?$/g, '')
     const card: Message = {
@@ -84,14 +84,14 @@ export function offerCard(offers: readonly Offer[], { clusterArgument, locale, s
       actions: [{ ...button, style: 'primary' }, ...others.map(buttonOf)],
     }
 
-    const missing = listMissingArguments(only.order, only.reading.entry.command)
+    const missing = listMissingArguments(only.order, only.candidate.entry.command)
     if (missing.length > 0) card.text = `${describeMissing(only.order, missing, services)} ${texts.typeMissing}`
-    if (only.kind === 'ready') card.actions!.push(...editButtons(only.reading, language))
+    if (only.kind === 'ready') card.actions!.push(...editButtons(only.candidate, language))
     return only.kind === 'planned' ? withPlan(card, only, services) : card
   }
 
   const rows = offers.map(
-    ({ reading }, index) => `\`${commands[index]}\`: ${reading.entry.command.text[language].summary}`,
+    ({ candidate }, index) => `\`${commands[index]}\`: ${candidate.entry.command.text[language].summary}`,
   )
   return {
     title: texts.which,
@@ -104,29 +104,29 @@ export function offerCard(offers: readonly Offer[], { clusterArgument, locale, s
 /** People see the plan with one button that agrees to it. Programs also find the line's own button, after which the command asks for its confirmation. */
 function withPlan(
   card: Message,
-  { order, plan, reading }: Extract<Offer, { kind: 'planned' }>,
+  { order, plan, candidate }: Extract<Offer, { kind: 'planned' }>,
   services: DispatchServices,
 ): Message {
   const strings = services.strings[order.language]
   const confirm = confirmButton(order, plan, services)
   // Only a risky change is confirmed. Any other is run or scheduled, and so is one whose next card asks for a name.
-  if (approvalClasses(reading.entry.command, plan).length === 0 || needsTypedName(order, plan, services))
+  if (approvalClasses(candidate.entry.command, plan).length === 0 || needsTypedName(order, plan, services))
     confirm.label = phraseOffer(order).label
   const actions: Action[] = [
     confirm,
     { id: 'cancel', label: strings.actions.cancel },
-    ...editButtons(reading, order.language),
+    ...editButtons(candidate, order.language),
   ]
 
   const texts = resolverTexts[order.language]
-  const notes = optionalField(texts.next, reading.next.join(', '))
+  const notes = optionalField(texts.next, candidate.next.join(', '))
   const fields = [...planFields(plan, strings), ...notes]
   const summary = abridgeQuestion(order, plan, services)
   const shown = summary ? { ...summary, fields: [...summary.fields, ...notes] } : { fields }
   return {
     ...card,
     // People read the unused words in the text. Programs of earlier releases look for this field.
-    fields: [...fields, ...optionalField(texts.reason, reading.unused)],
+    fields: [...fields, ...optionalField(texts.reason, candidate.unused)],
     actions: [...(card.actions ?? []), ...actions],
     abridged: { ...shown, actions: [...actions, ...(card.actions?.slice(1) ?? [])] },
   }
@@ -152,19 +152,19 @@ export const questionCard = (title: string, says: string, hint: string): Message
 
 /** Asks about the words that a change would drop. */
 export function unaccountedCard(
-  { blocked: reading, unaccounted = [] }: Interpretation,
+  { blocked: candidate, unaccounted = [] }: Interpretation,
   inventory: Inventory | undefined,
   { locale }: InexactLine,
 ): Message {
   const texts = resolverTexts[locale.language]
   const words = quoteWords(unaccounted)
-  const summary = reading!.entry.command.text[locale.language].summary
+  const summary = candidate!.entry.command.text[locale.language].summary
   const says = interpolate(texts.unaccounted, { summary, words })
 
   if (hasLimit(unaccounted))
     return questionCard(interpolate(texts.checkLimit, { words }), texts.unchanged, texts.checkForm)
 
-  const taken = unaccounted.find(({ text, thing }) => thing?.guest && text === reading!.values.name)?.text
+  const taken = unaccounted.find(({ text, thing }) => thing?.guest && text === candidate!.values.name)?.text
   if (taken !== undefined) return questionCard(interpolate(texts.nameTaken, { name: taken }), says, texts.typeOtherName)
 
   const name = unaccounted.find(looksLikeName)?.text

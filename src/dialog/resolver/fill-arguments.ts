@@ -87,7 +87,7 @@ export interface FillContext {
   inventory: Inventory
 }
 
-/** The arguments of one reading. */
+/** The arguments of one candidate. */
 export class ArgumentFiller {
   readonly values: Record<string, string> = {}
   readonly #pattern: Pattern

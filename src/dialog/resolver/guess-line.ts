@@ -24,6 +24,6 @@ export function guessCommand(text: string, catalogue: Catalogue): Entry | undefi
   const read = tryReadLine(text, catalogue)
   if (read) return read.entry
 
-  const { verdict, readings } = interpret(unwrapLine(text), catalogue)
-  return verdict === 'sure' ? readings[0]?.entry : undefined
+  const { verdict, candidates } = interpret(unwrapLine(text), catalogue)
+  return verdict === 'sure' ? candidates[0]?.entry : undefined
 }

@@ -3,7 +3,7 @@
  * and changes nothing.
  *
  * Commands list phrases, such as `restart {guest}`. The index finds the phrases that share terms with the sentence, and
- * each is scored from 0 to 1 by how much of the sentence it accounts for. The best become readings, which are exact
+ * each is scored from 0 to 1 by how much of the sentence it accounts for. The best become candidates, which are exact
  * command lines.
  *
  * A wrong answer to a question costs little, but a wrong change can do harm. So a change must really be requested, and
@@ -17,13 +17,13 @@ import { normalizeWord } from '../../core/normalize-word.ts'
 import { readsAt, takesAt } from '../../syntax/at-argument.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { byFrequencyOfUse } from '../../syntax/everyday.ts'
-import { quote } from '../../syntax/write-line.ts'
+import { quoteArg } from '../../syntax/write-line.ts'
 import { emptyInventory } from './entities.ts'
 import { isGrammar, isWordOf } from './lexicon.ts'
 import { applyLimit, listLimitWords } from './limits.ts'
 import { findLocation, listUnmatchedWords, type Match, type MatchContext, matchPattern } from './match.ts'
 import { getPhraseIndex } from './phrase-index.ts'
-import { hasSafeForm, isChange, type Reading, readRequest } from './reading.ts'
+import { type Candidate, hasSafeForm, isChange, readRequest } from './reading.ts'
 import { asksForNewVm, isLoneVerb, isRequested } from './requested.ts'
 import { detectSentenceLanguage, readSentence, type Sentence } from './sentence.ts'
 import { findTimeOfChange, type TimeOfChange } from './time-of-change.ts'
@@ -32,9 +32,9 @@ import { isVague } from './weights.ts'
 import { isName, isTooLong, isUnknown, quoteWords, type Word } from './words.ts'
 
 type Verdict =
-  /** The first reading is meant. */
+  /** The first candidate is meant. */
   | 'sure'
-  /** One of the readings may be meant. */
+  /** One of the candidates may be meant. */
   | 'unsure'
   /** A question or a negation, such as "do not stop db". It gets the nearest answer, if there is one. */
   | 'nearest'
@@ -42,30 +42,30 @@ type Verdict =
   | 'refrain'
   /** The sentence asks for a change, but with words that this change would drop. */
   | 'partial'
-  /** Things of two kinds have a name in the sentence, and each reading is about one of them. */
+  /** Things of two kinds have a name in the sentence, and each candidate is about one of them. */
   | 'ambiguous'
   | 'nothing'
 
 export interface Interpretation {
   verdict: Verdict
   /** At most three, the likeliest first. */
-  readings: Reading[]
+  candidates: Candidate[]
   /** Some word is neither known nor a name in the cluster, such as the number of a guest that does not exist. */
   hasUnknownWords: boolean
-  /** With the verdict `partial`: that change. It is no reading, so that nothing offers it by mistake. */
-  blocked?: Reading
+  /** With the verdict `partial`: that change. It is no candidate, so that nothing offers it by mistake. */
+  blocked?: Candidate
   /** The words that this change would drop. */
   unaccounted?: Word[]
 }
 
-export const likeliestOf = ({ blocked, readings }: Decision): Reading | undefined => blocked ?? readings[0]
+export const likeliestOf = ({ blocked, candidates }: Decision): Candidate | undefined => blocked ?? candidates[0]
 
-export const findMeantReading = ({ verdict, readings, blocked }: Decision): Reading | undefined =>
-  verdict === 'sure' ? readings[0] : blocked
+export const findMeantCandidate = ({ verdict, candidates, blocked }: Decision): Candidate | undefined =>
+  verdict === 'sure' ? candidates[0] : blocked
 
 type Decision = Omit<Interpretation, 'hasUnknownWords'>
 
-const maxReadings = 3
+const maxCandidates = 3
 
 const minScores = {
   /** From here on a read is answered at once. */
@@ -79,7 +79,7 @@ const minScores = {
 /** The more a change can harm, the more of the sentence it must account for. */
 const minScoreOfChange: Record<Risk, number> = { reads: 0.6, changes: 0.58, endangers: 0.62, destroys: 0.74 }
 
-/** How far behind the first reading another one is still offered. A second change must fit as well as the first. */
+/** How far behind the first candidate another one is still offered. A second change must fit as well as the first. */
 const margins = { read: 0.15, change: 0.005 }
 
 /** @param inventory what the person may see of the cluster, if it could be read */
@@ -89,7 +89,7 @@ export function interpret(
   inventory?: Inventory,
   teamNames: readonly string[] = [],
 ): Interpretation {
-  if (isTooLong(text)) return { verdict: 'nothing', readings: [], hasUnknownWords: true }
+  if (isTooLong(text)) return { verdict: 'nothing', candidates: [], hasUnknownWords: true }
 
   const index = getPhraseIndex(catalogue)
   const { lexicon } = index
@@ -110,13 +110,13 @@ export function interpret(
   if (isTimeTaken(result)) return result
 
   // A change that was asked for with a time is never offered for now.
-  const reads = result.readings.filter(({ isChange }) => !isChange)
-  if (reads.length === result.readings.length) return result
-  return { verdict: 'refrain', readings: reads, hasUnknownWords: result.hasUnknownWords }
+  const reads = result.candidates.filter(({ isChange }) => !isChange)
+  if (reads.length === result.candidates.length) return result
+  return { verdict: 'refrain', candidates: reads, hasUnknownWords: result.hasUnknownWords }
 }
 
 /** Whether the time is an argument of the likeliest change, as in "back up db daily at 3am", or a part of its note. */
-function isTimeTaken({ readings: [first] }: Decision): boolean {
+function isTimeTaken({ candidates: [first] }: Decision): boolean {
   if (!first?.isChange) return false
 
   const { command } = first.entry
@@ -124,25 +124,25 @@ function isTimeTaken({ readings: [first] }: Decision): boolean {
 }
 
 /** A command with an `at` of its own repeats its work, which only a word such as "every" asks for. */
-const mayHappenOnce = ({ readings: [first] }: Decision, { words }: Sentence): boolean =>
+const mayHappenOnce = ({ candidates: [first] }: Decision, { words }: Sentence): boolean =>
   first !== undefined &&
   'at' in first.entry.command.args.shape &&
   !words.some(({ term }) => term === 'daily' || term === 'regular')
 
 /** The changes that the sentence asks for without its time, each ordered for that time. */
 function orderForTime(decision: Decision, { at, isInOtherClause }: TimeOfChange): Decision | undefined {
-  const canWait = ({ entry }: Reading): boolean => takesAt(entry.command)
-  const withTime = (reading: Reading): Reading => ({
-    ...reading,
-    request: { ...reading.request, at },
-    line: `${reading.line} at:${quote(at)}`,
-    next: reading.next.map((line) => `${line} at:${quote(at)}`),
+  const canWait = ({ entry }: Candidate): boolean => takesAt(entry.command)
+  const withTime = (candidate: Candidate): Candidate => ({
+    ...candidate,
+    request: { ...candidate.request, at },
+    line: `${candidate.line} at:${quoteArg(at)}`,
+    next: candidate.next.map((line) => `${line} at:${quoteArg(at)}`),
   })
 
   const first = likeliestOf(decision)
   if (isInOtherClause || !first || !canWait(first)) return undefined
   if (decision.blocked) return { ...decision, blocked: withTime(first) }
-  return { verdict: decision.verdict, readings: decision.readings.filter(canWait).map(withTime) }
+  return { verdict: decision.verdict, candidates: decision.candidates.filter(canWait).map(withTime) }
 }
 
 /** "Delete web" is asked about if a guest and an HA group have that name. In "add pve3 to web" only the group fits. */
@@ -153,10 +153,12 @@ function decideForNamesakes(context: MatchContext): Decision {
 
   word.thing = word.thing!.namesake!
   const fitting = [first, decide(context)].filter(
-    ({ verdict, readings }) => verdict === 'sure' && readings[0]!.isChange && !readings[0]!.isIncomplete,
+    ({ verdict, candidates }) => verdict === 'sure' && candidates[0]!.isChange && !candidates[0]!.isIncomplete,
   )
-  const readings = fitting.map((decision) => decision.readings[0]!)
-  return new Set(readings.map(({ line }) => line)).size > 1 ? { verdict: 'ambiguous', readings } : (fitting[0] ?? first)
+  const candidates = fitting.map((decision) => decision.candidates[0]!)
+  return new Set(candidates.map(({ line }) => line)).size > 1
+    ? { verdict: 'ambiguous', candidates }
+    : (fitting[0] ?? first)
 }
 
 /** A wish that is understood only without its limit, or without a second order, gets its form or its answer, which names that part. */
@@ -174,7 +176,7 @@ function decideInParts(context: MatchContext): Decision {
   const wish = likeliestOf(part)
   if (wish?.isChange && hasSafeForm(wish)) {
     const blocked = { ...applyLimit(wish, unaccounted, context), unused: wish.unused }
-    return { verdict: 'partial', readings: [], blocked, unaccounted: [...(part.unaccounted ?? []), ...unaccounted] }
+    return { verdict: 'partial', candidates: [], blocked, unaccounted: [...(part.unaccounted ?? []), ...unaccounted] }
   }
 
   // "Which vms are not on pve1" must not be answered with those that are.
@@ -182,7 +184,7 @@ function decideInParts(context: MatchContext): Decision {
   if (!isInverted) return whole
 
   const unused = [wish.unused, quoteWords(unaccounted)].filter(Boolean).join(', ')
-  return { verdict: 'nearest', readings: [{ ...wish, unused }] }
+  return { verdict: 'nearest', candidates: [{ ...wish, unused }] }
 }
 
 function decide(context: MatchContext): Decision {
@@ -204,17 +206,17 @@ function decide(context: MatchContext): Decision {
   const best = requested.find((match) => !allowed.includes(match) && !isQuestion(match))
   const unaccounted = best ? listUnaccountedWords(best, context) : []
   if (best && !isBetter(allowed[0], best, unaccounted)) {
-    const reading = toReading(best, context)
+    const candidate = toCandidate(best, context)
     const isSmallTalk = unaccounted.every((word) => mayBeSmallTalk(word, sentence.words))
-    if (isSmallTalk && best.entry.command.risk !== 'destroys') return { verdict: 'sure', readings: [reading] }
-    return { verdict: 'partial', readings: [], blocked: reading, unaccounted }
+    if (isSmallTalk && best.entry.command.risk !== 'destroys') return { verdict: 'sure', candidates: [candidate] }
+    return { verdict: 'partial', candidates: [], blocked: candidate, unaccounted }
   }
 
-  const readings = selectMatches(allowed).map((match) => toReading(match, context))
-  const verdict = judge(readings[0], matches, allowed, sentence)
+  const candidates = selectMatches(allowed).map((match) => toCandidate(match, context))
+  const verdict = judge(candidates[0], matches, allowed, sentence)
   // "Do not back up anything" has the words of a list, and asks for none.
   const isIdle = !sentence.isQuestion && !sentence.words.some(isName) && sentence.words.some(({ form }) => form)
-  return { verdict, readings: verdict === 'nearest' && isIdle ? [] : readings }
+  return { verdict, candidates: verdict === 'nearest' && isIdle ? [] : candidates }
 }
 
 /**
@@ -229,7 +231,7 @@ function isBetter(match: Match | undefined, blocked: Match, dropped: readonly Wo
 }
 
 /** @param first the likeliest of the `allowed` matches */
-function judge(first: Reading | undefined, matches: Match[], allowed: Match[], sentence: Sentence): Verdict {
+function judge(first: Candidate | undefined, matches: Match[], allowed: Match[], sentence: Sentence): Verdict {
   const isDoubtful = sentence.doubts.length > 0
   const asksWhatIf = allowed[0]?.pattern.terms.includes('if')
   const minScore = isDoubtful && !asksWhatIf ? minScores.sureDespiteDoubt : minScores.sure
@@ -296,7 +298,7 @@ const takesOrderForState = (match: Match): boolean =>
   !isChange(match) &&
   match.keywords.some(({ form, term }) => form === 'imperative' && match.pattern.text.includes(`${term}ed`))
 
-/** Of two readings that fit equally, the one with more of the sentence's words wins, and then the one that risks less. */
+/** Of two candidates that fit equally, the one with more of the sentence's words wins, and then the one that risks less. */
 function byLikelihood(a: Match, b: Match): number {
   const lead =
     b.score - a.score ||
@@ -307,11 +309,11 @@ function byLikelihood(a: Match, b: Match): number {
   return lead || rankRisk(a) - rankRisk(b) || byFrequencyOfUse(a.entry.path, b.entry.path)
 }
 
-function toReading(match: Match, context: MatchContext): Reading {
+function toCandidate(match: Match, context: MatchContext): Candidate {
   const { entry, values, score, emptyPlaces } = match
-  const reading = readRequest({ path: entry.path, values }, context.catalogue, context.inventory)
+  const candidate = readRequest({ path: entry.path, values }, context.catalogue, context.inventory)
   const unused = quoteWords(listUnusedWords(match, context))
-  return { ...reading, isIncomplete: reading.isIncomplete || emptyPlaces.length > 0, unused, score }
+  return { ...candidate, isIncomplete: candidate.isIncomplete || emptyPlaces.length > 0, unused, score }
 }
 
 /** The first match and those that are nearly as good, each command once. */
@@ -330,15 +332,15 @@ function selectMatches(matches: readonly Match[]): Match[] {
   }
   const isBestOfCommand = (match: Match): boolean => matches.find(({ entry }) => entry === match.entry) === match
 
-  return matches.filter((match) => isClose(match) && isBestOfCommand(match)).slice(0, maxReadings)
+  return matches.filter((match) => isClose(match) && isBestOfCommand(match)).slice(0, maxCandidates)
 }
 
 /** "How do I …" is answered with the command's help, and the command itself is one click away. */
 function explainHow(match: Match, context: MatchContext): Decision {
   const { catalogue, sentence } = context
-  const change = toReading(match, context)
+  const change = toCandidate(match, context)
   const line = `help ${change.entry.path}`
   const explanation = { ...change, entry: catalogue.get('help')!, line, isChange: false, isIncomplete: false }
   const isExact = sentence.doubts.length === 0 && change.unused === ''
-  return { verdict: 'sure', readings: isExact ? [explanation, change] : [explanation] }
+  return { verdict: 'sure', candidates: isExact ? [explanation, change] : [explanation] }
 }

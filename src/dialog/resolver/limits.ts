@@ -7,7 +7,7 @@
 import { describeArg } from '../../core/values/args.ts'
 import { hasTerm, isGrammar, isWordOf } from './lexicon.ts'
 import type { MatchContext } from './match.ts'
-import { type Reading, readRequest } from './reading.ts'
+import { type Candidate, readRequest } from './reading.ts'
 import type { Sentence } from './sentence.ts'
 import { isName, type Word } from './words.ts'
 
@@ -26,7 +26,7 @@ export function listLimitWords({ words, doubts }: Sentence): Word[] {
 }
 
 /** Turns off a switch that is negated ("don't start it"), and takes excepted guests and nodes out of a list. */
-export function applyLimit(wish: Reading, limit: readonly Word[], { catalogue, inventory }: MatchContext): Reading {
+export function applyLimit(wish: Candidate, limit: readonly Word[], { catalogue, inventory }: MatchContext): Candidate {
   if (limit[0]?.term !== 'not') return wish
 
   const { shape } = wish.entry.command.args

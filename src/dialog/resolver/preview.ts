@@ -1,9 +1,9 @@
 /**
  * Finds out what a guessed command would do, without doing it.
  *
- * The resolver turns a sentence into readings, which are exact command lines. Each is planned with the person's own
+ * The resolver turns a sentence into candidates, which are exact command lines. Each is planned with the person's own
  * role and cluster, as if they had typed it. The plan gives the title for its button, or shows that the command would
- * be refused. A reading that lacks arguments, or whose plan could have an effect, is offered without a plan.
+ * be refused. A candidate that lacks arguments, or whose plan could have an effect, is offered without a plan.
  */
 
 import { readNames, withIsoImages } from '../../core/cards/choices.ts'
@@ -18,8 +18,8 @@ import { planOrder } from '../../orders/planning.ts'
 import { readOrder } from '../../orders/read-order.ts'
 import { limitToPools, locateOrder, requesterRights } from '../../orders/rights.ts'
 import { convertArguments, listMissingArguments } from '../../syntax/parse.ts'
-import { quote } from '../../syntax/write-line.ts'
-import type { Reading } from './reading.ts'
+import { quoteArg } from '../../syntax/write-line.ts'
+import type { Candidate } from './reading.ts'
 
 /** An inexact line, and where it was typed. */
 export interface InexactLine {
@@ -56,7 +56,7 @@ export async function readInventory(
   }
 }
 
-export type Preview = { reading: Reading } & (
+export type Preview = { candidate: Candidate } & (
   | { kind: 'answer'; order: Order; answer: Answer }
   /** `title` says what a click does. */
   | { kind: 'ready' | 'form'; order: Order; title: string }
@@ -64,50 +64,53 @@ export type Preview = { reading: Reading } & (
   | { kind: 'refused'; error: UserError }
 )
 
-/** Plans a reading, so that no button is offered whose command would be refused. */
-export async function preview(asked: Reading, inexactLine: InexactLine): Promise<Preview> {
+/** Plans a candidate, so that no button is offered whose command would be refused. */
+export async function preview(asked: Candidate, inexactLine: InexactLine): Promise<Preview> {
   const { services, locale } = inexactLine
-  const reading = withDefaults(asked, inexactLine)
-  const { command } = reading.entry
+  const candidate = withDefaults(asked, inexactLine)
+  const { command } = candidate.entry
   const { summary } = command.text[locale.language]
 
   try {
-    const order = await orderOf(reading.line, inexactLine)
-    if (listMissingArguments(order, command).length > 0) return { reading, kind: 'form', order, title: summary }
+    const order = await orderOf(candidate.line, inexactLine)
+    if (listMissingArguments(order, command).length > 0) return { candidate, kind: 'form', order, title: summary }
 
     convertArguments(order, command)
-    if (!isSafeToPlan(reading)) return { reading, kind: 'ready', order, title: summary }
+    if (!isSafeToPlan(candidate)) return { candidate, kind: 'ready', order, title: summary }
 
     // Its plan would be outdated by the work that it will wait for.
-    const mustWait = reading.isChange && (await findDependencies(order, services)).length > 0
-    if (mustWait) return { reading, kind: 'ready', order, title: summary }
+    const mustWait = candidate.isChange && (await findDependencies(order, services)).length > 0
+    if (mustWait) return { candidate, kind: 'ready', order, title: summary }
 
     const located = await locateOrder(order, services)
     const plan = await planOrder(located, services)
-    if (plan.kind === 'answer') return { reading, kind: 'answer', order: located, answer: plan.answer }
+    if (plan.kind === 'answer') return { candidate, kind: 'answer', order: located, answer: plan.answer }
     if (plan.kind === 'run' && plan.obstacle) throw plan.obstacle
-    return { reading, kind: 'planned', order: located, title: plan.title, plan }
+    return { candidate, kind: 'planned', order: located, title: plan.title, plan }
   } catch (thrown) {
     const error = thrown instanceof UserError ? thrown : services.explain(thrown)
-    if (error instanceof UserError) return { reading, kind: 'refused', error }
+    if (error instanceof UserError) return { candidate, kind: 'refused', error }
     throw thrown
   }
 }
 
 /** A sentence that names no target gets the form, where the person can choose the rest too. */
-function withDefaults(reading: Reading, { said, locale, services }: InexactLine): Reading {
-  const defaults = reading.entry.command.phrases?.defaults?.({ atMs: said.at ?? services.now(), tz: locale.tz }) ?? {}
-  const missing = Object.entries(defaults).filter(([name]) => !(name in reading.values))
-  if (Object.keys(reading.values).length === 0) return reading
+function withDefaults(candidate: Candidate, { said, locale, services }: InexactLine): Candidate {
+  const defaults = candidate.entry.command.phrases?.defaults?.({ atMs: said.at ?? services.now(), tz: locale.tz }) ?? {}
+  const missing = Object.entries(defaults).filter(([name]) => !(name in candidate.values))
+  if (Object.keys(candidate.values).length === 0) return candidate
 
-  return { ...reading, line: [reading.line, ...missing.map(([name, value]) => `${name}:${quote(value)}`)].join(' ') }
+  return {
+    ...candidate,
+    line: [candidate.line, ...missing.map(([name, value]) => `${name}:${quoteArg(value)}`)].join(' '),
+  }
 }
 
 /**
  * A plan only reads, with two exceptions. It may contact an address that the line names, and a command such as `language` or
  * `learn next` does its work there.
  */
-function isSafeToPlan({ entry: { command }, values: { host, url } }: Reading): boolean {
+function isSafeToPlan({ entry: { command }, values: { host, url } }: Candidate): boolean {
   const hasAddress = [host, url].some((value) => /[.:]/.test(value ?? ''))
   const actsWhilePlanning = command.risk === 'reads' && command.cluster === false
   return !hasAddress && !actsWhilePlanning

@@ -8,11 +8,11 @@ import type { Inventory, Request } from '../../core/conversation.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { listMissingArguments, readArguments } from '../../syntax/parse.ts'
-import { quote, writeLine } from '../../syntax/write-line.ts'
+import { quoteArg, writeLine } from '../../syntax/write-line.ts'
 import { findGuestNamed } from './entities.ts'
 
 /** One thing that a sentence may mean. */
-export interface Reading {
+export interface Candidate {
   request: Request
   entry: Entry
   /** The exact command, in English. */
@@ -34,13 +34,13 @@ export const isChange = ({ entry: { command } }: { entry: Entry }): boolean =>
   command.risk !== 'reads' || command.phrases?.isChange === true
 
 /** A command without arguments has no form, and a guess never opens one that destroys. */
-export const hasSafeForm = ({ entry: { command } }: Reading): boolean =>
+export const hasSafeForm = ({ entry: { command } }: Candidate): boolean =>
   command.risk !== 'destroys' && Object.keys(command.args.shape).length > 0
 
 /** People ask for such a command in long sentences. Their remarks are quoted or asked about, and do not end the request. */
 export const takesRemarks = ({ command }: Entry): boolean => command.phrases?.fillers !== undefined
 
-export function readRequest(request: Request, catalogue: Catalogue, inventory: Inventory): Reading {
+export function readRequest(request: Request, catalogue: Catalogue, inventory: Inventory): Candidate {
   const said = request.values
   const guests = (said.guest ?? said.source)?.split(',').flatMap((name) => findGuestNamed(name, inventory) ?? []) ?? []
   const settled = catalogue.commandAt(request.path).phrases?.settle?.(said, { inventory, guests }) ?? { values: said }
@@ -54,7 +54,7 @@ export function readRequest(request: Request, catalogue: Catalogue, inventory: I
     values.vmids = guests.map(({ vmid }) => vmid).join()
   } else if (others.length > 0 && 'guests' in shape) Object.assign(values, { guest: first, guests: others.join() })
 
-  const at = request.at === undefined ? '' : ` at:${quote(request.at)}`
+  const at = request.at === undefined ? '' : ` at:${quoteArg(request.at)}`
   const [line = '', ...next] = [values, ...(settled.next ?? [])].map((each) => writeLine(entry, each) + at)
   const isIncomplete = listMissingArguments({ values }, entry.command).length > 0
   return { request, entry, line, values, next, isChange: isChange({ entry }), isIncomplete, unused: '', score: 1 }

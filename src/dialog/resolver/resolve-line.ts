@@ -1,9 +1,9 @@
 /**
  * Answers a line that is no exact command, such as "which vms are down" or "bounce web1".
  *
- * `interpret` gives the readings, the exact commands that the line may mean. If the best one only reads and is certain
+ * `interpret` gives the candidates, the exact commands that the line may mean. If the best one only reads and is certain
  * enough, it runs at once. A change never runs from a guess: it is offered as a button, unless its preview shows that
- * it would be refused, or it would drop a word of the sentence. Without a good reading, the parser's own refusal stands.
+ * it would be refused, or it would drop a word of the sentence. Without a good candidate, the parser's own refusal stands.
  *
  * See docs/develop/architecture.md, "From a sentence to a command".
  */
@@ -40,7 +40,7 @@ import { type Interpretation, interpret } from './interpret.ts'
 import { hasTerm } from './lexicon.ts'
 import { hasLimit } from './limits.ts'
 import { type InexactLine, orderOf, type Preview, preview } from './preview.ts'
-import { hasSafeForm, type Reading } from './reading.ts'
+import { type Candidate, hasSafeForm } from './reading.ts'
 import { resolverTexts } from './texts.ts'
 import { speaksOfTime } from './time-of-change.ts'
 import { quoteWords } from './words.ts'
@@ -98,9 +98,9 @@ interface InterpretedLine {
 
 export async function resolveLine(line: InterpretedLine, inexactLine: InexactLine): Promise<Resolution> {
   const { interpretation, typedCommand } = line
-  const readings = selectReadings(interpretation, typedCommand, line.refusal)
+  const candidates = selectCandidates(interpretation, typedCommand, line.refusal)
 
-  const [first] = readings
+  const [first] = candidates
   const texts = resolverTexts[inexactLine.locale.language]
   const unread = typedCommand ? undefined : findUnreadList(line, first)
   const title = unread && interpolate(texts.unread, { list: texts[unread] })
@@ -110,8 +110,8 @@ export async function resolveLine(line: InterpretedLine, inexactLine: InexactLin
   try {
     if (interpretation.verdict === 'partial') return await askAboutWords(first, line, inexactLine)
     if (interpretation.verdict === 'ambiguous') {
-      const orders = await Promise.all(readings.map((reading) => orderOf(reading.line, inexactLine)))
-      const offers = orders.map((order, at): Offer => ({ reading: readings[at]!, kind: 'ready', order, title: '' }))
+      const orders = await Promise.all(candidates.map((candidate) => orderOf(candidate.line, inexactLine)))
+      const offers = orders.map((order, at): Offer => ({ candidate: candidates[at]!, kind: 'ready', order, title: '' }))
       return await offer(offers, interpretation, inexactLine)
     }
 
@@ -123,11 +123,11 @@ export async function resolveLine(line: InterpretedLine, inexactLine: InexactLin
     if (isSure && line.isAcknowledgement && first.entry.path === 'incident ack')
       return await execute(first, inexactLine)
     const isAnswered = isSure || (interpretation.verdict === 'nearest' && !first.isIncomplete)
-    if (isAnswered && !first.isChange) return await answerRead(first, readings.slice(1), inexactLine)
+    if (isAnswered && !first.isChange) return await answerRead(first, candidates.slice(1), inexactLine)
 
     // "I'm on it. Note: …" asks for two things, and the alerts go on without the first.
     if (line.isAcknowledgement && first.isChange) first.next = [...first.next, 'incident ack']
-    const previews = await Promise.all(readings.map((reading) => preview(reading, inexactLine)))
+    const previews = await Promise.all(candidates.map((candidate) => preview(candidate, inexactLine)))
     return await offer(previews, interpretation, inexactLine)
   } catch (error) {
     // The typed command knows best what is wrong with its own arguments.
@@ -141,14 +141,14 @@ export async function resolveLine(line: InterpretedLine, inexactLine: InexactLin
   }
 }
 
-/** The readings that may be shown in place of the refusal. */
-function selectReadings(
-  { verdict, readings, blocked, unaccounted, hasUnknownWords }: Interpretation,
+/** The candidates that may be shown in place of the refusal. */
+function selectCandidates(
+  { verdict, candidates, blocked, unaccounted, hasUnknownWords }: Interpretation,
   typedCommand: Entry | undefined,
   refusal: UserError,
-): Reading[] {
+): Candidate[] {
   // A line is stored with its button, so one with a secret is not offered.
-  const harmless = (blocked ? [blocked] : readings).filter(({ line }) => redact(line) === line)
+  const harmless = (blocked ? [blocked] : candidates).filter(({ line }) => redact(line) === line)
   const [first] = harmless
   if (verdict === 'refrain' || !first) return []
   if (!typedCommand || hasLimit(unaccounted)) return harmless
@@ -167,7 +167,7 @@ function selectReadings(
 /** The list that could not be read, if the sentence may name something on it. */
 function findUnreadList(
   { inventory, interpretation }: InterpretedLine,
-  first: Reading | undefined,
+  first: Candidate | undefined,
 ): 'group' | 'iso' | undefined {
   if (!first?.isChange) return undefined
   const isInDoubt = interpretation.verdict === 'partial'
@@ -182,27 +182,27 @@ function findUnreadList(
 
 /** Names the words that a change would drop. If only a value is in doubt, the card is the command's form. */
 async function askAboutWords(
-  reading: Reading,
+  candidate: Candidate,
   { interpretation, inventory }: InterpretedLine,
   inexactLine: InexactLine,
 ): Promise<Resolution> {
   // Somebody who may not make the change learns that first.
-  const order = await orderOf(reading.line, inexactLine)
+  const order = await orderOf(candidate.line, inexactLine)
   // No form helps with a guest that does not exist, or whose node is down.
-  const tried = reading.values.guest === undefined ? undefined : await preview(reading, inexactLine)
+  const tried = candidate.values.guest === undefined ? undefined : await preview(candidate, inexactLine)
   if (tried?.kind === 'refused' && /^(?:node-offline|unknown-guest)/.test(tried.error.code)) throw tried.error
 
   const words = interpretation.unaccounted!
-  const remarks = quoteWords(words).includes(reading.unused) ? '' : reading.unused
+  const remarks = quoteWords(words).includes(candidate.unused) ? '' : candidate.unused
   const question = withUnused(unaccountedCard(interpretation, inventory, inexactLine), remarks, order.language)
   const isAboutTime = words.some((word) => speaksOfTime(word) || hasTerm(word, 'because', 'when'))
-  const hasForm = hasSafeForm(reading) && (!isAboutTime || hasLimit(words))
+  const hasForm = hasSafeForm(candidate) && (!isAboutTime || hasLimit(words))
   const message = hasForm ? await withForm(question, order, inexactLine.services) : question
   return { kind: 'card', message, cluster: order.cluster || undefined }
 }
 
 /** No offer has named the unused words, so the result does. */
-async function execute({ line, unused }: Reading, inexactLine: InexactLine): Promise<Resolution> {
+async function execute({ line, unused }: Candidate, inexactLine: InexactLine): Promise<Resolution> {
   const { services } = inexactLine
   const order = await orderOf(line, inexactLine)
   await executeOrder(order, services)
@@ -212,26 +212,30 @@ async function execute({ line, unused }: Reading, inexactLine: InexactLine): Pro
   return { kind: 'answered' }
 }
 
-async function answerRead(reading: Reading, others: readonly Reading[], inexactLine: InexactLine): Promise<Resolution> {
+async function answerRead(
+  candidate: Candidate,
+  others: readonly Candidate[],
+  inexactLine: InexactLine,
+): Promise<Resolution> {
   const { services } = inexactLine
-  const order = await locateOrder(await orderOf(reading.line, inexactLine), services)
+  const order = await locateOrder(await orderOf(candidate.line, inexactLine), services)
 
   const [plan, offers] = await withProgress(order, services, () =>
     Promise.all([planOrder(order, services), previewOthers(others, inexactLine)]),
   )
 
   // `language` stores the person's own choice, and nobody needs to learn the command for a greeting.
-  if (plan.kind !== 'answer' || reading.entry.path === 'hello') {
+  if (plan.kind !== 'answer' || candidate.entry.path === 'hello') {
     await followPlan({ order, plan }, services)
     return { kind: 'answered' }
   }
-  return show(order, withExactLine(plan.answer, reading, order), offers, inexactLine)
+  return show(order, withExactLine(plan.answer, candidate, order), offers, inexactLine)
 }
 
-/** The answer is shown also if the other readings cannot be checked. */
-async function previewOthers(readings: readonly Reading[], inexactLine: InexactLine): Promise<Offer[]> {
+/** The answer is shown also if the other candidates cannot be checked. */
+async function previewOthers(candidates: readonly Candidate[], inexactLine: InexactLine): Promise<Offer[]> {
   const previews = await Promise.all(
-    readings.map((reading) => bestEffort(preview(reading, inexactLine), 'only an offer is lost')),
+    candidates.map((candidate) => bestEffort(preview(candidate, inexactLine), 'only an offer is lost')),
   )
   return previews.filter(isOffer)
 }
@@ -253,17 +257,17 @@ async function offer(
   const offers = previews.filter(isOffer)
 
   // Another command is no answer to somebody whose own request cannot be met, unless it fits their words as well.
-  const hasEqual = offers.some(({ reading }) => reading.isChange && reading.score === first?.reading.score)
+  const hasEqual = offers.some(({ candidate }) => candidate.isChange && candidate.score === first?.candidate.score)
   if (isSure && first?.kind === 'refused' && !hasEqual) throw first.error
   // Some commands that can change something only list it when they get no arguments.
   if (isSure && first?.kind === 'answer')
-    return show(first.order, withExactLine(first.answer, first.reading, first.order), offers.slice(1), inexactLine)
+    return show(first.order, withExactLine(first.answer, first.candidate, first.order), offers.slice(1), inexactLine)
 
   if (offers.length === 0) return explainUnresolved(interpretation, inexactLine)
   const cluster = offers.find(({ order }) => order.cluster !== '')?.order.cluster
-  const card = withUnused(offerCard(offers, inexactLine), offers[0]!.reading.unused, inexactLine.locale.language)
+  const card = withUnused(offerCard(offers, inexactLine), offers[0]!.candidate.unused, inexactLine.locale.language)
   const lacksValue =
-    offers[0]!.kind === 'form' && card.actions?.[0]?.style === 'primary' && hasSafeForm(offers[0]!.reading)
+    offers[0]!.kind === 'form' && card.actions?.[0]?.style === 'primary' && hasSafeForm(offers[0]!.candidate)
   const message = lacksValue ? await withForm(card, offers[0]!.order, inexactLine.services) : card
   return { kind: 'card', message, cluster, offer: findTerms(offers[0]!, inexactLine) }
 }
@@ -278,14 +282,17 @@ function findTerms(first: Offer, { services }: InexactLine): OfferTerms | undefi
     dueAtMs: order.dueAtMs,
     node,
     placement: plan.kind === 'run' ? settlePlacement(plan.placement) : undefined,
-    next: first.reading.next,
+    next: first.candidate.next,
   }
 }
 
 /** An unknown line during an outage is most likely about it. */
-async function explainUnresolved({ verdict, readings }: Interpretation, inexactLine: InexactLine): Promise<Resolution> {
+async function explainUnresolved(
+  { verdict, candidates }: Interpretation,
+  inexactLine: InexactLine,
+): Promise<Resolution> {
   const texts = resolverTexts[inexactLine.locale.language]
-  const buttons = verdict === 'refrain' ? (await previewOthers(readings.slice(0, 1), inexactLine)).map(buttonOf) : []
+  const buttons = verdict === 'refrain' ? (await previewOthers(candidates.slice(0, 1), inexactLine)).map(buttonOf) : []
   const resolution: Unresolved = { kind: 'unresolved', buttons }
 
   // "Unknown command: dont" would be no answer to a sentence.
@@ -317,8 +324,8 @@ async function readOpenIncident(inexactLine: InexactLine): Promise<string[]> {
 /** A group alone is answered with its help. What the word may mean besides, such as `storage list`, gets a button there. */
 export async function answerGroup(order: Order, said: TypedLine, services: DispatchServices): Promise<void> {
   const inexactLine = { said, locale: { language: order.language, tz: order.tz }, services, clusterArgument: '' }
-  const { readings } = interpret(unwrapLine(said.text), services.catalogue)
-  const others = readings.filter(({ entry, isChange }) => entry.path !== 'help' && !isChange)
+  const { candidates } = interpret(unwrapLine(said.text), services.catalogue)
+  const others = candidates.filter(({ entry, isChange }) => entry.path !== 'help' && !isChange)
 
   const [plan, offers] = await Promise.all([planOrder(order, services), previewOthers(others, inexactLine)])
   if (plan.kind === 'answer') await show(order, plan.answer, offers, inexactLine)

@@ -23,10 +23,10 @@ export const isVague = (term: Term): boolean => vagueTerms.has(term)
 
 const weights = { silent: 0, vague: 0.25, past: 0.5, unknown: 0.6, term: 1, name: 1.2, order: 1.5 }
 
-/** The weight of a word that a reading accounts for. */
+/** The weight of a word that a candidate accounts for. */
 export const weightWhenUsed = ({ thing }: Word): number => (thing ? weights.name : weights.term)
 
-/** The weight of a word that a reading does not account for. */
+/** The weight of a word that a candidate does not account for. */
 export function weightWhenLeft({ term, form, thing, isCorrected }: Word): number {
   if (isSilent(term)) return weights.silent
   if (term === 'unknown' || isCorrected) return weights.unknown

@@ -3,7 +3,7 @@ import type { NamedGuest } from '../../core/conversation.ts'
 import { findNewName, followsUsedWord } from './new-name.ts'
 import type { Word } from './words.ts'
 
-/** The words of a sentence that may become the arguments of one reading. Each is taken at most once. */
+/** The words of a sentence that may become the arguments of one candidate. Each is taken at most once. */
 export class WordPool {
   readonly words: readonly Word[]
   /** The words that are accounted for. Taking a word adds it. */

@@ -122,7 +122,7 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
   return words
 }
 
-function readNewName(words: readonly Word[], piece: Piece, inventory: Inventory): WordReading | undefined {
+function readNewName(words: readonly Word[], piece: Piece, inventory: Inventory): ParsedWord | undefined {
   const { term, text = '' } = words.at(-1) ?? {}
   // "As a test" and "the vm called web" name nothing new.
   const isAnnounced = term === 'called' && !/^as$/i.test(text) && /^[a-z][\w.-]+$/.test(piece.key)
@@ -166,10 +166,10 @@ function splitJoinedCommand(piece: Piece, lexicon: Lexicon, inventory: Inventory
   ]
 }
 
-type WordReading = Omit<Word, 'text' | 'key' | 'clause' | 'endIndex'> & { length: number }
+type ParsedWord = Omit<Word, 'text' | 'key' | 'clause' | 'endIndex'> & { length: number }
 
 /** Reads the word or expression that begins with the first unread piece. A verb's particle is taken out of `unread`, wherever it stands. */
-function readNext(unread: Piece[], lexicon: Lexicon, inventory: Inventory): WordReading {
+function readNext(unread: Piece[], lexicon: Lexicon, inventory: Inventory): ParsedWord {
   const clauseEnd = unread.findIndex(({ endsClause }) => endsClause)
   const keys = unread.slice(0, clauseEnd === -1 ? undefined : clauseEnd + 1).map(({ key }) => key)
   const first = unread[0]!
@@ -217,7 +217,7 @@ function takeParticle(unread: Piece[], keys: readonly string[], lexicon: Lexicon
 }
 
 /** Reads `--memory 4096` as `memory:4096`. An option without a value is a word like any other. */
-function readOption([first, second]: readonly Piece[], inventory: Inventory): WordReading | undefined {
+function readOption([first, second]: readonly Piece[], inventory: Inventory): ParsedWord | undefined {
   const [, key, attached] = /^--?([a-z][\w-]+)(?:=(.+))?$/i.exec(first?.text ?? '') ?? []
   if (key === undefined) return undefined
   if (attached !== undefined) return { term: 'value', thing: { kind: 'pair', value: `${key}:${attached}` }, length: 1 }
@@ -228,7 +228,7 @@ function readOption([first, second]: readonly Piece[], inventory: Inventory): Wo
   return { term: 'value', thing: { kind: 'pair', value: `${key}:${second.text}` }, length: 2 }
 }
 
-function readSingle(piece: Piece, named: Entity | undefined, lexicon: Lexicon): Omit<WordReading, 'length'> {
+function readSingle(piece: Piece, named: Entity | undefined, lexicon: Lexicon): Omit<ParsedWord, 'length'> {
   const isOption = piece.key.startsWith('-')
   const meaning = lexicon.find(piece.key.replace(/^-+/, ''))
   // `--online` and `-a` say how, not what.
@@ -244,7 +244,7 @@ function readSingle(piece: Piece, named: Entity | undefined, lexicon: Lexicon): 
 }
 
 /** Finds the name or the word that is one typo away, if there is one. */
-function correctTypo(key: string, lexicon: Lexicon, inventory: Inventory): Omit<WordReading, 'length'> {
+function correctTypo(key: string, lexicon: Lexicon, inventory: Inventory): Omit<ParsedWord, 'length'> {
   const mistypedName = findMistypedName(key, inventory)
   if (mistypedName) return { term: 'value', thing: mistypedName, isCorrected: true }
 

@@ -20,7 +20,7 @@ export interface Topic {
   checkIntervalMs: number
 }
 
-export interface Installation extends Keyspace {
+export interface RemoteStore extends Keyspace {
   now: () => number
 }
 
@@ -37,13 +37,13 @@ interface DatedAnswer<A> {
  * Where in Redis the answer to a question is. It follows from the question, so that nobody can have the answer to one question
  * stored as the answer to another.
  */
-const answerKey = ({ queue }: Topic, { prefix, recordCrypto }: Installation, question: unknown): string =>
+const answerKey = ({ queue }: Topic, { prefix, recordCrypto }: RemoteStore, question: unknown): string =>
   `${prefix}:answer:${recordCrypto.name([queue, question])}`
 
 /** Answers the questions of other processes. Answers are signed, so that nobody else who reaches Redis can give one. */
 export function answerQuestions<Q, A>(
   topic: Topic,
-  installation: Installation,
+  installation: RemoteStore,
   answer: (question: Q) => Promise<A>,
   options: { concurrency: number; onError(error: Error): void },
 ): { close(): Promise<void> } {
@@ -71,10 +71,10 @@ const questionOptions = { removeOnComplete: true, removeOnFail: true, attempts: 
 /** Asks another process, or uses its last answer while that is fresh. */
 export class RemoteAnswers<Q, A> {
   readonly #topic: Topic
-  readonly #installation: Installation
+  readonly #installation: RemoteStore
   #queue: Queue<QueuedQuestion<Q>> | undefined
 
-  constructor(topic: Topic, installation: Installation) {
+  constructor(topic: Topic, installation: RemoteStore) {
     this.#topic = topic
     this.#installation = installation
   }

@@ -24,12 +24,12 @@ const versionLine = z.object({ quorumBackup: z.number() })
 const backupHeader = z.object({ createdAt: z.string(), prefix: z.string(), keyHex: z.hex().length(64).optional() })
 const bodyLine = z.union([storedKey, storedFile, z.object({ signature: z.string() })])
 
-export interface Backup extends z.output<typeof backupHeader> {
+export interface StoreBackup extends z.output<typeof backupHeader> {
   keys: StoredKey[]
   files: StoredFile[]
 }
 
-export interface SignedBackup extends Backup {
+export interface SignedBackup extends StoreBackup {
   isSignedWith(key: Buffer): boolean
 }
 
@@ -40,7 +40,11 @@ export class NewerBackup extends Error {
 const sign = (key: Buffer, checksum: string): string => new RecordCrypto(key).name(['backup', checksum])
 
 /** The file gets its name only when it is complete, and only its owner can read it. */
-export async function writeBackupFile(path: string, { keys, files, ...header }: Backup, key: Buffer): Promise<void> {
+export async function writeBackupFile(
+  path: string,
+  { keys, files, ...header }: StoreBackup,
+  key: Buffer,
+): Promise<void> {
   function* generateLines(): Generator<string> {
     const hash = createHash('sha256')
     for (const value of [{ quorumBackup: currentFormat, ...header }, ...keys, ...files]) {
@@ -72,7 +76,7 @@ export async function readBackupFile(path: string): Promise<SignedBackup> {
   pipeline(createReadStream(path), input).catch(() => {})
 
   const hash = createHash('sha256')
-  let backup: Backup | undefined
+  let backup: StoreBackup | undefined
   try {
     for await (const line of createInterface({ input })) {
       if (backup) {
@@ -90,17 +94,17 @@ export async function readBackupFile(path: string): Promise<SignedBackup> {
   throw new SyntaxError('the file ends before its signature')
 }
 
-function readHeader(line: unknown): Backup {
+function readHeader(line: unknown): StoreBackup {
   if (versionLine.parse(line).quorumBackup > currentFormat) throw new NewerBackup()
   return { ...backupHeader.parse(line), keys: [], files: [] }
 }
 
-function addEntry(backup: Backup, entry: StoredKey | StoredFile): void {
+function addEntry(backup: StoreBackup, entry: StoredKey | StoredFile): void {
   if ('key' in entry && entry.key.startsWith(`${backup.prefix}:`)) backup.keys.push(entry)
   else if ('path' in entry && isDataFile(entry.path, backup.prefix)) backup.files.push(entry)
   else throw new SyntaxError('the file holds something that is not Quorum’s')
 }
 
-function withSignature(backup: Backup, checksum: string, signature: string): SignedBackup {
+function withSignature(backup: StoreBackup, checksum: string, signature: string): SignedBackup {
   return { ...backup, isSignedWith: (key) => sign(key, checksum) === signature }
 }

@@ -6,7 +6,7 @@ import { z } from 'zod'
 import type { Keyspace } from './record-crypto.ts'
 import { describeFault, type UnreadableRecord } from './records.ts'
 
-export interface Migration extends Keyspace {
+export interface StoreContext extends Keyspace {
   /** The time zone for records that were stored without one. */
   tz: string
   onUnreadable(record: UnreadableRecord): void
@@ -22,7 +22,7 @@ export interface Conversion {
 /** A record that cannot be converted is reported and stays as it is. An error of Redis ends the migration, to be resumed. */
 export async function applyConversions(
   conversions: AsyncIterable<Conversion>,
-  { onUnreadable }: Migration,
+  { onUnreadable }: StoreContext,
 ): Promise<void> {
   for await (const { kind, id, apply } of conversions) {
     try {

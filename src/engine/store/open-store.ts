@@ -13,11 +13,11 @@ import { findUnsignedRecords } from './format-1/adopt.ts'
 import { findSignedRecords } from './format-1/migrate.ts'
 import { FormatFile } from './format-file.ts'
 import { checkKeyFit } from './key-fit.ts'
-import { applyConversions, type Conversion, type Migration } from './migration.ts'
+import { applyConversions, type Conversion, type StoreContext } from './migration.ts'
 import { rewriteString } from './rewrite.ts'
 import { scanKeys } from './scan.ts'
 
-interface StoreOptions extends Migration {
+interface StoreOptions extends StoreContext {
   key: Buffer
   dataDir: string
   /** The audit trail tells a host that has never seen this store about an earlier migration. */

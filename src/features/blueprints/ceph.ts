@@ -17,7 +17,7 @@ import {
   type SetupRequest,
 } from '../../cluster/ceph/setup/layout.ts'
 import { chooseRelease, requireOffered } from '../../cluster/ceph/setup/release.ts'
-import { poolLine } from '../../cluster/ceph/setup/services.ts'
+import { createPoolLine } from '../../cluster/ceph/setup/services.ts'
 import { readSurvey } from '../../cluster/ceph/setup/survey.ts'
 import type { SetupTexts } from '../../cluster/ceph/setup/texts.ts'
 import { listCephRepositoryWarnings } from '../../cluster/hosts/packages/repositories.ts'
@@ -28,13 +28,13 @@ import { findAnyNode } from '../../core/guests/find.ts'
 import { interpolate, type Language } from '../../core/language.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
-import type { ClusterFacts } from './cluster-facts.ts'
+import type { ApplyFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
-import { compareSettings, type Step, type StepTitle, todo } from './step.ts'
+import { type ApplyStep, compareSettings, type StepTitle, todo } from './step.ts'
 
 interface Context {
   blueprint: Blueprint
-  current: ClusterFacts
+  current: ApplyFacts
   proxmox: Proxmox
   cluster: string
   language: Language
@@ -51,7 +51,7 @@ interface CheckedSetup {
   warnings: string[]
 }
 
-export const cephSteps = (context: Context): Promise<Step[]> =>
+export const cephSteps = (context: Context): Promise<ApplyStep[]> =>
   Promise.all(
     context.blueprint.storage.filter(({ type }) => type === 'ceph').map((wanted) => planCephStorage(wanted, context)),
   )
@@ -59,7 +59,7 @@ export const cephSteps = (context: Context): Promise<Step[]> =>
 async function planCephStorage(
   { id, network, release, nodes = [], disks = [] }: Blueprint['storage'][number],
   context: Context,
-): Promise<Step> {
+): Promise<ApplyStep> {
   const title: StepTitle = { kind: 'storage', values: { id, type: 'ceph' } }
   const existing = context.current.storages.find(({ storage }) => storage.toLowerCase() === id.toLowerCase())
   if (existing) return compareSettings(title, [['type', isOwnCephStorage(existing) ? 'ceph' : existing.type, 'ceph']])
@@ -81,7 +81,7 @@ async function planCephStorage(
       worker: 'ceph-setup',
       payload: { request, ...confirmed, hasRoot },
       command: setupCommand(request),
-      shell: poolLine(id),
+      shell: createPoolLine(id),
       warnings,
     })
   } catch (error) {

@@ -19,7 +19,7 @@ import type { Blueprint } from './schema.ts'
 const maxGuests = 300
 
 /** What Proxmox says about a cluster, or a host without one, as far as a blueprint describes it. */
-export interface ClusterFacts {
+export interface ApplyFacts {
   status: ClusterStatus
   version: Version
   ha: HaSnapshot
@@ -40,14 +40,14 @@ export interface ClusterFacts {
   startFacts: StartFacts
 }
 
-type Basics = Pick<ClusterFacts, 'status' | 'ha' | 'storages'>
+type Basics = Pick<ApplyFacts, 'status' | 'ha' | 'storages'>
 
 /** Reads the facts that a blueprint needs, or without a blueprint those for an export. */
-export async function readClusterFacts(
+export async function readApplyFacts(
   { proxmox, volumes }: LunReaders,
   blueprint: Blueprint | undefined,
   signal: AbortSignal,
-): Promise<ClusterFacts> {
+): Promise<ApplyFacts> {
   const [status, ha, storages] = await Promise.all([
     proxmox.clusterStatus({ signal }),
     readHa(proxmox, signal),
@@ -89,7 +89,7 @@ async function readBridges(
   wanted: Blueprint['guests'],
   { ha }: Basics,
   signal: AbortSignal,
-): Promise<ClusterFacts['bridges']> {
+): Promise<ApplyFacts['bridges']> {
   const missing = wanted.filter(({ id }) => !ha.guests.some(({ vmid }) => vmid === id))
   const nodes = ha.nodes.filter((member) => isUp(member) && missing.some(({ node }) => node === member.name))
   return new Map(
@@ -139,13 +139,13 @@ async function readLoneHost(
   { cluster }: Blueprint,
   basics: Basics,
   signal: AbortSignal,
-): Promise<Pick<ClusterFacts, 'alone' | 'links'>> {
+): Promise<Pick<ApplyFacts, 'alone' | 'links'>> {
   if (basics.status.cluster || !cluster) return { links: [] }
   const name = findLocalNode(basics)
   return { links: [], alone: { name, addresses: await proxmox.addresses(name, { signal }) } }
 }
 
-async function readLinks(proxmox: Proxmox, basics: Basics, signal: AbortSignal): Promise<Pick<ClusterFacts, 'links'>> {
+async function readLinks(proxmox: Proxmox, basics: Basics, signal: AbortSignal): Promise<Pick<ApplyFacts, 'links'>> {
   if (!basics.status.cluster) return { links: [] }
 
   const local = findLocalNode(basics)

@@ -9,15 +9,15 @@
 import { isInNetwork } from '../../cluster/hosts/ipv4.ts'
 import { completeLinks, type Links, linkOptions, listLinks } from '../../cluster/nodes/membership/links.ts'
 import { shellLine } from '../../core/shell.ts'
-import type { ClusterFacts } from './cluster-facts.ts'
+import type { ApplyFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
-import { done, impossible, type Step, type StepTitle, todo } from './step.ts'
+import { type ApplyStep, done, impossible, type StepTitle, todo } from './step.ts'
 
 /**
  * Steps that create the cluster on its first host and join the others one by one. `hosts` are the names in quorum.yaml.
  * Whether a host can join is checked by its job, which can log in as root.
  */
-export function clusterSteps({ cluster }: Blueprint, current: ClusterFacts, hosts: readonly string[]): Step[] {
+export function clusterSteps({ cluster }: Blueprint, current: ApplyFacts, hosts: readonly string[]): ApplyStep[] {
   if (!cluster) return []
 
   const { name, first, join } = cluster
@@ -36,7 +36,7 @@ export function clusterSteps({ cluster }: Blueprint, current: ClusterFacts, host
   const firstStep = existing ? done(title) : planCreation(title, cluster, current)
   return [firstStep, ...joining.map(planJoin)]
 
-  function planJoin(host: string, i: number): Step {
+  function planJoin(host: string, i: number): ApplyStep {
     const joinTitle: StepTitle = { kind: 'join', values: { node: host, name } }
     if (isMember(host)) return done(joinTitle)
     if (!hosts.includes(host)) return impossible(joinTitle, 'no-host', { host })
@@ -56,8 +56,8 @@ export function clusterSteps({ cluster }: Blueprint, current: ClusterFacts, host
 function planCreation(
   title: StepTitle,
   cluster: NonNullable<Blueprint['cluster']>,
-  { alone, status }: ClusterFacts,
-): Step {
+  { alone, status }: ApplyFacts,
+): ApplyStep {
   const { name, first, join } = cluster
   if (!alone) throw new Error('The facts of a host in no cluster lack its name')
   if (alone.name !== first) return impossible(title, 'other-first', { first, here: alone.name })

@@ -6,7 +6,7 @@ import { UserError } from '../../core/errors.ts'
 import { interpolate, interpolateUnchecked } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import { allowedWordsByKind, type Blueprint, type BlueprintFault, type Blueprints } from './schema.ts'
-import type { Reason, Step } from './step.ts'
+import type { ApplyStep, StepReason } from './step.ts'
 
 /**
  * The blueprint with this name.
@@ -18,7 +18,9 @@ export async function findBlueprint(blueprints: Blueprints, given: string, strin
 
   const [first] = result.faults
   const fault = first
-    ? [`${strings.blueprint.line} ${first.line},`, first.path, describeFault(first, strings)].filter(Boolean).join(' ')
+    ? [`${strings.blueprint.line} ${first.line},`, first.path, describeBlueprintFault(first, strings)]
+        .filter(Boolean)
+        .join(' ')
     : ''
   throw new UserError('blueprint-faulty', { file: given, count: result.faults.length, fault })
 }
@@ -40,7 +42,10 @@ export async function readBlueprint(blueprints: Blueprints, given: string) {
   throw new UserError('blueprint-unknown', { given, files: files.join(', ') || '-', first: files[0] ?? 'azuay.yaml' })
 }
 
-export function describeFault(fault: BlueprintFault, { blueprint: strings }: Pick<Strings, 'blueprint'>): string {
+export function describeBlueprintFault(
+  fault: BlueprintFault,
+  { blueprint: strings }: Pick<Strings, 'blueprint'>,
+): string {
   if (fault.code === 'wrong') {
     const words = (allowedWordsByKind[fault.expects] ?? []).join(', ')
     return interpolate(strings.faults.wrong, { expects: interpolate(strings.expects[fault.expects], { words }) })
@@ -50,14 +55,16 @@ export function describeFault(fault: BlueprintFault, { blueprint: strings }: Pic
 }
 
 /** `StepTitle` has checked the values against the text of their kind. */
-export const stepTitle = ({ title: { kind, values } }: Pick<Step, 'title'>, { blueprint: texts }: Strings): string =>
-  interpolateUnchecked(texts.steps[kind], values)
+export const stepTitle = (
+  { title: { kind, values } }: Pick<ApplyStep, 'title'>,
+  { blueprint: texts }: Strings,
+): string => interpolateUnchecked(texts.steps[kind], values)
 
-export function describeReason({ code, values, settings = [], refused }: Reason, strings: Strings): string {
+export function describeStepReason({ code, values, settings = [], refused }: StepReason, strings: Strings): string {
   const { reasons, difference } = strings.blueprint
   if (!refused) {
     const differs = settings.map(([name, is = '-', to = '-']) => interpolate(difference, { name, is, to })).join('; ')
-    // `Reason` has checked the values against the text of their code.
+    // `StepReason` has checked the values against the text of their code.
     return interpolateUnchecked(reasons[code], { differs, ...values })
   }
 
@@ -69,10 +76,10 @@ export function describeReason({ code, values, settings = [], refused }: Reason,
 export const numbered = (title: string, i: number): string => `${i + 1}. ${title}`
 
 /** The steps as a table, with the shell commands for those to do. */
-export function stepsTable(steps: readonly Step[], strings: Strings) {
+export function stepsTable(steps: readonly ApplyStep[], strings: Strings) {
   const { blueprint: texts } = strings
-  const describeDetail = (step: Step) => {
-    if (step.state === 'impossible') return describeReason(step.reason, strings)
+  const describeDetail = (step: ApplyStep) => {
+    if (step.state === 'impossible') return describeStepReason(step.reason, strings)
     return step.state === 'todo' ? step.job.shell : ''
   }
   const rows = steps.map((step, i) => [

@@ -6,14 +6,14 @@
  * type of a file follows from its name. Files are compared by name only.
  */
 import { detectContentType, downloadLine, parseChecksum } from '../../cluster/storage/download.ts'
-import type { ClusterFacts } from './cluster-facts.ts'
+import type { ApplyFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
-import { done, impossible, type Step, type StepTitle, todo } from './step.ts'
+import { type ApplyStep, done, impossible, type StepTitle, todo } from './step.ts'
 
 type Download = Blueprint['downloads'][number]
 
 /** Plans one step for each file. A file that exists is not downloaded again. */
-export function downloadSteps(blueprint: Blueprint, current: ClusterFacts): Step[] {
+export function downloadSteps(blueprint: Blueprint, current: ApplyFacts): ApplyStep[] {
   return blueprint.downloads.map((download) => planDownload(download, blueprint, current))
 }
 
@@ -22,7 +22,7 @@ export function downloadVolid({ to, name }: Download): string {
   return `${to}:${detectContentType(name)}/${name}`
 }
 
-function planDownload(download: Download, blueprint: Blueprint, current: ClusterFacts): Step {
+function planDownload(download: Download, blueprint: Blueprint, current: ApplyFacts): ApplyStep {
   const { to: storage, url, name } = download
   const volid = downloadVolid(download)
   const title: StepTitle = { kind: 'download', values: { volid } }

@@ -14,7 +14,7 @@ import { isDriversIso } from '../../cluster/storage/iso.ts'
 import { sharingSupport } from '../../cluster/storage/storage-features.ts'
 import { contentTypes, storageArgs } from '../../cluster/storage/storage-params.ts'
 import type { Guest, GuestConfig, StorageConfig } from '../../proxmox/port.ts'
-import type { ClusterFacts } from './cluster-facts.ts'
+import type { ApplyFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
 
 const GiB = 1024 ** 3
@@ -26,7 +26,7 @@ type Omitted = Record<'link' | 'container' | 'template' | 'storage' | 'disks' | 
 type GuestExport = { vm: Blueprint['guests'][number] } | { omittedAs: keyof Omitted }
 
 /** Describes an existing cluster as a blueprint. Settings that are undefined are left out when it is written as YAML. */
-export function exportBlueprint(facts: ClusterFacts): { blueprint: Blueprint; omitted: Omitted } {
+export function exportBlueprint(facts: ApplyFacts): { blueprint: Blueprint; omitted: Omitted } {
   const omitted: Omitted = { link: [], container: [], template: [], storage: [], disks: [], ha: [], unread: [] }
   const blueprint: Blueprint = {
     storage: [],
@@ -54,7 +54,7 @@ export function exportBlueprint(facts: ClusterFacts): { blueprint: Blueprint; om
   return { blueprint, omitted }
 }
 
-function exportCluster({ status, links }: ClusterFacts, omitted: Omitted): Blueprint['cluster'] {
+function exportCluster({ status, links }: ApplyFacts, omitted: Omitted): Blueprint['cluster'] {
   // Corosync can have eight links, a blueprint only the first two.
   const networks: { link0?: string; link1?: string } = {}
   for (const { number, cidr } of links) {

@@ -12,11 +12,11 @@ import { pickDriversIso } from '../../cluster/storage/iso.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { formatSize, GiB, MiB, parseSize } from '../../core/values/args.ts'
 import type { GuestConfig } from '../../proxmox/port.ts'
-import type { ClusterFacts } from './cluster-facts.ts'
+import type { ApplyFacts } from './cluster-facts.ts'
 import { downloadVolid } from './downloads.ts'
 import { listClusterNodes } from './node-names.ts'
 import type { Blueprint } from './schema.ts'
-import { compareSettings, impossible, type Reason, type Step, type StepTitle, todo } from './step.ts'
+import { type ApplyStep, compareSettings, impossible, type StepReason, type StepTitle, todo } from './step.ts'
 
 type BlueprintVm = Blueprint['guests'][number]
 
@@ -38,11 +38,11 @@ interface CreatePayload {
 }
 
 /** Plans one step for each VM. An existing VM is compared and never changed; `vm set` can do that. */
-export function guestSteps(blueprint: Blueprint, current: ClusterFacts): Step[] {
+export function guestSteps(blueprint: Blueprint, current: ApplyFacts): ApplyStep[] {
   return blueprint.guests.map((vm) => planVm(vm, blueprint, current))
 }
 
-function planVm(vm: BlueprintVm, blueprint: Blueprint, current: ClusterFacts): Step {
+function planVm(vm: BlueprintVm, blueprint: Blueprint, current: ApplyFacts): ApplyStep {
   const { id, name, node } = vm
   const title: StepTitle = { kind: 'guest', values: { id, name, node } }
 
@@ -69,7 +69,7 @@ function planVm(vm: BlueprintVm, blueprint: Blueprint, current: ClusterFacts): S
   return todo(title, { worker: 'vm-create', payload, command: formatChatCommand(vm), shell })
 }
 
-function compareVm(title: StepTitle, vm: BlueprintVm, config: GuestConfig): Step {
+function compareVm(title: StepTitle, vm: BlueprintVm, config: GuestConfig): ApplyStep {
   const actual = parseConfig(config)
   return compareSettings(title, [
     ['cores', actual.cores, vm.cores],
@@ -78,14 +78,14 @@ function compareVm(title: StepTitle, vm: BlueprintVm, config: GuestConfig): Step
 }
 
 /** The node must be online, or be added to the cluster by an earlier step. */
-function checkNode({ node }: BlueprintVm, blueprint: Blueprint, current: ClusterFacts): Reason | undefined {
+function checkNode({ node }: BlueprintVm, blueprint: Blueprint, current: ApplyFacts): StepReason | undefined {
   const existing = current.ha.nodes.find(({ name }) => name === node)
   const isUsable = existing ? isUp(existing) : listClusterNodes(blueprint).includes(node)
   return isUsable ? undefined : { code: 'no-node', values: { node } }
 }
 
 /** The storage must take disk images and have room for this one, or be added by an earlier step. */
-function checkDisk({ node, disk }: BlueprintVm, blueprint: Blueprint, current: ClusterFacts): Reason | undefined {
+function checkDisk({ node, disk }: BlueprintVm, blueprint: Blueprint, current: ApplyFacts): StepReason | undefined {
   const { storage } = disk
   const existing = current.ha.storages.find((entry) => entry.storage === storage && entry.node === node)
   if (!existing) {
@@ -101,7 +101,7 @@ function checkDisk({ node, disk }: BlueprintVm, blueprint: Blueprint, current: C
 }
 
 /** The ISO and its storage must exist, or be added by earlier steps. */
-function checkIso({ node, iso }: BlueprintVm, blueprint: Blueprint, current: ClusterFacts): Reason | undefined {
+function checkIso({ node, iso }: BlueprintVm, blueprint: Blueprint, current: ApplyFacts): StepReason | undefined {
   if (iso === undefined) return undefined
   const isoStorage = iso.split(':')[0]!
 
@@ -120,7 +120,7 @@ function addsStorage(blueprint: Blueprint, name: string): boolean {
   return blueprint.storage.some(({ id }) => id === name)
 }
 
-function buildPayload(vm: BlueprintVm, blueprint: Blueprint, current: ClusterFacts): CreatePayload {
+function buildPayload(vm: BlueprintVm, blueprint: Blueprint, current: ApplyFacts): CreatePayload {
   const { id, name, node, cores, disk, iso, preset } = vm
   const payload: CreatePayload = {
     name,
@@ -143,7 +143,7 @@ function buildPayload(vm: BlueprintVm, blueprint: Blueprint, current: ClusterFac
 }
 
 /** Looks among the files that the node has on the blueprint's storages, and among those that the blueprint downloads. */
-function findDriversIso(node: string, blueprint: Blueprint, current: ClusterFacts): string | undefined {
+function findDriversIso(node: string, blueprint: Blueprint, current: ApplyFacts): string | undefined {
   const volids: string[] = []
   for (const [storage, files] of current.files) {
     const isOnNode = current.ha.storages.some((entry) => entry.storage === storage && entry.node === node)
@@ -152,7 +152,7 @@ function findDriversIso(node: string, blueprint: Blueprint, current: ClusterFact
   return pickDriversIso([...volids, ...blueprint.downloads.map(downloadVolid)])
 }
 
-function findStorageType(name: string, blueprint: Blueprint, current: ClusterFacts): string {
+function findStorageType(name: string, blueprint: Blueprint, current: ApplyFacts): string {
   const existing = current.storages.find(({ storage }) => storage === name)
   const planned = blueprint.storage.find(({ id }) => id === name)
   const type = existing?.type ?? planned?.type ?? 'unknown'

@@ -21,10 +21,10 @@ import {
 } from '../../cluster/ha/changes.ts'
 import { shellCommand } from '../../cluster/ha/describe-changes.ts'
 import { findStoredName } from '../../cluster/ha/groups.ts'
-import type { ClusterFacts } from './cluster-facts.ts'
+import type { ApplyFacts } from './cluster-facts.ts'
 import { listClusterNodes } from './node-names.ts'
 import type { Blueprint } from './schema.ts'
-import { compareSettings, done, impossible, type Step, type StepTitle, todo } from './step.ts'
+import { type ApplyStep, compareSettings, done, impossible, type StepTitle, todo } from './step.ts'
 
 type BlueprintResource = Blueprint['ha']['guests'][number]
 
@@ -39,7 +39,7 @@ interface Preference {
  * guests refer to them. Settings that a blueprint does not describe (comment, failback, other guests of a rule) are
  * kept.
  */
-export function haSteps(blueprint: Blueprint, current: ClusterFacts): Step[] {
+export function haSteps(blueprint: Blueprint, current: ApplyFacts): ApplyStep[] {
   const { prefer, guests } = blueprint.ha
   const resourceSteps = guests.map((resource) => planResource(resource, blueprint, current))
   const preferenceSteps = Object.entries(prefer).flatMap(([name, priorities]) => {
@@ -52,11 +52,7 @@ export function haSteps(blueprint: Blueprint, current: ClusterFacts): Step[] {
 }
 
 /** The guest with this VMID, existing or created by the blueprint. */
-function findGuest(
-  vmid: number,
-  { guests }: Blueprint,
-  { ha }: ClusterFacts,
-): { sid: string; name: string } | undefined {
+function findGuest(vmid: number, { guests }: Blueprint, { ha }: ApplyFacts): { sid: string; name: string } | undefined {
   const existing = ha.guests.find((guest) => guest.vmid === vmid)
   if (existing) return { sid: sidOf(existing), name: existing.name }
 
@@ -64,7 +60,7 @@ function findGuest(
   return planned && { sid: `vm:${vmid}`, name: planned.name }
 }
 
-function planResource(resource: BlueprintResource, blueprint: Blueprint, current: ClusterFacts): Step {
+function planResource(resource: BlueprintResource, blueprint: Blueprint, current: ApplyFacts): ApplyStep {
   const { guest: vmid, prefer, ...wanted } = resource
   const guest = findGuest(vmid, blueprint, current)
   const title: StepTitle = { kind: 'resource', values: { guest: guest?.name ?? vmid, state: wanted.state } }
@@ -83,7 +79,7 @@ function planResource(resource: BlueprintResource, blueprint: Blueprint, current
   return planChange(title, { what: 'resource', id: sid, was: before, to: after }, { sid, name, state: wanted.state })
 }
 
-function planPreference(preference: Preference, blueprint: Blueprint, current: ClusterFacts): Step | undefined {
+function planPreference(preference: Preference, blueprint: Blueprint, current: ApplyFacts): ApplyStep | undefined {
   const { name, nodes } = preference
   const hasRules = current.ha.rules !== undefined
   const nodeList = nodes.map(({ node, priority }) => `${node}:${priority}`).join(' ')
@@ -96,7 +92,7 @@ function planPreference(preference: Preference, blueprint: Blueprint, current: C
   return hasRules ? planRule(title, preference, blueprint, current) : planGroup(title, preference, current)
 }
 
-function planGroup(title: StepTitle, { name, nodes }: Preference, current: ClusterFacts): Step {
+function planGroup(title: StepTitle, { name, nodes }: Preference, current: ApplyFacts): ApplyStep {
   const existing = current.ha.groups?.find(({ group }) => group === name)
   const before = existing ? groupSettings(existing) : null
   const after = before ? { ...before, nodes } : { strict: false, nofailback: false, nodes }
@@ -107,8 +103,8 @@ function planRule(
   title: StepTitle,
   { name, nodes }: Preference,
   blueprint: Blueprint,
-  current: ClusterFacts,
-): Step | undefined {
+  current: ApplyFacts,
+): ApplyStep | undefined {
   const id = findStoredName(current.ha, name)
   const existing = current.ha.rules?.find(({ rule }) => rule === id)
   const before = existing ? ruleSettings(existing) : null
@@ -126,7 +122,11 @@ function planRule(
 }
 
 /** @param awaits the HA state that the job waits for */
-function planChange(title: StepTitle, change: HaChange, awaits?: { sid: string; name: string; state: string }): Step {
+function planChange(
+  title: StepTitle,
+  change: HaChange,
+  awaits?: { sid: string; name: string; state: string },
+): ApplyStep {
   if (areEqual(change.was, change.to)) return done(title)
   return todo(title, {
     worker: 'ha-config',

@@ -7,7 +7,7 @@
 import type { CommonPlanContext } from '../../core/command.ts'
 import { cephSteps } from './ceph.ts'
 import { clusterSteps } from './cluster.ts'
-import { readClusterFacts } from './cluster-facts.ts'
+import { readApplyFacts } from './cluster-facts.ts'
 import { findBlueprint, shortName } from './describe.ts'
 import { downloadSteps } from './downloads.ts'
 import { guestSteps } from './guests.ts'
@@ -34,7 +34,7 @@ export async function planBlueprint({ args, proxmox, cluster, services, caller, 
   const hostNames = services.hosts.map(({ name }) => name)
   const blueprint = respellNodes(asWritten, [...memberNames, ...hostNames])
 
-  const current = await readClusterFacts({ proxmox, volumes: services.volumes(cluster) }, blueprint, signal)
+  const current = await readApplyFacts({ proxmox, volumes: services.volumes(cluster) }, blueprint, signal)
   const cephContext = { blueprint, current, proxmox, cluster, services, signal, language, texts: strings.cephSetup }
   const allSteps = [
     ...clusterSteps(blueprint, current, hostNames),

@@ -8,13 +8,14 @@
  */
 import { z } from 'zod'
 import { presets } from '../../cluster/guests/create/presets.ts'
-import { detectContentType, parseAddress, parseChecksum } from '../../cluster/storage/download.ts'
+import { detectContentType, parseChecksum, parseDownloadUrl } from '../../cluster/storage/download.ts'
 import {
   contentTypes,
   dependentStorageArgs,
   forEachStorageArg,
   storageTypes,
 } from '../../cluster/storage/storage-params.ts'
+import { map } from '../../config/kinds.ts'
 import { parseSize } from '../../core/values/args.ts'
 import { parseBoolean } from '../../core/values/boolean.ts'
 import { parseChoice } from '../../core/values/choice.ts'
@@ -81,7 +82,7 @@ const parsers = {
   /** A URL without a password that does not lead to the node itself. */
   url: (text: string) => {
     try {
-      return parseAddress(text) && text
+      return parseDownloadUrl(text) && text
     } catch {
       return undefined
     }
@@ -135,11 +136,11 @@ function diagnoseValue(kind: Expected, value: unknown): Issue {
 export const wordList = <K extends Expected>(kind: K): z.ZodType<Value<K>[]> =>
   z.preprocess(
     (value) => (typeof value === 'string' ? value.split(/[\s,;]+/).filter(Boolean) : value),
-    z.array(leaf(kind)),
+    z.array(scalar(kind)),
   )
 
 /** The schema of a single value of a kind. */
-export function leaf<K extends Expected>(kind: K) {
+export function scalar<K extends Expected>(kind: K) {
   return z.unknown().transform((value, context): Value<K> => {
     const parsed = value === undefined || typeof value === 'object' ? undefined : parsers[kind](clean(String(value)))
     if (parsed !== undefined) return parsed as Value<K>
@@ -149,32 +150,28 @@ export function leaf<K extends Expected>(kind: K) {
   })
 }
 
-/** An object without further keys. The message of its error is the list of allowed keys. */
-export const map = <S extends z.core.$ZodLooseShape>(shape: S) =>
-  z.strictObject(shape, { error: () => Object.keys(shape).join(' ') })
-
 const cluster = map({
-  name: leaf('clusterName'),
-  first: leaf('node'),
+  name: scalar('clusterName'),
+  first: scalar('node'),
   join: wordList('node').default([]),
-  link0: leaf('cidr').optional(),
-  link1: leaf('cidr').optional(),
+  link0: scalar('cidr').optional(),
+  link1: scalar('cidr').optional(),
 })
 
 const cephKeys = ['disks', 'network', 'release'] as const
 
 const storage = map({
-  id: leaf('storage'),
-  type: leaf('storageType'),
-  ...forEachStorageArg(() => leaf('word').optional()),
+  id: scalar('storage'),
+  type: scalar('storageType'),
+  ...forEachStorageArg(() => scalar('word').optional()),
   content: wordList('content').optional(),
   nodes: wordList('node').optional(),
-  shared: leaf('boolean').optional(),
+  shared: scalar('boolean').optional(),
   /** Data on its LUN may be lost. */
-  wipe: leaf('boolean').optional(),
+  wipe: scalar('boolean').optional(),
   disks: wordList('word').optional(),
-  network: leaf('cidr').optional(),
-  release: leaf('word').optional(),
+  network: scalar('cidr').optional(),
+  release: scalar('word').optional(),
 }).superRefine((value, context) => {
   function refuseKeys(keys: string[], near: string): void {
     for (const key of keys)
@@ -198,43 +195,43 @@ const storage = map({
 
 /** A file that a node downloads to a storage. */
 const download = map({
-  to: leaf('storage'),
-  url: leaf('url'),
-  name: leaf('file'),
-  checksum: leaf('checksum').optional(),
+  to: scalar('storage'),
+  url: scalar('url'),
+  name: scalar('file'),
+  checksum: scalar('checksum').optional(),
 })
 
 const guest = map({
-  id: leaf('vmid'),
-  name: leaf('guestName'),
-  preset: leaf('preset').optional(),
-  node: leaf('node'),
-  cores: leaf('cores').prefault('1'),
-  memory: leaf('size').prefault('2G'),
-  disk: leaf('disk'),
-  iso: leaf('iso').optional(),
+  id: scalar('vmid'),
+  name: scalar('guestName'),
+  preset: scalar('preset').optional(),
+  node: scalar('node'),
+  cores: scalar('cores').prefault('1'),
+  memory: scalar('size').prefault('2G'),
+  disk: scalar('disk'),
+  iso: scalar('iso').optional(),
 })
 
 const ha = map({
-  prefer: z.record(z.string(), z.record(z.string(), leaf('priority'))).default({}),
+  prefer: z.record(z.string(), z.record(z.string(), scalar('priority'))).default({}),
   guests: z
     .array(
       map({
-        guest: leaf('vmid'),
-        prefer: leaf('word').optional(),
-        maxRestart: leaf('tries').prefault('1'),
-        maxRelocate: leaf('tries').prefault('1'),
-        state: leaf('state').prefault('started'),
+        guest: scalar('vmid'),
+        prefer: scalar('word').optional(),
+        maxRestart: scalar('tries').prefault('1'),
+        maxRelocate: scalar('tries').prefault('1'),
+        state: scalar('state').prefault('started'),
       }),
     )
     .default([]),
 })
 
 const drill = map({
-  drill: leaf('drill'),
-  node: leaf('node'),
-  expect: z.record(z.string(), leaf('node')).default({}),
-  within: leaf('duration').prefault('180s'),
+  drill: scalar('drill'),
+  node: scalar('node'),
+  expect: z.record(z.string(), scalar('node')).default({}),
+  within: scalar('duration').prefault('180s'),
 })
 
 export const blueprintSchema = map({

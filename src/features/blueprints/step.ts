@@ -31,10 +31,10 @@ export type StepTitle = {
 }[keyof Texts['steps']]
 
 /** A step of a blueprint: already `done`, still `todo` by its job, or `impossible` for a reason. */
-export type Step = { title: StepTitle } & (
+export type ApplyStep = { title: StepTitle } & (
   | { state: 'done' }
   | { state: 'todo'; job: Job }
-  | { state: 'impossible'; reason: Reason }
+  | { state: 'impossible'; reason: StepReason }
 )
 
 export interface Job {
@@ -65,28 +65,28 @@ type ReasonCode = keyof Texts['reasons']
 /** `{differs}` is made from the settings. */
 type ReasonValues<Code extends ReasonCode> = ValuesOf<Exclude<Placeholders<Texts['reasons'][Code]>, 'differs'>>
 
-export type Reason = { [Code in ReasonCode]: { code: Code; values: ReasonValues<Code> } }[ReasonCode] & {
+export type StepReason = { [Code in ReasonCode]: { code: Code; values: ReasonValues<Code> } }[ReasonCode] & {
   /** For `differs`. */
   settings?: Setting[]
   /** For `refused`: the error of the step's own command. */
   refused?: UserError
 }
 
-export const done = (title: StepTitle): Step => ({ title, state: 'done' })
-export const todo = (title: StepTitle, job: Job): Step => ({ title, state: 'todo', job })
+export const done = (title: StepTitle): ApplyStep => ({ title, state: 'done' })
+export const todo = (title: StepTitle, job: Job): ApplyStep => ({ title, state: 'todo', job })
 export const impossible = <Code extends ReasonCode>(
   title: StepTitle,
   code: Code,
   values: ReasonValues<Code>,
-): Step => ({
+): ApplyStep => ({
   title,
   state: 'impossible',
   // The compiler does not see that a generic code and its values are one member of the union.
-  reason: { code, values } as Reason,
+  reason: { code, values } as StepReason,
 })
 
 /** What exists is compared with the blueprint and never changed. */
-export function compareSettings(title: StepTitle, settings: Setting[]): Step {
+export function compareSettings(title: StepTitle, settings: Setting[]): ApplyStep {
   const different = settings.filter(([, current, wanted]) => current !== wanted)
   if (different.length === 0) return done(title)
   return { title, state: 'impossible', reason: { code: 'differs', values: {}, settings: different } }

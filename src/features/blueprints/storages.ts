@@ -17,9 +17,9 @@ import {
 import { pickOnlineNode } from '../../core/evidence/node-liveness.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { StorageConfig } from '../../proxmox/port.ts'
-import type { ClusterFacts } from './cluster-facts.ts'
+import type { ApplyFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
-import { compareSettings, impossible, type Job, type Setting, type Step, type StepTitle, todo } from './step.ts'
+import { type ApplyStep, compareSettings, impossible, type Job, type Setting, type StepTitle, todo } from './step.ts'
 
 type BlueprintStorage = Blueprint['storage'][number] & { type: StorageType }
 
@@ -27,7 +27,7 @@ type BlueprintStorage = Blueprint['storage'][number] & { type: StorageType }
  * Plans one step for each storage, in the order of the file: a storage comes after the one that it uses. An existing storage
  * is compared and never changed. Ceph has steps of its own.
  */
-export function storageSteps(blueprint: Blueprint, current: ClusterFacts): Step[] {
+export function storageSteps(blueprint: Blueprint, current: ApplyFacts): ApplyStep[] {
   const storages = blueprint.storage.filter((wanted): wanted is BlueprintStorage => wanted.type !== 'ceph')
   return storages.map((wanted) => {
     const existing = current.storages.find(({ storage }) => storage.toLowerCase() === wanted.id.toLowerCase())
@@ -35,7 +35,7 @@ export function storageSteps(blueprint: Blueprint, current: ClusterFacts): Step[
   })
 }
 
-function planNewStorage(wanted: BlueprintStorage, blueprint: Blueprint, current: ClusterFacts): Step {
+function planNewStorage(wanted: BlueprintStorage, blueprint: Blueprint, current: ApplyFacts): ApplyStep {
   const title = makeTitle(wanted)
 
   // `base` is the iSCSI LUN on which an LVM storage is created, such as `array:0.0.0.scsi-36001`.
@@ -79,13 +79,13 @@ function buildJob(wanted: BlueprintStorage, node: string, lun: Lun | undefined):
 }
 
 /** Prefers an online node that gets the storage. Without one, it takes a node that the blueprint adds. */
-function chooseNode({ nodes }: BlueprintStorage, blueprint: Blueprint, current: ClusterFacts): string {
+function chooseNode({ nodes }: BlueprintStorage, blueprint: Blueprint, current: ApplyFacts): string {
   const getsStorage = (name: string) => nodes === undefined || nodes.includes(name)
   const online = pickOnlineNode(current.ha.nodes.filter(({ name }) => getsStorage(name)))
   return online ?? nodes?.[0] ?? blueprint.cluster?.first ?? ''
 }
 
-function compareStorage(wanted: BlueprintStorage, existing: StorageConfig): Step {
+function compareStorage(wanted: BlueprintStorage, existing: StorageConfig): ApplyStep {
   const { type, content = [], nodes, shared = existing.shared } = wanted
   const settings: Setting[] = [['type', existing.type, type]]
 

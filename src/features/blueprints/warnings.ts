@@ -18,10 +18,10 @@ import { storageParams } from '../../cluster/storage/storage-params.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import { formatSize } from '../../core/values/args.ts'
-import type { ClusterFacts } from './cluster-facts.ts'
+import type { ApplyFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
 
-export const describeWarnings = (blueprint: Blueprint, current: ClusterFacts, strings: Strings): string[] => [
+export const describeWarnings = (blueprint: Blueprint, current: ApplyFacts, strings: Strings): string[] => [
   ...listKeptGroups(blueprint, current, strings),
   ...listLinkWarnings(blueprint, strings),
   ...listDiskWarnings(blueprint, current, strings),
@@ -31,7 +31,7 @@ export const describeWarnings = (blueprint: Blueprint, current: ClusterFacts, st
 ]
 
 /** An existing volume group is used wherever it is, which a copied entry with another LUN does not intend. */
-function listKeptGroups({ storage }: Blueprint, { luns }: ClusterFacts, strings: Strings): string[] {
+function listKeptGroups({ storage }: Blueprint, { luns }: ApplyFacts, strings: Strings): string[] {
   return storage.flatMap(({ id, vg }) => {
     const lun = luns.get(id)
     if (vg === undefined || !lun || 'code' in lun || lun.holds !== 'ours') return []
@@ -40,7 +40,7 @@ function listKeptGroups({ storage }: Blueprint, { luns }: ClusterFacts, strings:
 }
 
 /** A blueprint names the node of each guest, so a node that should receive no guests is used anyway, with a warning. */
-function listNodeWarnings({ guests }: Blueprint, { ha }: ClusterFacts, strings: Strings): string[] {
+function listNodeWarnings({ guests }: Blueprint, { ha }: ApplyFacts, strings: Strings): string[] {
   const closed = findClosedNodes(ha, [])
   const missing = guests.filter(({ id }) => !ha.guests.some(({ vmid }) => vmid === id))
   return [...new Set(missing.map(({ node }) => node))].flatMap((node) => warnOfClosedNode(node, closed, strings))
@@ -66,11 +66,7 @@ function listLinkWarnings({ cluster, storage }: Blueprint, { blueprint: { warnin
 const stripPort = (address: string): string => address.replace(/:\d+$/, '')
 
 /** What keeps the existing guests that are to be under HA from starting on other nodes. */
-function listStartWarnings(
-  blueprint: Blueprint,
-  { ha, configs, startFacts }: ClusterFacts,
-  strings: Strings,
-): string[] {
+function listStartWarnings(blueprint: Blueprint, { ha, configs, startFacts }: ApplyFacts, strings: Strings): string[] {
   const nodes = ha.nodes.map(({ name }) => name)
   const affinities = toAffinities(ha)
   const managed = ha.guests.filter(({ vmid }) => blueprint.ha.guests.some(({ guest }) => guest === vmid))
@@ -86,7 +82,7 @@ function listStartWarnings(
 /** A VM that is still to be created has no replica, so HA can recover it only from a shared storage. */
 function listDiskWarnings(
   { guests, ha, storage: planned }: Blueprint,
-  { storages, configs }: ClusterFacts,
+  { storages, configs }: ApplyFacts,
   { blueprint: { warnings } }: Strings,
 ): string[] {
   const isShared = (name: string): boolean => {

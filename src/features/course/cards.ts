@@ -12,7 +12,7 @@ import { interpolate, type Language } from '../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../core/message.ts'
 import type { Services } from '../../core/services.ts'
 import type { OwnJob } from '../../core/work/own-work.ts'
-import type { Finding } from './checks/finding.ts'
+import type { GoalFinding } from './checks/finding.ts'
 import { practiceCluster } from './classroom/student.ts'
 import { type AnswerLetter, answerLetters, type Question } from './lesson.ts'
 import { toCardText } from './lessons/markdown.ts'
@@ -52,7 +52,7 @@ export function requireAnswer({ answers }: Question, letter: AnswerLetter): Ques
 /** Says what is missing, and which jobs may still supply it. */
 export async function notDoneCard(
   title: string,
-  findings: readonly Finding[],
+  findings: readonly GoalFinding[],
   services: Services,
   language: Language,
 ): Promise<Message> {
@@ -70,12 +70,12 @@ const maxBusyJobs = 3
 export const listBusyJobs = async ({ work }: Services): Promise<OwnJob[]> =>
   (await work.listUnfinished(practiceCluster)).slice(0, maxBusyJobs)
 
-export const listCommands = (findings: readonly Finding[]): string[] => [
+export const listCommands = (findings: readonly GoalFinding[]): string[] => [
   ...new Set(findings.flatMap(({ commands }) => commands)),
 ]
 
 /** The last hint. It follows from the state of the cluster, so it never repeats what the student has done. */
-export function describeSolution(findings: readonly Finding[], language: Language): string {
+export function describeSolution(findings: readonly GoalFinding[], language: Language): string {
   const texts = courseTexts[language]
   if (findings.length === 0) return texts.nothingMissing
 

@@ -20,15 +20,21 @@ interface Explained {
   means: string
 }
 
-export type Term = Readonly<Record<Language, Explained>> & {
+export type GlossaryTerm = Readonly<Record<Language, Explained>> & {
   /** A command that shows it. */
   command: string
 }
 
-export const terms: readonly Term[] = [...clusterTerms, ...guestTerms, ...storageTerms, ...haTerms, ...faultTerms]
+export const terms: readonly GlossaryTerm[] = [
+  ...clusterTerms,
+  ...guestTerms,
+  ...storageTerms,
+  ...haTerms,
+  ...faultTerms,
+]
 
 /** A term by any of its names in either language; the plural is understood too. */
-export function findTerm(typed: string): Term | undefined {
+export function findTerm(typed: string): GlossaryTerm | undefined {
   const wanted = normalizeWord(typed.trim())
   const matches = (name: string) => [name, `${name}s`, `${name}es`].includes(wanted)
   const isNamed = ({ name, also = [] }: Explained) =>
@@ -39,7 +45,7 @@ export function findTerm(typed: string): Term | undefined {
 const maxSuggestions = 3
 
 /** The terms with a name that is like the typed text, or like one of its longer words. */
-export function closestTerms(typed: string): Term[] {
+export function closestTerms(typed: string): GlossaryTerm[] {
   const names = terms
     .flatMap(({ en, es }) => [en, es])
     .flatMap(({ name, also = [] }) => [name, ...also].map(normalizeWord))

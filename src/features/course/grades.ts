@@ -6,7 +6,7 @@
  * spells out counts as a hint too. For example, one hint and a right answer give 7 − 2 + 3 = 8.
  */
 
-import type { ChallengeResult, LessonResult, Progress } from './classroom/student.ts'
+import type { ChallengeResult, LessonResult, Transcript } from './classroom/student.ts'
 import { findCountedAttempt } from './exam/attempt.ts'
 import type { Lesson } from './lesson.ts'
 
@@ -49,7 +49,7 @@ export function markLesson({ hintCount, wrongAnswerCount = 0, activeSeconds = 0,
 }
 
 /** Finds the marks of the exam that counts. */
-export function markExam(progress: Progress): Marks | undefined {
+export function markExam(progress: Transcript): Marks | undefined {
   const attempt = findCountedAttempt(progress)
   if (!attempt) return undefined
 
@@ -58,7 +58,7 @@ export function markExam(progress: Progress): Marks | undefined {
 }
 
 /** The mean grade of the required challenges, to one decimal. One that is not done counts as 0. */
-export function averageGrade({ results }: Progress, lessons: readonly Lesson[]): number {
+export function averageGrade({ results }: Transcript, lessons: readonly Lesson[]): number {
   const graded = lessons.filter(({ isOptional, drawChallenge }) => !isOptional && drawChallenge)
   const grades = graded.map(({ id }) => gradeChallenge(results[id]?.challenge) ?? 0)
   const sum = grades.reduce((total, grade) => total + grade, 0)

@@ -8,9 +8,9 @@
 import type { Explanation } from '../../core/command.ts'
 import type { Language } from '../../core/language.ts'
 import type { Proxmox, Resources } from '../../proxmox/port.ts'
-import type { Check } from './checks/schema.ts'
+import type { GoalCheck } from './checks/schema.ts'
 import type { StartingState } from './classroom/starting-state.ts'
-import type { Progress, StudentClusterEvent } from './classroom/student.ts'
+import type { StudentClusterEvent, Transcript } from './classroom/student.ts'
 import type { PictureName } from './pictures/pictures.ts'
 
 export const answerLetters = ['a', 'b', 'c', 'd'] as const
@@ -23,7 +23,7 @@ export const maxLessons = 61
 export const ownLessonPrefix = 'own:'
 
 /** A lesson in one language has the same text for every reader. */
-export type Text = Record<Language, string>
+export type LessonText = Record<Language, string>
 
 /** A lesson file, read. Its texts are Markdown, and a command in them is `/pve …` between backticks. */
 export interface Lesson {
@@ -32,14 +32,14 @@ export interface Lesson {
   isBuiltIn: boolean
   /** The course is complete without it. */
   isOptional: boolean
-  title: Text
-  explanation: Text
+  title: LessonText
+  explanation: LessonText
   picture: PictureName | undefined
   /** The glossary's terms that the lesson introduces. */
   terms: readonly string[]
   /** What the lesson shows of Proxmox itself, in addition to the student's own changes. */
   inProxmox: readonly ManualSteps[]
-  guided: Task & { steps: readonly Text[] }
+  guided: LessonTask & { steps: readonly LessonText[] }
   /**
    * Draws the challenge of a student. A lesson without one has no grade.
    * @param stored the values of an earlier draw, which stay although the file has been edited since
@@ -47,32 +47,32 @@ export interface Lesson {
   drawChallenge: ((seed: number, stored?: DrawnTask['drawn']) => DrawnTask) | undefined
 }
 
-export interface DrawnTask extends Task {
+export interface DrawnTask extends LessonTask {
   /** The value of each placeholder. */
   drawn: Record<string, string>
 }
 
 export interface ManualSteps {
-  title: Text
+  title: LessonText
   explain: Record<Language, Explanation>
 }
 
 /** What the guided part and the challenge both have. */
-export interface Task {
+export interface LessonTask {
   start: StartingState
   /** The VMIDs of the guests of that state, so that a check finds one that was renamed. */
   vmidByName: ReadonlyMap<string, number>
-  goal: Text
-  checks: readonly Check[]
+  goal: LessonText
+  checks: readonly GoalCheck[]
   /** After these comes one more, which spells out the commands for what is still missing. */
-  hints: readonly Text[]
+  hints: readonly LessonText[]
   question: Question
 }
 
 export interface Question {
-  text: Text
+  text: LessonText
   /** In the order of their letters. `feedback` says why the answer is right or wrong. */
-  answers: readonly { text: Text; feedback: Text; isRight: boolean }[]
+  answers: readonly { text: LessonText; feedback: LessonText; isRight: boolean }[]
 }
 
 /** What a check can read. `guests` have their current power state, and those of a node that is down have none. */
@@ -82,7 +82,7 @@ export interface LessonFacts extends Resources {
   /** A node that is in no cluster needs no votes, and counts as quorate. */
   isQuorate: boolean
   history: readonly StudentClusterEvent[]
-  progress: Progress
+  progress: Transcript
   proxmox: Proxmox
   signal: AbortSignal
 }

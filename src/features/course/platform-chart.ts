@@ -1,5 +1,5 @@
 import type { EChartsCoreOption } from 'echarts'
-import { criteria, platforms, totalOf, type Weights } from './platforms.ts'
+import { criteria, hypervisors, totalOf, type Weights } from './platforms.ts'
 
 export interface PlatformChart {
   kind: 'platforms'
@@ -24,7 +24,7 @@ export function layOutPlatformChart({ weights, labels }: PlatformChart): {
       color: colors[criteria.indexOf(criterion)],
       itemStyle: { borderColor: '#ffffff', borderWidth: 1 },
       label: { show: true, color: '#ffffff' },
-      data: platforms.map(({ scores }) => scores[criterion] * weights[criterion]),
+      data: hypervisors.map(({ scores }) => scores[criterion] * weights[criterion]),
     }))
   const option = {
     animation: false,
@@ -37,7 +37,7 @@ export function layOutPlatformChart({ weights, labels }: PlatformChart): {
       type: 'category',
       inverse: true,
       axisLabel: { fontSize: 14, fontWeight: 'bold' },
-      data: platforms.map((platform) => `${platform.name}: ${totalOf(platform, weights)}`),
+      data: hypervisors.map((platform) => `${platform.name}: ${totalOf(platform, weights)}`),
     },
     series,
   }

@@ -7,9 +7,9 @@
  */
 import { UserError } from '../../core/errors.ts'
 import type { Services } from '../../core/services.ts'
-import type { LessonResult, Progress, Student } from './classroom/student.ts'
+import type { LessonResult, Student, Transcript } from './classroom/student.ts'
 import { findRunningAttempt } from './exam/attempt.ts'
-import type { Lesson, Task } from './lesson.ts'
+import type { Lesson, LessonTask } from './lesson.ts'
 
 /** @throws UserError `course-off` */
 export function requireStudent({ student }: Services): Student {
@@ -18,7 +18,7 @@ export function requireStudent({ student }: Services): Student {
 }
 
 /** There is none before the first lesson, and after the teacher has removed the file of the open one. */
-export const findOpenLesson = ({ lessonId }: Progress, lessons: readonly Lesson[]): Lesson | undefined =>
+export const findOpenLesson = ({ lessonId }: Transcript, lessons: readonly Lesson[]): Lesson | undefined =>
   lessons.find(({ id }) => id === lessonId)
 
 /** @throws UserError `no-lesson` */
@@ -38,7 +38,7 @@ export function requireLesson(student: Student, number: number | undefined): Les
 }
 
 /** Anything that replaces the cluster would end the exam. @throws UserError `exam-is-open` */
-export function refuseDuringExam(progress: Progress): void {
+export function refuseDuringExam(progress: Transcript): void {
   if (findRunningAttempt(progress)) throw new UserError('exam-is-open')
 }
 
@@ -46,15 +46,15 @@ export const lessonNumber = (lesson: Lesson, lessons: readonly Lesson[]): number
 
 export const listRequired = (lessons: readonly Lesson[]): Lesson[] => lessons.filter(({ isOptional }) => !isOptional)
 
-export const resultOf = ({ results }: Progress, { id }: Lesson): LessonResult =>
+export const resultOf = ({ results }: Transcript, { id }: Lesson): LessonResult =>
   results[id] ?? { checkCount: 0, hintCount: 0 }
 
 /** A lesson is passed by its guided part. Its challenge gives the grade. */
-export const hasPassed = (progress: Progress, lesson: Lesson): boolean =>
+export const hasPassed = (progress: Transcript, lesson: Lesson): boolean =>
   resultOf(progress, lesson).passedAt !== undefined
 
 /** The next required lesson that is not passed, going on from the open one and then from the first. */
-export function findNextLesson(progress: Progress, lessons: readonly Lesson[]): Lesson | undefined {
+export function findNextLesson(progress: Transcript, lessons: readonly Lesson[]): Lesson | undefined {
   const openIndex = lessons.findIndex(({ id }) => id === progress.lessonId)
   const candidates = [...lessons.slice(openIndex + 1), ...lessons]
   return candidates.find((lesson) => !lesson.isOptional && !hasPassed(progress, lesson))
@@ -66,15 +66,18 @@ export async function saveResult(student: Student, lesson: Lesson, change: Parti
   await student.saveProgress({ ...progress, results })
 }
 
-export const isOpen = ({ lessonId, part = 'guided' }: Progress, lesson: Lesson, wanted: Progress['part']): boolean =>
-  lessonId === lesson.id && part === wanted
+export const isOpen = (
+  { lessonId, part = 'guided' }: Transcript,
+  lesson: Lesson,
+  wanted: Transcript['part'],
+): boolean => lessonId === lesson.id && part === wanted
 
 /** Replaces the student's cluster with the starting state of a part of a lesson. All results stay. */
 export async function openPart(
   student: Student,
   lesson: Lesson,
   part: 'guided' | 'challenge',
-  { start }: Task,
+  { start }: LessonTask,
 ): Promise<void> {
   await student.cluster.reset(start)
   await student.saveProgress({ ...student.progress(), lessonId: lesson.id, part, triedWeights: [] })

@@ -12,13 +12,13 @@ import { hasQuorum } from '../../core/evidence/node-liveness.ts'
 import { readFromNodes } from '../../core/guests/find.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
 import { checkComparison } from './checks/comparison.ts'
-import { type Finding, missing } from './checks/finding.ts'
+import { type GoalFinding, missing } from './checks/finding.ts'
 import { checkGuest } from './checks/guest.ts'
 import { checkBridge, checkCluster, checkOffline, checkOnline, checkUpdates } from './checks/nodes.ts'
-import type { Check } from './checks/schema.ts'
+import type { GoalCheck } from './checks/schema.ts'
 import { checkCeph, checkStorage } from './checks/storage.ts'
 import type { NodeSwitches, Student, StudentCluster } from './classroom/student.ts'
-import type { LessonFacts, Task } from './lesson.ts'
+import type { LessonFacts, LessonTask } from './lesson.ts'
 
 /** What a check reads of a student. */
 type Checked = Pick<Student, 'progress'> & { cluster: Pick<StudentCluster, 'proxmox' | 'nodes' | 'history'> }
@@ -26,11 +26,11 @@ type Checked = Pick<Student, 'progress'> & { cluster: Pick<StudentCluster, 'prox
 export const isDisconnected = ({ power, network }: NodeSwitches): boolean => power === 'off' || network === 'cut'
 
 /** What is missing from the goal of a task on the student's cluster. A cluster that does not answer is a finding too. */
-export async function runCheck(task: Task, student: Checked): Promise<Finding[]> {
+export async function checkGoal(task: LessonTask, student: Checked): Promise<GoalFinding[]> {
   const signal = student.cluster.proxmox().pace.signal('usual')
   try {
     const facts = await readFacts(student, signal)
-    const findings: Finding[] = []
+    const findings: GoalFinding[] = []
     for (const check of task.checks) findings.push(...reword(await runOneCheck(check, facts, task), check))
     return findings
   } catch (error) {
@@ -39,7 +39,7 @@ export async function runCheck(task: Task, student: Checked): Promise<Finding[]>
   }
 }
 
-function runOneCheck(check: Check, facts: LessonFacts, task: Task): Finding[] | Promise<Finding[]> {
+function runOneCheck(check: GoalCheck, facts: LessonFacts, task: LessonTask): GoalFinding[] | Promise<GoalFinding[]> {
   switch (check.kind) {
     case 'guest':
       return checkGuest(check, facts, task)
@@ -63,7 +63,7 @@ function runOneCheck(check: Check, facts: LessonFacts, task: Task): Finding[] | 
 }
 
 /** Applies the `says` and the `solution` of a check. A cluster that has to be reset says so in any case. */
-function reword(findings: Finding[], { says, solution }: Check): Finding[] {
+function reword(findings: GoalFinding[], { says, solution }: GoalCheck): GoalFinding[] {
   const needsReset = findings.some(({ commands }) => commands.includes('learn reset'))
   if (needsReset) return findings
 

@@ -7,7 +7,7 @@
 import { interpolate, type Language } from '../../core/language.ts'
 import type { Abridged, Field, Message, Table } from '../../core/message.ts'
 import { tableOf } from '../../core/table.ts'
-import type { Progress } from './classroom/student.ts'
+import type { Transcript } from './classroom/student.ts'
 import { averageGrade, gradeChallenge, markExam, markLesson } from './grades.ts'
 import type { Lesson } from './lesson.ts'
 import { hasPassed, listRequired, resultOf } from './progress.ts'
@@ -16,7 +16,7 @@ import { describePassMark, describeVerdict, explainChallenge, toneOfGrade } from
 
 /** The body of the card. @param advice the paragraphs that follow those about the grades */
 export function summarizeProgress(
-  progress: Progress,
+  progress: Transcript,
   lessons: readonly Lesson[],
   advice: readonly string[],
   language: Language,
@@ -41,7 +41,7 @@ export function summarizeProgress(
   return { text, fields, table, abridged: { text, fields, table: { ...table, columns } } }
 }
 
-function lessonsTable(progress: Progress, lessons: readonly Lesson[], language: Language): Table {
+function lessonsTable(progress: Transcript, lessons: readonly Lesson[], language: Language): Table {
   const texts = courseTexts[language].summary
   const describeState = (lesson: Lesson): string => {
     if (hasPassed(progress, lesson)) return texts.passed
@@ -62,7 +62,7 @@ function lessonsTable(progress: Progress, lessons: readonly Lesson[], language: 
   return tableOf([texts.lesson, texts.state, texts.grade, texts.result], rows)
 }
 
-function listTotals(progress: Progress, lessons: readonly Lesson[], language: Language): Field[] {
+function listTotals(progress: Transcript, lessons: readonly Lesson[], language: Language): Field[] {
   const texts = courseTexts[language].summary
   const marks = Object.values(progress.results).map(markLesson)
   const gradeField = (name: string, grade: number | undefined): Field =>
@@ -77,7 +77,7 @@ function listTotals(progress: Progress, lessons: readonly Lesson[], language: La
 }
 
 /** Names the required challenges that are still to do after their guided parts. It is one paragraph, or none. */
-function describeOpenChallenges(progress: Progress, lessons: readonly Lesson[], language: Language): string[] {
+function describeOpenChallenges(progress: Transcript, lessons: readonly Lesson[], language: Language): string[] {
   const ungraded = listRequired(lessons).filter(
     (lesson) =>
       lesson.drawChallenge && hasPassed(progress, lesson) && !resultOf(progress, lesson).challenge?.firstAnswer,

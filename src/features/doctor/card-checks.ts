@@ -2,8 +2,8 @@
  * The check of `doctor` that Slack accepts Quorum's cards. It has one of each kind validated, so that a layout which
  * Slack refuses is noticed before a real message needs it.
  */
-import { type CheckResult, result, summarizeError, type Translate } from './say.ts'
-import type { Word } from './texts.ts'
+import { type CheckResult, type DoctorTexts, result, summarizeError } from './say.ts'
+import type { DoctorTextKey } from './texts.ts'
 
 const kindStrings = {
   answer: 'kindAnswer',
@@ -14,7 +14,7 @@ const kindStrings = {
   picture: 'kindPicture',
   form: 'kindForm',
   home: 'kindHome',
-} as const satisfies Record<string, Word>
+} as const satisfies Record<string, DoctorTextKey>
 
 /** What Slack says about one kind of card. */
 interface Validation {
@@ -26,7 +26,7 @@ interface Validation {
 export type ValidateCards = () => Promise<Validation[]>
 
 /** Checks that Slack accepts each kind of card. Without Slack there is nothing to check. */
-export async function cardChecks(validate: ValidateCards | undefined, translate: Translate): Promise<CheckResult[]> {
+export async function cardChecks(validate: ValidateCards | undefined, translate: DoctorTexts): Promise<CheckResult[]> {
   if (!validate) return []
   const what = translate('slackCards')
 

@@ -3,7 +3,7 @@
  * permission that the bot uses. A platform that is not configured passes.
  */
 import { formatDuration } from '../../core/time.ts'
-import { type CheckResult, result, summarizeError, type Translate } from './say.ts'
+import { type CheckResult, type DoctorTexts, result, summarizeError } from './say.ts'
 
 export interface ChatRights {
   held: readonly string[]
@@ -22,7 +22,7 @@ export interface ChatInspectors {
 
 type Platform = keyof ChatInspectors
 
-export async function chatChecks(inspectors: ChatInspectors, translate: Translate): Promise<CheckResult[]> {
+export async function chatChecks(inspectors: ChatInspectors, translate: DoctorTexts): Promise<CheckResult[]> {
   const platforms: Platform[] = ['slack', 'discord']
   const results = await Promise.all(
     platforms.map((platform) => checkPlatform(platform, inspectors[platform], translate)),
@@ -33,7 +33,7 @@ export async function chatChecks(inspectors: ChatInspectors, translate: Translat
 async function checkPlatform(
   platform: Platform,
   readRights: ChatInspector,
-  translate: Translate,
+  translate: DoctorTexts,
 ): Promise<CheckResult[]> {
   const what = translate(platform)
   if (readRights === 'off') return [result('pass', what, translate('chatOff'))]
@@ -50,13 +50,13 @@ async function checkPlatform(
   }
 }
 
-function checkRights(platform: Platform, { held, wanted }: ChatRights, translate: Translate): CheckResult {
+function checkRights(platform: Platform, { held, wanted }: ChatRights, translate: DoctorTexts): CheckResult {
   const missing = wanted.filter((permission) => !held.includes(permission)).join(', ')
   if (missing === '') return result('pass', translate(platform), translate('chatPass', { count: wanted.length }))
   return result('fail', translate(platform), translate('chatMissing', { missing }), translate(`${platform}Fix`))
 }
 
-function describeTokenRotation(expiresInSeconds: number, translate: Translate): CheckResult {
+function describeTokenRotation(expiresInSeconds: number, translate: DoctorTexts): CheckResult {
   const message = translate('slackRotation', { duration: formatDuration(expiresInSeconds) })
   return result('warn', translate('slackToken'), message, translate('slackRotationFix'))
 }

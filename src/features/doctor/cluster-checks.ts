@@ -20,7 +20,7 @@ import { quoteForShell } from '../../core/shell.ts'
 import type { CertificateInspection } from '../../proxmox/http/certificate.ts'
 import type { ClusterStatus, Proxmox, Version } from '../../proxmox/port.ts'
 import { grantLines } from './grant.ts'
-import { type CheckResult, result, summarizeError, type Translate } from './say.ts'
+import { type CheckResult, type DoctorTexts, result, summarizeError } from './say.ts'
 
 export interface EndpointPorts {
   endpoint: string
@@ -40,7 +40,7 @@ const dayMs = 24 * 60 * 60_000
 const warningDays = { trusted: 14, pinned: 45 }
 const builtInIssuer = 'PVE Cluster Manager CA'
 
-export async function endpointCheck(ports: EndpointPorts, translate: Translate): Promise<EndpointResult> {
+export async function endpointCheck(ports: EndpointPorts, translate: DoctorTexts): Promise<EndpointResult> {
   const { endpoint, isPinned } = ports
   const certificate = await ports.certificate()
 
@@ -81,7 +81,7 @@ export async function endpointCheck(ports: EndpointPorts, translate: Translate):
   return result(verdict, endpoint, `${check.found}; ${expiry}`, ...check.next, ...renewalSteps)
 }
 
-async function checkVersion(ports: EndpointPorts, certificate: string, translate: Translate): Promise<CheckResult> {
+async function checkVersion(ports: EndpointPorts, certificate: string, translate: DoctorTexts): Promise<CheckResult> {
   const { endpoint, proxmox, signal } = ports
   const cannotRead = (why: string) => result('unknown', endpoint, translate('versionRead', { certificate, why }))
   if (!proxmox) return cannotRead(translate('noReading'))
@@ -112,7 +112,7 @@ function isTested({ major, minor }: Version): boolean {
 
 export function quorumCheck(
   status: ClusterStatus | Error,
-  translate: Translate,
+  translate: DoctorTexts,
   spares: readonly string[] = [],
 ): CheckResult {
   const what = translate('quorum')
@@ -150,7 +150,7 @@ export async function clockCheck(
   proxmox: Proxmox,
   nodes: readonly string[],
   { now, signal }: { now(): number; signal: AbortSignal },
-  translate: Translate,
+  translate: DoctorTexts,
 ): Promise<CheckResult> {
   const what = translate('clocks')
   const startedAt = now()
@@ -177,7 +177,7 @@ export async function clockCheck(
 /** `none`: this process has no such token. `nobody`: no process that has it has reported. */
 export type TokenReport = TokenInspection | 'none' | 'nobody'
 
-export function tokenCheck(kind: 'read' | 'act', report: TokenReport, translate: Translate): CheckResult {
+export function tokenCheck(kind: 'read' | 'act', report: TokenReport, translate: DoctorTexts): CheckResult {
   const what = translate(kind === 'read' ? 'readToken' : 'actToken')
   if (report === 'none') return result('fail', what, translate('tokenNone'), translate('giveSecret'))
   if (report === 'nobody') return result('unknown', what, translate('tokenNobody'), 'quorum worker')
@@ -197,7 +197,7 @@ export function tokenCheck(kind: 'read' | 'act', report: TokenReport, translate:
 function checkTokenExpiry(
   what: string,
   { token, expiry = 'unknown', isExpiryLate }: TokenRights,
-  translate: Translate,
+  translate: DoctorTexts,
 ): CheckResult {
   if (expiry === 'never') return result('pass', what, translate('tokenPass', { token }))
   if (expiry === 'unknown')
@@ -220,7 +220,7 @@ export const missingAudits = (permissions: TokenRights['permissions']): typeof a
   audits.filter(({ path, privilege }) => getPrivilegeCoverage(permissions, path, privilege) !== 'everywhere')
 
 /** Like `tokenCheck`, and checks that the token can see everything: Proxmox omits what a token may not see. */
-export function readTokenCheck(report: TokenReport, translate: Translate): CheckResult {
+export function readTokenCheck(report: TokenReport, translate: DoctorTexts): CheckResult {
   const check = tokenCheck('read', report, translate)
   if (!isRead(report)) return check
 
@@ -235,7 +235,7 @@ export function readTokenCheck(report: TokenReport, translate: Translate): Check
 }
 
 /** Screens are optional, so both on and off pass. The bot faces the chat, and its token must not be able to type into a VM. */
-export function screenChecks(read: TokenReport, act: TokenReport, translate: Translate): CheckResult[] {
+export function screenChecks(read: TokenReport, act: TokenReport, translate: DoctorTexts): CheckResult[] {
   const what = translate('screens')
 
   // One token for everything is a choice that gives the bot far more than a console.
@@ -257,7 +257,7 @@ export function screenChecks(read: TokenReport, act: TokenReport, translate: Tra
 const isRead = (report: TokenReport): report is TokenRights => typeof report !== 'string' && 'permissions' in report
 
 /** Some calls are allowed only to root@pam, which needs a worker that was started with `--root`. */
-export function rootCheck({ hasRoot }: { hasRoot: boolean }, translate: Translate): CheckResult {
+export function rootCheck({ hasRoot }: { hasRoot: boolean }, translate: DoctorTexts): CheckResult {
   if (hasRoot) return result('pass', 'root@pam', translate('rootPass'))
   return result('unknown', 'root@pam', `${translate('rootUnknown')}. ${translate('rootAsked')}`, 'quorum worker --root')
 }
@@ -272,7 +272,7 @@ export function excuseSpares(
   endpoints: readonly EndpointResult[],
   members: ClusterStatus['members'],
   spares: readonly string[],
-  translate: Translate,
+  translate: DoctorTexts,
 ): CheckResult[] {
   const silentCount = endpoints.filter(({ isSilent }) => isSilent).length
   const areOnlySparesSilent = endpoints.length === members.length && silentCount === spares.length

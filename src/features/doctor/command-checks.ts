@@ -13,7 +13,7 @@ import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { listAllPrivileges, permissionsOf, type TokenKind } from '../../syntax/command-permissions.ts'
 import type { TokenReport } from './cluster-checks.ts'
 import { grantLines } from './grant.ts'
-import { type CheckResult, result, type Translate } from './say.ts'
+import { type CheckResult, type DoctorTexts, result } from './say.ts'
 
 const maxListedPaths = 5
 
@@ -25,7 +25,7 @@ export interface TokenReports extends Record<TokenKind, TokenReport> {
 }
 
 /** Checks for every command whether the tokens have its privileges, with the lines that add missing ones. */
-export function commandChecks(catalogue: Catalogue, reports: TokenReports, translate: Translate): CheckResult[] {
+export function commandChecks(catalogue: Catalogue, reports: TokenReports, translate: DoctorTexts): CheckResult[] {
   const entries = catalogue.entries.filter(({ path, file }) => path === file)
   return entries.map((entry) => checkCommand(entry, catalogue, reports, translate))
 }
@@ -34,7 +34,7 @@ export function commandChecks(catalogue: Catalogue, reports: TokenReports, trans
 export function commandChecksWithoutVersion(
   catalogue: Catalogue,
   reports: Omit<TokenReports, 'major'>,
-  translate: Translate,
+  translate: DoctorTexts,
 ): CheckResult[] {
   const older = commandChecks(catalogue, { ...reports, major: 8 }, translate)
   return commandChecks(catalogue, { ...reports, major: 9 }, translate).map((check, i) =>
@@ -45,7 +45,7 @@ export function commandChecksWithoutVersion(
 const tokenKinds: readonly TokenKind[] = ['read', 'act', 'access']
 const worstFirst = ['fail', 'warn', 'unknown'] as const
 
-function checkCommand(entry: Entry, catalogue: Catalogue, reports: TokenReports, translate: Translate): CheckResult {
+function checkCommand(entry: Entry, catalogue: Catalogue, reports: TokenReports, translate: DoctorTexts): CheckResult {
   const { path: what } = entry
   const permissions = permissionsOf(entry, catalogue)
   const missing = tokenKinds.flatMap((kind) =>
@@ -76,7 +76,7 @@ function findMissingPrivileges(
   permissions: readonly Permission[],
   catalogue: Catalogue,
   reports: TokenReports,
-  translate: Translate,
+  translate: DoctorTexts,
 ): CheckResult[] {
   const report = reports[kind]
   const names = listPrivileges(permissions, reports.major)
@@ -111,7 +111,7 @@ function findMissingPrivileges(
   )
 }
 
-const checkRootOnlyCalls = (permissions: readonly Permission[], translate: Translate): CheckResult[] =>
+const checkRootOnlyCalls = (permissions: readonly Permission[], translate: DoctorTexts): CheckResult[] =>
   permissions.flatMap((permission) => {
     if (!('rootOnly' in permission)) return []
     const found = `${translate('commandRoot', { call: permission.rootOnly })}; ${translate('rootUnknown')}`

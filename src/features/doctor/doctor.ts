@@ -41,10 +41,10 @@ import { commandChecks, commandChecksWithoutVersion } from './command-checks.ts'
 import { type ConfiguredEntries, entryChecks } from './entry-checks.ts'
 import { faultChecks, type InstallationFacts, installationChecks, keyFitChecks } from './installation-checks.ts'
 import { type ClusterAddresses, isRedisLocal, type Locations, locationChecks } from './location-checks.ts'
-import type { Check, Doctor } from './port.ts'
+import type { Doctor, DoctorCheck } from './port.ts'
 import { processChecks, type SecretsOfProcess } from './process-checks.ts'
 import { redisChecks } from './redis-checks.ts'
-import { assignArea, type CheckResult, createTranslator, type Translate } from './say.ts'
+import { assignArea, type CheckResult, createTranslator, type DoctorTexts } from './say.ts'
 import { type UpsFacts, upsChecks } from './ups-check.ts'
 
 export interface WatchedCluster {
@@ -136,8 +136,8 @@ interface ExamineContext extends Pick<DoctorPorts, 'catalogue' | 'now' | 'networ
 async function examineCluster(
   cluster: WatchedCluster,
   { catalogue, now, network, shutdowns, oncall, signal, language }: ExamineContext,
-  translate: Translate,
-): Promise<{ checks: Check[]; site: ClusterAddresses }> {
+  translate: DoctorTexts,
+): Promise<{ checks: DoctorCheck[]; site: ClusterAddresses }> {
   const { read, name, isPinned } = cluster
   const [status, version, readReport, actReport, accessReport, rootReport, ups, resources, endpoints, spares] =
     await Promise.all([

@@ -6,12 +6,12 @@
  * prints the corrected line for each candidate.
  */
 import { sidOf } from '../../cluster/guests/ha-state.ts'
-import { type Ambiguity, isSameName, writeEntryLine } from '../../cluster/nodes/ownership.ts'
+import { type Ambiguity, equalsIgnoringCase, writeEntryLine } from '../../cluster/nodes/ownership.ts'
 import { listEntries } from '../../config/entry-keys.ts'
 import type { Config } from '../../config.ts'
 import { mapObserved, type Observed, observe, unobserved } from '../../core/observed.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
-import { type CheckResult, result, type Translate } from './say.ts'
+import { type CheckResult, type DoctorTexts, result } from './say.ts'
 
 export type ConfiguredEntries = Pick<Config, 'hosts' | 'power' | 'probes'>
 type Entry = Pick<Ambiguity, 'section' | 'name'>
@@ -26,7 +26,7 @@ export async function entryChecks(
   configured: ConfiguredEntries | undefined,
   clusters: readonly { name: string; read: Proxmox | undefined }[],
   signal: AbortSignal,
-  translate: Translate,
+  translate: DoctorTexts,
 ): Promise<CheckResult[]> {
   const entries = configured ? listEntriesWithoutCluster(configured) : []
   if (clusters.length < 2 || entries.length === 0) return []
@@ -51,8 +51,9 @@ async function readNames(proxmox: Proxmox | undefined, signal: AbortSignal): Pro
   return mapObserved(resources, ({ nodes, guests }) => [...nodes.map(({ name }) => name), ...guests.map(sidOf)])
 }
 
-function checkEntry(entry: Entry, readings: readonly ClusterNames[], translate: Translate): CheckResult[] {
-  const hasName = ({ names }: ClusterNames) => names.isKnown && names.value.some((name) => isSameName(name, entry.name))
+function checkEntry(entry: Entry, readings: readonly ClusterNames[], translate: DoctorTexts): CheckResult[] {
+  const hasName = ({ names }: ClusterNames) =>
+    names.isKnown && names.value.some((name) => equalsIgnoringCase(name, entry.name))
   const matchingClusters = readings.filter(hasName).map(({ cluster }) => cluster)
   const unreadClusters = readings.filter(({ names }) => !names.isKnown).map(({ cluster }) => cluster)
   const candidates = [...matchingClusters, ...unreadClusters]

@@ -10,7 +10,7 @@ import type { locateKey } from '../../config/key.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { KeyFit } from '../../engine/store/key-fit.ts'
 import { type OncallFacts, oncallChecks } from './oncall-checks.ts'
-import { type CheckResult, result, summarizeError, type Translate } from './say.ts'
+import { type CheckResult, type DoctorTexts, result, summarizeError } from './say.ts'
 
 /** Facts about this machine. */
 export interface InstallationFacts {
@@ -27,7 +27,7 @@ export interface InstallationFacts {
 }
 
 /** One row for each error of the configuration. These texts are in English only, like those at start-up. */
-export function faultChecks(faults: readonly Fault[], translate: Translate): CheckResult[] {
+export function faultChecks(faults: readonly Fault[], translate: DoctorTexts): CheckResult[] {
   return faults.map(({ line, path, says, hint }) => {
     const linePrefix = line > 0 ? `${line}: ` : ''
     return result('fail', translate('config'), `${linePrefix}${path} ${says}`, `# ${hint}`)
@@ -41,7 +41,7 @@ interface RedisLocation {
 export function installationChecks(
   installation: InstallationFacts,
   location: RedisLocation,
-  translate: Translate,
+  translate: DoctorTexts,
 ): CheckResult[] {
   const { file = translate('noFile'), clusters, data, key, oncall } = installation
   const checks = [
@@ -57,14 +57,14 @@ export function installationChecks(
   return checks
 }
 
-function checkDataFolder({ dir, why }: InstallationFacts['data'], translate: Translate): CheckResult {
+function checkDataFolder({ dir, why }: InstallationFacts['data'], translate: DoctorTexts): CheckResult {
   if (why === undefined) return result('pass', translate('dataFolder'), translate('dataPass', { dir }))
 
   const createFolder = shellLine`sudo install -d -m 700 -o "$USER" ${dir}`
   return result('fail', translate('dataFolder'), translate('dataFail', { dir, why }), createFolder)
 }
 
-function checkKey(key: InstallationFacts['key'], { isRedisLocal }: RedisLocation, translate: Translate): CheckResult {
+function checkKey(key: InstallationFacts['key'], { isRedisLocal }: RedisLocation, translate: DoctorTexts): CheckResult {
   const what = translate('key')
   if (key.kind === 'given') return result('pass', what, translate('keyGiven'))
 
@@ -84,7 +84,7 @@ function checkKey(key: InstallationFacts['key'], { isRedisLocal }: RedisLocation
 
 const isOpenToOthers = (octalMode: string): boolean => (Number.parseInt(octalMode, 8) & 0o077) !== 0
 
-function checkAlertChannels(clustersWithoutChannel: readonly string[], translate: Translate): CheckResult {
+function checkAlertChannels(clustersWithoutChannel: readonly string[], translate: DoctorTexts): CheckResult {
   if (clustersWithoutChannel.length === 0)
     return result('pass', translate('alertChannel'), translate('alertChannelPass'))
   const message = translate('alertChannelNone', { clusters: clustersWithoutChannel.join(', ') })
@@ -92,7 +92,7 @@ function checkAlertChannels(clustersWithoutChannel: readonly string[], translate
 }
 
 /** Whether the key opens what Redis holds. `unknown`: Redis or the configuration cannot be read, which other checks report. */
-export function keyFitChecks(fit: KeyFit | 'unknown' | Error, translate: Translate): CheckResult[] {
+export function keyFitChecks(fit: KeyFit | 'unknown' | Error, translate: DoctorTexts): CheckResult[] {
   if (fit instanceof Error)
     return [result('unknown', translate('storedData'), translate('unknown', { why: summarizeError(fit) }))]
   if (fit === 'unknown') return []

@@ -6,7 +6,7 @@
 import { guestTitle } from '../../cluster/guests/guest.ts'
 import type { BotLocation } from '../../cluster/hosts/own-place.ts'
 import type { RedisAddress } from '../../config/redis-url.ts'
-import { type CheckResult, result, type Translate } from './say.ts'
+import { type CheckResult, type DoctorTexts, result } from './say.ts'
 
 /** IP addresses of one machine, IPv6 in lower case. */
 export type Addresses = readonly string[]
@@ -54,7 +54,7 @@ export async function resolveRedisMachine(locations: Locations): Promise<Address
 export async function locationChecks(
   locations: Locations,
   sites: readonly ClusterAddresses[],
-  translate: Translate,
+  translate: DoctorTexts,
 ): Promise<CheckResult[]> {
   const stated = sites.flatMap((site) => checkStatedPlace(site, translate))
   if (!locations.network || sites.length === 0) return stated
@@ -69,7 +69,7 @@ export async function locationChecks(
   ]
 }
 
-function checkStatedPlace({ cluster, stated: own }: ClusterAddresses, translate: Translate): CheckResult[] {
+function checkStatedPlace({ cluster, stated: own }: ClusterAddresses, translate: DoctorTexts): CheckResult[] {
   if (!own || own.kind === 'not-found') return []
 
   const what = translate('locationBot')
@@ -87,7 +87,7 @@ function checkLocation(
   what: string,
   addresses: Addresses,
   sites: readonly ClusterAddresses[],
-  translate: Translate,
+  translate: DoctorTexts,
 ): CheckResult {
   const sitesWithNodes = sites.filter(({ nodes }) => nodes.length > 0)
   for (const { cluster, nodes } of sitesWithNodes) {

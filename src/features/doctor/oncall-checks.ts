@@ -3,7 +3,7 @@
  * or push notification can wake them, and an external monitor gets a heartbeat, so that it notices when Quorum itself
  * is down.
  */
-import { type CheckResult, result, type Translate } from './say.ts'
+import { type CheckResult, type DoctorTexts, result } from './say.ts'
 
 /** Settings for alerts. */
 export interface OncallFacts {
@@ -15,7 +15,7 @@ export interface OncallFacts {
 }
 
 /** Checks that somebody would be alerted about incidents, and about a failure of the bot itself. */
-export const oncallChecks = ({ people, pager, hasHeartbeat }: OncallFacts, translate: Translate): CheckResult[] => [
+export const oncallChecks = ({ people, pager, hasHeartbeat }: OncallFacts, translate: DoctorTexts): CheckResult[] => [
   checkRotation(people, translate),
   pager === 'none' ? checkPush(people, translate) : checkPager(pager, translate),
   hasHeartbeat
@@ -30,7 +30,7 @@ export const oncallChecks = ({ people, pager, hasHeartbeat }: OncallFacts, trans
 
 const toNameValues = (people: OncallFacts['people']) => ({ names: people.map(({ name }) => name).join(', ') })
 
-function checkRotation(people: OncallFacts['people'], translate: Translate): CheckResult {
+function checkRotation(people: OncallFacts['people'], translate: DoctorTexts): CheckResult {
   const what = translate('oncall')
   const [first, ...others] = people.filter(({ hasAccount, hasPush }) => !hasAccount && !hasPush)
   if (people.length === 0) {
@@ -42,7 +42,7 @@ function checkRotation(people: OncallFacts['people'], translate: Translate): Che
 }
 
 /** Without a pager, only a push notification rings on a phone that silences the chat at night. */
-function checkPush(people: OncallFacts['people'], translate: Translate): CheckResult {
+function checkPush(people: OncallFacts['people'], translate: DoctorTexts): CheckResult {
   const withoutPush = people.filter(({ hasPush }) => !hasPush)
   if (people.length > 0 && withoutPush.length === 0) return result('pass', 'Pager', translate('pushPass'))
 
@@ -51,7 +51,7 @@ function checkPush(people: OncallFacts['people'], translate: Translate): CheckRe
   return result('warn', 'Pager', message, next)
 }
 
-function checkPager(pager: Exclude<OncallFacts['pager'], 'none'>, translate: Translate): CheckResult {
+function checkPager(pager: Exclude<OncallFacts['pager'], 'none'>, translate: DoctorTexts): CheckResult {
   if (pager === 'unseen') return result('pass', 'Pager', translate('pagerUnseen'))
   if (pager === 'both-ways') return result('pass', 'Pager', translate('pagerPass'))
   return result('warn', 'Pager', translate('pagerOneWay'), `# oncall.pager.hookSecret, ${translate('oncallPage')}`)

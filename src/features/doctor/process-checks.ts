@@ -7,7 +7,7 @@ import type { Language } from '../../core/language.ts'
 import { formatLoopId, isCritical } from '../../engine/loops/list.ts'
 import { listBrokenLoops, type ProcessReport } from '../../engine/loops/process-reports.ts'
 import { describeBrokenLoop } from './loop-texts.ts'
-import { type CheckResult, createTranslator, result, summarizeError, type Translate } from './say.ts'
+import { type CheckResult, createTranslator, type DoctorTexts, result, summarizeError } from './say.ts'
 
 export type SecretsOfProcess = Pick<ProcessReport, 'role' | 'unneededSecrets'>
 
@@ -35,7 +35,7 @@ export function processChecks(
   return [...loops, ...checkSecrets([...reports, ...misplaced], translate)]
 }
 
-function checkSecrets(processes: readonly SecretsOfProcess[], translate: Translate): CheckResult[] {
+function checkSecrets(processes: readonly SecretsOfProcess[], translate: DoctorTexts): CheckResult[] {
   return (['bot', 'worker'] as const).flatMap((role) => {
     const secrets = processes
       .filter((process) => process.role === role)

@@ -10,7 +10,7 @@ import type { RedisAddress } from '../../config/redis-url.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { RedisInfo } from '../../engine/store/redis-info.ts'
 import { findNewerServerSource, isTooOld, minRedisVersion } from '../../engine/store/redis-server.mjs'
-import { type CheckResult, result, summarizeError, type Translate } from './say.ts'
+import { type CheckResult, type DoctorTexts, result, summarizeError } from './say.ts'
 
 /**
  * @param isLocal whether Redis runs on this machine
@@ -20,7 +20,7 @@ export async function redisChecks(
   address: RedisAddress | undefined,
   isLocal: boolean,
   inspect: () => Promise<RedisInfo>,
-  translate: Translate,
+  translate: DoctorTexts,
 ): Promise<CheckResult[]> {
   if (!address) return [result('unknown', 'Redis', translate('redisUnset'), 'quorum start')]
   const access = checkAccess(address, { isLocal }, translate)
@@ -41,7 +41,7 @@ export async function redisChecks(
   }
 }
 
-function describeUnreachable(address: RedisAddress, error: unknown, translate: Translate): CheckResult {
+function describeUnreachable(address: RedisAddress, error: unknown, translate: DoctorTexts): CheckResult {
   const why = summarizeError(error)
   const isCertificateError = /certificate/i.test(why)
   const nextSteps = isCertificateError ? adviseOnCertificate(address, translate) : [`${redisCli(address)} ping`]
@@ -49,13 +49,13 @@ function describeUnreachable(address: RedisAddress, error: unknown, translate: T
 }
 
 /** The whole chain cures both an unknown authority and a certificate with another host's name. */
-function adviseOnCertificate(address: RedisAddress, translate: Translate): string[] {
+function adviseOnCertificate(address: RedisAddress, translate: DoctorTexts): string[] {
   const server = address.kind === 'tcp' ? formatAddress(address) : 'HOST:PORT'
   const showChain = shellLine`openssl s_client -showcerts -connect ${server}`
   return [`${showChain} </dev/null | sed -n '/BEGIN CERT/,/END CERT/p' > redis.pem`, translate('redisCa')]
 }
 
-function checkVersion(address: RedisAddress, info: RedisInfo['info'], translate: Translate): CheckResult {
+function checkVersion(address: RedisAddress, info: RedisInfo['info'], translate: DoctorTexts): CheckResult {
   const version = info.valkey_version ?? info.redis_version ?? ''
   const values = {
     name: info.valkey_version ? 'Valkey' : 'Redis',
@@ -79,7 +79,7 @@ function checkVersion(address: RedisAddress, info: RedisInfo['info'], translate:
 function checkPersistence(
   address: RedisAddress,
   { info, config }: Pick<RedisInfo, 'info' | 'config'>,
-  translate: Translate,
+  translate: DoctorTexts,
 ): CheckResult {
   const what = translate('aof')
   if (info.aof_enabled !== '1')
@@ -101,7 +101,7 @@ function checkPersistence(
 }
 
 /** With any policy but `noeviction`, a full Redis deletes keys, which may be those of running jobs. */
-function checkEviction(address: RedisAddress, info: RedisInfo['info'], translate: Translate): CheckResult {
+function checkEviction(address: RedisAddress, info: RedisInfo['info'], translate: DoctorTexts): CheckResult {
   const what = translate('eviction')
   const policy = info.maxmemory_policy
   if (policy === undefined) {
@@ -117,7 +117,7 @@ function checkEviction(address: RedisAddress, info: RedisInfo['info'], translate
 }
 
 /** A Redis on another machine needs both TLS and a password. */
-function checkAccess(address: RedisAddress, { isLocal }: { isLocal: boolean }, translate: Translate): CheckResult {
+function checkAccess(address: RedisAddress, { isLocal }: { isLocal: boolean }, translate: DoctorTexts): CheckResult {
   const what = translate('redisAccess')
   if (address.kind === 'unix') return result('pass', what, translate('accessUnix', { path: address.path }))
 

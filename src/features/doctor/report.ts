@@ -2,9 +2,11 @@
  * Formats the results of `quorum doctor` for a terminal. There is a check for every command in every cluster, far more
  * than a screen holds, so the summary shows the worst problems with their next steps and counts the rest.
  */
+
+import type { Verdict } from '../../cluster/nodes/node-check.ts'
 import type { Language } from '../../core/language.ts'
-import { type Check, listCauses, problemsFirst, type Verdict } from './port.ts'
-import { createTranslator, type Translate } from './say.ts'
+import { type DoctorCheck, joinCauses, problemsFirst } from './port.ts'
+import { createTranslator, type DoctorTexts } from './say.ts'
 
 export const marks = { pass: '✓', warn: '!', fail: '✗', unknown: '?' } as const
 
@@ -12,10 +14,10 @@ export const marks = { pass: '✓', warn: '!', fail: '✗', unknown: '?' } as co
 const maxProblemRows = 18
 const maxGrantLines = 3
 
-export const nameOf = ({ cluster, what }: Check): string => (cluster ? `${cluster} / ${what}` : what)
+export const nameOf = ({ cluster, what }: DoctorCheck): string => (cluster ? `${cluster} / ${what}` : what)
 
 /** The worst results with their next steps, as many as fit on one screen, and then the counts. */
-export function summaryLines(checks: readonly Check[], language: Language, columnCount: number): string[] {
+export function summaryLines(checks: readonly DoctorCheck[], language: Language, columnCount: number): string[] {
   const causeLines = explainUnknownCommands(checks, createTranslator(language))
   const problems = problemLines(checks, language, columnCount, maxProblemRows - countRows(causeLines, columnCount))
   return [...problems, ...causeLines, '', ...countLines(checks, language)]
@@ -25,18 +27,18 @@ const countRows = (lines: readonly string[], columnCount: number): number =>
   lines.reduce((sum, line) => sum + Math.ceil(line.length / columnCount), 0)
 
 /** One line for the commands without a result, which the counts would otherwise leave unexplained. */
-function explainUnknownCommands(checks: readonly Check[], translate: Translate): string[] {
+function explainUnknownCommands(checks: readonly DoctorCheck[], translate: DoctorTexts): string[] {
   const commands = checks.filter(({ area, verdict }) => area === 'command' && verdict === 'unknown')
-  return commands.length === 0 ? [] : [`${marks.unknown} ${nameGroup(commands, translate)}: ${listCauses(commands)}`]
+  return commands.length === 0 ? [] : [`${marks.unknown} ${nameGroup(commands, translate)}: ${joinCauses(commands)}`]
 }
 
-function nameGroup(commands: readonly Check[], translate: Translate): string {
+function nameGroup(commands: readonly DoctorCheck[], translate: DoctorTexts): string {
   const first = commands[0]!.what
   return commands.length === 1 ? first : translate('commandGroup', { first, count: commands.length - 1 })
 }
 
 export function problemLines(
-  checks: readonly Check[],
+  checks: readonly DoctorCheck[],
   language: Language,
   columnCount: number,
   maxRows = maxProblemRows,
@@ -60,7 +62,7 @@ export function problemLines(
   return lines
 }
 
-export function countLines(checks: readonly Check[], language: Language): string[] {
+export function countLines(checks: readonly DoctorCheck[], language: Language): string[] {
   const translate = createTranslator(language)
   const count = (verdict: Verdict): number => checks.filter((check) => check.verdict === verdict).length
   const counts = { fail: count('fail'), warn: count('warn'), unknown: count('unknown'), pass: count('pass') }
@@ -68,7 +70,7 @@ export function countLines(checks: readonly Check[], language: Language): string
 }
 
 /** One missing privilege fails dozens of commands, so each cluster gets one result for all of them. */
-function groupCommands(checks: readonly Check[], verdict: Verdict, translate: Translate): Check[] {
+function groupCommands(checks: readonly DoctorCheck[], verdict: Verdict, translate: DoctorTexts): DoctorCheck[] {
   const commands = checks.filter((check) => check.area === 'command' && check.verdict === verdict)
   const clusters = new Set(commands.map(({ cluster }) => cluster))
   return [...clusters].map((cluster) => {

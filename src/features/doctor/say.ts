@@ -1,21 +1,25 @@
 /** What all checks of `doctor` share: their texts in the reader's language, and the form of a result. */
-import { createTranslate, type Language, type Translate as TranslateTable } from '../../core/language.ts'
-import type { Check, Verdict } from './port.ts'
+
+import type { Verdict } from '../../cluster/nodes/node-check.ts'
+import { createTranslate, type Language, type Translate } from '../../core/language.ts'
+import type { DoctorCheck } from './port.ts'
 import { strings } from './texts.ts'
 
-export type Translate = TranslateTable<typeof strings.en>
+export type DoctorTexts = Translate<typeof strings.en>
 
-export type CheckResult = Omit<Check, 'area' | 'cluster'>
+export type CheckResult = Omit<DoctorCheck, 'area' | 'cluster'>
 
-export const createTranslator = (language: Language): Translate => createTranslate(strings[language])
+export const createTranslator = (language: Language): DoctorTexts => createTranslate(strings[language])
 
 /** One row of the report: what was checked, what was found, and the next steps that fix it. */
 export function result(verdict: Verdict, what: string, found: string, ...next: string[]): CheckResult {
   return { verdict, what, found, next }
 }
 
-export const assignArea = (about: Pick<Check, 'area' | 'cluster'>, found: readonly CheckResult[]): Check[] =>
-  found.map((check) => ({ ...about, ...check }))
+export const assignArea = (
+  about: Pick<DoctorCheck, 'area' | 'cluster'>,
+  found: readonly CheckResult[],
+): DoctorCheck[] => found.map((check) => ({ ...about, ...check }))
 
 /** The first line of an error, shortened for a table. */
 export const summarizeError = (error: unknown): string =>

@@ -395,4 +395,4 @@ export const strings = defineTexts({
   },
 })
 
-export type Word = keyof typeof en
+export type DoctorTextKey = keyof typeof en

@@ -31,7 +31,7 @@ import type { drillEn } from './texts.ts'
 export type CheckCode = keyof typeof drillEn.checks
 
 /** One condition of a drill. A drill runs only if no check fails. */
-export interface Check {
+export interface DrillCheck {
   code: CheckCode
   result: 'pass' | 'warn' | 'fail'
   /** The guests, tasks or storages that are in the way. */
@@ -83,7 +83,7 @@ export interface StorageFaultFacts extends CommonFacts {
 }
 
 /** The checks before a node is shut down, rebooted, or loses its power or network, in the order in which people read them. */
-export function checkNodeFault(facts: NodeFaultFacts): Check[] {
+export function checkNodeFault(facts: NodeFaultFacts): DrillCheck[] {
   if (!hasSecondNode(facts.model.nodes)) return [failed('second-node')]
 
   const { kind, impact } = facts
@@ -104,7 +104,7 @@ export function checkNodeFault(facts: NodeFaultFacts): Check[] {
   return checks
 }
 
-export function checkStorageFault(facts: StorageFaultFacts): Check[] {
+export function checkStorageFault(facts: StorageFaultFacts): DrillCheck[] {
   if (!hasSecondNode(facts.model.nodes)) return [failed('second-node')]
 
   const { model: cluster, impact, cut, powerControl } = facts
@@ -134,7 +134,7 @@ export function checkStorageFault(facts: StorageFaultFacts): Check[] {
 }
 
 /** The cluster must be able to lose the node, and must not be busy with something else. */
-function checkCluster(facts: CommonFacts, kind: LossKind): Check[] {
+function checkCluster(facts: CommonFacts, kind: LossKind): DrillCheck[] {
   const stop = judgeStop(facts.model, facts.cephLoss, { node: facts.impact.node, kind })
   return [
     ...checkQuorum(facts.impact.node, votersOf(facts.model)),
@@ -146,7 +146,7 @@ function checkCluster(facts: CommonFacts, kind: LossKind): Check[] {
   ]
 }
 
-export function checkQuorum(node: string, voters: Voters): Check[] {
+export function checkQuorum(node: string, voters: Voters): DrillCheck[] {
   if (!hasSecondNode(voters.members)) return [failed('quorum')]
 
   const outcome = predictQuorum(node, voters)
@@ -161,14 +161,14 @@ export function checkQuorum(node: string, voters: Voters): Check[] {
 const nameQdeviceServices = (nodes: readonly string[]): string =>
   nodes.length === 0 ? '' : `corosync-qdevice: ${nodes.join(', ')}`
 
-function checkCeph({ cephLoss, objections }: NodeStop): Check[] {
+function checkCeph({ cephLoss, objections }: NodeStop): DrillCheck[] {
   if (cephLoss.verdict === 'no-ceph') return []
   if (cephLoss.verdict === 'unknown' || isLayoutUnknown(cephLoss)) return [failed('ceph-read')]
   if (cephLoss.verdict === 'degraded' || objections.includes('ceph-degraded')) return [failed('ceph-degraded')]
   return [passed('ceph-degraded'), failIf('ceph-copies', objections.includes('ceph-unsafe'))]
 }
 
-function checkHa(facts: CommonFacts): Check[] {
+function checkHa(facts: CommonFacts): DrillCheck[] {
   const { model: cluster, haVerdict } = facts
 
   // A disarmed HA freezes all guests, which the check `armed` already reports.
@@ -184,7 +184,7 @@ function checkHa(facts: CommonFacts): Check[] {
   return checks
 }
 
-function checkLrm({ lrm, hasServices }: CommonFacts): Check {
+function checkLrm({ lrm, hasServices }: CommonFacts): DrillCheck {
   // A node in maintenance cannot be told from one that is shutting down.
   const needsActiveLrm = hasServices || lrm === 'maintenance'
   if (!needsActiveLrm || lrm === 'active') return passed('lrm')
@@ -202,9 +202,9 @@ function listHaDoubts({ manager, lrms, guests }: HaVerdict): string[] {
 }
 
 /** A drill in which HA moves no guest proves nothing, unless that is what it is meant to show. */
-function checkFailover(facts: NodeFaultFacts): Check[] {
+function checkFailover(facts: NodeFaultFacts): DrillCheck[] {
   const { kind, model: cluster, impact, expectsNothing } = facts
-  const checks: Check[] = []
+  const checks: DrillCheck[] = []
   const areOptionsUnread = cluster.scheduler === 'unknown'
   if (areOptionsUnread) checks.push(warned('options'))
 
@@ -224,14 +224,14 @@ function checkFailover(facts: NodeFaultFacts): Check[] {
 }
 
 /** Under the default policy, HA freezes the guests of a node that reboots, but recovers those of one that shuts down. */
-function failWithoutMoves({ kind, model, impact, hasServices }: NodeFaultFacts): Check {
+function failWithoutMoves({ kind, model, impact, hasServices }: NodeFaultFacts): DrillCheck {
   const check = failed('moves-nothing')
   const wouldShutdownMove = kind === 'reboot' && model.policy === 'conditional' && hasServices
   return wouldShutdownMove ? { ...check, remedy: `drill plan ${impact.node} kind:shutdown` } : check
 }
 
 /** Names the lost storages that keep a guest from starting elsewhere, or on its own node when that is back. */
-function checkStorages({ model, impact }: NodeFaultFacts): Check[] {
+function checkStorages({ model, impact }: NodeFaultFacts): DrillCheck[] {
   const blockedSids = new Set(impact.predictions.filter(isBlockedByHardware).map(({ sid }) => sid))
   const running = model.guests.filter((guest) => guest.node === impact.node && guest.running)
 
@@ -246,7 +246,7 @@ function checkStorages({ model, impact }: NodeFaultFacts): Check[] {
 }
 
 /** Looks for guests that would stay down, lose data, or be short of memory on their new node. */
-function checkGuests({ kind, model: cluster, impact, accepted }: NodeFaultFacts): Check[] {
+function checkGuests({ kind, model: cluster, impact, accepted }: NodeFaultFacts): DrillCheck[] {
   const { node, predictions } = impact
 
   const withoutHa = predictions.filter(({ code }) => code === 'not-ha' || code === 'not-ha-boots')
@@ -310,11 +310,11 @@ export function listStartedAtBoot({ guests, managed }: ClusterModel, node: strin
 }
 
 /** Quorum itself must survive the fault, and must see the cluster meanwhile. */
-function checkOwnServices(facts: CommonFacts): Check[] {
+function checkOwnServices(facts: CommonFacts): DrillCheck[] {
   return [checkOwnPlace(facts), failIf('only-way', facts.isOnlyWay)]
 }
 
-function checkOwnPlace({ own, impact, model }: CommonFacts): Check {
+function checkOwnPlace({ own, impact, model }: CommonFacts): DrillCheck {
   const stoppedParts = listStoppedParts(own, impact)
   if (own.kind === 'guest' && stoppedParts.includes('bot')) {
     const check = failed('lives', own.guest.name)
@@ -336,39 +336,39 @@ function findMigrationTarget(model: ClusterModel, guest: ClusterModel['guests'][
 }
 
 /** Something must be able to cause the fault, and to power the node on afterwards. */
-function checkPowerControl(facts: NodeFaultFacts): Check[] {
+function checkPowerControl(facts: NodeFaultFacts): DrillCheck[] {
   const { kind, powerControl } = facts
-  const checks: Check[] = []
+  const checks: DrillCheck[] = []
   if (kind === 'power') checks.push(failIf('means', !powerControl.canCutPower))
   if (kind === 'network') checks.push(failIf('lab', !powerControl.canCutNetwork))
   if (kind !== 'reboot') checks.push(checkPowerOn(facts))
   return checks
 }
 
-function checkPowerOn({ powerControl, hasWakeAddress }: NodeFaultFacts): Check {
+function checkPowerOn({ powerControl, hasWakeAddress }: NodeFaultFacts): DrillCheck {
   if (powerControl.restore === 'wake') return warnIf('wake', !hasWakeAddress)
   // Only workers have the login of a power device, so the job tests it, right before the fault.
   if (hasPowerDevice(powerControl)) return passed('device')
   return warnIf('restore', powerControl.restore === 'person')
 }
 
-const passed = (code: CheckCode): Check => ({ code, result: 'pass', about: '' })
-const warned = (code: CheckCode, about = ''): Check => ({ code, result: 'warn', about })
-const failed = (code: CheckCode, about = ''): Check => ({ code, result: 'fail', about })
+const passed = (code: CheckCode): DrillCheck => ({ code, result: 'pass', about: '' })
+const warned = (code: CheckCode, about = ''): DrillCheck => ({ code, result: 'warn', about })
+const failed = (code: CheckCode, about = ''): DrillCheck => ({ code, result: 'fail', about })
 
-const warnIf = (code: CheckCode, isProblem: boolean): Check => (isProblem ? warned(code) : passed(code))
-const failIf = (code: CheckCode, isProblem: boolean): Check => (isProblem ? failed(code) : passed(code))
+const warnIf = (code: CheckCode, isProblem: boolean): DrillCheck => (isProblem ? warned(code) : passed(code))
+const failIf = (code: CheckCode, isProblem: boolean): DrillCheck => (isProblem ? failed(code) : passed(code))
 
-function warnIfAny(code: CheckCode, problems: readonly string[]): Check {
+function warnIfAny(code: CheckCode, problems: readonly string[]): DrillCheck {
   return problems.length > 0 ? warned(code, problems.join(', ')) : passed(code)
 }
 
-function failIfAny(code: CheckCode, problems: readonly string[]): Check {
+function failIfAny(code: CheckCode, problems: readonly string[]): DrillCheck {
   return problems.length > 0 ? failed(code, problems.join(', ')) : passed(code)
 }
 
 /** Fails until every guest is accepted by name. `accept` then lists all of them, so that it can be copied. */
-function failUnlessAccepted(code: CheckCode, guests: readonly Prediction[], accepted: readonly string[]): Check {
+function failUnlessAccepted(code: CheckCode, guests: readonly Prediction[], accepted: readonly string[]): DrillCheck {
   const notAccepted = guests.filter((guest) => !isAccepted(guest, accepted))
   if (notAccepted.length === 0) return passed(code)
   return { ...failIfAny(code, nameGuests(notAccepted)), accept: guests.map(({ name }) => name) }
@@ -385,7 +385,7 @@ function nameGuests(guests: readonly { name: string; sid: string }[]): string[] 
 }
 
 /** What a check found, and what to do first if it did not pass. */
-export function describeCheck(check: Check, node: string, texts: Strings['ha']['drill']): string {
+export function describeCheck(check: DrillCheck, node: string, texts: Strings['ha']['drill']): string {
   const { code, result, about, accept = [] } = check
   const template = result === 'pass' ? texts.checks[code] : texts.failedChecks[code]
   const text = interpolate(template, { node, about, accept: accept.join(',') })

@@ -6,8 +6,8 @@
  * after a crash the report has no probe times rather than wrong ones.
  */
 import type { Measurements } from './job/measure.ts'
-import type { ClusterObserver } from './job/observe.ts'
-import type { DrillContext, WatchedGuest } from './job/prepare.ts'
+import type { DrillObserver } from './job/observe.ts'
+import type { BaselineGuest, DrillContext } from './job/prepare.ts'
 
 const probeIntervalMs = 250
 /** The iteration of the step `guard` that stores the answers before the fault. */
@@ -28,8 +28,8 @@ export interface DowntimeProbes {
  */
 export async function startProbes(
   { runStep, drills }: DrillContext,
-  guests: readonly WatchedGuest[],
-  observer: ClusterObserver,
+  guests: readonly BaselineGuest[],
+  observer: DrillObserver,
 ): Promise<DowntimeProbes> {
   // A step that an earlier attempt has stored does not run again, which leaves this false.
   let isFirstAttempt = false

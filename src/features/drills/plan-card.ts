@@ -16,11 +16,11 @@ import type { ValuesOf } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import { formatDuration } from '../../core/time.ts'
 import { plural } from '../incidents/cards/incident-lines.ts'
-import { type Check, describeCheck } from './check.ts'
+import { type DrillCheck, describeCheck } from './check.ts'
 import { acceptAll, type DrillOrder, formatOptions } from './order.ts'
 import type { DrillPlan } from './predict.ts'
 
-export function planFields({ impact }: DrillPlan, { kind }: DrillOrder, strings: Strings): Field[] {
+export function drillFields({ impact }: DrillPlan, { kind }: DrillOrder, strings: Strings): Field[] {
   const { drill, impact: texts } = strings.ha
   const running = impact.predictions.filter(({ outcome }) => outcome !== 'off')
 
@@ -83,18 +83,19 @@ export const holdField = ({ impact }: Pick<DrillPlan, 'impact'>, strings: String
 
 /** Describes the checks that have the given result. */
 export const describeChecks = (
-  checks: readonly Check[],
-  result: Check['result'],
+  checks: readonly DrillCheck[],
+  result: DrillCheck['result'],
   { node }: DrillOrder,
   strings: Strings,
 ): string[] =>
   checks.filter((check) => check.result === result).map((check) => describeCheck(check, node, strings.ha.drill))
 
-export const lacksSecondNode = (checks: readonly Check[]): boolean => checks.some(({ code }) => code === 'second-node')
+export const lacksSecondNode = (checks: readonly DrillCheck[]): boolean =>
+  checks.some(({ code }) => code === 'second-node')
 
 /** The values of the refusal `checks-failed`, if a check failed. They include the options of `drill plan` for the same drill. */
 export function describeFailure(
-  checks: readonly Check[],
+  checks: readonly DrillCheck[],
   order: DrillOrder,
   strings: Strings,
 ): ValuesOf<'node' | 'options' | 'checks'> | undefined {

@@ -26,13 +26,13 @@ import { bestEffort } from '../../core/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { Services } from '../../core/services.ts'
 import { isConsoleTask } from '../../proxmox/calls/recent-tasks.ts'
-import { type Check, type ClusterActivity, checkNodeFault, checkStorageFault } from './check.ts'
+import { type ClusterActivity, checkNodeFault, checkStorageFault, type DrillCheck } from './check.ts'
 import type { ClusterTask } from './drills.ts'
 import type { DrillOrder } from './order.ts'
 
 export interface DrillPlan {
   impact: Impact
-  checks: Check[]
+  checks: DrillCheck[]
   /** Guests that move must run again within this time. */
   withinSeconds: number
 }
@@ -97,7 +97,7 @@ type FaultTarget = Pick<DrillOrder, 'node' | 'storage'>
 /** Tasks that leave something broken when their node fails. */
 const fragileTask = /^(?:vzdump|qmigrate|vzmigrate|qmclone|vzclone|qmrestore|vzrestore|imgcopy|move|hamigrate|srv)/
 
-export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: FaultTarget, signal: AbortSignal) {
+export async function readPlanFacts(proxmox: ProxmoxPort, { node, storage }: FaultTarget, signal: AbortSignal) {
   const [look, tasks, isOnlyWay, hasWakeAddress, cephLoss] = await Promise.all([
     readLossFacts(proxmox, { node, storage }, signal),
     proxmox.clusterTasks({ signal }),
@@ -133,7 +133,7 @@ export async function readDrillFacts(
 ): Promise<DrillFacts> {
   const { services, cluster, node, signal } = order
   const [facts, jobs, incidents] = await Promise.all([
-    readClusterFacts(proxmox, order, signal),
+    readPlanFacts(proxmox, order, signal),
     services.work.listUnfinished(cluster),
     services.incidents.list({ cluster, live: true, limit: 50 }),
   ])

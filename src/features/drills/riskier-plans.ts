@@ -6,7 +6,7 @@
  * That would be pointless if the only difference is that an incident has been resolved, or that the master has moved to
  * another node.
  */
-import type { Check, CheckCode } from './check.ts'
+import type { CheckCode, DrillCheck } from './check.ts'
 import { type DrillPlan, selectApprovedPart } from './predict.ts'
 
 /** These warnings end by themselves in the minutes after a node has come back, which is when people order the next drill. */
@@ -16,7 +16,7 @@ const transientWarnings: readonly CheckCode[][] = [['incidents'], ['master'], ['
 export function listRiskierStates(plan: DrillPlan): unknown[] {
   return transientWarnings.map((codes) => {
     const checks = plan.checks.map(
-      (check): Check => (codes.includes(check.code) ? { ...check, result: 'warn' } : check),
+      (check): DrillCheck => (codes.includes(check.code) ? { ...check, result: 'warn' } : check),
     )
     return selectApprovedPart({ ...plan, checks })
   })

@@ -15,7 +15,7 @@ import { isRoleAtLeast } from '../../core/roles.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { isOnlyAboutNodes } from '../incidents/maintenance.ts'
 import { leadWithUps } from '../power/answers/power-lead.ts'
-import { buildOutageMessage } from '../power/planned-outage.ts'
+import { buildShutdownNotice } from '../power/planned-outage.ts'
 import { describeCount, healthCard, type Summary, summarize } from './cards.ts'
 import type { Brief } from './health-store.ts'
 import { checkNow } from './run-checks.ts'
@@ -50,7 +50,7 @@ async function describeUnreadCluster({ power }: DispatchServices, brief: Brief):
   const { cluster, language } = brief
   const strings = texts[language]
 
-  const outage = await buildOutageMessage(power, cluster, brief)
+  const outage = await buildShutdownNotice(power, cluster, brief)
   if (outage) return { message: outage }
 
   const title = interpolate(strings.titleOfBrief, { cluster, count: strings.unreadCluster })

@@ -101,7 +101,7 @@ export async function summarize(
 }
 
 /** Whether all was read that can be. Disks behind a RAID controller never have SMART data. */
-export const isComplete = ({ unknowns, guestReadings, fileSystemReadings }: Summary): boolean =>
+export const isFullyRead = ({ unknowns, guestReadings, fileSystemReadings }: Summary): boolean =>
   unknowns.every(({ reason }) => reason === 'no-smart') &&
   guestReadings.every(({ readAtMs }) => readAtMs > 0) &&
   !Object.values(fileSystemReadings).some(isUnread)
@@ -111,7 +111,7 @@ export function describeCount(summary: Summary, locale: Locale, scope: CardScope
   const counted = listCauses(summary.active, scope, { ...locale, checkedAtMs: summary.checkedAtMs })
   return describeFindingCount(
     counted.map((cause) => cause[0]!.kind),
-    { isComplete: isComplete(summary), language: locale.language },
+    { isComplete: isFullyRead(summary), language: locale.language },
   )
 }
 
@@ -130,7 +130,7 @@ export function describeFindingCount(
 
 function chooseState(summary: Summary): State {
   if (summary.active.some(({ kind }) => kind.severity !== 'notice')) return 'warning'
-  return summary.active.length === 0 && isComplete(summary) ? 'ok' : 'info'
+  return summary.active.length === 0 && isFullyRead(summary) ? 'ok' : 'info'
 }
 
 /** The line for `status`, from the last check. It asks nothing of the cluster. */
@@ -302,11 +302,11 @@ const isEveryGuestWatched = (signals: ClusterSignals | undefined): boolean =>
 function buildGapFields({ fileSystemReadings }: Summary, locale: Locale): Field[] {
   return listGaps(fileSystemReadings, locale).map(({ guests, explained }) => ({
     name: `❔ ${texts[locale.language].unknown}`,
-    value: `${listSubjects(guests.map(formatGuestName), locale.language)}: ${explained}`,
+    value: `${joinSubjects(guests.map(formatGuestName), locale.language)}: ${explained}`,
   }))
 }
 
-export function listSubjects(subjects: readonly string[], language: Language): string {
+export function joinSubjects(subjects: readonly string[], language: Language): string {
   return joinFirstNames([...new Set(subjects)], language, maxNamedSubjects)
 }
 
@@ -331,7 +331,7 @@ export function describeUnknowns(
   return [...byReason].map(([reason, group]) => {
     const affectedChecks = checks.filter(({ id }) => group.some(({ check }) => check === id))
     const titles = affectedChecks.map(({ title }) => title[language])
-    const subjects = listSubjects(
+    const subjects = joinSubjects(
       group.map(({ subject }) => subject),
       language,
     )
@@ -344,7 +344,7 @@ function describeSnoozed({ snoozed, snoozes }: Summary, locale: Locale): string 
   const isForGood = ({ id }: ListedFinding): boolean => snoozes[id] === foreverMs
   function describe(group: ListedFinding[]): string {
     const check = group[0]!.check.title[locale.language]
-    const subjects = listSubjects(
+    const subjects = joinSubjects(
       group.map(({ finding }) => finding.subject),
       locale.language,
     )

@@ -5,7 +5,7 @@
  */
 import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../core/message.ts'
-import { describeCause, findSharedFix, groupByCause, needsSeparateFixes } from './causes.ts'
+import { describeSharedCause, findSharedFix, groupByCause, needsSeparateFixes } from './causes.ts'
 import { chooseLines, type LineContext, maxLinesPerKind, nameLine } from './finding-lines.ts'
 import { groupFindings, type ListedFinding } from './report.ts'
 import { texts } from './texts.ts'
@@ -48,7 +48,7 @@ export function showCauses(
   const causesByKind = groupFindings(findings, 'kind').map((ofKind) => listCauses(ofKind, scope, context))
   const lines = chooseLines(
     causesByKind.map((causes) =>
-      causes.slice(0, maxLinesPerKind).map((cause) => ({ cause, text: describeCause(cause, context) })),
+      causes.slice(0, maxLinesPerKind).map((cause) => ({ cause, text: describeSharedCause(cause, context) })),
     ),
   )
 

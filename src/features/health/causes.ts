@@ -59,7 +59,7 @@ function nameSubject({ finding: { subject, values } }: ListedFinding): string {
 }
 
 /** What is wrong, and the advice if no command fixes it. */
-export function describeCause(findings: readonly ListedFinding[], context: LineContext): string {
+export function describeSharedCause(findings: readonly ListedFinding[], context: LineContext): string {
   const { language } = context
   const first = findings[0]!
   if (findings.length === 1) return describeFinding(first, context, { omitsFix: true })

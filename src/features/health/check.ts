@@ -15,7 +15,7 @@ import type { Unknown } from './unknown.ts'
 export const daySeconds = 86_400
 
 /** Worst first. */
-export const severities = ['critical', 'warning', 'notice'] as const
+export const findingSeverities = ['critical', 'warning', 'notice'] as const
 
 interface KindStrings {
   says: string
@@ -35,7 +35,7 @@ interface KindStrings {
 /** One thing that can be wrong. Its id is stored, so it must not change. */
 export interface FindingKind extends Record<Language, KindStrings> {
   id: string
-  severity: (typeof severities)[number]
+  severity: (typeof findingSeverities)[number]
   /** It has an incident or a message of its own, so it is not posted as a new finding too. */
   isPostedElsewhere?: true
   /** People often choose this on purpose, so they can hide it for good. */

@@ -9,7 +9,7 @@ import type { TokenFault } from '../../cluster/access/token-faults.ts'
 import type { Locale } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
-import type { Installation } from '../../engine/messaging/remote-answers.ts'
+import type { RemoteStore } from '../../engine/messaging/remote-answers.ts'
 import { openQueue, type Queue } from '../../engine/store/queues.ts'
 import { SealedHash } from '../../engine/store/sealed-hash.ts'
 import { openSignalStore } from '../watch/signals/signal-store.ts'
@@ -76,11 +76,11 @@ export const briefId = ({ cluster, target }: Brief): string => encodeURIComponen
 
 /** What people have set is watched for loss. Reports are not, because the next check makes them again. */
 export class RedisHealthStore implements HealthStore {
-  readonly #installation: Installation
+  readonly #installation: RemoteStore
   readonly #snoozes: SealedHash<{ untilMsById: Snoozes }>
   readonly #briefs: SealedHash<Brief>
 
-  constructor(installation: Installation) {
+  constructor(installation: RemoteStore) {
     const { redis, recordCrypto, prefix } = installation
     this.#installation = installation
     this.#snoozes = new SealedHash({

@@ -5,7 +5,7 @@
  * consists of "readings", one for each guest and for each check of a node or of the cluster, and each has its own time.
  * A failed attempt keeps the earlier findings, so that a problem does not seem fixed because it could not be read.
  */
-import { type Check, type Finding, type FindingKind, findingId, getSubjectOwner, severities } from './check.ts'
+import { type Check, type Finding, type FindingKind, findingId, findingSeverities, getSubjectOwner } from './check.ts'
 import { kindsById } from './checks.ts'
 import type { Unknown } from './unknown.ts'
 
@@ -98,7 +98,7 @@ export function listFindings(report: Report): ListedFinding[] {
 
   const kindIds = [...kindsById.keys()]
   const rank = ({ kind }: ListedFinding): number =>
-    severities.indexOf(kind.severity) * kindIds.length + kindIds.indexOf(kind.id)
+    findingSeverities.indexOf(kind.severity) * kindIds.length + kindIds.indexOf(kind.id)
   return [...byId.values()].filter((listed) => !isCovered(listed)).sort((a, b) => rank(a) - rank(b))
 }
 

@@ -27,7 +27,7 @@ import { type Unknown, unknown, unknownAfter } from './unknown.ts'
 const maxGuestsWhileWaiting = 100
 const maxAgentsWhileWaiting = 50
 
-export interface Target {
+export interface CheckTarget {
   proxmox: Proxmox
   services: Services
   cluster: string
@@ -49,7 +49,7 @@ const maxConcurrentChecks = 12
 const requestsAtOnce = { min: 3, max: 8, growsEvery: 40 }
 
 /** Checks a cluster while somebody waits for the answer, and stores the report. */
-export async function checkNow(target: Target): Promise<Report> {
+export async function checkNow(target: CheckTarget): Promise<Report> {
   // This is shorter than the limit of a command, so that a node that hangs costs only its own lines.
   const signal = target.proxmox.pace.signal('long')
   const agents = { maxCount: maxAgentsWhileWaiting, signal: target.proxmox.pace.signal('routine') }
@@ -63,7 +63,7 @@ export async function checkNow(target: Target): Promise<Report> {
 }
 
 /** Runs every check and stores the report. What is not read this time keeps its earlier findings, with their date. */
-export async function runChecks({ proxmox, services, cluster }: Target, budget: Budget): Promise<Report> {
+export async function runChecks({ proxmox, services, cluster }: CheckTarget, budget: Budget): Promise<Report> {
   const { health } = services
   const checkedAtMs = health.now()
   const [stamp, previous, listed, spares] = await Promise.all([

@@ -158,7 +158,7 @@ interface Findings {
 }
 
 /** Lists what the title may name, the most important first. */
-export function listProblems(findings: Findings, texts: Texts): string[] {
+export function listTitleProblems(findings: Findings, texts: Texts): string[] {
   const { nodes, cutOffNodes, quorum, otherLines, unknownGuestCount } = findings
   const { translate } = texts
   const nodeProblems = describeAbsences(nodes, cutOffNodes, texts)

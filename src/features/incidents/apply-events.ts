@@ -25,7 +25,7 @@ import type { ClusterReading } from './read-cluster.ts'
 import { type AppendOptions, appendToTimeline, later, maxOwnLines, msBetween } from './timeline.ts'
 
 /** What applying events needs, with whatever could be read of the cluster after them. */
-export interface Context extends Partial<ClusterReading> {
+export interface EventContext extends Partial<ClusterReading> {
   /** Milliseconds, the clock of incidents. */
   now: number
   severities: Severities
@@ -41,7 +41,7 @@ export interface Context extends Partial<ClusterReading> {
 export function applyEvents(
   before: readonly Incident[],
   events: readonly ClusterEvent[],
-  context: Context,
+  context: EventContext,
 ): Incident[] {
   const incidents = new Map(before.map((incident) => [incident.id, incident]))
   const counts = new Map<string, number>()
@@ -85,7 +85,7 @@ function placeEvent(event: ClusterEvent, all: readonly Incident[]): Placement {
 }
 
 /** Replaces the entries of `incidents` that the event changes. */
-function applyEvent(incidents: Map<string, Incident>, event: ClusterEvent, line: AppendOptions, context: Context) {
+function applyEvent(incidents: Map<string, Incident>, event: ClusterEvent, line: AppendOptions, context: EventContext) {
   const { now, guests } = context
   const { at } = event
   const all = [...incidents.values()]
@@ -125,7 +125,7 @@ function applyEvent(incidents: Map<string, Incident>, event: ClusterEvent, line:
 }
 
 /** A card is rendered from its incident alone, so a failure of a node or cluster stores all that its forecast needs. */
-function addRecoveryFacts(before: Incident, all: readonly Incident[], context: Context, at: string): Incident {
+function addRecoveryFacts(before: Incident, all: readonly Incident[], context: EventContext, at: string): Incident {
   const { manualPowerNodes, hiddenGuests } = context
   let incident: Incident = { ...before, manualPowerNodes, ...findHaObstacles(all.filter(isUnresolved)) }
   // Only some readings check whether the token sees all guests. The others must not erase the warning.
@@ -138,10 +138,10 @@ function addRecoveryFacts(before: Incident, all: readonly Incident[], context: C
 /** Two processes that apply the same event derive the same id, so they cannot open two incidents. */
 export const deriveIncidentId = (
   { cluster, key }: Pick<ClusterEvent, 'cluster' | 'key'>,
-  makeId: Context['makeId'],
+  makeId: EventContext['makeId'],
 ): string => `i-${makeId(['incident', cluster, key]).toLowerCase().slice(0, 8)}`
 
-function createIncident(event: ClusterEvent, others: readonly Incident[], context: Context): Incident {
+function createIncident(event: ClusterEvent, others: readonly Incident[], context: EventContext): Incident {
   const { kind, cluster, at, severity } = event
   const subject = getIncidentSubject(event)
   const isNotice = severity === 'info'

@@ -10,7 +10,7 @@
 import { shortenList } from '../../core/cards/name-list.ts'
 import { interpolate, interpolateUnchecked } from '../../core/language.ts'
 import { formatDay, formatDuration } from '../../core/time.ts'
-import { endKinds, type ProblemKind } from '../watch/ceph/findings.ts'
+import { type CephProblemKind, endKinds } from '../watch/ceph/findings.ts'
 import { cephEventTexts } from '../watch/ceph/texts.ts'
 import { guestsStillDown } from './affected.ts'
 import { joinSentences } from './cards/guest-sentences.ts'
@@ -84,7 +84,7 @@ function leadWithOutage(
 
 function chooseAdvice({ kind, values }: IncidentEvent, { language }: RenderContext): { next: string; action: string } {
   const { advice, startMonitors } = cephEventTexts[language]
-  const defaultAdvice = advice[kind as ProblemKind]
+  const defaultAdvice = advice[kind as CephProblemKind]
   return values?.monitors === 'no-quorum' ? { ...defaultAdvice, action: startMonitors } : defaultAdvice
 }
 

@@ -27,7 +27,7 @@ import { type Diagnose, diagnoseIncidents, listUndiagnosed } from './faults/reco
 import type { CommittedEvents, IncidentStore, ReadPosition } from './incident-store.ts'
 import { type Incident, isActive, isUnresolved } from './incidents.ts'
 import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
-import { findCephOutage, findHaObstacles } from './outage.ts'
+import { findCephOutageEvent, findHaObstacles } from './outage.ts'
 import { isPowerCut } from './power-cut.ts'
 import { refreshIncident } from './refresh-incident.ts'
 import { separateExpected } from './separate-expected.ts'
@@ -227,7 +227,7 @@ export class IncidentUpdater {
     const collectError = (error: unknown): void => void errors.push(error)
     if (open.length > 0) {
       // Incidents affect each other: while Ceph or HA is down, no card may promise that its guests will restart.
-      const obstacles = { cephOutage: findCephOutage(open), ...findHaObstacles(open) }
+      const obstacles = { cephOutage: findCephOutageEvent(open), ...findHaObstacles(open) }
       const observation = { ...(await this.#observer.observe(open)), ...obstacles, windows: await windows() }
       // A conflict needs no retry here, because the next refresh computes the same change again.
       const refreshOne = async (incident: Incident): Promise<void> => {

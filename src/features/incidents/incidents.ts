@@ -5,7 +5,7 @@
  * the affected guests, which ran before it; and a timeline of events, actions and notifications, which appears as the
  * card's thread. HA is Proxmox's high availability, which restarts guests of a failed node on another one.
  */
-import type { Verdict } from '../../cluster/nodes/logs/verdict.ts'
+import type { LogVerdict } from '../../cluster/nodes/logs/verdict.ts'
 import type { ClusterEvent, Severity, StorageDependents } from '../../core/cluster-events.ts'
 import type { GuestSignal } from '../../core/evidence/guest-condition.ts'
 import type { Target } from '../../core/message.ts'
@@ -64,7 +64,7 @@ export interface TimelineEntry {
 }
 
 /** Why a node was away. `backAtSeconds`: the return that it explains, on Proxmox's clock. */
-export type IncidentVerdict = Verdict & { backAtSeconds: number }
+export type IncidentVerdict = LogVerdict & { backAtSeconds: number }
 
 /** `hung`: its start failed and left a process. `silent`: its probe fails. `unlisted`: it has left the list, and no task has deleted it. */
 export type Trouble = { kind: 'hung' | 'silent' | 'unlisted' } | { kind: 'state'; status: string }
@@ -219,7 +219,7 @@ export const isActive = ({ over }: Pick<Problem, 'over'>): boolean => over === u
 export const isUnresolved = ({ state }: Pick<Incident, 'state'>): boolean => state !== 'resolved'
 
 /** Whether a problem is active, or a guest that ran before is still down. */
-export const isBroken = ({ problems, affected }: Incident): boolean =>
+export const isOngoing = ({ problems, affected }: Incident): boolean =>
   problems.some(isActive) || affected.some(({ state }) => state === 'down')
 
 /** The event that the card is about: the failure of a node, else the first one. */

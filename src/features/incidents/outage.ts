@@ -37,14 +37,14 @@ export function findCurrentOutageEvent(incident: Incident): IncidentEvent | unde
 }
 
 /** The event that says that Ceph serves no data, if one of the incidents has that problem now. */
-export function findCephOutage(incidents: readonly Incident[]): IncidentEvent | undefined {
+export function findCephOutageEvent(incidents: readonly Incident[]): IncidentEvent | undefined {
   const incident = incidents.find((candidate) => hasProblem(candidate, 'ceph.unavailable'))
   return incident && newestEvent(incident, 'ceph.unavailable')
 }
 
 /** The outage of Ceph that the card must name. Its own event counts at once, that of another incident after a refresh. */
 export const cephOutageOf = (incident: Incident): IncidentEvent | undefined =>
-  findCephOutage([incident]) ?? incident.cephOutage
+  findCephOutageEvent([incident]) ?? incident.cephOutage
 
 /** What prevents HA from recovering guests, according to the open incidents. */
 export function findHaObstacles(incidents: readonly Incident[]): Pick<Incident, 'haGap' | 'deadLrmNodes'> {

@@ -8,7 +8,7 @@
  */
 import { type HaSnapshot, judgeHaSnapshot, sidOf } from '../../cluster/guests/ha-state.ts'
 import { type Intake, judgeIntake } from '../../cluster/guests/receiving-nodes.ts'
-import { isBroken } from '../../cluster/guests/troubles.ts'
+import { isGuestBroken } from '../../cluster/guests/troubles.ts'
 import { allowedNodes, toAffinities } from '../../cluster/ha/affinity.ts'
 import type { OutlookFacts, OutlookGuest, OutlookNode } from '../../cluster/ha/prediction/forecast.ts'
 import { type GuestCondition, isSwitchedOff, judgeGuest } from '../../core/evidence/guest-condition.ts'
@@ -82,7 +82,7 @@ function waitsForMaintenance(snapshot: HaSnapshot, guest: Guest): boolean {
 
 function isRunning(condition: GuestCondition): boolean | undefined {
   if (condition === 'works') return true
-  return condition === 'stopped' || condition === 'paused' || isBroken(condition) ? false : undefined
+  return condition === 'stopped' || condition === 'paused' || isGuestBroken(condition) ? false : undefined
 }
 
 /** A guest that HA is to keep stopped counts as `stopped`, whatever HA does with it at the moment. */

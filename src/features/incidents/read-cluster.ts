@@ -13,8 +13,8 @@
 import { isTestCopy } from '../../cluster/backups/test-copy.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import {
+  type ConditionFacts,
   type GuestCondition,
-  type GuestFacts,
   isWorking,
   judgeGuest,
   judgeTraffic,
@@ -169,7 +169,7 @@ function judgeRows(
   tasks: Observed<readonly Task[]>,
 ): Map<NodeGuest, GuestCondition> {
   const listedByVmid = new Map(listed.map((guest) => [guest.vmid, guest]))
-  const facts = rows.map((row): NodeGuest & GuestFacts & Pick<Guest, 'counters'> => {
+  const facts = rows.map((row): NodeGuest & ConditionFacts & Pick<Guest, 'counters'> => {
     const guest = listedByVmid.get(row.vmid)
     return guest && isWorking(row) && isSameProcess(guest, row)
       ? guest
@@ -227,7 +227,7 @@ async function readCutOffNodes(
   return Promise.all(lists)
 }
 
-type NodeGuest = Pick<Guest, 'vmid' | 'node' | 'name' | 'status' | 'uptime'> & Pick<GuestFacts, 'lock'>
+type NodeGuest = Pick<Guest, 'vmid' | 'node' | 'name' | 'status' | 'uptime'> & Pick<ConditionFacts, 'lock'>
 
 /** pveproxy's status when it cannot connect to the node that a request is for. */
 const connectionFailedStatus = 595

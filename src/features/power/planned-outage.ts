@@ -82,18 +82,18 @@ async function describePlannedOutage(
 }
 
 /** The same as a message of its own, for a place in which nobody has typed a command. */
-export async function buildOutageMessage(power: Power, cluster: string, locale: Locale): Promise<Message | undefined> {
+export async function buildShutdownNotice(power: Power, cluster: string, locale: Locale): Promise<Message | undefined> {
   const outage = await describePlannedOutage(power, cluster, locale)
   return outage && { title: outage.title, state: 'info', text: `${outage.says} ${outage.hint}` }
 }
 
 /** A node without power does not refuse connections, so a request to it often times out and counts as slow. */
-export const isSilence = (code: string | undefined): boolean =>
+export const isNoAnswer = (code: string | undefined): boolean =>
   code === 'proxmox-unreachable' || code === 'proxmox-slow'
 
 /** Returns a replacement text for the error, keyed by its code, if it comes from a cluster that was shut down. */
 export async function explainOutage(power: Power, error: UserError | Unavailable, locale: Locale): Promise<OwnErrors> {
-  if (!(error instanceof Unavailable) || !isSilence(error.code)) return {}
+  if (!(error instanceof Unavailable) || !isNoAnswer(error.code)) return {}
 
   const cluster = error.service.replace(/^Proxmox /, '')
   const outage = await describePlannedOutage(power, cluster, locale)

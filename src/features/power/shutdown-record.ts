@@ -42,7 +42,7 @@ export interface RecordedNode {
 }
 
 /** `disarmed`: with the mode `ignore`. `guests-stopped`: guests were stopped through HA, which sets them to `stopped`. */
-export type HaChange = 'none' | 'disarmed' | 'guests-stopped'
+export type HaRelease = 'none' | 'disarmed' | 'guests-stopped'
 
 /** A shutdown that ran to its end. */
 export interface MeasuredShutdown {
@@ -72,7 +72,7 @@ export interface ShutdownRecord {
   /** The guests that existed and did not run. Proxmox starts those with `onboot` by itself. */
   offVmids: number[]
   nodes: RecordedNode[]
-  haChange: HaChange
+  haChange: HaRelease
   /** The HA resources that were `started` and are set to `ignored`. Resources in any other state are not changed. */
   ignoredSids?: string[]
   /** The flags that were not set before. */

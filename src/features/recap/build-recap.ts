@@ -18,7 +18,7 @@ import { GuestHistory } from './guest-history.ts'
 import { findOrderedChanges } from './ordered-changes.ts'
 import { findOutsideChanges } from './outside-changes.ts'
 import type { Sources } from './read-sources.ts'
-import type { Change, FailedBackup, Gap, Recap, Subject } from './recap.ts'
+import type { Change, FailedBackup, Recap, RecapGap, RecapSubject } from './recap.ts'
 
 /**
  * @param typedSubject the guest or node that it is about, as typed
@@ -66,7 +66,7 @@ export function buildRecap(sources: Sources, typedSubject?: string): Recap {
   }
 }
 
-function listSilentGuests({ resources, incidents, signals, nowMs }: Sources, subject: Subject): string[] {
+function listSilentGuests({ resources, incidents, signals, nowMs }: Sources, subject: RecapSubject): string[] {
   const open = incidents.filter(({ state }) => state !== 'resolved')
   const reported = new Set(open.flatMap(activeFaultsOf).map(({ fault }) => fault.guest))
 
@@ -81,7 +81,7 @@ function findSubject(
   typedSubject: string | undefined,
   { resources, cluster }: Sources,
   history: GuestHistory,
-): Subject {
+): RecapSubject {
   if (typedSubject === undefined) return { kind: 'cluster' }
 
   const node = resources.nodes.find(({ name }) => name.toLowerCase() === typedSubject.toLowerCase())
@@ -112,11 +112,11 @@ function isCoveredByBackupSection({ kind, timeline }: Incident, failedUpids: Rea
   return kind === 'backup.failed' && failures.every(({ event }) => failedUpids.has(event?.upid ?? ''))
 }
 
-type GuestSubject = Extract<Subject, { kind: 'guest' }>
+type GuestSubject = Extract<RecapSubject, { kind: 'guest' }>
 
 const hadVmidAt = ({ fromMs, untilMs }: GuestSubject, atMs: number): boolean => fromMs < atMs && atMs <= untilMs
 
-function isIncidentAbout(incident: Incident, subject: Subject): boolean {
+function isIncidentAbout(incident: Incident, subject: RecapSubject): boolean {
   if (subject.kind === 'cluster') return true
   if (isPowerCut(incident)) return subject.kind === 'node' || hadVmidAt(subject, Date.parse(incident.openedAt))
 
@@ -134,7 +134,7 @@ function isIncidentAbout(incident: Incident, subject: Subject): boolean {
   return affected !== undefined || events.some(isSubject)
 }
 
-function isChangeAbout({ atMs, vmids, nodes, deed, order }: Change, subject: Subject): boolean {
+function isChangeAbout({ atMs, vmids, nodes, deed, order }: Change, subject: RecapSubject): boolean {
   if (subject.kind === 'cluster') return true
   if (subject.kind === 'node') return nodes.includes(subject.node)
   if (!hadVmidAt(subject, atMs)) return false
@@ -145,13 +145,13 @@ function isChangeAbout({ atMs, vmids, nodes, deed, order }: Change, subject: Sub
   return deed.kind === 'command' && titleWords.includes(subject.name)
 }
 
-function isAbout({ vmid, node, atMs }: Pick<FailedBackup, 'vmid' | 'node' | 'atMs'>, subject: Subject): boolean {
+function isAbout({ vmid, node, atMs }: Pick<FailedBackup, 'vmid' | 'node' | 'atMs'>, subject: RecapSubject): boolean {
   if (subject.kind === 'cluster') return true
   if (subject.kind === 'node') return node === subject.node
   return vmid === subject.vmid && hadVmidAt(subject, atMs)
 }
 
-function listGaps({ gaps }: Sources, subject: Subject, failures: readonly FailedBackup[]): Gap[] {
+function listGaps({ gaps }: Sources, subject: RecapSubject, failures: readonly FailedBackup[]): RecapGap[] {
   if (subject.kind === 'node') return gaps.filter((gap) => !('nodes' in gap) || gap.nodes.includes(subject.node))
 
   const mayLackFailure = subject.kind === 'guest' && failures.some(({ vmid }) => vmid === undefined)

@@ -10,7 +10,7 @@ import { UserError } from '../../core/errors.ts'
 import { findGuest } from '../../core/guests/find.ts'
 import type { Guest } from '../../proxmox/port.ts'
 import type { Incident } from '../incidents/incidents.ts'
-import type { Change, Subject } from './recap.ts'
+import type { Change, RecapSubject } from './recap.ts'
 
 /** Plans name a guest as `VM 100 (web1)`, or without its name as `CT 101`. */
 export function listGuestsInTitle(title = ''): { vmid: number; name: string | undefined }[] {
@@ -63,7 +63,7 @@ export class GuestHistory {
    * have left no name.
    * @throws UserError as `findGuest`
    */
-  findSubject(typedGuest: string, cluster: string): Subject {
+  findSubject(typedGuest: string, cluster: string): RecapSubject {
     try {
       return this.#toSubject(findGuest(this.#guests, typedGuest, cluster).vmid, Number.POSITIVE_INFINITY)
     } catch (error) {
@@ -74,7 +74,7 @@ export class GuestHistory {
     }
   }
 
-  #findFormerGuest(typedGuest: string): Subject | undefined {
+  #findFormerGuest(typedGuest: string): RecapSubject | undefined {
     const vmid = Number(/^(?:(?:vm|ct):)?([1-9]\d{2,8})$/i.exec(typedGuest)?.[1])
     if (vmid) return this.#toSubject(vmid, this.#listDeletions(vmid).at(-1) ?? Number.POSITIVE_INFINITY)
 
@@ -85,7 +85,7 @@ export class GuestHistory {
     return last && this.#toSubject(last.vmid, last.atMs)
   }
 
-  #toSubject(vmid: number, atMs: number): Subject {
+  #toSubject(vmid: number, atMs: number): RecapSubject {
     const deletionsMs = this.#listDeletions(vmid)
     return {
       kind: 'guest',

@@ -16,7 +16,7 @@ import { isUpid, parseUpid } from '../../proxmox/replies/upid.ts'
 import { endOfTaskMs } from './failed-backups.ts'
 import { listGuestsInTitle } from './guest-history.ts'
 import type { Sources } from './read-sources.ts'
-import { type Change, type ChangeAction, type GuestVerb, guestVerbs, type NodeVerb, type Outcome } from './recap.ts'
+import { type Change, type ChangeAction, type Ending, type GuestVerb, guestVerbs, type NodeVerb } from './recap.ts'
 
 type AuditSources = Pick<
   Sources,
@@ -228,7 +228,7 @@ function findNodes(text: string | undefined, { nodesByWord }: Lookups): string[]
   return [...new Set(words.flatMap((word) => nodesByWord.get(word) ?? []))]
 }
 
-function toOutcome(end: AuditRecord | undefined, titledVmids: readonly number[]): Outcome {
+function toOutcome(end: AuditRecord | undefined, titledVmids: readonly number[]): Ending {
   if (!end) return 'unconfirmed'
   if (end.kind === 'cancelled' || end.result === 'cancelled') return 'cancelled'
 
@@ -239,7 +239,7 @@ function toOutcome(end: AuditRecord | undefined, titledVmids: readonly number[])
 
 interface JobFacts {
   path: string
-  outcome: Outcome
+  outcome: Ending
   vmids: readonly number[]
   typedNodes: readonly string[]
   titledNodes: readonly string[]

@@ -5,12 +5,14 @@
  * and then `qmstart` by `root@pam` when HA does the work. A migration or a reboot can stop and start its guest with
  * further tasks. Such follow-up tasks are merged into the change that caused them, and can change its outcome.
  */
+
+import { isByRoot } from '../../core/evidence/node-boot.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { taskTitle } from '../../proxmox/tasks/task-history.ts'
 import { vmidOfTask } from './ordered-changes.ts'
-import { type Change, type GuestVerb, guestVerbs, type Outcome } from './recap.ts'
-import { isByRoot, isHaRequest, mayBeByHa, TaskActors, type TaskSources } from './task-actors.ts'
+import { type Change, type Ending, type GuestVerb, guestVerbs } from './recap.ts'
+import { isHaRequest, mayBeByHa, TaskActors, type TaskSources } from './task-actors.ts'
 
 /** Consoles, and what Proxmox does by itself. Backups have a section of their own. */
 const routineTypes =
@@ -49,7 +51,7 @@ function toGuestVerb({ type }: Task): GuestVerb | undefined {
   return verbsByAction[action] ?? guestVerbs.find((verb) => verb === action)
 }
 
-function toOutcome(task: Task): Outcome {
+function toOutcome(task: Task): Ending {
   if (task.exit === undefined) return 'unconfirmed'
   return hasSucceeded(task) ? 'done' : 'failed'
 }

@@ -4,7 +4,7 @@
  * changes.
  *
  * Each source has limits: Proxmox drops old tasks, an offline node gives none, and lists are capped. Whatever may be
- * missing is returned as a `Gap`, so that the recap does not take missing data for a quiet night.
+ * missing is returned as a `RecapGap`, so that the recap does not take missing data for a quiet night.
  */
 
 import { readSpareNodes } from '../../cluster/hosts/spare-nodes.ts'
@@ -18,7 +18,7 @@ import { readTasks } from '../../proxmox/tasks/task-history.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import type { ClusterSignals } from '../watch/signals/signals.ts'
 import { type BackupLogs, isEndedBackup, readBackupLogs } from './failed-backups.ts'
-import type { Gap } from './recap.ts'
+import type { RecapGap } from './recap.ts'
 
 export interface Sources {
   cluster: string
@@ -41,7 +41,7 @@ export interface Sources {
   /** The ids of the drills that have failed. The job of one that could restore its node ends with a warning only. */
   failedDrills?: readonly string[]
   signals?: ClusterSignals | undefined
-  gaps: Gap[]
+  gaps: RecapGap[]
 }
 
 export interface RecapContext {
@@ -99,7 +99,7 @@ export async function readSources(context: RecapContext, present: ClusterNow, si
   ])
 
   const gaps = history.gaps.map(
-    (gap): Gap =>
+    (gap): RecapGap =>
       gap.kind === 'nodes' && gap.nodes.every((node) => spares.includes(node)) ? { ...gap, areSpares: true } : gap,
   )
   const unwatched = (await services.health.unwatched(cluster)).filter(({ untilMs }) => untilMs > sinceMs)
@@ -157,7 +157,7 @@ async function readTaskHistory(
     }),
   ])
 
-  const gaps: Gap[] = []
+  const gaps: RecapGap[] = []
   if (unreadNodes.length > 0) gaps.push({ kind: 'nodes', nodes: unreadNodes })
 
   const truncatedNodes = starts.filter(({ startMs }) => startMs > sinceMs)

@@ -16,7 +16,7 @@ import { isOnlyAboutNodes } from '../incidents/maintenance.ts'
 import type { Change, Recap } from './recap.ts'
 import {
   describeBackups,
-  describeChanges,
+  describeChangeGroup,
   describeGap,
   describeOpenIncident,
   describePastIncident,
@@ -132,8 +132,8 @@ function listSections(recap: Recap, context: RenderContext, maxLines: number): S
   const sections = [
     toSection('open', recap.openIncidents, describeOpenIncident),
     toSection('incidents', recap.pastIncidents, describePastIncident),
-    toSection('power', groupChanges(recap.changes.filter(isAboutPower)), describeChanges),
-    toSection('changes', groupChanges(recap.changes.filter((change) => !isAboutPower(change))), describeChanges),
+    toSection('power', groupChanges(recap.changes.filter(isAboutPower)), describeChangeGroup),
+    toSection('changes', groupChanges(recap.changes.filter((change) => !isAboutPower(change))), describeChangeGroup),
     toSection('backups', groupBackups(recap.failedBackups), describeBackups),
   ]
   return sections.filter(({ totalCount }) => totalCount > 0)

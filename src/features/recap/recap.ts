@@ -54,7 +54,7 @@ export type ChangeAction =
   | { kind: 'task'; title: string }
 
 /** `mixed`: it has ended, and may have left out some of its guests. `unconfirmed`: no end is recorded. */
-export type Outcome = 'done' | 'mixed' | 'failed' | 'cancelled' | 'unconfirmed'
+export type Ending = 'done' | 'mixed' | 'failed' | 'cancelled' | 'unconfirmed'
 
 /** Something that somebody did to the cluster, through Quorum or outside. */
 export interface Change {
@@ -62,7 +62,7 @@ export interface Change {
   endMs: number
   actor: Actor
   deed: ChangeAction
-  outcome: Outcome
+  outcome: Ending
   cancelledBy?: Who | undefined
   /** Proxmox's own words for a failure. */
   error?: string | undefined
@@ -94,14 +94,14 @@ export interface FailedBackup {
 }
 
 /** Something that could not be read, so that the recap may lack what happened there. */
-export type Gap =
+export type RecapGap =
   | { kind: 'cluster' | 'modifiedTrail' | 'backupLogs' }
   | { kind: 'unwatched'; period: UnwatchedPeriod }
   | { kind: 'nodes'; nodes: string[]; areSpares?: true }
   | { kind: 'oldTasks'; nodes: string[]; beforeMs: number }
   | { kind: 'oldTrail' | 'oldIncidents' | 'oldUnwatched'; beforeMs: number }
 
-export type Subject =
+export type RecapSubject =
   | { kind: 'cluster' }
   | { kind: 'node'; node: string }
   /** The guest had its VMID from `fromMs` until `untilMs`. Both are infinite unless a deletion is known. */
@@ -109,7 +109,7 @@ export type Subject =
 
 export interface Recap {
   cluster: string
-  subject: Subject
+  subject: RecapSubject
   sinceMs: number
   nowMs: number
   /** Each list begins with the oldest. */
@@ -123,7 +123,7 @@ export interface Recap {
   routineBackupCount: number
   /** The nodes that are off on purpose. */
   spares?: readonly string[] | undefined
-  gaps: Gap[]
+  gaps: RecapGap[]
   /** The name of the guest that had a VMID at a time. */
   nameGuest(vmid: number, atMs: number): string
 }

@@ -20,13 +20,13 @@ import { causeText, eventText, plural, type RenderContext } from '../incidents/c
 import { formatProblemDuration, incidentTitle } from '../incidents/cards/incident-title.ts'
 import { faultTitle } from '../incidents/faults/fault-card.ts'
 import { faultsOf } from '../incidents/faults/guest-fault.ts'
-import { describeUnseenBeginning, formatDowntime, formatSpan } from '../incidents/faults/time-ranges.ts'
+import { describeUnseenBeginning, formatGuestDowntime, formatSpan } from '../incidents/faults/time-ranges.ts'
 import { type Incident, isActive, mainEvent } from '../incidents/incidents.ts'
 import { isPowerCut } from '../incidents/power-cut.ts'
 import { describeUnwatched } from '../watch/unwatched-card.ts'
 import { endOfIncidentMs } from './build-recap.ts'
-import type { Actor, Change, FailedBackup, Gap, Recap } from './recap.ts'
-import type { Group } from './sum-up.ts'
+import type { Actor, Change, FailedBackup, Recap, RecapGap } from './recap.ts'
+import type { NonEmpty } from './sum-up.ts'
 import { texts } from './texts.ts'
 
 const dayMs = 86_400_000
@@ -67,7 +67,7 @@ function nameActor(actor: Actor, context: RenderContext): string {
   return actor.kind === 'node' ? interpolate(actors.node, actor) : actors[actor.kind]
 }
 
-export function describeChanges(group: Group<Change>, recap: Recap, context: RenderContext): string {
+export function describeChangeGroup(group: NonEmpty<Change>, recap: Recap, context: RenderContext): string {
   const strings = texts[context.language]
   const [first] = group
   const { deed, outcome, approvers } = first
@@ -123,7 +123,7 @@ function describeObject({ deed, actor, nodes, order }: Change, guests: string, c
   return title === undefined ? `\`${path}\`` : interpolate(strings.quoted, { text: toQuote(title) })
 }
 
-export function describeBackups(group: Group<FailedBackup>, recap: Recap, context: RenderContext): string {
+export function describeBackups(group: NonEmpty<FailedBackup>, recap: Recap, context: RenderContext): string {
   const { backup } = texts[context.language]
   const [{ atMs, node, upid, vmid, error, laterSuccess, requester }] = group
   const values = { when: describeTime(atMs, recap, context), reason: describeReason(error) }
@@ -223,7 +223,7 @@ function describeDowntime(incident: Incident, { subject }: Recap, context: Rende
   const [longest] = candidates.sort((a, b) => (b.downSeconds ?? 0) - (a.downSeconds ?? 0))
   if (!longest?.downSeconds) return undefined
 
-  const values = { guest: longest.name ?? longest.guest, time: formatDowntime(longest, incident) }
+  const values = { guest: longest.name ?? longest.guest, time: formatGuestDowntime(longest, incident) }
   return interpolate(texts[context.language].incident.downtime, values)
 }
 
@@ -234,7 +234,7 @@ function describeCause(incident: Incident, { subject }: Recap, context: RenderCo
   return verdict ? `${summarizeVerdict(verdict, context)}.` : causeText(mainEvent(incident), context)
 }
 
-export function describeGap(gap: Gap, context: RenderContext): string {
+export function describeGap(gap: RecapGap, context: RenderContext): string {
   if (gap.kind === 'unwatched') return describeUnwatched(gap.period, context).join(' ')
 
   const { gaps } = texts[context.language]

@@ -29,7 +29,7 @@ export interface Handover {
   shiftSinceMs: number
 }
 
-export interface Schedule {
+export interface ShiftSchedule {
   plan: Pick<OncallPlan, 'rotation' | 'tz'>
   swaps: readonly Swap[]
 }
@@ -39,11 +39,11 @@ const maxDelayMs = 2 * 3600_000
 /** Swaps are kept for a week after their end, so the schedule is not known further back. */
 const knownPastMs = 7 * 86_400_000
 
-const findPersonOnCall = (atMs: number, { plan, swaps }: Schedule): string | undefined =>
+const findPersonOnCall = (atMs: number, { plan, swaps }: ShiftSchedule): string | undefined =>
   listEscalationOrder(atMs, plan, swaps)[0]
 
 /** The moments after `afterMs` and up to `nowMs` at which the schedule has another person than before, oldest first. */
-function listChanges(afterMs: number, nowMs: number, schedule: Schedule): number[] {
+function listChanges(afterMs: number, nowMs: number, schedule: ShiftSchedule): number[] {
   const { plan, swaps } = schedule
   const moments = swaps.flatMap(({ from, until }) => [from, until])
   if (plan.rotation) moments.push(turnAt(nowMs, plan.rotation, plan.tz).from)
@@ -55,14 +55,14 @@ function listChanges(afterMs: number, nowMs: number, schedule: Schedule): number
 }
 
 /** The beginning of the shift that the schedule has at this time. */
-const findShiftStart = (atMs: number, schedule: Schedule): number =>
+const findShiftStart = (atMs: number, schedule: ShiftSchedule): number =>
   listChanges(atMs - knownPastMs, atMs, schedule).at(-1) ?? atMs - knownPastMs
 
 /** The shift of this moment, and the handover to post, if there is one. Without a rotation there is no shift. */
 export function followShift(
   storedShift: Shift | undefined,
   nowMs: number,
-  schedule: Schedule,
+  schedule: ShiftSchedule,
 ): { shift?: Shift; handover?: Handover } {
   const person = schedule.plan.rotation && findPersonOnCall(nowMs, schedule)
   if (person === undefined) return {}
@@ -87,7 +87,7 @@ export function followShift(
 }
 
 /** The ended shift is the stored one, unless whole shifts have passed while no worker ran. */
-function findEndedShift(storedShift: Shift, scheduledMs: number | undefined, schedule: Schedule): Predecessor {
+function findEndedShift(storedShift: Shift, scheduledMs: number | undefined, schedule: ShiftSchedule): Predecessor {
   if (scheduledMs === undefined) return storedShift
 
   const sinceMs = listChanges(storedShift.seenAtMs, scheduledMs - 1, schedule).at(-1)

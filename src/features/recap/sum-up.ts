@@ -6,14 +6,14 @@
 import type { Change, FailedBackup } from './recap.ts'
 
 /** The first of a group stands for what all have in common. */
-export type Group<T> = [T, ...T[]]
+export type NonEmpty<T> = [T, ...T[]]
 
 /** Changes that are further apart are told apart, since their times matter. */
 const maxPauseMs = 10 * 60_000
 
 /** Groups what one person did in the same way at about the same time. What happened to one guest stays in its order. */
-export function groupChanges(changes: readonly Change[]): Group<Change>[] {
-  const groups: Group<Change>[] = []
+export function groupChanges(changes: readonly Change[]): NonEmpty<Change>[] {
+  const groups: NonEmpty<Change>[] = []
   const indexByKey = new Map<string, number>()
   const lastIndexByVmid = new Map<number, number>()
 
@@ -40,8 +40,8 @@ function getGroupKey({ actor, deed, outcome, cancelledBy, error, approvers, orde
 }
 
 /** Groups the failures of one task that have the same reason and the same sequel. */
-export function groupBackups(failures: readonly FailedBackup[]): Group<FailedBackup>[] {
-  const groupsByKey = new Map<string, Group<FailedBackup>>()
+export function groupBackups(failures: readonly FailedBackup[]): NonEmpty<FailedBackup>[] {
+  const groupsByKey = new Map<string, NonEmpty<FailedBackup>>()
   for (const failure of failures) {
     const key = JSON.stringify([failure.upid, failure.error, failure.laterSuccess])
     const group = groupsByKey.get(key)

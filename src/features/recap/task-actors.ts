@@ -7,6 +7,7 @@
  * that belong to a job of Quorum are recognised too, so that they are not listed twice.
  */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
+import { isByRoot } from '../../core/evidence/node-boot.ts'
 import { hasFailed } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { taskUser } from '../../proxmox/tasks/task-history.ts'
@@ -26,8 +27,6 @@ interface JobActor {
 const roundingMs = 2000
 /** A node begins to start its guests a little after it answers again, which ends the job. */
 const bootDelayMs = 60_000
-
-export const isByRoot = (task: Task): boolean => taskUser(task) === 'root@pam'
 
 /** For a guest under HA, the order of a person is only such a request. HA then does the work with a task of `root@pam`. */
 export const isHaRequest = ({ type }: Task): boolean => /^ha(?:start|stop|migrate)$/.test(type)

@@ -1,7 +1,7 @@
 /** Turns the plan of a restore into the order of a restore test, for `backup verify` and for scheduled runs. */
 import { z } from 'zod'
 import { backupId } from '../../cluster/backups/backups.ts'
-import { RestoreOrder } from '../../cluster/backups/restore.ts'
+import { RestorePayload } from '../../cluster/backups/restore.ts'
 import {
   planRestore,
   type RestoreMethod,
@@ -18,7 +18,7 @@ import { type JobContext, TestSubject } from './restore-tests.ts'
 import { RoomNeeded } from './room.ts'
 
 /** The payload of the worker `backup-verify`. */
-export const TestOrder = RestoreOrder.extend({
+export const TestPayload = RestorePayload.extend({
   /** The title of the guest that the backup is of. */
   original: z.string(),
   /** How long the guest agent may take to answer. */
@@ -26,14 +26,14 @@ export const TestOrder = RestoreOrder.extend({
   /** A job that an earlier release has begun lacks this. It finishes without a stored result. */
   test: z.object({ subject: TestSubject, needed: RoomNeeded }).optional(),
 })
-export type TestOrder = z.output<typeof TestOrder>
+export type TestPayload = z.output<typeof TestPayload>
 
 /** @throws UserError `copy-size-unknown` */
-export function createTestOrder(
+export function createTestPayload(
   plan: RestorePlan,
   order: RestoreMethod['order'],
   { timeoutSeconds, isSpaceIgnored = false }: { timeoutSeconds: number; isSpaceIgnored?: boolean | undefined },
-): TestOrder & { test: NonNullable<TestOrder['test']> } {
+): TestPayload & { test: NonNullable<TestPayload['test']> } {
   const { backup, original, archived, current } = plan
   const config = Object.keys(archived).length > 0 ? archived : current
   const { disks, hostPaths, memoryMiB } = parseConfig(config)
@@ -80,14 +80,14 @@ function measureDisks(
 
 /**
  * Plans the test of a guest's newest backup. Nobody is there to give root's password, so the token restores it.
- * @throws UserError `restore-needs-root`, and as `planRestore` and `createTestOrder`
+ * @throws UserError `restore-needs-root`, and as `planRestore` and `createTestPayload`
  */
 export async function planScheduledTest(
   services: Services,
   { job, proxmox, signal }: JobContext,
   vmid: number,
   timeoutSeconds: number,
-): Promise<TestOrder> {
+): Promise<TestPayload> {
   const { cluster, requester: identity, target: channel, language, tz } = job
   const caller = { identity, role: undefined, language, tz }
   const args = { guest: String(vmid) }
@@ -101,5 +101,5 @@ export async function planScheduledTest(
   if (backup.kind === 'qemu' && rootOnlyKeys.length > 0) {
     throw new UserError('restore-needs-root', { keys: rootOnlyKeys.join(', '), vmid, id: backupId(backup) })
   }
-  return createTestOrder(plan, restoreByToken(plan, services.strings[language]).order, { timeoutSeconds })
+  return createTestPayload(plan, restoreByToken(plan, services.strings[language]).order, { timeoutSeconds })
 }

@@ -10,7 +10,7 @@ import type { Target } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { RunContext } from '../../core/worker.ts'
 import { type Schedule, type ScheduleKind, scheduleTimes } from '../schedules/schedule.ts'
-import type { TestOrder } from './plan-test.ts'
+import type { TestPayload } from './plan-test.ts'
 import type { RestoreTestStore } from './store.ts'
 
 /** Every job that has a copy holds this lock, so a cluster has one copy at a time. */
@@ -110,5 +110,5 @@ export interface RestoreTestServices extends RestoreTests {
   /** Adds a schedule with the approvals of a job. The same job never adds two. */
   addSchedule(job: string, schedule: NewTestSchedule): Promise<TestSchedule>
   /** See `planScheduledTest`. */
-  planTest(context: JobContext, vmid: number, timeoutSeconds: number): Promise<TestOrder>
+  planTest(context: JobContext, vmid: number, timeoutSeconds: number): Promise<TestPayload>
 }

@@ -10,9 +10,9 @@ import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { formatDuration } from '../../core/time.ts'
 import type { Proxmox, Task } from '../../proxmox/port.ts'
-import type { NamedGuest } from './update-job.ts'
+import type { GuestLabel } from './update-job.ts'
 
-export interface Downtime extends NamedGuest {
+export interface Downtime extends GuestLabel {
   downtimeMs: number | 'unknown'
 }
 
@@ -20,7 +20,7 @@ const maxTaskCount = 5000
 
 export async function measureDowntimes(
   proxmox: Proxmox,
-  guests: readonly NamedGuest[],
+  guests: readonly GuestLabel[],
   nodes: readonly string[],
   sinceSeconds: number,
 ): Promise<Downtime[]> {
@@ -65,4 +65,4 @@ async function readPeriodsMs(proxmox: Proxmox, tasks: readonly Task[]): Promise<
   return stop ? [Number.NaN] : periodsMs
 }
 
-export const formatDowntime = (ms: number): string => (ms < 1000 ? `${ms} ms` : formatDuration(ms / 1000))
+export const formatDowntimeMs = (ms: number): string => (ms < 1000 ? `${ms} ms` : formatDuration(ms / 1000))

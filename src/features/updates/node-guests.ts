@@ -32,7 +32,7 @@ import type { Strings } from '../../core/ports.ts'
 import type { Guest, Proxmox } from '../../proxmox/port.ts'
 import { waitToPass } from './cluster-checks.ts'
 import { updateError } from './texts.ts'
-import { listGuests, maxListedCount, type NamedGuest, type UpdateContext } from './update-job.ts'
+import { type GuestLabel, listGuests, maxListedCount, type UpdateContext } from './update-job.ts'
 
 const startTimeoutMs = 5 * 60_000
 
@@ -40,7 +40,7 @@ const startTimeoutMs = 5 * 60_000
 export async function readActiveGuests(
   proxmox: Proxmox,
   isWanted: (guest: Guest) => boolean,
-): Promise<(Guest & NamedGuest)[]> {
+): Promise<(Guest & GuestLabel)[]> {
   const resources = await withCurrentGuests(proxmox).resources()
   const guests = resources.guests.filter((guest) => !guest.template && isWanted(guest))
 
@@ -127,7 +127,7 @@ interface ReturnPlan {
   stays: StayingGuest[]
   failbacks: FailbackPlace[]
   /** The running guests that return, also those that HA fails back by itself. */
-  returning: NamedGuest[]
+  returning: GuestLabel[]
   /** The nodes that they are on now. */
   sources: string[]
   /** When the guests left, which may have been in an earlier job. */
@@ -159,9 +159,9 @@ const isOnAnyNode = (): boolean => true
 
 async function readWithProcess(
   proxmox: Proxmox,
-  guests: readonly NamedGuest[],
+  guests: readonly GuestLabel[],
   isOnExpectedNode: (guest: Guest) => boolean,
-): Promise<(Guest & NamedGuest)[]> {
+): Promise<(Guest & GuestLabel)[]> {
   const active = await readActiveGuests(
     proxmox,
     (guest) => isOnExpectedNode(guest) && guests.some(({ sid }) => sid === sidOf(guest)),
@@ -169,15 +169,15 @@ async function readWithProcess(
   return active.filter(({ status }) => status !== 'unknown')
 }
 
-const exclude = (guests: readonly NamedGuest[], others: readonly NamedGuest[]): NamedGuest[] =>
+const exclude = (guests: readonly GuestLabel[], others: readonly GuestLabel[]): GuestLabel[] =>
   guests.filter(({ sid }) => !others.some((other) => other.sid === sid))
 
 /** A VM that somebody has paused migrates as it is. It does not stop the update, whose last card names it. */
 async function findNotWorking(
   proxmox: Proxmox,
-  guests: readonly NamedGuest[],
+  guests: readonly GuestLabel[],
   isOnExpectedNode: (guest: Guest) => boolean,
-): Promise<NamedGuest[]> {
+): Promise<GuestLabel[]> {
   const withProcess = await readWithProcess(proxmox, guests, isOnExpectedNode)
   // The lists of the nodes cost less, so single guests are asked only once all are there.
   const missing = exclude(guests, withProcess)
@@ -188,7 +188,7 @@ async function findNotWorking(
 }
 
 /** @throws UserError unless these guests run within minutes, on any node */
-export function waitUntilRunning(context: UpdateContext, guests: readonly NamedGuest[]): Promise<void> {
+export function waitUntilRunning(context: UpdateContext, guests: readonly GuestLabel[]): Promise<void> {
   return waitToPass(context, startTimeoutMs, async () => {
     const down = await findNotWorking(context.proxmox, guests, isOnAnyNode)
     if (down[0])
@@ -200,7 +200,7 @@ export function waitUntilRunning(context: UpdateContext, guests: readonly NamedG
 }
 
 /** @throws UserError unless these guests run on the node within minutes after HA's last migration */
-export function waitUntilBack(context: UpdateContext, node: string, guests: readonly NamedGuest[]): Promise<void> {
+export function waitUntilBack(context: UpdateContext, node: string, guests: readonly GuestLabel[]): Promise<void> {
   const { proxmox, pollUntil } = context
   async function hasHaFinished(): Promise<true | undefined> {
     const entries = (await proxmox.haStatus()).filter((entry) => guests.some(({ sid }) => sid === entry.sid))
@@ -223,7 +223,7 @@ export function waitUntilBack(context: UpdateContext, node: string, guests: read
 export async function restartGuests(
   context: UpdateContext,
   node: string,
-  guests: readonly NamedGuest[],
+  guests: readonly GuestLabel[],
 ): Promise<void> {
   const { proxmox, runStep } = context
   if (guests.length === 0) return

@@ -9,9 +9,9 @@
  * same packages, and also recognises a line that was pasted while no worker ran.
  */
 import {
-  type Installation,
   installAsRoot,
   installByPaste,
+  type PackageInstall,
   requireAptFinished,
 } from '../../cluster/hosts/packages/install-packages.ts'
 import { listNodesWithView } from '../../cluster/hosts/quorum.ts'
@@ -127,7 +127,7 @@ export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Pr
   await installByPaste(context, { ...buildInstallation(context, work), isDone })
 }
 
-function buildInstallation({ proxmox, payload }: UpdateContext, work: NodeWork): Installation {
+function buildInstallation({ proxmox, payload }: UpdateContext, work: NodeWork): PackageInstall {
   return {
     node: work.node,
     iteration: 1,

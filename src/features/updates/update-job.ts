@@ -4,7 +4,7 @@ import type { Language } from '../../core/language.ts'
 import type { RunContext } from '../../core/worker.ts'
 import type { updateTexts } from './texts.ts'
 
-export const updateOrder = z.object({
+export const updatePayload = z.object({
   /** In the order in which they are updated. */
   nodes: z.array(z.string()).min(1),
   isSingleNode: z.boolean(),
@@ -19,16 +19,16 @@ export const updateOrder = z.object({
   retryLine: z.string(),
 })
 
-export type UpdateContext = RunContext<z.output<typeof updateOrder>, typeof updateTexts.en>
+export type UpdateContext = RunContext<z.output<typeof updatePayload>, typeof updateTexts.en>
 
-export interface NamedGuest {
+export interface GuestLabel {
   sid: string
   name: string
 }
 
 export const maxListedCount = 12
 
-export const listGuests = (guests: readonly NamedGuest[], language: Language): string =>
+export const listGuests = (guests: readonly GuestLabel[], language: Language): string =>
   joinFirstNames(
     guests.map(({ name, sid }) => `${name} (${sid})`),
     language,

@@ -40,7 +40,7 @@ import {
   upgradeLine,
 } from './node-packages.ts'
 import { updateError } from './texts.ts'
-import { maxListedCount, type NamedGuest, type UpdateContext } from './update-job.ts'
+import { type GuestLabel, maxListedCount, type UpdateContext } from './update-job.ts'
 
 /** The workers of `node update`, `node drain`, `node reboot` and `node undrain`. */
 export type UpdateWorkers = Record<'update' | 'drain' | 'power' | 'undrain', Pick<Worker, 'job'>>
@@ -54,7 +54,7 @@ export interface NodeResult {
 /** The node after apt has ended. Jobs of earlier releases have stored it without the optional fields. */
 interface Installed {
   newKernel: string | undefined
-  staying: NamedGuest[]
+  staying: GuestLabel[]
   keptBack?: string[]
   /** The node that tells the time during the reboot: another one, if there is one. */
   clockNode?: string
@@ -164,7 +164,7 @@ export class NodeUpdate {
     await requireHealthy(proxmox, [this.#node], job.language, payload.absentNodes)
   }
 
-  async #install(context: UpdateContext, moved: readonly NamedGuest[], drain: Outcome): Promise<Installed> {
+  async #install(context: UpdateContext, moved: readonly GuestLabel[], drain: Outcome): Promise<Installed> {
     const { payload, runStep, translate } = context
     const node = this.#node
     await runStep('drained', async () => {

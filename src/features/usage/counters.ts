@@ -5,7 +5,7 @@
  * watcher stores an earlier reading in Redis, from the list of guests that it polls anyway. For example, 300 MB more
  * than 30 seconds of uptime ago is 10 MB/s.
  */
-import type { Installation } from '../../engine/messaging/remote-answers.ts'
+import type { RemoteStore } from '../../engine/messaging/remote-answers.ts'
 import type { Guest, Proxmox } from '../../proxmox/port.ts'
 
 type CounterRow = [vmid: number, uptimeSeconds: number, diskBytes: number, networkBytes: number]
@@ -100,7 +100,7 @@ export function withCounterReadings<P extends Pick<Proxmox, 'resources'>>(proxmo
 
 const purpose = 'guest-counters'
 
-export function openCounterStore({ redis, prefix, recordCrypto }: Omit<Installation, 'now'>): CounterStore {
+export function openCounterStore({ redis, prefix, recordCrypto }: Omit<RemoteStore, 'now'>): CounterStore {
   const getRedisKey = (cluster: string): string => `${prefix}:${purpose}:${cluster}`
   return {
     read: async (cluster) =>

@@ -14,11 +14,11 @@ import { timestampMarkup } from '../../core/time.ts'
 import { formatSize, MiB } from '../../core/values/args.ts'
 import type { Guest, NodeUsageSample, Task, UsageSample } from '../../proxmox/port.ts'
 import { describeTask, guestsAtTimeOf } from '../../proxmox/tasks/task-titles.ts'
-import { type Finding, pressureKeys } from './findings.ts'
+import { pressureKeys, type UsageFinding } from './findings.ts'
 import { findLatest, type NodeUsage, type Resource } from './read-usage.ts'
 import type { UsageTexts } from './texts.ts'
 
-export interface RenderContext extends Locale {
+export interface UsageContext extends Locale {
   texts: UsageTexts
   strings: Strings
   /** A role that is limited to pools sees neither the figures of nodes nor the tasks of other guests. */
@@ -36,12 +36,12 @@ const formatPercent = (percent: number): string => `${Math.round(percent)} %`
 
 export const formatRate = (bytesPerSecond: number): string => `${formatSize(Math.round(bytesPerSecond))}/s`
 
-export function formatAmount(resource: Resource, amount: number, { texts }: RenderContext): string {
+export function formatAmount(resource: Resource, amount: number, { texts }: UsageContext): string {
   if (resource === 'cpu') return interpolate(texts.cores, { cores: Number(amount.toFixed(amount < 1 ? 2 : 1)) })
   return resource === 'memory' ? formatSize(amount) : formatRate(amount)
 }
 
-export function titleFinding({ of, resource, sign }: Finding, subject: string, { texts }: RenderContext): string {
+export function titleFinding({ of, resource, sign }: UsageFinding, subject: string, { texts }: UsageContext): string {
   const { titles } = texts
   const values = { subject, object: texts.objects[resource] }
   if (sign === 'traffic') return interpolate(titles.traffic, values)
@@ -51,11 +51,11 @@ export function titleFinding({ of, resource, sign }: Finding, subject: string, {
 }
 
 /** @param tense the sentences for now, or those for the past */
-export function describeFinding(
-  { resource, sign, value }: Finding,
+export function describeUsageFinding(
+  { resource, sign, value }: UsageFinding,
   name: string,
   tense: Partial<UsageTexts['now']>,
-  { texts }: RenderContext,
+  { texts }: UsageContext,
 ): string {
   const template = tense[sign]
   if (template === undefined) return ''
@@ -65,23 +65,27 @@ export function describeFinding(
 }
 
 /** A finding of a node, with what is uncertain about it. */
-export function describeNodeFinding(finding: Finding, { node, history }: NodeUsage, context: RenderContext): string {
-  const sentence = describeFinding(finding, node.name, context.texts.now, context)
+export function describeNodeFinding(
+  finding: UsageFinding,
+  { node, history }: NodeUsage,
+  context: UsageContext,
+): string {
+  const sentence = describeUsageFinding(finding, node.name, context.texts.now, context)
   const mayIncludeZfs = finding.resource === 'memory' && findLatest(history)?.arcsize === undefined
   return mayIncludeZfs ? `${sentence} ${context.texts.mayBeZfs}` : sentence
 }
 
-export const describeMissingStatistics = ({ node, statistics }: NodeUsage, { texts }: RenderContext): string =>
+export const describeMissingStatistics = ({ node, statistics }: NodeUsage, { texts }: UsageContext): string =>
   interpolate(statistics === 'offline' ? texts.offline : texts.noStatistics, { node: node.name })
 
-export function keepVisibleTasks(tasks: readonly Task[], { sees, guests }: RenderContext): Task[] {
+export function keepVisibleTasks(tasks: readonly Task[], { sees, guests }: UsageContext): Task[] {
   if (sees === 'everything') return [...tasks]
   const vmids = new Set(guests.map(({ vmid }) => String(vmid)))
   return tasks.filter(({ id }) => vmids.has(id))
 }
 
 /** @param allTasks tell whether a VMID has been given to another guest since */
-export function listTasks(tasks: readonly Task[], allTasks: readonly Task[], context: RenderContext): string {
+export function listTasks(tasks: readonly Task[], allTasks: readonly Task[], context: UsageContext): string {
   const { texts, strings, guests } = context
   const formatTime = (seconds: number): string => timestampMarkup(seconds * 1000, context, 'time')
 
@@ -98,18 +102,18 @@ export function listTasks(tasks: readonly Task[], allTasks: readonly Task[], con
 }
 
 /** A field with a bar. `percent` is absent if it is unknown. */
-export function percentField(name: string, percent: number | undefined, { strings }: RenderContext): Field {
+export function percentField(name: string, percent: number | undefined, { strings }: UsageContext): Field {
   if (percent === undefined) return { name, value: strings.common.unknown }
   return { name, value: formatPercent(percent), percent: percentOf(percent, 100) }
 }
 
-export function iowaitField(name: string, { history }: NodeUsage, context: RenderContext): Field {
+export function iowaitField(name: string, { history }: NodeUsage, context: UsageContext): Field {
   const iowait = findLatest(history)?.iowait
   return percentField(name, iowait === undefined ? undefined : iowait * 100, context)
 }
 
 /** There are none before Proxmox VE 9. */
-export function pressureFields(sample: UsageSample | NodeUsageSample | undefined, context: RenderContext): Field[] {
+export function pressureFields(sample: UsageSample | NodeUsageSample | undefined, context: UsageContext): Field[] {
   const { labels, objects } = context.texts
   return pressureKeys
     .filter(([, key]) => sample?.[key] !== undefined)
@@ -120,13 +124,13 @@ export function pressureFields(sample: UsageSample | NodeUsageSample | undefined
 
 export const noteField = (name: string, value: string): Field => asDetail({ name, value })
 
-export const guestButton = ({ vmid, name }: Guest, { texts }: RenderContext): Action =>
+export const topButton = ({ vmid, name }: Guest, { texts }: UsageContext): Action =>
   commandButton(`top ${vmid}`, interpolate(texts.buttons.top, { name }))
 
-export const nodeButton = (name: string, { texts }: RenderContext): Action =>
+export const nodeButton = (name: string, { texts }: UsageContext): Action =>
   commandButton(`top ${name}`, interpolate(texts.buttons.top, { name }))
 
-export const whyButton = (subject: string | number, name: string, { texts }: RenderContext): Action =>
+export const whyButton = (subject: string | number, name: string, { texts }: UsageContext): Action =>
   commandButton(`why ${subject}`, interpolate(texts.buttons.why, { name }))
 
 const maxButtons = 4

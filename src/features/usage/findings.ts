@@ -13,7 +13,7 @@ import { findLatest, type GuestUsage, type NodeUsage, type Resource } from './re
 /** A node's history counts for a guest only from this long after the guest has started there. */
 const arrivalMarginSeconds = 120
 
-export interface Finding {
+export interface UsageFinding {
   of: 'guest' | 'node'
   resource: Resource
   /** `pressure` and `iowait`: time is lost waiting. `full`: nearly all of it is in use. `traffic`: much data is moved. */
@@ -35,28 +35,28 @@ export const pressureKeys = [
 ] as const
 
 /** The longest wait first. */
-function findWaits(of: Finding['of'], sample: UsageSample | NodeUsageSample | undefined): Finding[] {
+function findWaits(of: UsageFinding['of'], sample: UsageSample | NodeUsageSample | undefined): UsageFinding[] {
   return pressureKeys
-    .map(([resource, key]): Finding => ({ of, resource, sign: 'pressure', value: sample?.[key] ?? 0 }))
+    .map(([resource, key]): UsageFinding => ({ of, resource, sign: 'pressure', value: sample?.[key] ?? 0 }))
     .filter(({ value }) => value >= limits.pressurePercent)
     .sort((a, b) => b.value - a.value)
 }
 
-function findFull(of: Finding['of'], resource: 'cpu' | 'memory', share: number | undefined): Finding[] {
+function findFull(of: UsageFinding['of'], resource: 'cpu' | 'memory', share: number | undefined): UsageFinding[] {
   const value = Math.min(100, (share ?? 0) * 100)
   const limit = resource === 'cpu' ? limits.cpuPercent : limits.memoryPercent
   return value >= limit ? [{ of, resource, sign: 'full', value }] : []
 }
 
-function findIowait(sample: NodeUsageSample | undefined): Finding[] {
+function findIowait(sample: NodeUsageSample | undefined): UsageFinding[] {
   const value = (sample?.iowait ?? 0) * 100
   return value >= limits.iowaitPercent ? [{ of: 'node', resource: 'disk', sign: 'iowait', value }] : []
 }
 
-const firstOfEachResource = (findings: readonly Finding[]): Finding[] =>
+const firstOfEachResource = (findings: readonly UsageFinding[]): UsageFinding[] =>
   findings.filter((finding) => findings.find(({ resource }) => resource === finding.resource) === finding)
 
-export function judgeNode({ node, statistics, history }: NodeUsage): Finding[] {
+export function judgeNode({ node, statistics, history }: NodeUsage): UsageFinding[] {
   if (statistics !== 'current') return []
 
   // ZFS gives its cache back when guests need the memory.
@@ -75,11 +75,11 @@ export function judgeNode({ node, statistics, history }: NodeUsage): Finding[] {
 export const isHostFigure = ({ kind, memory = 0, hostMemory, maxMemory }: Guest): boolean =>
   kind === 'qemu' && (memory === hostMemory || memory > maxMemory)
 
-export const findCpuLimit = ({ guest }: GuestUsage): Finding[] => findFull('guest', 'cpu', guest.cpu)
+export const findCpuLimit = ({ guest }: GuestUsage): UsageFinding[] => findFull('guest', 'cpu', guest.cpu)
 
-export function findTraffic({ amounts }: GuestUsage): Finding[] {
+export function findTraffic({ amounts }: GuestUsage): UsageFinding[] {
   return (['disk', 'network'] as const)
-    .map((resource): Finding => ({ of: 'guest', resource, sign: 'traffic', value: amounts[resource] ?? 0 }))
+    .map((resource): UsageFinding => ({ of: 'guest', resource, sign: 'traffic', value: amounts[resource] ?? 0 }))
     .filter(({ value }) => value >= limits.bytesPerSecond)
 }
 
@@ -91,7 +91,7 @@ export function findGuestBottlenecks(
   usage: GuestUsage,
   history: readonly UsageSample[],
   node: NodeUsage | undefined,
-): Finding[] {
+): UsageFinding[] {
   const { guest } = usage
   const memoryShare = isHostFigure(guest) ? undefined : (guest.memory ?? 0) / guest.maxMemory
   const nodeFindings = node ? judgeNode(node) : []
@@ -107,12 +107,12 @@ export function findGuestBottlenecks(
 }
 
 /** Much traffic is no shortage, and the memory of a VM is often full of cache. */
-export function isShortage({ of, resource, sign }: Finding, kind?: Guest['kind']): boolean {
+export function isShortage({ of, resource, sign }: UsageFinding, kind?: Guest['kind']): boolean {
   const mayBeCache = of === 'guest' && resource === 'memory' && sign === 'full' && kind === 'qemu'
   return sign !== 'traffic' && !mayBeCache
 }
 
-export interface PastFinding extends Finding {
+export interface PastFinding extends UsageFinding {
   /** The end of the minute, in seconds. */
   time: number
 }
@@ -128,7 +128,7 @@ export function findWorstMinute(
 
   const findWorst = <Sample extends { time: number }>(
     samples: readonly Sample[],
-    find: (sample: Sample) => Finding[],
+    find: (sample: Sample) => UsageFinding[],
   ): PastFinding | undefined =>
     samples
       .flatMap((sample) => find(sample).map((finding) => ({ ...finding, time: sample.time })))

@@ -16,14 +16,13 @@ import { type Action, commandButton, type Field } from '../../core/message.ts'
 import { formatDuration, timestampMarkup } from '../../core/time.ts'
 import type { Guest, Task, UsageSample } from '../../proxmox/port.ts'
 import {
-  describeFinding,
   describeMissingStatistics,
   describeNodeFinding,
+  describeUsageFinding,
   firstButtons,
   formatAmount,
   formatRate,
   fullBarBytesPerSecond,
-  guestButton,
   iowaitField,
   keepVisibleTasks,
   listTasks,
@@ -31,23 +30,24 @@ import {
   noteField,
   percentField,
   pressureFields,
-  type RenderContext,
   titleFinding,
+  topButton,
+  type UsageContext,
   whyButton,
 } from './describe-usage.ts'
 import {
-  type Finding,
   findBusiest,
   findCopyingTasks,
   findGuestBottlenecks,
   findWorstMinute,
   isHostFigure,
   isShortage,
+  type UsageFinding,
 } from './findings.ts'
 import { findLatest, type GuestPast, type GuestUsage, type NodeUsage, type Usage } from './read-usage.ts'
 
 /** What is known of a running guest that has statistics. */
-export interface GuestFacts extends GuestUsage {
+export interface GuestUsageFacts extends GuestUsage {
   history: UsageSample[]
   node: NodeUsage
   neighbours: GuestUsage[]
@@ -68,8 +68,8 @@ export function collectFacts(
   { vmid }: Guest,
   usage: Usage,
   { history, tasks }: GuestPast,
-  context: RenderContext,
-): GuestFacts | 'no-statistics' {
+  context: UsageContext,
+): GuestUsageFacts | 'no-statistics' {
   const guestUsage = usage.guests.find(({ guest }) => guest.vmid === vmid)
   if (!guestUsage) return 'no-statistics'
 
@@ -94,15 +94,15 @@ export function collectFacts(
 const addKnown = (a: number | undefined, b: number | undefined): number | undefined =>
   a === undefined || b === undefined ? undefined : a + b
 
-const createShowButton = ({ kind, vmid, name }: Guest, { texts }: RenderContext): Action =>
+const createShowButton = ({ kind, vmid, name }: Guest, { texts }: UsageContext): Action =>
   commandButton(`${kind === 'qemu' ? 'vm' : 'ct'} show ${vmid}`, interpolate(texts.buttons.show, { name }))
 
 /** `why` is closed to a role that is limited to pools. */
-const createExplainButton = (guest: Guest, context: RenderContext): Action =>
+const createExplainButton = (guest: Guest, context: UsageContext): Action =>
   context.sees === 'everything' ? whyButton(guest.vmid, guest.name, context) : createShowButton(guest, context)
 
 /** For a guest that is stopped, paused or frozen, and for a template. */
-export function describeIdleGuest(guest: Guest, context: RenderContext): Answer {
+export function describeIdleGuest(guest: Guest, context: UsageContext): Answer {
   const { texts, strings } = context
   const state = describeStatus(guest.status, strings)
   const isOff = guest.template || isSwitchedOff(guest)
@@ -114,7 +114,7 @@ export function describeIdleGuest(guest: Guest, context: RenderContext): Answer 
   }
 }
 
-export function describeUnmeasuredGuest(guest: Guest, { nodes: [node] }: Usage, context: RenderContext): Answer {
+export function describeUnmeasuredGuest(guest: Guest, { nodes: [node] }: Usage, context: UsageContext): Answer {
   const { texts } = context
   const isNodeReporting = node?.statistics === 'current'
   return {
@@ -125,7 +125,7 @@ export function describeUnmeasuredGuest(guest: Guest, { nodes: [node] }: Usage, 
   }
 }
 
-export function describeGuest(facts: GuestFacts, context: RenderContext): Answer {
+export function describeGuestUsage(facts: GuestUsageFacts, context: UsageContext): Answer {
   const { texts } = context
   const { guest, history } = facts
   const visibleNode = context.sees === 'everything' ? facts.node : undefined
@@ -140,7 +140,7 @@ export function describeGuest(facts: GuestFacts, context: RenderContext): Answer
   const parts = findings.map((finding) => explainFinding(finding, facts, context))
   if (worst) {
     const name = worst.of === 'node' ? guest.node : guest.name
-    parts.push({ sentences: [describeFinding(worst, name, texts.past, context)], buttons: [] })
+    parts.push({ sentences: [describeUsageFinding(worst, name, texts.past, context)], buttons: [] })
   }
   if (parts.length === 0) parts.push({ sentences: [texts.calmGuest], buttons: [] })
   parts.push(describeTasks(facts, worst ? { from: worst.time - sampleSeconds, to: worst.time } : current, context))
@@ -162,10 +162,10 @@ export function describeGuest(facts: GuestFacts, context: RenderContext): Answer
 }
 
 function buildTitle(
-  { guest, history }: GuestFacts,
-  first: Finding | undefined,
+  { guest, history }: GuestUsageFacts,
+  first: UsageFinding | undefined,
   worstTime: number | undefined,
-  context: RenderContext,
+  context: UsageContext,
 ): string {
   const { titles } = context.texts
   const subject = guestTitle(guest)
@@ -176,14 +176,14 @@ function buildTitle(
   return interpolate(titles.calmNow, { subject, time: timestampMarkup(worstTime * 1000, context, 'time') })
 }
 
-function explainFinding(finding: Finding, facts: GuestFacts, context: RenderContext): Paragraph {
+function explainFinding(finding: UsageFinding, facts: GuestUsageFacts, context: UsageContext): Paragraph {
   const { texts } = context
   const { guest, node } = facts
   const { of, resource, sign } = finding
   const sentence =
     of === 'node'
       ? describeNodeFinding(finding, node, context)
-      : describeFinding(finding, guest.name, texts.now, context)
+      : describeUsageFinding(finding, guest.name, texts.now, context)
 
   const isShared = of === 'node' || sign === 'pressure'
   if (isShared) {
@@ -199,7 +199,7 @@ function explainFinding(finding: Finding, facts: GuestFacts, context: RenderCont
   return { sentences, buttons: [] }
 }
 
-function describeNeighbours({ resource }: Finding, facts: GuestFacts, context: RenderContext): Paragraph {
+function describeNeighbours({ resource }: UsageFinding, facts: GuestUsageFacts, context: UsageContext): Paragraph {
   const { texts } = context
   const guest = facts.guest.name
   const part: Paragraph = { sentences: [], buttons: [] }
@@ -217,19 +217,19 @@ function describeNeighbours({ resource }: Finding, facts: GuestFacts, context: R
   if (neighbour !== 'all-quiet') {
     const sentence = seesAll ? texts.busiestNeighbour : texts.busiestOwnNeighbour
     part.sentences.push(interpolate(sentence, { guest, name: neighbour.guest.name, amount: formatUsage(neighbour) }))
-    part.buttons.push(guestButton(neighbour.guest, context))
+    part.buttons.push(topButton(neighbour.guest, context))
   } else if (seesAll) {
     part.sentences.push(interpolate(texts.quietNeighbours, { guest }))
   }
   return part
 }
 
-function findTasks({ guest, neighbours, tasks = [] }: GuestFacts, period: { from: number; to: number }): Task[] {
+function findTasks({ guest, neighbours, tasks = [] }: GuestUsageFacts, period: { from: number; to: number }): Task[] {
   const vmids = new Set([guest.vmid, ...neighbours.map((neighbour) => neighbour.guest.vmid)])
   return findCopyingTasks(tasks, { node: guest.node, vmids }, period)
 }
 
-function describeTasks(facts: GuestFacts, period: { from: number; to: number }, context: RenderContext): Paragraph {
+function describeTasks(facts: GuestUsageFacts, period: { from: number; to: number }, context: UsageContext): Paragraph {
   const { texts } = context
   if (!facts.tasks) return { sentences: [texts.noTasks], buttons: [] }
 
@@ -243,7 +243,7 @@ function describeTasks(facts: GuestFacts, period: { from: number; to: number }, 
   }
 }
 
-function buildUsageFields({ guest, amounts }: GuestFacts, context: RenderContext): Field[] {
+function buildUsageFields({ guest, amounts }: GuestUsageFacts, context: UsageContext): Field[] {
   const { texts, strings } = context
   const { unknown } = strings.common
   const percent = percentOf(guest.cpu ?? 0, 1)
@@ -265,7 +265,7 @@ function buildUsageFields({ guest, amounts }: GuestFacts, context: RenderContext
 }
 
 /** The guest's own waiting, or before Proxmox VE 9 what its node shows. */
-function buildWaitFields({ history, node }: GuestFacts, context: RenderContext): Field[] {
+function buildWaitFields({ history, node }: GuestUsageFacts, context: UsageContext): Field[] {
   const guestFields = pressureFields(findLatest(history), context)
   if (guestFields.length > 0 || context.sees === 'own-pools') return guestFields
 
@@ -277,7 +277,7 @@ function buildWaitFields({ history, node }: GuestFacts, context: RenderContext):
   ]
 }
 
-function listNotes({ guest, history, periodSeconds }: GuestFacts, { texts, sees }: RenderContext): Field[] {
+function listNotes({ guest, history, periodSeconds }: GuestUsageFacts, { texts, sees }: UsageContext): Field[] {
   const { labels, notes } = texts
   const latest = findLatest(history)
 
@@ -299,7 +299,7 @@ function listNotes({ guest, history, periodSeconds }: GuestFacts, { texts, sees 
   return fields
 }
 
-export function buildChart(facts: GuestFacts, { texts, strings, sees }: RenderContext): UsageChart {
+export function buildChart(facts: GuestUsageFacts, { texts, strings, sees }: UsageContext): UsageChart {
   const { history, node } = facts
   const tasks = findTasks(facts, { from: history[0]?.time ?? 0, to: Number.POSITIVE_INFINITY })
   const lastHour = {

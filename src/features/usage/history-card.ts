@@ -13,7 +13,7 @@ import { commandButton, type Field } from '../../core/message.ts'
 import { formatDuration, timestampMarkup } from '../../core/time.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { Guest, UsageSample } from '../../proxmox/port.ts'
-import { guestButton, noteField, type RenderContext } from './describe-usage.ts'
+import { noteField, topButton, type UsageContext } from './describe-usage.ts'
 
 /** The last hour is on the card of `top GUEST` itself. */
 export const periods = ['day', 'week', 'month', 'year'] as const
@@ -23,14 +23,14 @@ export function describeHistory(
   guest: Guest,
   period: Period,
   history: readonly UsageSample[],
-  context: RenderContext,
+  context: UsageContext,
 ): Answer {
   const { history: texts, resources, labels } = context.texts
   const title = interpolate(texts.title, { subject: guestTitle(guest), period: texts.periods[period] })
   const otherPeriods = periods.filter((other) => other !== period)
   const actions = [
     ...otherPeriods.map((other) => commandButton(`top ${guest.vmid} period:${other}`, texts.buttons[other])),
-    guestButton(guest, context),
+    topButton(guest, context),
   ]
 
   const samples = keepPeriod(history, period)

@@ -13,23 +13,23 @@ import type { Answer } from '../../core/command.ts'
 import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Field, type State } from '../../core/message.ts'
 import {
-  describeFinding,
   describeMissingStatistics,
   describeNodeFinding,
+  describeUsageFinding,
   firstButtons,
   formatAmount,
-  guestButton,
   iowaitField,
   keepVisibleTasks,
   listTasks,
   nodeButton,
   noteField,
   pressureFields,
-  type RenderContext,
   titleFinding,
+  topButton,
+  type UsageContext,
   whyButton,
 } from './describe-usage.ts'
-import { type Finding, findBusiest, findCpuLimit, findTraffic, judgeNode, rankGuests } from './findings.ts'
+import { findBusiest, findCpuLimit, findTraffic, judgeNode, rankGuests, type UsageFinding } from './findings.ts'
 import { buildRanking } from './ranking.ts'
 import { findLatest, type GuestUsage, maxHistories, type NodeUsage, type Usage } from './read-usage.ts'
 
@@ -51,12 +51,12 @@ interface Scope {
 
 const maxDescribedNodes = 3
 
-export function describeCluster(cluster: string, usage: Usage, context: RenderContext): Answer {
+export function describeCluster(cluster: string, usage: Usage, context: UsageContext): Answer {
   return buildCard({ name: cluster, line: 'top', calmText: context.texts.calm }, usage, context)
 }
 
 /** @param usage of this node alone */
-export function describeNode(usage: Usage, context: RenderContext): Answer {
+export function describeNode(usage: Usage, context: UsageContext): Answer {
   const { texts } = context
   const nodeUsage = usage.nodes[0]!
   const { name } = nodeUsage.node
@@ -67,7 +67,7 @@ export function describeNode(usage: Usage, context: RenderContext): Answer {
   return { ...card, fields: [...buildNodeFields(nodeUsage, context), ...(card.fields ?? [])] }
 }
 
-function buildCard(scope: Scope, usage: Usage, context: RenderContext): Answer {
+function buildCard(scope: Scope, usage: Usage, context: UsageContext): Answer {
   const { texts } = context
   const gaps = describeGaps(usage, context)
   const nodeVerdicts = judgeNodes(usage, context)
@@ -99,7 +99,7 @@ function buildCard(scope: Scope, usage: Usage, context: RenderContext): Answer {
   return card
 }
 
-function judgeNodes({ nodes, guests }: Usage, context: RenderContext): Verdict[] {
+function judgeNodes({ nodes, guests }: Usage, context: UsageContext): Verdict[] {
   if (context.sees === 'own-pools') return []
 
   const { texts } = context
@@ -125,7 +125,7 @@ function judgeNodes({ nodes, guests }: Usage, context: RenderContext): Verdict[]
       verdict.lines.push(
         `${describeNodeFinding(finding, usage, context)} ${describeBusiest(busiest, finding, context)}`,
       )
-      if (typeof busiest === 'object') verdict.buttons.push(guestButton(busiest.guest, context))
+      if (typeof busiest === 'object') verdict.buttons.push(topButton(busiest.guest, context))
     }
     verdict.buttons.push(nodeButton(usage.node.name, context))
   }
@@ -137,8 +137,8 @@ function judgeNodes({ nodes, guests }: Usage, context: RenderContext): Verdict[]
 
 function describeBusiest(
   busiest: ReturnType<typeof findBusiest>,
-  { resource }: Finding,
-  context: RenderContext,
+  { resource }: UsageFinding,
+  context: UsageContext,
 ): string {
   const { texts } = context
   if (busiest === 'unknown') return texts.busiestUnknown
@@ -147,7 +147,7 @@ function describeBusiest(
   return interpolate(texts.busiest, { name: busiest.guest.name, amount })
 }
 
-function judgeCpuLimits(guests: readonly GuestUsage[], context: RenderContext): Verdict[] {
+function judgeCpuLimits(guests: readonly GuestUsage[], context: UsageContext): Verdict[] {
   const { texts } = context
   const atLimit = guests.filter((usage) => findCpuLimit(usage).length > 0)
   atLimit.sort((a, b) => b.amounts.cpu! - a.amounts.cpu!)
@@ -160,11 +160,11 @@ function judgeCpuLimits(guests: readonly GuestUsage[], context: RenderContext): 
     context.strings,
   )
   const title = interpolate(texts.titles.manyGuests, { count: atLimit.length })
-  const buttons = atLimit.slice(0, 2).map(({ guest }) => guestButton(guest, context))
+  const buttons = atLimit.slice(0, 2).map(({ guest }) => topButton(guest, context))
   return [{ title, state: 'warning', lines: [interpolate(texts.alsoAtLimit, { names })], buttons }]
 }
 
-function judgeTraffic(guests: readonly GuestUsage[], context: RenderContext): Verdict[] {
+function judgeTraffic(guests: readonly GuestUsage[], context: UsageContext): Verdict[] {
   return (['disk', 'network'] as const).flatMap((resource) => {
     const [busiest] = rankGuests(guests, resource, 1)
     const finding = busiest && findTraffic(busiest).find((candidate) => candidate.resource === resource)
@@ -172,18 +172,18 @@ function judgeTraffic(guests: readonly GuestUsage[], context: RenderContext): Ve
   })
 }
 
-const judgeOneGuest = ({ guest }: GuestUsage, finding: Finding, state: State, context: RenderContext): Verdict => ({
+const judgeOneGuest = ({ guest }: GuestUsage, finding: UsageFinding, state: State, context: UsageContext): Verdict => ({
   title: titleFinding(finding, guestTitle(guest), context),
   state,
-  lines: [describeFinding(finding, guest.name, context.texts.now, context)],
-  buttons: [guestButton(guest, context)],
+  lines: [describeUsageFinding(finding, guest.name, context.texts.now, context)],
+  buttons: [topButton(guest, context)],
 })
 
-function judgeCalm({ name, calmText }: Scope, usage: Usage, gaps: readonly string[], context: RenderContext): Verdict {
+function judgeCalm({ name, calmText }: Scope, usage: Usage, gaps: readonly string[], context: UsageContext): Verdict {
   const { texts } = context
   const values = { subject: name }
   const [busiest] = rankGuests(usage.guests, 'cpu', 1)
-  const buttons = busiest ? [guestButton(busiest.guest, context)] : []
+  const buttons = busiest ? [topButton(busiest.guest, context)] : []
 
   const isNothingKnown = gaps.length > 0 && usage.nodes.every(({ statistics }) => statistics !== 'current')
   if (isNothingKnown) return { title: interpolate(texts.titles.unknown, values), state: 'stale', lines: [], buttons }
@@ -202,7 +202,7 @@ type Part = Pick<Verdict, 'lines' | 'buttons'>
 /** An open console is a task too, but does no work. */
 const consolePattern = /(?:proxy|shell)$/
 
-function describeRunningTasks({ nodes, tasks }: Usage, context: RenderContext): Part {
+function describeRunningTasks({ nodes, tasks }: Usage, context: UsageContext): Part {
   const { texts } = context
   if (!tasks) return { lines: [texts.noTasks], buttons: [] }
 
@@ -223,7 +223,7 @@ function describeRunningTasks({ nodes, tasks }: Usage, context: RenderContext): 
 }
 
 /** What could not be measured. */
-function describeGaps({ nodes, unmeasuredCount }: Usage, context: RenderContext): Part {
+function describeGaps({ nodes, unmeasuredCount }: Usage, context: UsageContext): Part {
   const { texts } = context
   const gaps: Part = { lines: [], buttons: [] }
 
@@ -249,7 +249,7 @@ function describeGaps({ nodes, unmeasuredCount }: Usage, context: RenderContext)
   return gaps
 }
 
-function buildNodeFields(usage: NodeUsage, context: RenderContext): Field[] {
+function buildNodeFields(usage: NodeUsage, context: UsageContext): Field[] {
   const { texts, strings } = context
   const { node } = usage
   const latest = findLatest(usage.history)

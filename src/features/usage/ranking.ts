@@ -8,14 +8,14 @@ import { interpolate } from '../../core/language.ts'
 import type { Field, Table } from '../../core/message.ts'
 import { type Cell, tableOf } from '../../core/table.ts'
 import { formatDuration } from '../../core/time.ts'
-import { formatAmount, formatRate, fullBarBytesPerSecond, noteField, type RenderContext } from './describe-usage.ts'
+import { formatAmount, formatRate, fullBarBytesPerSecond, noteField, type UsageContext } from './describe-usage.ts'
 import { findCpuLimit, rankGuests } from './findings.ts'
 import { type GuestUsage, type Resource, resources, type Usage } from './read-usage.ts'
 
 const guestsPerResource = 3
 
 /** Three narrow columns, so that a row stays on one line of a phone. */
-export function buildRanking({ guests, nodes }: Usage, context: RenderContext): { table: Table; notes: Field[] } {
+export function buildRanking({ guests, nodes }: Usage, context: UsageContext): { table: Table; notes: Field[] } {
   const { texts, strings } = context
   const { labels } = texts
   const nodesByName = new Map(nodes.map(({ node }) => [node.name, node]))
@@ -48,7 +48,7 @@ export function buildRanking({ guests, nodes }: Usage, context: RenderContext): 
   return { table: tableOf([labels.resource, labels.guest, labels.use], rows), notes }
 }
 
-function describePeriod(guests: readonly GuestUsage[], { texts: { notes } }: RenderContext): string {
+function describePeriod(guests: readonly GuestUsage[], { texts: { notes } }: UsageContext): string {
   const longestSeconds = guests.reduce((longest, { periodSeconds = 0 }) => Math.max(longest, periodSeconds), 0)
   if (longestSeconds === 0) return notes.noRates
 

@@ -12,30 +12,30 @@ import type { Task } from '../../proxmox/port.ts'
 import type { Draft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
-import type { FollowedBoot, NodeState, WatchState } from './state.ts'
+import type { FollowedBoot, WatchedNode, WatchState } from './state.ts'
 
 /** A node that resets itself boots again before corosync has noticed its loss. */
 const lossNoticedWithinMs = 20_000
 
 /** It also holds for a node that is still away, but not once a stall was reported. */
-export const isBootAwaited = (node: NodeState | undefined): boolean =>
+export const isBootAwaited = (node: WatchedNode | undefined): boolean =>
   node?.boot !== undefined && !node.boot.isStallReported
 
 export const listAwaitedBoots = ({ nodes = {} }: Partial<WatchState>): string[] =>
   Object.keys(nodes).filter((name) => isBootAwaited(nodes[name]))
 
 /** For how long a state has lasted, without the time until the end of this node's boot. */
-export function measureSinceBoot(since: number, node: NodeState | undefined, watchedMs: number): number {
+export function measureSinceBoot(since: number, node: WatchedNode | undefined, watchedMs: number): number {
   if (isBootAwaited(node) && node?.boot?.votedSince !== undefined) return 0
   return watchedMs - Math.max(since, node?.bootedSince ?? since)
 }
 
 /** @param missedAtMs on Proxmox's clock. A boot that is already followed keeps its beginning. */
-export const expectBoot = ({ boot }: NodeState, missedAtMs: number): FollowedBoot => ({
+export const expectBoot = ({ boot }: WatchedNode, missedAtMs: number): FollowedBoot => ({
   missedAtMs: boot?.missedAtMs ?? missedAtMs,
 })
 
-export function compareBoots(snapshot: ClusterSnapshot, nodes: Draft<NodeState>, collector: EventCollector): void {
+export function compareBoots(snapshot: ClusterSnapshot, nodes: Draft<WatchedNode>, collector: EventCollector): void {
   const previousPollAtMs = collector.now - Math.max(snapshot.gapMs, snapshot.simulatedGapMs ?? 0)
 
   for (const member of snapshot.status?.members ?? []) {
@@ -55,7 +55,7 @@ export function compareBoots(snapshot: ClusterSnapshot, nodes: Draft<NodeState>,
 
 function followBoot(
   name: string,
-  node: NodeState,
+  node: WatchedNode,
   before: FollowedBoot,
   snapshot: ClusterSnapshot,
   collector: EventCollector,
@@ -113,7 +113,7 @@ function hasKeptRunning(name: string, boot: FollowedBoot, { resources, ha }: Clu
 }
 
 /** A task that ended with the node's power has the status `unexpected status`, and has finished no boot. */
-function findNewBulkStart(name: string, node: NodeState, { tasks = [] }: ClusterSnapshot): Task | undefined {
+function findNewBulkStart(name: string, node: WatchedNode, { tasks = [] }: ClusterSnapshot): Task | undefined {
   const bulkStarts = tasks.filter((task) => task.type === 'startall' && task.node === name)
   const unseen = bulkStarts.filter(({ starttime }) => starttime > (node.bulkStartAt ?? 0))
   return unseen.filter(({ exit }) => exit !== 'unexpected status').sort((a, b) => b.starttime - a.starttime)[0]

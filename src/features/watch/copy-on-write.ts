@@ -49,37 +49,37 @@ export class Draft<T extends Row> {
 }
 
 /** A record in pages, as plain JSON. A row's page follows from a hash of its name. */
-export interface Table<T> {
+export interface PagedTable<T> {
   readonly size: number
   readonly pages: readonly Readonly<Record<string, T>>[]
 }
 
-export const emptyTable: Table<never> = { size: 0, pages: [{}] }
+export const emptyTable: PagedTable<never> = { size: 0, pages: [{}] }
 
 /** Rows on a page, on average; with more of them the number of pages doubles. */
 const rowsPerPage = 16
 
 /** All rows of one version of a table. The draft that changes that version takes the index along to the next one. */
 interface Index<T> {
-  pages: Table<T>['pages']
+  pages: PagedTable<T>['pages']
   readonly rows: RowIndex<T>
 }
 
 /** Indexes are never stored. A table that was read from Redis gets a new one. */
-const indexByPages = new WeakMap<Table<Row>['pages'], Index<Row>>()
+const indexByPages = new WeakMap<PagedTable<Row>['pages'], Index<Row>>()
 
 /** For thousands of rows: a change copies one page. */
 export class TableDraft<T extends Row> {
-  readonly #original: Table<T>
+  readonly #original: PagedTable<T>
   #size: number
-  #pages: Table<T>['pages']
+  #pages: PagedTable<T>['pages']
   #index: Index<T> | undefined
 
   /**
    * For a pass over all guests. Each page has other keys, so V8 cannot optimize a lookup in it, and finding the stored
    * row would take longer than comparing it (`npm run bench -- --only watch-diff`).
    */
-  static indexed<T extends Row>(original: Table<T>): TableDraft<T> {
+  static indexed<T extends Row>(original: PagedTable<T>): TableDraft<T> {
     const { pages } = original
     if (!indexByPages.has(pages)) {
       const rows = new RowIndex<T>()
@@ -92,13 +92,13 @@ export class TableDraft<T extends Row> {
     return draft
   }
 
-  constructor(original: Table<T>) {
+  constructor(original: PagedTable<T>) {
     this.#original = original
     this.#size = original.size
     this.#pages = original.pages
   }
 
-  get value(): Table<T> {
+  get value(): PagedTable<T> {
     return this.#pages === this.#original.pages ? this.#original : { size: this.#size, pages: this.#pages }
   }
 
@@ -141,7 +141,7 @@ export class TableDraft<T extends Row> {
     return this.#index?.pages === this.#pages ? this.#index.rows : undefined
   }
 
-  #replacePages(pages: Table<T>['pages']): void {
+  #replacePages(pages: PagedTable<T>['pages']): void {
     if (this.#index?.pages === this.#pages) {
       indexByPages.delete(this.#pages)
       indexByPages.set(pages, this.#index)

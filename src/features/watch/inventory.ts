@@ -7,7 +7,7 @@
 
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
 import { getCachedSid } from './cached-sid.ts'
-import { emptyTable, type Table, TableDraft } from './copy-on-write.ts'
+import { emptyTable, type PagedTable, TableDraft } from './copy-on-write.ts'
 import { judgeListedGuest } from './open-starts.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import type { KnownGuest, WatchState } from './state.ts'
@@ -16,7 +16,10 @@ import type { KnownGuest, WatchState } from './state.ts'
 const stoppedAfterMs = 30_000
 
 /** Returns the same table if the snapshot has no list of guests or nothing has changed. */
-export function updateInventory(state: WatchState, { resources, watchedMs, at }: ClusterSnapshot): Table<KnownGuest> {
+export function updateInventory(
+  state: WatchState,
+  { resources, watchedMs, at }: ClusterSnapshot,
+): PagedTable<KnownGuest> {
   const { inventory = emptyTable, nodes, clockSkewMs } = state
   if (!resources) return inventory
 

@@ -7,12 +7,12 @@ import { isBootAwaited } from './boots.ts'
 import type { Draft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
-import type { NodeState } from './state.ts'
+import type { WatchedNode } from './state.ts'
 
 /** An update restarts the LRM, so a silent one is reported only after this time. */
 const lrmRestartMs = 60_000
 
-export function compareLrms(snapshot: ClusterSnapshot, nodes: Draft<NodeState>, collector: EventCollector): void {
+export function compareLrms(snapshot: ClusterSnapshot, nodes: Draft<WatchedNode>, collector: EventCollector): void {
   for (const entry of snapshot.ha ?? []) {
     const { type, node: name, status } = entry
     const old = type === 'lrm' ? nodes.get(name) : undefined
@@ -40,7 +40,7 @@ export function compareLrms(snapshot: ClusterSnapshot, nodes: Draft<NodeState>, 
   }
 }
 
-function classifyLrm(node: NodeState, health: ReturnType<typeof judgeLrm>, lrm?: { state?: string | undefined }) {
+function classifyLrm(node: WatchedNode, health: ReturnType<typeof judgeLrm>, lrm?: { state?: string | undefined }) {
   // After a time drift or an unreadable status, Proxmox itself cannot tell. That neither begins nor ends an alert.
   if (health.verdict === 'unknown' && health.reason.kind === 'error') return 'unknown'
   // An offline node is reported as `node.lost`, and needs no second alert for its LRM.

@@ -10,7 +10,7 @@
 import type { ManagedService } from '../../proxmox/port.ts'
 import type { Draft } from './copy-on-write.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
-import type { NodeState, ServiceState, WatchState } from './state.ts'
+import type { ServiceState, WatchedNode, WatchState } from './state.ts'
 
 /** A guest under HA before and after, with what explains the difference. */
 export interface ServiceChange {
@@ -19,7 +19,7 @@ export interface ServiceChange {
   now: ManagedService
   before: WatchState
   snapshot: ClusterSnapshot
-  nodes: Draft<NodeState>
+  nodes: Draft<WatchedNode>
 }
 
 /** HA waits at least a minute before it takes guests from a lost node; this leaves room for late rounds of the manager. */
@@ -35,7 +35,7 @@ const settledStates = new Set(['started', 'request_stop', 'stopped'])
 const isMigrating = (state: string): boolean => migrationStates.has(state)
 const isFenced = (state: string): boolean => state === 'fence' || state === 'recovery'
 
-export const getSourceNode = ({ old, nodes }: Pick<ServiceChange, 'old' | 'nodes'>): NodeState | undefined =>
+export const getSourceNode = ({ old, nodes }: Pick<ServiceChange, 'old' | 'nodes'>): WatchedNode | undefined =>
   old.node === undefined ? undefined : nodes.get(old.node)
 
 /**

@@ -17,7 +17,7 @@ import { Draft } from './copy-on-write.ts'
 import { type EventCollector, preexistingCause, preexistingFaultAfterMs } from './event-collector.ts'
 import type { ManagerCondition } from './ha-manager.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
-import type { NodeState, WatchState } from './state.ts'
+import type { WatchedNode, WatchState } from './state.ts'
 
 /** The modes of the LRM on a node that was shut down, rebooted or put into maintenance on request. */
 const leavingModes = new Set(['shutdown', 'restart', 'maintenance'])
@@ -35,7 +35,7 @@ export interface PollFacts {
 }
 
 /** A node is offline as soon as corosync or the HA manager says so, and online when both do. */
-export function compareNodes(before: WatchState, poll: PollFacts): Draft<NodeState> {
+export function compareNodes(before: WatchState, poll: PollFacts): Draft<WatchedNode> {
   const { snapshot, collector } = poll
   const nodes = new Draft(before.nodes)
   // If the request for the members failed, the nodes keep their state. An empty list would report them all as removed.
@@ -77,7 +77,11 @@ export function compareNodes(before: WatchState, poll: PollFacts): Draft<NodeSta
   return nodes
 }
 
-function chooseHaState(name: string, old: NodeState | undefined, { manager, snapshot }: PollFacts): string | undefined {
+function chooseHaState(
+  name: string,
+  old: WatchedNode | undefined,
+  { manager, snapshot }: PollFacts,
+): string | undefined {
   if (manager === 'working') return snapshot.manager!.nodes[name]
   // The manager's status is missing or stale. Without the last state, a node that only HA has lost would seem back.
   if (manager === 'outdated') return old?.ha
@@ -93,13 +97,13 @@ export const isLostForHa = (haState: string | undefined): boolean =>
 function createNodeState(
   { isOnline, haState }: { isOnline: boolean; haState: string | undefined },
   snapshot: ClusterSnapshot,
-): NodeState {
+): WatchedNode {
   // The HA manager lists a node as not online only if it was online before, unless the whole cluster is just starting.
   const isMissing = isManagerReporting(snapshot.ha) && haState !== undefined && haState !== 'online'
   return { isOnline, wasOnline: isOnline || isMissing, since: snapshot.watchedMs }
 }
 
-function reportFoundOffline(name: string, node: NodeState, { snapshot, collector }: PollFacts): void {
+function reportFoundOffline(name: string, node: WatchedNode, { snapshot, collector }: PollFacts): void {
   // The first snapshot may have caught a node that is just returning, so it gets a few seconds.
   if (snapshot.watchedMs - node.since < preexistingFaultAfterMs) return
 
@@ -108,7 +112,7 @@ function reportFoundOffline(name: string, node: NodeState, { snapshot, collector
   collector.report('node.lost', name, { node: name, cause: preexistingCause })
 }
 
-function markOffline(name: string, node: NodeState, { snapshot, unseenMs, collector }: PollFacts): void {
+function markOffline(name: string, node: WatchedNode, { snapshot, unseenMs, collector }: PollFacts): void {
   node.isOnline = false
   node.since = snapshot.watchedMs
   // These two describe the previous loss.
@@ -138,7 +142,7 @@ function estimateCorosyncDelayMs({ status }: ClusterSnapshot): number {
 }
 
 /** `lostAt` and `planned` stay until the next loss, because HA may recover guests of a node that is back already. */
-function markOnline(name: string, node: NodeState, { snapshot, collector }: PollFacts): void {
+function markOnline(name: string, node: WatchedNode, { snapshot, collector }: PollFacts): void {
   node.isOnline = true
   node.since = snapshot.watchedMs
   // The LRM starts after its node, and gets the full time for that before it is reported as dead.
@@ -151,13 +155,13 @@ function markOnline(name: string, node: NodeState, { snapshot, collector }: Poll
 }
 
 /** After a reboot the mode stays `shutdown` until the LRM writes again. That stale mode must not make a crash `planned`. */
-function isLeaving(name: string, { mode, onlineAt = 0 }: NodeState, { manager }: ClusterSnapshot): boolean {
+function isLeaving(name: string, { mode, onlineAt = 0 }: WatchedNode, { manager }: ClusterSnapshot): boolean {
   const writtenAt = manager?.lrms[name]?.timestamp
   const isModeCurrent = writtenAt === undefined || writtenAt * 1000 >= onlineAt
   return mode !== undefined && leavingModes.has(mode) && isModeCurrent
 }
 
-function compareHaState(name: string, old: NodeState, node: NodeState, collector: EventCollector): void {
+function compareHaState(name: string, old: WatchedNode, node: WatchedNode, collector: EventCollector): void {
   if (old.ha === undefined || old.ha === node.ha) return
 
   const report = (kind: EventKind, details: object = {}) =>
@@ -182,7 +186,7 @@ function compareHaState(name: string, old: NodeState, node: NodeState, collector
  * Reports the fencing of a node from which a guest was recovered, if no snapshot showed it: HA recovers guests only after
  * fencing, but passes that state within one round if the node's lock was free.
  */
-export function inferFencing(name: string, nodes: Draft<NodeState>, collector: EventCollector): void {
+export function inferFencing(name: string, nodes: Draft<WatchedNode>, collector: EventCollector): void {
   const node = nodes.get(name)
   if (!node || node.isFencingReported) return
   nodes.set(name, { ...node, isFencingReported: true })
@@ -192,7 +196,7 @@ export function inferFencing(name: string, nodes: Draft<NodeState>, collector: E
   collector.report('node.fenced', name, details, collector.managerTime)
 }
 
-export const plannedFlag = (node: Pick<NodeState, 'planned'> | undefined): { planned?: true } =>
+export const plannedFlag = (node: Pick<WatchedNode, 'planned'> | undefined): { planned?: true } =>
   node?.planned ? { planned: true } : {}
 
 /**

@@ -6,9 +6,9 @@
  * failed one is also remembered after newer tasks have pushed it out of the list.
  */
 import {
+  type ConditionFacts,
   findOpenStarts,
   type GuestCondition,
-  type GuestFacts,
   judgeGuest,
   markBackups,
   markOpenStarts,
@@ -43,7 +43,7 @@ const clockToleranceSeconds = 30
 
 /** @param nowMs on Proxmox's clock */
 export function judgeListedGuest(
-  row: ListedGuest & GuestFacts,
+  row: ListedGuest & ConditionFacts,
   { openStarts, faults }: WatchState,
   nowMs: number,
 ): GuestCondition {

@@ -14,7 +14,7 @@ import type { EventCollector } from './event-collector.ts'
 import { judgeListedGuest } from './open-starts.ts'
 import type { ComparedServices } from './services.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
-import type { GuestState, Recovery, WatchState } from './state.ts'
+import type { GuestRun, Recovery, WatchState } from './state.ts'
 import { isSuccessfulStart } from './stop-reasons.ts'
 
 /** The HA manager learns this late that a guest runs. */
@@ -42,7 +42,7 @@ export function reportRecoveredGuests(
   state: WatchState,
   { services, unsettled }: ComparedServices,
   snapshot: ClusterSnapshot,
-  guests: TableDraft<GuestState>,
+  guests: TableDraft<GuestRun>,
   collector: EventCollector,
 ): void {
   let rowsBySid: Map<string, ListedGuest> | undefined
@@ -105,7 +105,7 @@ function findFirstStart(sid: string, { downAt }: Recovery, tasks: readonly Task[
 }
 
 /** A planned shutdown stops the guest some time before its node goes offline. */
-function findDowntimeStart({ downAt, uncertaintyMs, planned }: Recovery, guest: GuestState | undefined): Estimate {
+function findDowntimeStart({ downAt, uncertaintyMs, planned }: Recovery, guest: GuestRun | undefined): Estimate {
   const nodeLoss = { at: downAt, uncertaintyMs }
   if (!planned || guest?.stoppedAt === undefined) return nodeLoss
 

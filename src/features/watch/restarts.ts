@@ -16,7 +16,7 @@ import type { EventCollector } from './event-collector.ts'
 import { judgeListedGuest } from './open-starts.ts'
 import type { ComparedServices } from './services.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
-import type { GuestState, NodeState, ServiceState, WatchState } from './state.ts'
+import type { GuestRun, ServiceState, WatchedNode, WatchState } from './state.ts'
 import { isSuccessfulStart } from './stop-reasons.ts'
 import { isByHa } from './tasks.ts'
 
@@ -42,9 +42,9 @@ export function compareStartTimes(
   before: WatchState,
   snapshot: ClusterSnapshot,
   { services, removed }: Pick<ComparedServices, 'services' | 'removed'>,
-  nodes: Readonly<Record<string, NodeState>>,
+  nodes: Readonly<Record<string, WatchedNode>>,
   collector: EventCollector,
-): TableDraft<GuestState> {
+): TableDraft<GuestRun> {
   const guests = TableDraft.indexed(before.guests)
   for (const sid of removed) guests.delete(sid)
   recordTasks(guests, snapshot.tasks)
@@ -77,25 +77,25 @@ export function compareStartTimes(
   return guests
 }
 
-function hasSameStart(guest: GuestState, service: ServiceState, startedAt: number): boolean {
+function hasSameStart(guest: GuestRun, service: ServiceState, startedAt: number): boolean {
   if (!guest.isConfirmed || guest.laterStart) return false
   return guest.serviceSince === service.since && isSameStartTime(startedAt, guest.startedAt)
 }
 
 /** A guest that went down with its node has not crashed. After an outage HA first needs a master, then the node's lock. */
-function isStartAfterNodeLoss(guest: GuestState, startedAt: number, { lostAt, since }: NodeState): boolean {
+function isStartAfterNodeLoss(guest: GuestRun, startedAt: number, { lostAt, since }: WatchedNode): boolean {
   const isFirstStart = guest.startedAt < since && !isSameStartTime(startedAt, guest.startedAt)
   return lostAt !== undefined && isFirstStart && startedAt - since < 2 * haStartTimeoutMs
 }
 
 function compareStart(
   sid: string,
-  guest: GuestState | undefined,
+  guest: GuestRun | undefined,
   { node, startedAt }: { node: string; startedAt: number },
   service: ServiceState,
   snapshot: ClusterSnapshot,
   collector: EventCollector,
-): GuestState {
+): GuestRun {
   if (!guest) return { serviceSince: service.since, startedAt, isConfirmed: false }
 
   const { laterStart, ...recorded } = guest
@@ -121,25 +121,25 @@ function compareStart(
   return { ...recorded, startedAt, isConfirmed: true }
 }
 
-function isExplainedByTask({ restartTask }: GuestState, restartedAt: number): boolean {
+function isExplainedByTask({ restartTask }: GuestRun, restartedAt: number): boolean {
   if (!restartTask) return false
   const [start, end] = restartTask
   return restartedAt > start * 1000 - taskToleranceMs && restartedAt < end * 1000 + taskToleranceMs
 }
 
-function isUnaskedStart({ unaskedStartAt, restartTask }: GuestState, restartedAt: number): boolean {
+function isUnaskedStart({ unaskedStartAt, restartTask }: GuestRun, restartedAt: number): boolean {
   if (unaskedStartAt === undefined || unaskedStartAt <= (restartTask?.[1] ?? 0)) return false
   return Math.abs(restartedAt - unaskedStartAt * 1000) < 2 * uptimeJitterMs
 }
 
 /** A container that reboots itself gets a new process without a task. After a crash, HA starts it with one. */
-const isStartedByHaTask = ({ haStartAt }: GuestState, restartedAt: number): boolean =>
+const isStartedByHaTask = ({ haStartAt }: GuestRun, restartedAt: number): boolean =>
   haStartAt !== undefined && Math.abs(restartedAt - haStartAt * 1000) < haStartTimeoutMs
 
 const isSameStartTime = (a: number, b: number): boolean => Math.abs(a - b) <= uptimeJitterMs
 
 /** Tasks are recorded when they are seen, because the task list of a node that fails is lost with it. */
-function recordTasks(guests: TableDraft<GuestState>, tasks: readonly Task[] | undefined): void {
+function recordTasks(guests: TableDraft<GuestRun>, tasks: readonly Task[] | undefined): void {
   for (const task of tasks ?? []) {
     const isRestart = restartTasks.test(task.type) || (!isByHa(task) && /^(qm|vz)start$/.test(task.type))
     const isFinishedStop = stopTasks.test(task.type) && task.endtime !== undefined
@@ -164,7 +164,7 @@ function recordTasks(guests: TableDraft<GuestState>, tasks: readonly Task[] | un
  * Records HA's starts that follow a crash. A task explains at most one new process, so once that has started, the next
  * start by HA is unexplained, however soon it comes.
  */
-function recordUnaskedStarts(guests: TableDraft<GuestState>, tasks: readonly Task[], nodes: WatchState['nodes']): void {
+function recordUnaskedStarts(guests: TableDraft<GuestRun>, tasks: readonly Task[], nodes: WatchState['nodes']): void {
   const lifecycleTasks = tasks.filter((task) => isSuccessfulStart(task) || mayEndProcess(task))
   // A migration begins before the start on its target, at times within the same second.
   lifecycleTasks.sort(

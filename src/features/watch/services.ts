@@ -14,7 +14,7 @@ import { type EventCollector, preexistingCause } from './event-collector.ts'
 import { explainNodeChange, getSourceNode, type ServiceChange } from './node-changes.ts'
 import { inferFencing, plannedFlag } from './nodes.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
-import type { NodeState, ServiceState, WatchState } from './state.ts'
+import type { ServiceState, WatchedNode, WatchState } from './state.ts'
 import { canGetStuck } from './stuck.ts'
 
 export interface ComparedServices {
@@ -42,7 +42,7 @@ export const keepServices = ({ services }: WatchState): ComparedServices => ({
 export function compareServices(
   before: WatchState,
   snapshot: ClusterSnapshot,
-  nodes: Draft<NodeState>,
+  nodes: Draft<WatchedNode>,
   collector: EventCollector,
 ): ComparedServices {
   const services = TableDraft.indexed(before.services)

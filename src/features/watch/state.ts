@@ -12,7 +12,7 @@
 import type { Silence } from '../../core/evidence/guest-condition.ts'
 import type { Task } from '../../proxmox/port.ts'
 import type { CephProblemState } from './ceph/compare.ts'
-import { emptyTable, type Table } from './copy-on-write.ts'
+import { emptyTable, type PagedTable } from './copy-on-write.ts'
 import type { UnwatchedPeriod } from './unwatched.ts'
 
 /** Raise it when a field changes its meaning: the watcher discards stored state of another version and starts again. */
@@ -34,13 +34,13 @@ export interface WatchState {
   eventCounts: Readonly<Record<string, number>>
   freshness: Freshness
   ha: ManagerState
-  nodes: Readonly<Record<string, NodeState>>
+  nodes: Readonly<Record<string, WatchedNode>>
   /** Guests under HA as the HA manager has them, by `vm:100`. */
-  services: Table<ServiceState>
+  services: PagedTable<ServiceState>
   /** When guests under HA were started, by `vm:100`. */
-  guests: Table<GuestState>
+  guests: PagedTable<GuestRun>
   /** All guests, by `vm:100`. Absent until their list has been read. */
-  inventory?: Table<KnownGuest>
+  inventory?: PagedTable<KnownGuest>
   /** Guests that have stopped or frozen. Absent until a list of guests has been read. */
   faults?: FaultsState | undefined
   /** Guests that run and do not answer. Absent until one was reported. */
@@ -48,8 +48,8 @@ export interface WatchState {
   /** The start tasks that still run or have failed. */
   openStarts?: readonly Task[] | undefined
   /** By `storage/node`. */
-  storages: Readonly<Record<string, StorageState>>
-  tasks: TaskState
+  storages: Readonly<Record<string, WatchedStorage>>
+  tasks: WatchedTasks
   votes: VotesState
   /** By job id. */
   replication: Readonly<Record<string, ReplicationState>>
@@ -92,7 +92,7 @@ export interface ManagerState {
   isDisarmed?: boolean
 }
 
-export interface NodeState {
+export interface WatchedNode {
   isOnline: boolean
   /** It was online before, so that its return is reported. False for a node that is only just joining. */
   wasOnline: boolean
@@ -158,7 +158,7 @@ export interface Recovery {
   runningAt?: number
 }
 
-export interface GuestState {
+export interface GuestRun {
   /** `ServiceState.since` when this was recorded. If that changes, HA may have started the guest, and this is void. */
   serviceSince: number
   /** When it was started according to its uptime, in `watchedMs`. */
@@ -194,7 +194,7 @@ export interface FaultsState {
   /** Milliseconds on Proxmox's clock: when the first list of guests was read. */
   beganAtMs: number
   /** Only the guests that are frozen, have died, or have just stopped, by `vm:100`. */
-  guests: Table<WatchedGuest>
+  guests: PagedTable<WatchedGuest>
   /** By node, milliseconds on Proxmox's clock: since when no list has shown the state of its guests. */
   unseenSince: Readonly<Record<string, number>>
   /** By UPID: tasks that can stop guests and still run, or that left the list before it showed their end. */
@@ -247,7 +247,7 @@ export interface SilentGuest {
   name: string
 }
 
-export interface StorageState {
+export interface WatchedStorage {
   isAvailable: boolean
   /** Snapshots in a row that show a loss which is not reported yet. */
   contradictions?: number
@@ -256,7 +256,7 @@ export interface StorageState {
   isListStale?: true
 }
 
-export interface TaskState {
+export interface WatchedTasks {
   /** Failed tasks and backup jobs that were handled and may still be listed: UPID → node. */
   handled: Readonly<Record<string, string>>
   /** Guest and task type → error and end (seconds) of the last failure. Removed by a later success. */

@@ -16,7 +16,7 @@ import { isCephUnavailable } from './ceph/compare.ts'
 import { Draft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot, ListedStorage, StorageVerdict } from './snapshot.ts'
-import type { StorageState, WatchState } from './state.ts'
+import type { WatchedStorage, WatchState } from './state.ts'
 
 /** Nodes report their storages about every ten seconds, and one report may be late. */
 const lostAfterSnapshots = 3
@@ -30,7 +30,7 @@ export function compareStorages(
   before: WatchState,
   snapshot: ClusterSnapshot,
   collector: EventCollector,
-): Readonly<Record<string, StorageState>> {
+): Readonly<Record<string, WatchedStorage>> {
   const storages = new Draft(before.storages)
   for (const verdict of snapshot.storageVerdicts ?? []) {
     const name = getStorageKey(verdict)
@@ -76,7 +76,7 @@ export function hasNodeSettled({ nodes }: WatchState, name: string, { watchedMs 
 export const listStaleStorages = ({ storages }: WatchState): string[] =>
   Object.keys(storages).filter((key) => storages[key]!.isListStale)
 
-function applyVerdict(old: StorageState, verdict: StorageVerdict, collector: EventCollector): StorageState {
+function applyVerdict(old: WatchedStorage, verdict: StorageVerdict, collector: EventCollector): WatchedStorage {
   // The next list reports the return, so that one which still says `unknown` cannot report the loss again.
   if (verdict.isActive) return trustList(old)
   if (old.isLossReported) return old
@@ -85,15 +85,15 @@ function applyVerdict(old: StorageState, verdict: StorageVerdict, collector: Eve
   return { isAvailable: false, isLossReported: true, isListStale: true }
 }
 
-const trustList = (old: StorageState): StorageState =>
+const trustList = (old: WatchedStorage): WatchedStorage =>
   old.isListStale ? { isAvailable: false, isLossReported: true } : old
 
-function markAvailable(old: StorageState, row: ListedStorage, collector: EventCollector): StorageState {
+function markAvailable(old: WatchedStorage, row: ListedStorage, collector: EventCollector): WatchedStorage {
   if (old.isLossReported) collector.report('storage.back', getStorageKey(row), { storage: row.storage, node: row.node })
   return { isAvailable: true }
 }
 
-function markUnavailable(old: StorageState, row: ListedStorage, collector: EventCollector): StorageState {
+function markUnavailable(old: WatchedStorage, row: ListedStorage, collector: EventCollector): WatchedStorage {
   if (old.isLossReported) return old
 
   const contradictions = (old.contradictions ?? 0) + 1

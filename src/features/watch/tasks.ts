@@ -20,7 +20,7 @@ import type { EventCollector } from './event-collector.ts'
 import { findLateBoots } from './open-starts.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import { getTaskError, type StartErrors } from './start-errors.ts'
-import type { KnownGuest, ReplicationState, ServiceState, TaskState, WatchState } from './state.ts'
+import type { KnownGuest, ReplicationState, ServiceState, WatchedTasks, WatchState } from './state.ts'
 
 type ServiceLookup = Pick<TableDraft<ServiceState>, 'get'>
 
@@ -62,7 +62,7 @@ export function compareTasks(
   { tasks, backups = {}, stoppedBackups = [], startErrors, resources }: ClusterSnapshot,
   services: ServiceLookup,
   collector: EventCollector,
-): TaskState {
+): WatchedTasks {
   const old = before.tasks
   const handled = new Draft(old.handled)
   const failing = new Draft(old.failing)
@@ -114,7 +114,7 @@ const wasSeenBefore = ({ isUnlisted, endtime = 0, node }: RecentTask, state: Wat
   isUnlisted === true && endtime < findReadUntil(state, node)
 
 /** A gap keeps the time of its node back until it is read. Returns the same object if nothing changed. */
-function advanceReadUntil({ readUntil }: TaskState, tasks: readonly RecentTask[]): Readonly<Record<string, number>> {
+function advanceReadUntil({ readUntil }: WatchedTasks, tasks: readonly RecentTask[]): Readonly<Record<string, number>> {
   const next = new Draft(readUntil ?? {})
   for (const { node, endtime = 0, followsGap } of tasks) {
     const isHeldBack = followsGap && readUntil !== undefined
@@ -126,7 +126,7 @@ function advanceReadUntil({ readUntil }: TaskState, tasks: readonly RecentTask[]
 interface Context {
   isCephUnavailable: boolean
   startErrors: StartErrors | undefined
-  failing: Draft<TaskState['failing'][string]>
+  failing: Draft<WatchedTasks['failing'][string]>
   inventory: TableDraft<KnownGuest>
   services: ServiceLookup
   collector: EventCollector

@@ -13,7 +13,7 @@ import type { RequestOptions } from '../http/engine.ts'
 import type { Pace } from '../http/pace.ts'
 import type { Params } from '../http/params.ts'
 import { parseReply } from '../replies/parse.ts'
-import type { Reply } from '../replies/reply.ts'
+import type { ApiReply } from '../replies/reply.ts'
 import type { GuestRef } from '../replies/resources.ts'
 import { UpidReply } from '../replies/task.ts'
 
@@ -39,7 +39,7 @@ type Paths<T> = {
       ? (id: string | number) => Paths<Below>
       : never
     : K extends `$${string}`
-      ? (params?: Params) => Promise<Reply>
+      ? (params?: Params) => Promise<ApiReply>
       : Paths<T[K]>
 }
 
@@ -55,11 +55,11 @@ export interface Client {
   /** `signal` destroys the connection. */
   openSocket(endpoint: string, pathWithQuery: string, signal?: AbortSignal): Promise<WebSocket>
   /** Parses the answer to a call that changes nothing. `select` also gives access to what Proxmox sends in addition to the data. */
-  read<T>(schema: z.ZodType<T>, call: Promise<Reply>, select?: (reply: Reply) => unknown): Promise<T>
+  read<T>(schema: z.ZodType<T>, call: Promise<ApiReply>, select?: (reply: ApiReply) => unknown): Promise<T>
 }
 
 /** Parses the answer to a call that has changed something. @throws OutcomeUnknown if it is unreadable */
-export async function parseWritten<T>(schema: z.ZodType<T>, call: Promise<Reply>): Promise<T> {
+export async function parseWritten<T>(schema: z.ZodType<T>, call: Promise<ApiReply>): Promise<T> {
   const reply = await call
   try {
     return parseReply(schema, reply)
@@ -69,9 +69,9 @@ export async function parseWritten<T>(schema: z.ZodType<T>, call: Promise<Reply>
 }
 
 /** For a call that starts a task. Returns the UPID. */
-export const startTask = (call: Promise<Reply>): Promise<string> => parseWritten(UpidReply, call)
+export const startTask = (call: Promise<ApiReply>): Promise<string> => parseWritten(UpidReply, call)
 
 /** For a call that Proxmox carries out at once. Its answer says nothing: the effect shows in the configuration. */
-export async function send(call: Promise<Reply>): Promise<void> {
+export async function send(call: Promise<ApiReply>): Promise<void> {
   await call
 }

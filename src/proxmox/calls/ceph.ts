@@ -29,7 +29,7 @@ import {
 import { CrushMapReply } from '../replies/ceph-crush.ts'
 import { type CephState, type CephStatus, CephStatusReply } from '../replies/ceph-status.ts'
 import { DisksReply } from '../replies/host.ts'
-import type { Reply } from '../replies/reply.ts'
+import type { ApiReply } from '../replies/reply.ts'
 import { type Api, type Client, send, startTask } from './api.ts'
 
 type SafetyQuestion = { service: 'osd' | 'mon'; id: string | number; action: 'stop' | 'destroy' }
@@ -170,18 +170,18 @@ type AllCephPaths = CephPaths & {
   releases: CephPaths['status']
 }
 
-function callPools(api: Api, node: string, call: (pools: CephPaths['pool']) => Promise<Reply>): Promise<Reply> {
+function callPools(api: Api, node: string, call: (pools: CephPaths['pool']) => Promise<ApiReply>): Promise<ApiReply> {
   const ceph = api.nodes.$(node).ceph as AllCephPaths
   return fallBackToOldPath(call(ceph.pool), () => call(ceph.pools))
 }
 
-function getConfig(api: Api, node: string): Promise<Reply> {
+function getConfig(api: Api, node: string): Promise<ApiReply> {
   const ceph = api.nodes.$(node).ceph as AllCephPaths
   return fallBackToOldPath(ceph.cfg.raw.$get(), () => ceph.config.$get())
 }
 
 /** After 501 nothing has happened, so a write may be sent to the old path too. */
-async function fallBackToOldPath(call: Promise<Reply>, callOldPath: () => Promise<Reply>): Promise<Reply> {
+async function fallBackToOldPath(call: Promise<ApiReply>, callOldPath: () => Promise<ApiReply>): Promise<ApiReply> {
   try {
     return await call
   } catch (error) {

@@ -10,7 +10,7 @@ import { PveError } from '../errors/errors.ts'
 import type { CallOptions } from '../http/call-options.ts'
 import type { Endpoints } from '../http/endpoints.ts'
 import type { RequestOptions } from '../http/engine.ts'
-import { ClusterStatusReply, type Qdevice, QdeviceReply } from '../replies/cluster.ts'
+import { ClusterStatusReply, QdeviceReply, type QdeviceStatus } from '../replies/cluster.ts'
 import type { Client } from './api.ts'
 
 /** No address of the node is configured, and none that the cluster names has ever answered. */
@@ -24,7 +24,7 @@ export function qdeviceReads({ api, read }: Client, endpoints: Endpoints) {
   const identifications = new Map<string, Promise<void>>()
   const retryAtMs = new Map<string, number>()
 
-  const request = (options: RequestOptions): Promise<Qdevice> =>
+  const request = (options: RequestOptions): Promise<QdeviceStatus> =>
     read(QdeviceReply, api(options).cluster.config.qdevice.$get())
 
   /** The node may have failed a moment ago and still be listed as online. */
@@ -55,7 +55,7 @@ export function qdeviceReads({ api, read }: Client, endpoints: Endpoints) {
     return Promise.any(searches).catch(requireOrigin)
   }
 
-  async function askNode(node: string, options: CallOptions): Promise<Qdevice> {
+  async function askNode(node: string, options: CallOptions): Promise<QdeviceStatus> {
     const origin = await findOrigin(node)
     const isProven = endpoints.isConfigured(origin) || qdeviceMemory.answeredOrigins.has(origin)
     const isBlocked = !isProven && endpoints.isSilent(origin)
@@ -80,7 +80,7 @@ export function qdeviceReads({ api, read }: Client, endpoints: Endpoints) {
   return {
     qdeviceMemory,
     /** The view of `node`, or else of any node. Only cluster/hosts/voters.ts calls it. @throws NodeOutOfReach */
-    qdevice: ({ node, ...options }: CallOptions & { node?: string } = {}): Promise<Qdevice> =>
+    qdevice: ({ node, ...options }: CallOptions & { node?: string } = {}): Promise<QdeviceStatus> =>
       node === undefined ? request(options) : askNode(node, options),
   }
 }

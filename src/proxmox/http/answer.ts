@@ -1,12 +1,12 @@
 /**
- * Turns an HTTP response of Proxmox into a `Reply` or an error.
+ * Turns an HTTP response of Proxmox into an `ApiReply` or an error.
  *
  * Success is always status 200 with a JSON body `{"data": …}`. A refusal has its text in the body's `message` and its
  * first line in the HTTP reason phrase. Some, such as 401 and 595, have no body, so the reason phrase is the fallback.
  */
 import { replaceTimestampMarks } from '../../core/time.ts'
 import { BadReply, type Call, PveError, TruncatedReply } from '../errors/errors.ts'
-import { cutText, type Reply } from '../replies/reply.ts'
+import { type ApiReply, limitLength } from '../replies/reply.ts'
 import type { HttpResponse } from './exchange.ts'
 
 /**
@@ -14,7 +14,7 @@ import type { HttpResponse } from './exchange.ts'
  * @throws PveError for every status except 200, the only one for success
  * @throws BadReply for a body that is not Proxmox's JSON
  */
-export function readAnswer(call: Call, answer: HttpResponse, redact: (text: string) => string): Reply {
+export function readAnswer(call: Call, answer: HttpResponse, redact: (text: string) => string): ApiReply {
   const { method, path } = call
   const body = parseObject(answer.body)
   if (answer.status !== 200) throw toPveError(call, answer, body, redact)
@@ -57,7 +57,7 @@ function toPveError(
   body: Record<string, unknown> | undefined,
   redact: (text: string) => string,
 ): PveError {
-  const clean = (text: string) => cutText(redact(text))
+  const clean = (text: string) => limitLength(redact(text))
   const message = typeof body?.message === 'string' ? clean(body.message).trimEnd() : ''
   const errors = typeof body?.errors === 'object' ? body.errors : undefined
   const fields = Object.entries(errors ?? {}).slice(0, maxFields)
@@ -66,7 +66,7 @@ function toPveError(
     status,
     reason: clean(reason),
     text: message || clean(reason) || `HTTP ${status}`,
-    fields: Object.fromEntries(fields.map(([name, text]) => [cutText(name), clean(String(text))])),
+    fields: Object.fromEntries(fields.map(([name, text]) => [limitLength(name), clean(String(text))])),
   })
 }
 

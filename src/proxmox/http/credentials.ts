@@ -9,7 +9,7 @@ import { z } from 'zod'
 import { Secret } from '../../core/secret.ts'
 import { BadReply, type Method, PveError, TfaRequired } from '../errors/errors.ts'
 import { Flag, parseReply } from '../replies/parse.ts'
-import type { Reply } from '../replies/reply.ts'
+import type { ApiReply } from '../replies/reply.ts'
 
 /** An API token, or an account and its password for the few calls that Proxmox refuses to tokens. */
 export type Auth =
@@ -33,7 +33,7 @@ export interface Session {
 }
 
 /** Posts to /access/ticket. */
-export type Login = (params: { username: string; password: string }) => Promise<Reply>
+export type Login = (params: { username: string; password: string }) => Promise<ApiReply>
 
 export function createCredentials(auth: Auth, login: Login, now: () => number): Credentials {
   return 'token' in auth ? createTokenCredentials(auth.token) : createTicketCredentials(auth.root, login, now)

@@ -11,7 +11,7 @@
 import type { ApiRequestable } from 'proxmox-api'
 import type { WebSocket } from 'undici'
 import { BadReply, type Call, type Method, OutcomeUnknown, TfaRequired, Unreachable } from '../errors/errors.ts'
-import type { Reply } from '../replies/reply.ts'
+import type { ApiReply } from '../replies/reply.ts'
 import { readAnswer, wasNotForwarded } from './answer.ts'
 import type { CallOptions } from './call-options.ts'
 import { type Auth, type Credentials, createCredentials, removeSecrets, type Session } from './credentials.ts'
@@ -67,7 +67,7 @@ export class Engine {
     return this.#credentials.identity
   }
 
-  /** The engine for one call of `proxmoxApi()`. Its promises resolve to `Reply` instead of the data alone. */
+  /** The engine for one call of `proxmoxApi()`. Its promises resolve to `ApiReply` instead of the data alone. */
   with(options: RequestOptions = {}): ApiRequestable {
     return {
       doRequest: async (method, path, template, params) => this.#request(method, { path, template }, params, options),
@@ -90,7 +90,7 @@ export class Engine {
     { path, template }: { path: string; template: string },
     params: Readonly<Record<string, unknown>> | undefined,
     options: RequestOptions,
-  ): Promise<Reply> {
+  ): Promise<ApiReply> {
     const call = { method: method.toUpperCase() as Method, path: path.slice(apiPath.length) || '/' }
     const slowCall = findSlowCall(call.method, template.slice(apiPath.length))
     const defaultTimeoutMs = call.method === 'GET' ? this.#options.readTimeoutMs : this.#options.writeTimeoutMs
@@ -118,11 +118,11 @@ export class Engine {
     limitMs: number,
     sharing: Sharing,
     { signal, timeoutMs, wait, ...preference }: RequestOptions,
-  ): Promise<Reply> {
+  ): Promise<ApiReply> {
     const { cluster, endpoints } = this.#options
     const { call, url, form } = encodedCall
     const [, , node = ''] = call.path.split('/')
-    const send = (): Promise<Reply> => this.#sendWithin(Math.max(limitMs, timeoutMs ?? 0), encodedCall, preference)
+    const send = (): Promise<ApiReply> => this.#sendWithin(Math.max(limitMs, timeoutMs ?? 0), encodedCall, preference)
     const read = { client: this, url: `${url}?${form}`, send }
 
     let deadline: Deadline | undefined
@@ -140,7 +140,7 @@ export class Engine {
   }
 
   /** One deadline covers the login, the request and its retry. */
-  async #sendWithin(limitMs: number, encodedCall: EncodedCall, options: RequestOptions): Promise<Reply> {
+  async #sendWithin(limitMs: number, encodedCall: EncodedCall, options: RequestOptions): Promise<ApiReply> {
     const { call } = encodedCall
     const deadline = this.#startDeadline(limitMs, call, options)
     const send = async (session: Session): Promise<HttpResponse> => {
@@ -168,7 +168,7 @@ export class Engine {
     }
   }
 
-  #parse(call: Call, response: HttpResponse): Reply {
+  #parse(call: Call, response: HttpResponse): ApiReply {
     try {
       return readAnswer(call, response, (text) => this.#credentials.redact(text))
     } catch (error) {
@@ -196,7 +196,7 @@ export class Engine {
     }
   }
 
-  async #logIn(params: { username: string; password: string }): Promise<Reply> {
+  async #logIn(params: { username: string; password: string }): Promise<ApiReply> {
     const call: Call = { method: 'POST', path: '/access/ticket' }
     const encodedCall: EncodedCall = {
       call,

@@ -5,7 +5,7 @@
  * such reads make the node seem dead. So they wait for their turn here, and callers who want the same read share it. A
  * read that was sent keeps its place until it ends, even if nobody waits for it any more.
  */
-import type { Reply } from '../replies/reply.ts'
+import type { ApiReply } from '../replies/reply.ts'
 import { race } from './deadline.ts'
 
 /** It leaves one worker for everything else. Each process counts only its own reads. */
@@ -15,12 +15,12 @@ interface HeavyRead {
   /** Proxmox shows each token something else, so only reads of the same client are shared. */
   client: object
   url: string
-  send(): Promise<Reply>
+  send(): Promise<ApiReply>
 }
 
 interface QueuedRead extends HeavyRead {
   isSent: boolean
-  callers: Set<(reply: Promise<Reply>) => void>
+  callers: Set<(reply: Promise<ApiReply>) => void>
 }
 
 /** With `next`, a caller gets no answer that was requested before it asked. With `running`, it may. */
@@ -41,15 +41,15 @@ export class HeavyReads {
   }
 
   /** `signal` ends only this caller's wait. A read that all callers have left before its turn is never sent. */
-  async request(node: string, read: HeavyRead, sharing: Sharing, signal?: AbortSignal): Promise<Reply> {
+  async request(node: string, read: HeavyRead, sharing: Sharing, signal?: AbortSignal): Promise<ApiReply> {
     signal?.throwIfAborted()
     const queue = this.#queues.get(node) ?? new Set()
     this.#queues.set(node, queue)
 
     const shared = [...queue].find((other) => isSameRead(other, read) && (sharing === 'running' || !other.isSent))
     const queued: QueuedRead = shared ?? { ...read, isSent: false, callers: new Set() }
-    let deliver: (reply: Promise<Reply>) => void = () => {}
-    const reply = new Promise<Reply>((resolve) => {
+    let deliver: (reply: Promise<ApiReply>) => void = () => {}
+    const reply = new Promise<ApiReply>((resolve) => {
       deliver = resolve
     })
     queued.callers.add(deliver)

@@ -76,14 +76,14 @@ function parseLinks(row: Record<string, unknown>): Pick<CorosyncNode, 'links' | 
 }
 
 /** The state of the QDevice according to one node; empty if its service corosync-qdevice does not run. */
-export interface Qdevice {
+export interface QdeviceStatus {
   /** `Connected`, or what else corosync says. */
   state?: string
   /** From its last poll call. The side that loses a split stays `Connected`, without the vote. */
   hasVote?: boolean
 }
 
-export const QdeviceReply: z.ZodType<Qdevice> = z
+export const QdeviceReply: z.ZodType<QdeviceStatus> = z
   .object({ State: Text.optional(), 'Last poll call': Text.optional() })
   .transform((reply) =>
     omitUndefined({ state: reply.State, hasVote: reply['Last poll call']?.includes('(cast vote)') }),

@@ -8,14 +8,14 @@
  */
 import { z } from 'zod'
 import { BadReply } from '../errors/errors.ts'
-import type { Reply } from './reply.ts'
+import type { ApiReply } from './reply.ts'
 import { inStableOrder } from './stable-order.ts'
 
 /**
  * Parses the data of an answer in a stable order. Unknown keys are ignored, and null means the same as a missing key.
  * @throws BadReply with the path of the wrong field, and nothing of its content
  */
-export function parseReply<T>(schema: z.ZodType<T>, reply: Reply, data: unknown = reply.data): T {
+export function parseReply<T>(schema: z.ZodType<T>, reply: ApiReply, data: unknown = reply.data): T {
   const parsed = schema.safeParse(removeNulls(inStableOrder(reply, data)))
   if (parsed.success) return parsed.data
   const issue = findDeepestIssue(parsed.error.issues[0] as z.core.$ZodIssue)

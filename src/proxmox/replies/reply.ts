@@ -1,7 +1,7 @@
 import type { Call } from '../errors/errors.ts'
 
 /** A successful answer. `data` must still be parsed with a schema of replies/. */
-export interface Reply extends Call {
+export interface ApiReply extends Call {
   endpoint: string
   data: unknown
   /** Beside `data` in lists that come in pages. */
@@ -13,4 +13,4 @@ export interface Reply extends Call {
 /** Far more than in any refusal or log line of Proxmox. Patterns would take seconds to search what a hostile node sends. */
 const maxCharacters = 4_000
 
-export const cutText = (text: string): string => text.slice(0, maxCharacters)
+export const limitLength = (text: string): string => text.slice(0, maxCharacters)

@@ -7,7 +7,7 @@
  */
 import { z } from 'zod'
 import { Num, omitUndefined, Text } from './parse.ts'
-import { cutText } from './reply.ts'
+import { limitLength } from './reply.ts'
 import { isUpid, parseUpid } from './upid.ts'
 
 export type Upid = string
@@ -37,7 +37,7 @@ function toTask(upid: Upid, end: { endtime?: number | undefined; exit?: string |
 
 /** Proxmox's own word for the end of a task without a status. */
 const noStatus = 'unknown'
-const Line = Text.transform(cutText)
+const Line = Text.transform(limitLength)
 
 export const TasksReply: z.ZodType<Task[]> = z.array(
   z

@@ -5,7 +5,7 @@ import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import type { CheckResult } from '../../../src/app/check/result.ts'
+import type { CheckReport } from '../../../src/app/check/result.ts'
 import { freezeVm } from '../../../src/simulator/faults/guest-faults.ts'
 import { setPower } from '../../engine/store/releases/history.ts'
 import {
@@ -44,7 +44,7 @@ async function createAuditor(sim: WatchedSim): Promise<string> {
 const checkAsAuditor = async (sim: WatchedSim, ...more: string[]) =>
   check([...trusting(sim), '--token-id', auditorId, ...more], { PVE_TOKEN_SECRET: await createAuditor(sim) })
 
-async function readJson(sim: WatchedSim, node = 0): Promise<CheckResult & { code: unknown }> {
+async function readJson(sim: WatchedSim, node = 0): Promise<CheckReport & { code: unknown }> {
   const { code, stdout } = await check([...trusting(sim, node), '--json'], asRoot(sim))
   return { code, ...JSON.parse(stdout) }
 }

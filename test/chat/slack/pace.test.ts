@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { Pace } from '../../../src/chat/slack/pace.ts'
+import { RateLimiter } from '../../../src/chat/slack/pace.ts'
 
 /** Lets each caller come back when it was told to, as delivery does; gives the times at which they went. */
 function run(clock: { ms: number }, callers: { ask: () => number; from: number; name: string }[]) {
@@ -25,7 +25,7 @@ const most = (times: number[], timeoutMs: number) =>
 describe('the pace of calls to Slack', () => {
   test('300 cards that end at once: never more than 50 edits in any minute, at most 1.2 times as long as that allows', () => {
     const clock = { ms: 0 }
-    const pace = new Pace(() => clock.ms)
+    const pace = new RateLimiter(() => clock.ms)
     const went = run(
       clock,
       Array.from({ length: 300 }, (_, i) => ({ name: `c${i}`, from: i, ask: () => pace.edit(`c${i}`, false) })),
@@ -38,7 +38,7 @@ describe('the pace of calls to Slack', () => {
 
   test('a final state goes before passing ones that came earlier, and passing ones do not starve each other', () => {
     const clock = { ms: 0 }
-    const pace = new Pace(() => clock.ms)
+    const pace = new RateLimiter(() => clock.ms)
     const passing = Array.from({ length: 20 }, (_, i) => ({
       name: `p${i}`,
       from: i,
@@ -61,7 +61,7 @@ describe('the pace of calls to Slack', () => {
 
   test('a card that was passing and has ended does not keep its late turn', () => {
     const clock = { ms: 0 }
-    const pace = new Pace(() => clock.ms)
+    const pace = new RateLimiter(() => clock.ms)
     for (let i = 0; i < 10; i++) pace.edit(`p${i}`, true)
     expect(pace.edit('p9', true)).toBeGreaterThan(8000)
     expect(pace.edit('p9', false)).toBeLessThanOrEqual(1250)
@@ -69,7 +69,7 @@ describe('the pace of calls to Slack', () => {
 
   test('channels do not wait for each other, and Slack’s Retry-After is kept to by all that share it', () => {
     const clock = { ms: 0 }
-    const pace = new Pace(() => clock.ms)
+    const pace = new RateLimiter(() => clock.ms)
     expect([pace.post('a', 'C1'), pace.post('b', 'C1'), pace.post('c', 'C2')]).toEqual([0, 0, 0])
     expect(pace.post('d', 'C1')).toBe(1000)
     pace.pause('post', 'C1', 5000)

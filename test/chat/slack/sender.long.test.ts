@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openClients } from '../../../src/chat/slack/clients.ts'
-import { Pace } from '../../../src/chat/slack/pace.ts'
+import { RateLimiter } from '../../../src/chat/slack/pace.ts'
 import { SlackSender } from '../../../src/chat/slack/sender.ts'
 import { CardStage } from '../../../src/core/cards/outbox.ts'
 import { Throttled } from '../../../src/core/cards/sending.ts'
@@ -50,7 +50,7 @@ function toSlack() {
   })
   return new SlackSender({
     clients,
-    pace: new Pace(Date.now),
+    pace: new RateLimiter(Date.now),
     getStyle: () => ({ language: 'en' }),
   })
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { classifyFailure } from '../../../src/cluster/guests/create/create-guest.ts'
+import { classifyCreateError } from '../../../src/cluster/guests/create/create-guest.ts'
 import { UserError } from '../../../src/core/errors.ts'
 
 const failedTask = (type: string, raw: string) => UserError.unchecked('task-failed', { type }, { raw })
@@ -12,5 +12,5 @@ test.for([
   { when: 'its restore had begun', error: failedTask('qmrestore', lockTimeout(100)), is: 'unrelated' },
   { when: 'Quorum has a bug', error: new TypeError(), is: 'unrelated' },
 ])('the failure of a new guest is $is if $when', ({ error, is }) => {
-  expect(classifyFailure(error, 100)).toBe(is)
+  expect(classifyCreateError(error, 100)).toBe(is)
 })

@@ -7,7 +7,7 @@ import type { HaEntry, HaResource, HaRule, ManagerStatus } from '../../../src/pr
 import { HaStatusReply, ManagerStatusReply } from '../../../src/proxmox/replies/ha.ts'
 import { HaResourcesReply, HaRulesReply } from '../../../src/proxmox/replies/ha-config.ts'
 import { parseReply } from '../../../src/proxmox/replies/parse.ts'
-import type { Reply } from '../../../src/proxmox/replies/reply.ts'
+import type { ApiReply } from '../../../src/proxmox/replies/reply.ts'
 
 /** What Proxmox's own HA manager answered in its scripted scenarios (test/recordings/ha-timelines). */
 
@@ -52,7 +52,7 @@ export function momentsOf(scenario: string): (TimestampPart | undefined)[] {
 
 /** As the client reads an answer: null counts as absent. */
 const read = <T>(schema: z.ZodType<T>, data: unknown): T =>
-  parseReply(schema, { method: 'GET', path: '/cluster/ha', data } as Reply)
+  parseReply(schema, { method: 'GET', path: '/cluster/ha', data } as ApiReply)
 
 function moment(raw: Raw): TimestampPart | undefined {
   if (!raw.ha_status_current) return undefined

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { Reason } from '../../../src/cluster/ha/why/reason.ts'
+import type { WhyReason } from '../../../src/cluster/ha/why/reason.ts'
 import { findReasons } from '../../../src/cluster/ha/why/why.ts'
 import type { WhyFacts } from '../../../src/cluster/ha/why/why-facts.ts'
 import { momentsOf, scenarios, whyFacts } from './timelines.ts'
@@ -58,7 +58,7 @@ const ends: Record<string, string> = {
 /** Read once: some fifteen hundred moments. */
 const recorded = new Map(scenarios.map((scenario) => [scenario, momentsOf(scenario)]))
 
-const codes = (reasons: readonly Reason[]) => reasons.map(({ code }) => code).join('+') || 'not known'
+const codes = (reasons: readonly WhyReason[]) => reasons.map(({ code }) => code).join('+') || 'not known'
 
 test('the last state of each recorded scenario is explained', () => {
   const told: Record<string, string> = {}

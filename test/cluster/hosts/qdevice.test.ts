@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
-import { readCluster } from '../../../src/app/check/read-cluster.ts'
+import { surveyCluster } from '../../../src/app/check/read-cluster.ts'
 import { judgeCluster } from '../../../src/app/check/result.ts'
 import { computeQuorum } from '../../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../../src/cluster/hosts/voters.ts'
@@ -216,7 +216,7 @@ test.each(['repaired', 'ended', 'disconnected'] as const)(
   '`quorum check` on pve1, whose service is %s, claims nothing about the vote of pve2',
   async (service) => {
     changeQdevice(node('pve1'), `qdevice-${service}`)
-    const reading = await readCluster(startProcess({ endpoints: [harness.sim.endpoints[0]!] }), () => {})
+    const reading = await surveyCluster(startProcess({ endpoints: [harness.sim.endpoints[0]!] }), () => {})
 
     const { findings, impact } = judgeCluster(reading, '9.2', { language: 'en', tz: 'UTC' }, 'program')
 

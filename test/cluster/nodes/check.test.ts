@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import {
+  type CheckTopic,
   type ClusterFacts,
   checkNodes,
   findWorstVerdict,
   type NodeFacts,
-  type Topic,
 } from '../../../src/cluster/nodes/node-check.ts'
 import { clockOffsets } from '../../../src/cluster/nodes/node-facts.ts'
 import { hostsEn, hostsEs } from '../../../src/cluster/nodes/texts.ts'
@@ -44,7 +44,7 @@ const site = (changes: Partial<NodeFacts>, more: Partial<ClusterFacts> = {}): Cl
   ...more,
 })
 
-const judged = (topic: Topic, of: ClusterFacts) =>
+const judged = (topic: CheckTopic, of: ClusterFacts) =>
   checkNodes(of).find((one) => one.topic === topic && one.node === 'pve1')
 
 test('a node that meets all requirements passes every check', () => {
@@ -53,7 +53,7 @@ test('a node that meets all requirements passes every check', () => {
   expect(new Set(findings.map(({ topic }) => topic)).size).toBe(Object.keys(hostsEn.topics).length)
 })
 
-describe.each<[string, Topic, string, string, Partial<NodeFacts>]>([
+describe.each<[string, CheckTopic, string, string, Partial<NodeFacts>]>([
   ['POWER blades', 'architecture', 'fail', 'other-host', { status: { ...status, machine: 'ppc64le' } }],
   ['no VT', 'virtualization', 'fail', 'bios', { status: { ...status, flags: ['lm'] } }],
   ['no VT in a VM', 'virtualization', 'fail', 'nested', { status: { ...status, flags: ['lm', 'hypervisor'] } }],

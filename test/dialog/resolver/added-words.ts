@@ -9,10 +9,10 @@ import { fillPlaces, orders } from './phrases.ts'
 
 /** What the card would offer. Empty if it asks or refuses instead. */
 function listOffers(typed: string): string[] {
-  const { verdict, readings } = interpret(typed, catalogue, inventory, ['ana'])
-  const [first] = readings
+  const { verdict, candidates } = interpret(typed, catalogue, inventory, ['ana'])
+  const [first] = candidates
   if (verdict !== 'sure' || !first?.isChange) return []
-  return readings.filter(({ isChange }) => isChange).map(({ line, unused }) => `${line} ${unused}`)
+  return candidates.filter(({ isChange }) => isChange).map(({ line, unused }) => `${line} ${unused}`)
 }
 
 const tunedLines = readFileSync('test/dialog/resolver/tuned.tsv', 'utf8')

@@ -4,8 +4,8 @@ import { catalogue } from '../../commands/fixtures/harness.ts'
 import { inventory } from './inventory.ts'
 
 function listChanges(typed: string): string[] {
-  const { readings } = interpret(typed, catalogue, inventory, ['ana'])
-  return readings.filter(({ isChange }) => isChange).map(({ line }) => line)
+  const { candidates } = interpret(typed, catalogue, inventory, ['ana'])
+  return candidates.filter(({ isChange }) => isChange).map(({ line }) => line)
 }
 
 test.each([
@@ -71,5 +71,5 @@ test.each([
   ['qué está programado para esta noche', 'job list scheduled:true'],
   ['cancel the scheduled reboot', 'job cancel'],
 ])('%j means %s, and nothing else', (typed, line) => {
-  expect(interpret(typed, catalogue, inventory, ['ana']).readings.map((reading) => reading.line)).toEqual([line])
+  expect(interpret(typed, catalogue, inventory, ['ana']).candidates.map((candidate) => candidate.line)).toEqual([line])
 })

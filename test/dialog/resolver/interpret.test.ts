@@ -6,7 +6,7 @@ import { readLine } from '../../../src/orders/read-order.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 import { inventory } from './inventory.ts'
 
-const readingsOf = (typed: string) => interpret(typed, catalogue, inventory, ['ana', 'luis']).readings
+const candidatesOf = (typed: string) => interpret(typed, catalogue, inventory, ['ana', 'luis']).candidates
 
 test.each([
   ['db', 'vm show db'],
@@ -90,7 +90,7 @@ test.each([
   ['corosync log of pve2, last 2 hours', 'node log pve2 since:2h service:corosync'],
   ['que ha pasado desde las 8', 'recap since:08:00'],
 ])('"%s" means %s', (typed, line) => {
-  expect(readingsOf(typed)[0]?.line).toBe(line)
+  expect(candidatesOf(typed)[0]?.line).toBe(line)
 })
 
 test.each([
@@ -138,12 +138,12 @@ test.each([
   'se reinició web',
   'ya reinicié db',
 ])('"%s" offers no change', (typed) => {
-  expect(readingsOf(typed).filter(({ isChange }) => isChange)).toEqual([])
+  expect(candidatesOf(typed).filter(({ isChange }) => isChange)).toEqual([])
 })
 
 test('a guest that is called like a command is still a guest', () => {
   const guests = [...inventory.guests, { ...inventory.guests[0]!, vmid: 300, name: 'backup' }]
-  const lineOf = (typed: string) => interpret(typed, catalogue, { ...inventory, guests }).readings[0]?.line
+  const lineOf = (typed: string) => interpret(typed, catalogue, { ...inventory, guests }).candidates[0]?.line
 
   expect(['restart backup', 'backup web', 'backup backup'].map(lineOf)).toEqual([
     'vm reboot backup',
@@ -177,9 +177,9 @@ test('any words lead to at most three lines, each of which is an exact command',
 
   fc.assert(
     fc.property(fc.array(word, { maxLength: 6 }), (words) => {
-      const readings = readingsOf(words.join(' '))
-      expect(readings.length).toBeLessThanOrEqual(3)
-      for (const { line, entry } of readings) expect(readLine(line, catalogue).entry).toBe(entry)
+      const candidates = candidatesOf(words.join(' '))
+      expect(candidates.length).toBeLessThanOrEqual(3)
+      for (const { line, entry } of candidates) expect(readLine(line, catalogue).entry).toBe(entry)
     }),
     { numRuns: 500 },
   )

@@ -59,7 +59,7 @@ const frames = {
 export function findChangesOfferedFor({ text, language }: (typeof orders)[number]): string[] {
   return frames[language].flatMap((frame) => {
     const typed = fillPlaces(frame.replace('{}', text))
-    const changes = interpret(typed, catalogue, inventory).readings.filter(({ isChange }) => isChange)
+    const changes = interpret(typed, catalogue, inventory).candidates.filter(({ isChange }) => isChange)
     return changes.map(({ line }) => `${typed}: ${line}`)
   })
 }
@@ -67,9 +67,9 @@ export function findChangesOfferedFor({ text, language }: (typeof orders)[number
 /** Empty if the phrase leads to its own command, with valid arguments. */
 export function listMisreadings({ text, entry }: Wording): string[] {
   const typed = fillPlaces(text)
-  const { verdict, readings } = interpret(typed, catalogue, inventory)
-  const own = readings.find((reading) => reading.entry.file === entry.file)
-  if (verdict !== 'sure' || !own) return [`${typed}: ${verdict} ${readings.map(({ line }) => line)}`]
+  const { verdict, candidates } = interpret(typed, catalogue, inventory)
+  const own = candidates.find((candidate) => candidate.entry.file === entry.file)
+  if (verdict !== 'sure' || !own) return [`${typed}: ${verdict} ${candidates.map(({ line }) => line)}`]
 
   const faults = argumentFaults(assignArguments(readLine(own.line, catalogue).rest, entry.command), entry.command)
   return faults.filter(({ code }) => code !== 'missing-argument').map(({ message }) => `${typed}: ${message}`)

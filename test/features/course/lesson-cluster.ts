@@ -3,15 +3,15 @@ import { readHistory, recordHistory } from '../../../src/app/classroom/cluster-h
 import { runStartingStep } from '../../../src/app/classroom/run-step.ts'
 import { startSimulation } from '../../../src/app/classroom/simulation.ts'
 import type { StartingStep } from '../../../src/features/course/classroom/starting-state.ts'
-import type { Progress, Student } from '../../../src/features/course/classroom/student.ts'
-import type { Task } from '../../../src/features/course/lesson.ts'
-import { runCheck } from '../../../src/features/course/run-check.ts'
+import type { Student, Transcript } from '../../../src/features/course/classroom/student.ts'
+import type { LessonTask } from '../../../src/features/course/lesson.ts'
+import { checkGoal } from '../../../src/features/course/run-check.ts'
 import { waitForStatistics } from '../../../src/features/course/starting-steps.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import { createPipedNodes } from '../../simulator/piped-nodes.ts'
 
 /** The starting state of a task. `after` changes it through the simulator's API and returns what the check finds missing. */
-export async function openTask(task: Task, askedNodeIndex = 0) {
+export async function openTask(task: LessonTask, askedNodeIndex = 0) {
   const sim = await startSimulation(task.start)
   recordHistory(sim.cluster)
   const proxmox = createProxmoxWriter({
@@ -26,12 +26,12 @@ export async function openTask(task: Task, askedNodeIndex = 0) {
     await sim.close()
   })
 
-  const progress: Progress = { results: {} }
+  const progress: Transcript = { results: {} }
   const student = {
     progress: () => progress,
     cluster: { proxmox: () => proxmox, nodes: () => sim.cluster.nodes, history: () => readHistory(sim.cluster) },
   } as unknown as Student
-  const check = () => runCheck(task, student)
+  const check = () => checkGoal(task, student)
 
   async function after(...steps: StartingStep[]) {
     for (const step of [...steps, waitForStatistics]) await runStartingStep(sim.cluster, step)

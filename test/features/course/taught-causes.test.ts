@@ -12,7 +12,7 @@ import { readArguments } from '../../../src/syntax/parse.ts'
 import { spellOption } from '../../../src/syntax/spanish-arguments.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 
-const answerTo = (question: string) => interpret(question, catalogue).readings[0]?.line
+const answerTo = (question: string) => interpret(question, catalogue).candidates[0]?.line
 
 describe.each(languages)('in %s, a cause of the exam', (language) => {
   const lines = listRequired(readBuiltInLessons()).flatMap(({ explanation }) =>

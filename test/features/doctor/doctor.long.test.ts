@@ -7,7 +7,7 @@ import { olderRoleLines, privilegeScript } from '../../../src/cluster/access/lea
 import { loadConfig, parseRedisUrl } from '../../../src/config.ts'
 import { RecordCrypto } from '../../../src/engine/store/record-crypto.ts'
 import { inspectRedis } from '../../../src/engine/store/redis-info.ts'
-import { findWorstVerdict } from '../../../src/features/doctor/port.ts'
+import { findOverallVerdict } from '../../../src/features/doctor/port.ts'
 import { redisChecks } from '../../../src/features/doctor/redis-checks.ts'
 import { summaryLines } from '../../../src/features/doctor/report.ts'
 import { RightsReportStore } from '../../../src/features/doctor/rights-board.ts'
@@ -127,7 +127,7 @@ describe('tokens and certificates', () => {
     const { verdict, found, next } = findCheck(checks, 'node log')
     expect(verdict).toBe('warn')
     expect(found).toContain('quorum@pve!read lacks Sys.Syslog')
-    expect(findWorstVerdict(checks)).not.toBe('fail')
+    expect(findOverallVerdict(checks)).not.toBe('fail')
 
     for (const line of next) await shell.run(line)
     expect(findCheck(await examine(), 'node log').verdict).toBe('pass')
@@ -363,8 +363,8 @@ describe('in a terminal', () => {
   })
 
   test('it fails when the nodes answer but no request can be made', async () => {
-    expect(findWorstVerdict(await examine({ env: { READ: undefined, ACT: undefined } }))).toBe('fail')
-    expect(findWorstVerdict(await examine({ env: { READ: `${secret}…`, ACT: `${secret}…` } }))).toBe('fail')
+    expect(findOverallVerdict(await examine({ env: { READ: undefined, ACT: undefined } }))).toBe('fail')
+    expect(findOverallVerdict(await examine({ env: { READ: `${secret}…`, ACT: `${secret}…` } }))).toBe('fail')
   })
 })
 

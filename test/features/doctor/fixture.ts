@@ -9,7 +9,7 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import type { Language } from '../../../src/core/language.ts'
 import { type PrivateRedis, startPrivateRedis } from '../../../src/engine/store/private-redis.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
-import type { Check } from '../../../src/features/doctor/port.ts'
+import type { DoctorCheck } from '../../../src/features/doctor/port.ts'
 import type { ClusterConfig } from '../../../src/simulator/model/model.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
 import { listAllPrivileges, permissionsOf } from '../../../src/syntax/command-permissions.ts'
@@ -89,7 +89,7 @@ export async function environment(settings: Settings = {}): Promise<Record<strin
   }
 }
 
-export async function examine(settings: Settings = {}, language: Language = 'en'): Promise<Check[]> {
+export async function examine(settings: Settings = {}, language: Language = 'en'): Promise<DoctorCheck[]> {
   const doctor = await openToolDoctor(await environment(settings))
   try {
     return await doctor.examine({ language, signal: AbortSignal.timeout(20_000) })
@@ -98,13 +98,13 @@ export async function examine(settings: Settings = {}, language: Language = 'en'
   }
 }
 
-export const findCheck = (checks: Check[], what: string) => {
+export const findCheck = (checks: DoctorCheck[], what: string) => {
   const found = checks.find((check) => check.what === what)
   if (!found) throw new Error(`no check ${what}; there are ${checks.map((check) => check.what).join(', ')}`)
   return found
 }
 
-export const commandsThat = (checks: Check[], verdict: Check['verdict']) =>
+export const commandsThat = (checks: DoctorCheck[], verdict: DoctorCheck['verdict']) =>
   checks.filter((check) => check.area === 'command' && check.verdict === verdict)
 
 export const access = (): ClusterConfig['access'] => sim.cluster.nodes[0]!.config.access

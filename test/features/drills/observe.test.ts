@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import { afterEach, expect, test, vi } from 'vitest'
 import { sumUnansweredSeconds } from '../../../src/features/drills/downtime-probes.ts'
 import type { WatcherSnapshot } from '../../../src/features/drills/drills.ts'
-import { ClusterObserver } from '../../../src/features/drills/job/observe.ts'
+import { DrillObserver } from '../../../src/features/drills/job/observe.ts'
 import { ProxmoxClock } from '../../../src/features/drills/proxmox-clock.ts'
 import { probe } from '../../../src/features/watch/signals/probes.ts'
 
@@ -34,7 +34,7 @@ function observe(
   const drills = { polling, watcherSnapshot: async () => seen }
   const guests = Array.from({ length: 30 }, (_, i) => ({ sid: `vm:${i + 1}`, vmid: i + 1, kind: 'qemu' as const }))
   const context = { payload: { node: 'pve1' }, job: { cluster: 'main' }, proxmox, drills }
-  return { asked, observer: new ClusterObserver(context as never, guests) }
+  return { asked, observer: new DrillObserver(context as never, guests) }
 }
 
 const services = Object.fromEntries(

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { strings } from '../../../src/app/runtime.ts'
-import type { Outcome, Prediction } from '../../../src/cluster/ha/prediction/impact.ts'
+import type { PredictedOutcome, Prediction } from '../../../src/cluster/ha/prediction/impact.ts'
 import { draw } from '../../../src/features/charts/draw.ts'
 import type { CheckCode } from '../../../src/features/drills/check.ts'
 import { findProvenGroups, overdueCard } from '../../../src/features/drills/overdue.ts'
@@ -179,7 +179,7 @@ test('the JSON has the earlier drills, and the keys that older programs read', (
   })
 })
 
-const prediction = (sid: string, outcome: Outcome): Prediction =>
+const prediction = (sid: string, outcome: PredictedOutcome): Prediction =>
   ({ sid, name: `m${sid.slice(3)}`, from: 'pve1', outcome, code: 'recovered', values: {} }) as unknown as Prediction
 const plan = (predictions: Prediction[], checks: [CheckCode, 'warn' | 'fail', string?][] = []): DrillPlan =>
   ({

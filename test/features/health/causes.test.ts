@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { readCluster } from '../../../src/app/check/read-cluster.ts'
+import { surveyCluster } from '../../../src/app/check/read-cluster.ts'
 import { judgeCluster } from '../../../src/app/check/result.ts'
 import { forPeople } from '../../../src/core/message.ts'
 import { showCauses } from '../../../src/features/health/cause-lines.ts'
@@ -45,7 +45,7 @@ test('two causes are two findings with a button each, and programs still get all
 test('quorum check merges them only for a terminal', async () => {
   const { harness, health } = await openWithTwoCauses()
   await health()
-  const reading = await readCluster(harness.proxmox, () => {})
+  const reading = await surveyCluster(harness.proxmox, () => {})
   const terminal = judgeCluster(reading, '9', context, 'terminal')
   const program = judgeCluster(reading, '9', context, 'program')
 

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test
 import { strings } from '../../../src/app/runtime.ts'
 import { timestampMarkup } from '../../../src/core/time.ts'
 import { GiB } from '../../../src/core/values/args.ts'
-import { offerFailback } from '../../../src/features/incidents/failback/displaced-guests.ts'
+import { suggestFailback } from '../../../src/features/incidents/failback/displaced-guests.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { done, fieldOf } from '../../commands/fixtures/ha-harness.ts'
@@ -194,11 +194,14 @@ test.each([
 test('a resolved card has the button only while a guest is elsewhere and its node is back', async () => {
   await recordFailure('pve3', { 'vm:100': 'pve1', 'vm:101': 'pve3' })
   const incident = incidents[0]!
-  expect(offerFailback(incident, strings.es)).toEqual({ id: 'run.ha.failback.i-a0', label: 'Regresar 1 guest a pve3' })
-  expect(offerFailback({ ...incident, affected: incident.affected.slice(1) }, strings.en)).toBeUndefined()
+  expect(suggestFailback(incident, strings.es)).toEqual({
+    id: 'run.ha.failback.i-a0',
+    label: 'Regresar 1 guest a pve3',
+  })
+  expect(suggestFailback({ ...incident, affected: incident.affected.slice(1) }, strings.en)).toBeUndefined()
 
   delete incident.problems[0]!.over
-  expect(offerFailback(incident, strings.en)).toBeUndefined()
+  expect(suggestFailback(incident, strings.en)).toBeUndefined()
 })
 
 test('no guest returns to a node that is offline', async () => {

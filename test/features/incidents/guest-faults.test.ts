@@ -7,7 +7,7 @@ import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
 import { incidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
 import { findDeathEvidence } from '../../../src/features/incidents/faults/death-evidence.ts'
 import { findFreezeCause } from '../../../src/features/incidents/faults/freeze-cause.ts'
-import type { Diagnosis, FaultCause } from '../../../src/features/incidents/faults/guest-fault.ts'
+import type { FaultCause, FaultDiagnosis } from '../../../src/features/incidents/faults/guest-fault.ts'
 import { diagnoseIncidents } from '../../../src/features/incidents/faults/record-diagnoses.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
 import type { OncallMaintenanceWindow } from '../../../src/features/incidents/oncall/oncall.ts'
@@ -47,7 +47,10 @@ class Cluster {
     return result.done ? this.#store([result.incident]) : this
   }
 
-  async diagnose(onboot: NonNullable<Diagnosis['onboot']>, cause: FaultCause = { code: 'no-evidence' }): Promise<void> {
+  async diagnose(
+    onboot: NonNullable<FaultDiagnosis['onboot']>,
+    cause: FaultCause = { code: 'no-evidence' },
+  ): Promise<void> {
     await diagnoseIncidents({
       diagnose: async (faults) => {
         this.diagnosisCount += 1

@@ -1,14 +1,15 @@
 import { expect, test } from 'vitest'
-import { emptyTable, type Table, TableDraft } from '../../../src/features/watch/copy-on-write.ts'
+import { emptyTable, type PagedTable, TableDraft } from '../../../src/features/watch/copy-on-write.ts'
 
-const rowsOf = (table: Table<number>) => Object.fromEntries(table.pages.flatMap((page) => Object.entries(page)).sort())
+const rowsOf = (table: PagedTable<number>) =>
+  Object.fromEntries(table.pages.flatMap((page) => Object.entries(page)).sort())
 const sortedOf = (rows: Map<string, number>) => Object.fromEntries([...rows].sort())
 
 test('a table of thousands of rows changes as a map does, and the old one stays as it was', () => {
-  let table: Table<number> = emptyTable
+  let table: PagedTable<number> = emptyTable
   const rows = new Map<string, number>()
   for (let round = 0; round < 12; round++) {
-    const draft = new TableDraft(JSON.parse(JSON.stringify(table)) as Table<number>)
+    const draft = new TableDraft(JSON.parse(JSON.stringify(table)) as PagedTable<number>)
     const before = rowsOf(draft.value)
     const old = draft.value
     for (let i = 0; i < 100; i++) {

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { readCluster } from '../../../src/app/check/read-cluster.ts'
+import { surveyCluster } from '../../../src/app/check/read-cluster.ts'
 import { PveFault } from '../../../src/simulator/base/fault.ts'
 import { setStorageNetwork } from '../../../src/simulator/faults/storage-network.ts'
 import { visibleText } from '../../card-text.ts'
@@ -51,7 +51,7 @@ test('`why`, `storage show` and `quorum check` ask the node instead of believing
     title: 'VM 200 (nfs1) cannot reach its disk on pve2',
   })
   expect(visibleText(await harness.say('storage show NASAccess'))).toContain('is not online')
-  const { active } = (await readCluster(harness.reader, () => {})).health
+  const { active } = (await surveyCluster(harness.reader, () => {})).health
   expect(active.filter(({ kind }) => kind.id === 'storage-unreadable')).toMatchObject([
     { finding: { subject: 'NASAccess/pve2' } },
   ])

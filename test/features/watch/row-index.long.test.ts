@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { type Comparison, compareSnapshot } from '../../../src/features/watch/compare.ts'
-import { emptyTable, type Table, TableDraft } from '../../../src/features/watch/copy-on-write.ts'
+import { emptyTable, type PagedTable, TableDraft } from '../../../src/features/watch/copy-on-write.ts'
 import type { ClusterSnapshot, ListedGuest } from '../../../src/features/watch/snapshot.ts'
 import type { WatchState } from '../../../src/features/watch/state.ts'
 
@@ -140,7 +140,7 @@ test('several drafts of one table do not see the changes of each other', () => {
   })
 
   const property = fc.property(fc.array(step, { minLength: 80, maxLength: 120 }), (steps) => {
-    const open = (table: Table<number>, rows: Iterable<[string, number]>) => ({
+    const open = (table: PagedTable<number>, rows: Iterable<[string, number]>) => ({
       draft: TableDraft.indexed(table),
       rows: new Map(rows),
     })

@@ -37,11 +37,11 @@ import { clientOptions, readTlsTrust } from '../../clusters.ts'
 import { createErrorExplainer } from '../../explain-error.ts'
 import type { Runtime } from '../../runtime.ts'
 import { findReach } from '../oncall/contacts.ts'
-import { networkOf, toOwnPlace } from '../power/own-place.ts'
+import { networkOption, toOwnPlace } from '../power/own-place.ts'
 import { readUpsOf } from '../power/power.ts'
 import { type TokenTest, testTokensIntervalMs } from './tokens.ts'
 
-export const connectTimeoutMs = 3000
+export const reachTimeoutMs = 3000
 
 type Cluster = Config['clusters'][number]
 type Route = Pick<ProxmoxOptions, 'endpoints' | 'nodes'>
@@ -76,7 +76,7 @@ export function openDoctor(parts: {
     processReports: parts.processReports,
     chat,
     validateCards: slackCardValidator(config),
-    ...networkOf(environment),
+    ...networkOption(environment),
     now: Date.now,
   })
   return { ...doctor, close: async () => void (await Promise.all(clusters.map((cluster) => cluster.close()))) }
@@ -103,7 +103,7 @@ export function openClusterInspector(
   const clients: Client[] = []
   const open = (token: 'read' | 'act', route: Route): Client | undefined => {
     if (!cluster.tokens[token]) return undefined
-    const client = createProxmox({ ...clientOptions(cluster, token), ...route, connectTimeoutMs })
+    const client = createProxmox({ ...clientOptions(cluster, token), ...route, connectTimeoutMs: reachTimeoutMs })
     clients.push(client)
     return client
   }
@@ -117,7 +117,7 @@ export function openClusterInspector(
     ownPlace: toOwnPlace(cluster.runsQuorumOn),
     isPinned: (tls.fingerprints?.length ?? 0) > 0,
     certificate: (endpoint) =>
-      inspectCertificate(endpointOrigin(endpoint), readTlsTrust(cluster), connectTimeoutMs, ownClients.read?.pace),
+      inspectCertificate(endpointOrigin(endpoint), readTlsTrust(cluster), reachTimeoutMs, ownClients.read?.pace),
     read: ownClients.read,
     at: (endpoint) => clientsByEndpoint.get(endpoint),
     async rights(kind, signal) {

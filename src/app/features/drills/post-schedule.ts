@@ -12,10 +12,10 @@ import { CardStage } from '../../../core/cards/outbox.ts'
 import type { Message, Target } from '../../../core/message.ts'
 import type { DrillSchedule } from '../../../features/drills/schedules/drill-schedule.ts'
 import {
-  announcementCard,
   announcementId,
   outcomeCard,
   scheduleEndCard,
+  upcomingDrillCard,
   waitingCard,
 } from '../../../features/drills/schedules/schedule-cards.ts'
 import { createRenderContext, type RenderContext } from '../../../features/incidents/cards/incident-lines.ts'
@@ -54,7 +54,7 @@ export function postSchedules(
 
   return {
     announce: (schedule, at) =>
-      putCards(schedule, at, CardStage.waiting, (context) => announcementCard(schedule, at, context)),
+      putCards(schedule, at, CardStage.waiting, (context) => upcomingDrillCard(schedule, at, context)),
     reportWaiting: (schedule, at, reasons) =>
       putCards(schedule, at, CardStage.decided, (context) => waitingCard(schedule, at, reasons, context)),
     async reportOutcome(schedule, at, outcome) {

@@ -8,7 +8,7 @@ import { interpolate } from '../../../core/language.ts'
 import type { DrillServices } from '../../../features/drills/drills.ts'
 import { drillJobTexts } from '../../../features/drills/job/texts.ts'
 import { nameFaultTarget } from '../../../features/drills/order.ts'
-import { planFields } from '../../../features/drills/plan-card.ts'
+import { drillFields } from '../../../features/drills/plan-card.ts'
 import { findOtherNode, planDrill, readDrillFacts } from '../../../features/drills/predict.ts'
 import { type DrillSchedule, drillScheduleKind } from '../../../features/drills/schedules/drill-schedule.ts'
 import { listSkipReasons } from '../../../features/drills/schedules/schedule-approval.ts'
@@ -59,7 +59,7 @@ export function startDrillSchedules(runtime: Runtime, parts: Parts) {
       payload: order,
       node: findOtherNode(nodes, order.node),
       title: interpolate(drillJobTexts[language].title, { node: nameFaultTarget(order), kind }),
-      shows: planFields(plan, order, strings[language]),
+      shows: drillFields(plan, order, strings[language]),
     }
   }
 }

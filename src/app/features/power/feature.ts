@@ -6,7 +6,7 @@
  */
 import { explainOutage } from '../../../features/power/planned-outage.ts'
 import type { Power } from '../../../features/power/power.ts'
-import { offerStart } from '../../../features/power/start/offer.ts'
+import { suggestStart } from '../../../features/power/start/offer.ts'
 import { abortClicks } from '../../../features/power/ups/abort-clicks.ts'
 import { type Countdowns, openCountdowns } from '../../../features/power/ups/countdowns.ts'
 import { UpsStore } from '../../../features/power/ups/ups-store.ts'
@@ -55,7 +55,7 @@ export const powerFeature = {
     for (const { name: cluster } of runtime.config.clusters) {
       const eventLog = openEventLog(runtime, cluster)
       runtime.loops.start({ name: 'start-offers', cluster, intervalMs: startOfferIntervalMs }, () =>
-        offerStart(cluster, eventLog, services),
+        suggestStart(cluster, eventLog, services),
       )
     }
     return startUpsMonitors(runtime, { enqueue: jobs.enqueue, lab })

@@ -16,11 +16,11 @@ export const network: Network = {
   },
 }
 
-export const networkOf = ({ labControl }: Environment): { network?: Network } =>
+export const networkOption = ({ labControl }: Environment): { network?: Network } =>
   labControl === undefined ? { network } : {}
 
 export function openOwnPlaceSources({ clusters }: Config, environment: Environment): OwnPlaceSources {
-  const locations = { redis: { at: environment.redis }, ...networkOf(environment) }
+  const locations = { redis: { at: environment.redis }, ...networkOption(environment) }
   return {
     findOwnPlace: (cluster) => toOwnPlace(clusters.find(({ name }) => name === cluster)?.runsQuorumOn),
     listOwnAddresses: () => locations.network?.own() ?? [],

@@ -16,7 +16,7 @@ import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import { type CephOsd, isLocated, type LocatedOsd } from '../../../proxmox/replies/ceph.ts'
 import { chooseCephNode, readCeph } from '../read.ts'
-import { ChosenDisk, type Disk, describeDisk, findDisks, readClusterDisks, requireEmpty } from '../setup/disks.ts'
+import { ChosenDisk, describeDisk, findDisks, type HostDisk, readClusterDisks, requireEmpty } from '../setup/disks.ts'
 import { osdSizeBytes } from '../setup/sizing.ts'
 import { chooseMethod, methods, readOsdFacts, requirePoolsOn } from './safety.ts'
 
@@ -94,16 +94,16 @@ type DiskKind = NonNullable<Replacement['deviceClass']>['diskKind']
 /** By the type of a disk in Proxmox, or by a device class that Ceph assigns itself. */
 const diskKinds: Readonly<Record<string, DiskKind>> = { hdd: 'hdd', ssd: 'flash', nvme: 'flash' }
 
-const chooseDiskKind = ({ deviceClass }: CephOsd, oldDisk: Disk | undefined): DiskKind =>
+const chooseDiskKind = ({ deviceClass }: CephOsd, oldDisk: HostDisk | undefined): DiskKind =>
   diskKinds[deviceClass] ?? diskKinds[oldDisk?.type ?? 'unknown'] ?? 'any'
 
 /** Behind a RAID controller Proxmox does not know the type of a disk, which then suits every class. */
-function suitsClass({ type }: Disk, { deviceClass }: WantedDisk): boolean {
+function suitsClass({ type }: HostDisk, { deviceClass }: WantedDisk): boolean {
   const wantedKind = deviceClass?.diskKind ?? 'any'
   return wantedKind === 'any' || (diskKinds[type] ?? wantedKind) === wantedKind
 }
 
-export const isSuitedSpare = (disk: Disk, wanted: WantedDisk): boolean =>
+export const isSuitedSpare = (disk: HostDisk, wanted: WantedDisk): boolean =>
   disk.state === 'empty' && disk.sizeBytes >= wanted.minSizeBytes && suitsClass(disk, wanted)
 
 function findOsd(osds: readonly CephOsd[], typedOsd: string): LocatedOsd {
@@ -114,13 +114,13 @@ function findOsd(osds: readonly CephOsd[], typedOsd: string): LocatedOsd {
   return osd
 }
 
-function findSpareDisk(disks: Disk[], wanted: WantedDisk): Replacement['newDisk'] {
+function findSpareDisk(disks: HostDisk[], wanted: WantedDisk): Replacement['newDisk'] {
   const spares = disks.filter((disk) => isSuitedSpare(disk, wanted))
   return spares.sort((a, b) => a.sizeBytes - b.sizeBytes)[0] ?? 'to-be-inserted'
 }
 
 /** Naming the old disk means that the new one will take its slot. */
-function findNamedDisk(disks: Disk[], osd: CephOsd, wanted: WantedDisk, name: string): Replacement['newDisk'] {
+function findNamedDisk(disks: HostDisk[], osd: CephOsd, wanted: WantedDisk, name: string): Replacement['newDisk'] {
   const disk = findDisks(disks, name)[0]!
   if (disk.osdIds.includes(osd.id)) return 'to-be-inserted'
   requireEmpty(disk)

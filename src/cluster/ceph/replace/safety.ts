@@ -23,7 +23,7 @@ import {
   findAffectedPools,
   findUnlocatedOsd,
   type PlacedOsd,
-  type Placement,
+  type PoolPlacement,
   placePool,
   readLayout,
 } from '../placement.ts'
@@ -37,7 +37,7 @@ import { lossTexts } from '../texts.ts'
  * `fewer-copies`: nothing can take it, so one copy is missing until the new disk is filled.
  */
 export const methods = ['move-first', 'add-first', 'fewer-copies'] as const
-export type Method = (typeof methods)[number]
+export type ReplaceMethod = (typeof methods)[number]
 
 export interface OsdFacts extends CephLayout {
   status: CephStatus
@@ -57,7 +57,7 @@ export async function readOsdFacts(
 }
 
 /** The pools that can have data on the OSD. @throws UserError `ceph-layout-unknown` */
-export function requirePoolsOn(facts: OsdFacts, osd: CephOsd, language: Language): Placement[] {
+export function requirePoolsOn(facts: OsdFacts, osd: CephOsd, language: Language): PoolPlacement[] {
   const affected = findUnlocatedOsd(facts) ?? findAffectedPools(facts, facts.status, [osd])
   if (!('reason' in affected)) return affected
   // The type `LayoutUncertainty` has checked the values against the text.
@@ -68,7 +68,7 @@ export function requirePoolsOn(facts: OsdFacts, osd: CephOsd, language: Language
   throw new UserError('ceph-layout-unknown', { reason })
 }
 
-const findReceivers = ({ osds }: Placement, osdId: number): PlacedOsd[] =>
+const findReceivers = ({ osds }: PoolPlacement, osdId: number): PlacedOsd[] =>
   osds.filter((osd) => osd.id !== osdId && acceptsData(osd))
 
 const hasFailureElsewhere = ({ osds }: OsdFacts, osdId: number): boolean => {
@@ -80,7 +80,8 @@ export const isTooFullToRecover = (status: CephStatus): boolean =>
   hasPgState(status, 'backfill_toofull', 'recovery_toofull') || status.checks.some(({ code }) => code === 'OSD_FULL')
 
 /** A pool that would stop with one copy or chunk less, or that accepts writes without any redundancy. */
-const isFragile = ({ pool }: Placement): boolean => pool.size <= pool.minSize || pool.minSize <= countNeededPieces(pool)
+const isFragile = ({ pool }: PoolPlacement): boolean =>
+  pool.size <= pool.minSize || pool.minSize <= countNeededPieces(pool)
 
 /** In these states an OSD that runs may still lack some of its copies. */
 const incompleteStates = [
@@ -103,13 +104,13 @@ export function hasOtherCopies(facts: OsdFacts, osd: CephOsd): boolean {
     areAllPgs(status, 'active') && !hasPgState(status, ...incompleteStates) && !isTooFullToRecover(status)
   if (!isSettled || hasFailureElsewhere(facts, osd.id)) return false
 
-  const staysActive = (placement: Placement): boolean =>
+  const staysActive = (placement: PoolPlacement): boolean =>
     countFailureDomains(findReceivers(placement, osd.id)) >= placement.pool.minSize
   return !placements.some(isFragile) && placements.every(staysActive)
 }
 
 /** The raw space that all pools take on the OSDs of this one, if no copy is missing. A pool spreads by the size of its OSDs. */
-function estimateRawBytesOn(facts: OsdFacts, { osds }: Placement): number {
+function estimateRawBytesOn(facts: OsdFacts, { osds }: PoolPlacement): number {
   const ids = new Set(osds.map(({ id }) => id))
   const shares = facts.pools.map((pool) => {
     const poolOsds = placePool(facts, pool)?.osds ?? []
@@ -119,7 +120,7 @@ function estimateRawBytesOn(facts: OsdFacts, { osds }: Placement): number {
   return sum(shares) / (1 - facts.status.degradedRatio)
 }
 
-function hasRoomWithout(facts: OsdFacts, placement: Placement, osdId: number): boolean {
+function hasRoomWithout(facts: OsdFacts, placement: PoolPlacement, osdId: number): boolean {
   const { size } = placement.pool
   const receivers = findReceivers(placement, osdId).map((osd) => ({
     node: osd.failureDomain,
@@ -132,8 +133,8 @@ function hasRoomWithout(facts: OsdFacts, placement: Placement, osdId: number): b
 export function chooseMethod(
   facts: OsdFacts,
   osd: LocatedOsd,
-  { placements, hasNewDisk }: { placements: Placement[]; hasNewDisk: boolean },
-): Method {
+  { placements, hasNewDisk }: { placements: PoolPlacement[]; hasNewDisk: boolean },
+): ReplaceMethod {
   const { status } = facts
   const values = { osd: `osd.${osd.id}`, node: osd.node }
   if (judgeRedundancy(status) === 'unavailable' || hasFailureElsewhere(facts, osd.id))

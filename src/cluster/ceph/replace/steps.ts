@@ -19,8 +19,8 @@ import { isSafeLoss, readCephLoss } from '../loss.ts'
 import { describeRedundancy, hasPgState, judgeRedundancy } from '../redundancy.ts'
 import {
   ChosenDisk,
-  type Disk,
   describeDisk,
+  type HostDisk,
   hasUniqueSerial,
   isSameDisk,
   readClusterDisks,
@@ -29,7 +29,7 @@ import {
 } from '../setup/disks.ts'
 import { createOsd } from '../setup/osds.ts'
 import { type PastedTask, runPastedTask, runRootTask } from '../setup/root-task.ts'
-import { areAllPgs, readStatus, type StepContext, startTimeoutMs, waitFor } from '../setup/wait.ts'
+import { areAllPgs, readStatus, type StepContext, startTimeoutMs, waitForCeph } from '../setup/wait.ts'
 import { isSuitedSpare, type Replacement } from './replacement.ts'
 import { hasOtherCopies, isDrained, isTooFullToRecover, readOsdFacts } from './safety.ts'
 
@@ -78,7 +78,7 @@ export async function markOut({ applyOnce, proxmox, payload }: Context): Promise
 /** @throws UserError if the data cannot be copied to other OSDs */
 export async function waitUntilDrained(context: Context): Promise<void> {
   const { proxmox, payload } = context
-  const isDone = await waitFor(context, weekMs, async () => {
+  const isDone = await waitForCeph(context, weekMs, async () => {
     const status = await readStatus(proxmox, payload.node)
     if (!status?.hasActiveManager) return false
     await showRedundancy(context, status)
@@ -117,20 +117,20 @@ async function judgeRemoval({
 
 /** @throws UserError `ceph-not-answering` if Ceph does not answer for minutes */
 async function waitForVerdict(context: Context): Promise<RemovalVerdict> {
-  const verdict = await waitFor(context, startTimeoutMs, () => judgeRemoval(context))
+  const verdict = await waitForCeph(context, startTimeoutMs, () => judgeRemoval(context))
   if (!verdict) throw new UserError('ceph-not-answering')
   return verdict
 }
 
 /** It waits a little, because placement groups peer for some seconds after each change. */
 async function requireRemovable(context: Context): Promise<void> {
-  if (await waitFor(context, startTimeoutMs, async () => (await judgeRemoval(context)) === 'safe')) return
+  if (await waitForCeph(context, startTimeoutMs, async () => (await judgeRemoval(context)) === 'safe')) return
   if ((await waitForVerdict(context)) !== 'safe') throw new UserError('ceph-last-copy', toErrorValues(context.payload))
 }
 
 /** Even if one pool has nowhere to go, Ceph moves those whose rules allow other OSDs. */
 async function waitForOtherPools(context: Context): Promise<void> {
-  await waitFor(context, weekMs, async () => {
+  await waitForCeph(context, weekMs, async () => {
     const status = await readStatus(context.proxmox, context.payload.node)
     if (!status) return false
     await showRedundancy(context, status)
@@ -151,7 +151,11 @@ export async function stopOsd(context: Context): Promise<void> {
   const send = (): Promise<string> => proxmox.stopCephService(node, osd)
   await waitForTask('stop', await startTaskOnce('stop', { node, types: ['srvstop'], id: osd, send }))
 
-  const isDown = await waitFor(context, startTimeoutMs, async () => (await readOsd(proxmox, payload))?.isUp === false)
+  const isDown = await waitForCeph(
+    context,
+    startTimeoutMs,
+    async () => (await readOsd(proxmox, payload))?.isUp === false,
+  )
   if (!isDown) throw new UserError('ceph-no-result', { node, action: `pveceph stop --service ${osd}` })
   await requireRemovable(context)
 }
@@ -194,7 +198,7 @@ export async function addOsd(context: Context, step: 'addFirst' | 'osd', disk: C
   if (!customBucket) return
 
   async function readNewId(): Promise<number> {
-    const currentDisk = await waitFor(context, startTimeoutMs, () => rereadDisk(proxmox, disk))
+    const currentDisk = await waitForCeph(context, startTimeoutMs, () => rereadDisk(proxmox, disk))
     if (!currentDisk) throw new UserError('ceph-not-answering')
     const [id] = currentDisk.osdIds
     if (id === undefined) throw new UserError('ceph-disk-changed', { node, disk: describeDisk(disk) })
@@ -222,10 +226,10 @@ export async function waitForNewDisk(context: Context): Promise<ChosenDisk> {
   // A reboot can rename the disks, so the serial number decides where there is one.
   const isKnown = (disk: ChosenDisk): boolean =>
     knownDisks.some((known) => isSameDisk(known, disk) || (hasUniqueSerial(disk) && known.serial === disk.serial))
-  const isNewSpare = (disk: Disk): boolean =>
+  const isNewSpare = (disk: HostDisk): boolean =>
     disk.node === node && isSuitedSpare(disk, context.payload) && !isKnown(disk)
 
-  const newDisk = await waitFor(context, weekMs, async () => {
+  const newDisk = await waitForCeph(context, weekMs, async () => {
     const status = await readStatus(context.proxmox, node)
     if (status) await showRedundancy(context, status)
     const disks = await readDisks(context.proxmox, node)
@@ -240,7 +244,7 @@ export async function waitForNewDisk(context: Context): Promise<ChosenDisk> {
 }
 
 export async function waitUntilWhole(context: Context): Promise<'whole'> {
-  const isWhole = await waitFor(context, weekMs, async () => {
+  const isWhole = await waitForCeph(context, weekMs, async () => {
     const status = await readStatus(context.proxmox, context.payload.node)
     if (!status) return false
     await showRedundancy(context, status)
@@ -254,7 +258,7 @@ export async function waitUntilWhole(context: Context): Promise<'whole'> {
 export async function restoreOsd(context: Context): Promise<void> {
   const { proxmox, payload, applyOnce, startTaskOnce, waitForTask } = context
   const { node, osdId } = payload
-  const reading = await waitFor(context, startTimeoutMs, async () => ({ osd: await readOsd(proxmox, payload) }))
+  const reading = await waitForCeph(context, startTimeoutMs, async () => ({ osd: await readOsd(proxmox, payload) }))
   if (!reading) throw new UserError('ceph-not-answering')
   if (!reading.osd || reading.osd.isIn) return
 
@@ -271,5 +275,5 @@ export async function restoreOsd(context: Context): Promise<void> {
     send: (): Promise<unknown> => proxmox.markOsdIn(node, osdId),
   }
   await applyOnce('out', markIn, undoIteration)
-  await waitFor(context, startTimeoutMs, async () => (await readOsd(proxmox, payload))?.isUp)
+  await waitForCeph(context, startTimeoutMs, async () => (await readOsd(proxmox, payload))?.isUp)
 }

@@ -28,7 +28,7 @@ export type ChosenDisk = z.output<typeof ChosenDisk>
 
 type DiskState = 'empty' | 'has-data' | 'osd' | 'in-use' | 'failing' | 'odd-smart' | 'usb' | 'small' | 'shared'
 
-export interface Disk extends ChosenDisk {
+export interface HostDisk extends ChosenDisk {
   state: DiskState
   /** `hdd`, `ssd`, `nvme`, `usb` or `unknown`. */
   type: string
@@ -43,7 +43,7 @@ const minLifeLeftPercent = 10
 const activeUsePattern = /mounted|LVM|ZFS|Device Mapper|BIOS boot|raid|mpath/i
 
 /** The whole disks of a node, in the order of their names. */
-export async function readDisks(proxmox: Proxmox, node: string, options?: CallOptions): Promise<Disk[]> {
+export async function readDisks(proxmox: Proxmox, node: string, options?: CallOptions): Promise<HostDisk[]> {
   const includesSmartHealth = true
   const rows = await proxmox.hostDisks(node, includesSmartHealth, options)
 
@@ -88,7 +88,7 @@ export const hasUniqueSerial = ({ serial }: ChosenDisk): boolean => !/^(?:unknow
  * A LUN of a SAS or Fibre Channel array looks like a local disk, but its serial number appears on several nodes, or
  * once for each path to it. Proxmox itself leaves the LUNs of iSCSI out of the list.
  */
-function isOtherPathTo(disk: Disk, other: Disk): boolean {
+function isOtherPathTo(disk: HostDisk, other: HostDisk): boolean {
   if (!hasUniqueSerial(disk) || other.serial !== disk.serial) return false
   if (other.node !== disk.node) return true
 
@@ -101,7 +101,7 @@ export async function readClusterDisks(
   proxmox: Proxmox,
   onlineNodes: readonly string[],
   options: CallOptions = {},
-): Promise<Disk[]> {
+): Promise<HostDisk[]> {
   const disks = (await requestEach(onlineNodes, (node) => readDisks(proxmox, node, options))).flat()
   return disks.map((disk) => {
     const isCandidate = disk.state === 'empty' || disk.state === 'has-data'
@@ -124,7 +124,7 @@ export const isSameDisk = (a: ChosenDisk, b: ChosenDisk): boolean =>
  * `pve1:sdb` is one disk; `sdb` is that disk on every node that has it. Both may be written with `/dev/`.
  * @throws UserError `ceph-unknown-disk`
  */
-export function findDisks(disks: Disk[], typedName: string): Disk[] {
+export function findDisks(disks: HostDisk[], typedName: string): HostDisk[] {
   const name = typedName.toLowerCase().replace('/dev/', '')
   const matches = disks.filter((disk) => [diskName(disk).toLowerCase(), deviceName(disk)].includes(name))
   if (matches.length === 0) throw new UserError('ceph-unknown-disk', { given: typedName })
@@ -132,7 +132,7 @@ export function findDisks(disks: Disk[], typedName: string): Disk[] {
 }
 
 /** @throws UserError unless the disk is empty and suited */
-export function requireEmpty(disk: Disk): void {
+export function requireEmpty(disk: HostDisk): void {
   if (disk.state === 'empty') return
 
   const values = { node: disk.node, disk: describeDisk(disk) }
@@ -142,7 +142,7 @@ export function requireEmpty(disk: Disk): void {
 }
 
 /** @throws UserError unless the disk is empty, or has data and can be told from one that takes its name later */
-export function requireWipeable(disk: Disk): void {
+export function requireWipeable(disk: HostDisk): void {
   if (disk.state !== 'has-data') requireEmpty(disk)
   else if (disk.serial === 'unknown')
     throw new UserError('ceph-disk-no-serial', { node: disk.node, disk: describeDisk(disk) })
@@ -152,7 +152,7 @@ export function requireWipeable(disk: Disk): void {
  * Reads a disk again, because a reboot or a swap can give its name to another one.
  * @throws UserError `ceph-disk-changed`
  */
-export async function rereadDisk(proxmox: Proxmox, chosen: ChosenDisk): Promise<Disk> {
+export async function rereadDisk(proxmox: Proxmox, chosen: ChosenDisk): Promise<HostDisk> {
   const currentDisks = await readDisks(proxmox, chosen.node)
   const disk = currentDisks.find((current) => isSameDisk(current, chosen))
   if (!disk) throw new UserError('ceph-disk-changed', { node: chosen.node, disk: describeDisk(chosen) })

@@ -13,7 +13,7 @@ import { z } from 'zod'
 import { UserError } from '../../../core/errors.ts'
 import type { StorageConfig } from '../../../proxmox/port.ts'
 import { isInNetwork, networkOf } from '../../hosts/ipv4.ts'
-import { ChosenDisk, type Disk, findDisks, requireEmpty, requireWipeable } from './disks.ts'
+import { ChosenDisk, findDisks, type HostDisk, requireEmpty, requireWipeable } from './disks.ts'
 import type { Survey, SurveyedNode } from './survey.ts'
 
 /** The size of the pool. It is also the number of monitors and managers, and the least number of nodes. */
@@ -90,7 +90,7 @@ function chooseDaemonNodes(candidates: string[], existingDaemons: { node: string
   return nodesWithoutDaemon.slice(0, missingCount)
 }
 
-export const isComplete = ({ installNodes, monitorNodes, managerNodes, disks, storageStep }: Layout): boolean =>
+export const isFullySetUp = ({ installNodes, monitorNodes, managerNodes, disks, storageStep }: Layout): boolean =>
   storageStep === 'none' && [installNodes, monitorNodes, managerNodes, disks].every(({ length }) => length === 0)
 
 /** The nodes that get packages or OSDs, which only root can add. */
@@ -101,14 +101,14 @@ export const listRootNodes = ({ installNodes, disks }: Layout): string[] =>
 export const isOwnCephStorage = ({ type, options }: StorageConfig): boolean => type === 'rbd' && !options.monhost
 
 /** The named disks, or else all empty ones. Those that are OSDs already are left out, so that a setup can be repeated. */
-export function chooseDisks({ disks, osds }: Survey, request: SetupRequest): Disk[] {
+export function chooseDisks({ disks, osds }: Survey, request: SetupRequest): HostDisk[] {
   if (request.disks.length === 0) {
     if (request.mayWipe) throw new UserError('ceph-wipe-unnamed')
     return disks.filter(({ state }) => state === 'empty')
   }
 
   const namedDisks = request.disks.flatMap((name) => findDisks(disks, name))
-  const isOsd = (disk: Disk): boolean => osds.some(({ id, node }) => node === disk.node && disk.osdIds.includes(id))
+  const isOsd = (disk: HostDisk): boolean => osds.some(({ id, node }) => node === disk.node && disk.osdIds.includes(id))
   const chosenDisks = disks.filter((disk) => namedDisks.includes(disk) && !isOsd(disk))
 
   for (const disk of chosenDisks) {

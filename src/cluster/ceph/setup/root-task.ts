@@ -11,7 +11,7 @@
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import { logInAsRoot, type RootClient, readRootPassword } from '../../hosts/root-login.ts'
-import { type StepContext, startTimeoutMs, waitFor } from './wait.ts'
+import { type StepContext, startTimeoutMs, waitForCeph } from './wait.ts'
 
 export interface PastedTask<Step extends string> {
   step: Step
@@ -52,7 +52,7 @@ async function runAsStep<Step extends string>(
 ): Promise<void> {
   async function runAndVerify(): Promise<void> {
     await run()
-    if (await waitFor(context, startTimeoutMs, task.isDone)) return
+    if (await waitForCeph(context, startTimeoutMs, task.isDone)) return
     throw new UserError('ceph-no-result', { node: task.node, action: task.shellLine })
   }
   await context.runStep(task.step, runAndVerify, task.iteration)
@@ -78,7 +78,7 @@ async function runAsRoot<Step extends string>(context: StepContext<Step>, task: 
 
 async function runByPaste<Step extends string>(context: StepContext<Step>, task: PastedTask<Step>): Promise<void> {
   // The line is shown only after a check has passed, so a read that fails is repeated.
-  const isChecked = await waitFor(context, startTimeoutMs, async () => {
+  const isChecked = await waitForCeph(context, startTimeoutMs, async () => {
     if (!(await task.hasBegun())) await task.check()
     return true
   })
@@ -91,7 +91,7 @@ async function runByPaste<Step extends string>(context: StepContext<Step>, task:
   await postInThread(messageName, { title, state: 'waiting', text: strings.cephSetup.pasteHow, log: [task.shellLine] })
 
   try {
-    await waitFor(context, pasteTimeoutMs, task.hasBegun)
+    await waitForCeph(context, pasteTimeoutMs, task.hasBegun)
   } finally {
     // The line is safe only while the job checks the cluster.
     await postInThread(messageName, { title: strings.hosts.paste.ended, state: 'info' })

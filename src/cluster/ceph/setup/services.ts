@@ -10,7 +10,7 @@ import { shellLine } from '../../../core/shell.ts'
 import { copyCount, type Layout, minCopyCount } from './layout.ts'
 import { createOsdLine, wipeLine } from './osds.ts'
 import { installLine } from './packages.ts'
-import { areAllPgs, readStatus, type StepContext, startTimeoutMs, waitFor } from './wait.ts'
+import { areAllPgs, readStatus, type StepContext, startTimeoutMs, waitForCeph } from './wait.ts'
 
 const poolSizes = { size: copyCount, min_size: minCopyCount }
 /** A pool is divided into placement groups. Proxmox's default of 128 causes a health warning on a small cluster. The autoscaler raises the number later. */
@@ -37,7 +37,7 @@ export async function createMonitor(context: StepContext<'monitor'>, node: strin
   async function create(): Promise<void> {
     const upid = await startTaskOnce('monitor', { node, types: ['cephcreatemon'], id: `mon.${node}`, send }, iteration)
     await waitForTask('monitor', upid)
-    if (!(await waitFor(context, startTimeoutMs, hasJoined))) throw new UserError('ceph-monitor-outside', { node })
+    if (!(await waitForCeph(context, startTimeoutMs, hasJoined))) throw new UserError('ceph-monitor-outside', { node })
   }
 
   await runStep('monitor', create, iteration)
@@ -54,7 +54,7 @@ export async function createManager(context: StepContext<'manager'>, node: strin
   async function create(): Promise<void> {
     const upid = await startTaskOnce('manager', { node, types: ['cephcreatemgr'], id: `mgr.${node}`, send }, iteration)
     await waitForTask('manager', upid)
-    if (!(await waitFor(context, startTimeoutMs, isRunning)))
+    if (!(await waitForCeph(context, startTimeoutMs, isRunning)))
       throw new UserError('ceph-no-result', { node, action: 'pveceph mgr create' })
   }
 
@@ -93,8 +93,8 @@ export async function createPool(
   await runStep('pool', async () => {
     const upid = await startTaskOnce('pool', { node, types: ['cephcreatepool'], id: name, send })
     await waitForTask('pool', upid)
-    if (!(await waitFor(context, startTimeoutMs, isActive)))
-      throw new UserError('ceph-no-result', { node, action: poolLine(name) })
+    if (!(await waitForCeph(context, startTimeoutMs, isActive)))
+      throw new UserError('ceph-no-result', { node, action: createPoolLine(name) })
   })
 }
 
@@ -107,7 +107,7 @@ export async function addStorage({ applyOnce, proxmox }: StepContext<'pool'>, { 
   })
 }
 
-export const poolLine = (name: string): string =>
+export const createPoolLine = (name: string): string =>
   shellLine`pveceph pool create ${name} --size ${copyCount} --min_size ${minCopyCount} --pg_num ${initialPgCount} --pg_autoscale_mode on --add_storages 1`
 
 /** The shell lines that do the whole setup by hand. */
@@ -123,7 +123,7 @@ export function setupLines(layout: Layout, installOptions: string[]): string[] {
     ...disks.map((disk) => `${createOsdLine(disk)}   # ${disk.node}`),
   )
 
-  if (layout.storageStep === 'create-pool') lines.push(poolLine(storage))
+  if (layout.storageStep === 'create-pool') lines.push(createPoolLine(storage))
   if (layout.storageStep === 'add-storage')
     lines.push(shellLine`pvesm add rbd ${storage} --pool ${storage} --content images,rootdir`)
   return lines

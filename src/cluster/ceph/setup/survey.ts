@@ -23,7 +23,7 @@ import {
 } from '../../../proxmox/replies/ceph.ts'
 import type { CephState } from '../../../proxmox/replies/ceph-status.ts'
 import { isPlainLayout, readLayout } from '../placement.ts'
-import { type Disk, readClusterDisks } from './disks.ts'
+import { type HostDisk, readClusterDisks } from './disks.ts'
 import { readStatus } from './wait.ts'
 
 export interface SurveyedNode {
@@ -52,7 +52,7 @@ interface ExistingCeph {
 
 export interface Survey extends ExistingCeph {
   nodes: SurveyedNode[]
-  disks: Disk[]
+  disks: HostDisk[]
   corosyncAddresses: string[]
   storages: StorageConfig[]
 }

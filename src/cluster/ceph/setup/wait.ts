@@ -23,7 +23,7 @@ const quickPhaseMs = 60_000
  * Waits until `probe` returns something, and returns false if it does not in time. Only a `UserError` ends the wait early: Ceph
  * does not answer during an election, and a wait of hours must outlast a restart of the API.
  */
-export async function waitFor<T>(
+export async function waitForCeph<T>(
   { pollUntil }: Pick<StepContext<never>, 'pollUntil'>,
   timeoutMs: number,
   probe: () => Promise<T | false | undefined>,

@@ -67,7 +67,7 @@ const statusEs = defineTranslation(statusEn, {
   unnamed: 'mira `/usr/bin/ceph health detail` en un nodo',
 })
 
-export const statusTexts = defineTexts({ en: statusEn, es: statusEs })
+export const cephStatusTexts = defineTexts({ en: statusEn, es: statusEs })
 
 /** The cause and the next step for each health check of Ceph. `{names}` are the OSDs, hosts, monitors or pools that it names. */
 const checkEn = {

@@ -17,7 +17,7 @@ interface NewDisk {
 }
 
 /** Names of storages are compared without regard to case, as people type them. */
-export const findStorage = (
+export const findStorageOnNode = (
   storages: readonly StorageOnNode[],
   node: string,
   typedName: string,
@@ -76,7 +76,7 @@ export function chooseStorage(
   const chosen =
     typedName === undefined
       ? suggestStorage(storagesFor(storages, node, diskContent(kind)), kind ?? 'qemu', disk.bytes)
-      : findStorage(storages, node, typedName)
+      : findStorageOnNode(storages, node, typedName)
 
   if (!chosen) {
     if (typedName === undefined) throw new UserError('no-images-storage', { node })

@@ -18,9 +18,9 @@ import { computeExpiry, withExpiry } from '../expiry/expiry.ts'
 import { nameKey } from '../guest.ts'
 import { taskType, type WithSteps } from '../guest-job.ts'
 import { type ChosenGuest, isLostRace, retryTakenVmid } from './create-guest.ts'
-import { checkNewGuest, isCreatedBy, jobMarker, listOwnTasks } from './own-guest.ts'
+import { isCreatedBy, jobMarker, listOwnTasks, verifyOwnGuest } from './own-guest.ts'
 
-export const CloneOrder = z.object({
+export const ClonePayload = z.object({
   /** VMID of the VM or template to clone. */
   source: z.int().min(100),
   /** Default: qemu. */
@@ -37,7 +37,7 @@ export const CloneOrder = z.object({
   /** Seconds, for a temporary guest. */
   lifetime: z.int().optional(),
 })
-export type CloneOrder = z.output<typeof CloneOrder>
+export type ClonePayload = z.output<typeof ClonePayload>
 
 export const clonePermissions: Permission[] = [
   // Without these, Proxmox silently leaves the disks of a failed clone out of a storage's contents.
@@ -52,7 +52,7 @@ export const clonePermissions: Permission[] = [
 const searchedLogLineCount = 50
 const logPolling = { intervalMs: 500, timeoutMs: 5000 }
 
-type CloneContext = WithSteps<'find' | 'choose' | 'clone' | 'check', CloneOrder>
+type CloneContext = WithSteps<'find' | 'choose' | 'clone' | 'check', ClonePayload>
 
 /**
  * Clones a guest or template, and returns the clone.
@@ -78,7 +78,7 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
       send: () => proxmox.cloneGuest(source, { newid: vmid, description, ...cloneOptions(payload, source.node) }),
     }
     await waitForTask('clone', await startTaskOnce('clone', cloneTask, attempt))
-    await runStep('check', () => checkNewGuest(context, { node, kind, vmid }), attempt)
+    await runStep('check', () => verifyOwnGuest(context, { node, kind, vmid }), attempt)
     return { node, kind, vmid }
   }
 
@@ -88,7 +88,7 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
 }
 
 /** The options of the call, the same as in `qm clone`. */
-export const cloneOptions = (order: CloneOrder, sourceNode: string): Params => ({
+export const cloneOptions = (order: ClonePayload, sourceNode: string): Params => ({
   [nameKey(order.kind ?? 'qemu')]: order.name,
   full: order.full,
   storage: order.storage,

@@ -23,10 +23,10 @@ import type { FixedAddress } from '../config/nics.ts'
 import { parseConfig } from '../config/parse.ts'
 import { type GuestFacts, refuseLocked } from '../guest.ts'
 import { warnOfLocalStorage } from '../site-advice.ts'
-import { findStorage, refuseUnfitStorage } from './choose-storage.ts'
-import { type CloneOrder, cloneOptions } from './clone-guest.ts'
+import { findStorageOnNode, refuseUnfitStorage } from './choose-storage.ts'
+import { type ClonePayload, cloneOptions } from './clone-guest.ts'
 import { type ClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
-import { nextVmid, refuseTakenVmid } from './create-guest.ts'
+import { refuseTakenVmid, shellNextVmid } from './create-guest.ts'
 import { warnOfNamesakes } from './namesakes.ts'
 import { toStorageLock } from './placement.ts'
 
@@ -46,7 +46,7 @@ interface WantedClone {
 }
 
 interface PlannedClone {
-  order: CloneOrder
+  order: ClonePayload
   /** The part of the card that all clones have. */
   plan: Pick<RunPlan, 'node' | 'placement' | 'fields' | 'warnings' | 'risk'>
   shellLine: string
@@ -79,14 +79,14 @@ export async function planClone(
   await refuseTakenVmid(proxmox, vmid, signal)
 
   const storages = targets.map(({ storage }) => storage)
-  const order: CloneOrder = { source: guest.vmid, kind: guest.kind, name, node, full, vmid, pool }
+  const order: ClonePayload = { source: guest.vmid, kind: guest.kind, name, node, full, vmid, pool }
   if (wanted.storage !== undefined) order.storage = storages[0]?.storage
   // A copy keeps the format of its source otherwise, and a raw image file prevents snapshots.
   const isOnImageFiles = storages.length > 0 && storages.every(({ type }) => snapshotSupport(type) === 'qcow2')
   if (full && guest.kind === 'qemu' && isOnImageFiles) order.format = 'qcow2'
 
   const unreachableSnippets = parseConfig(source.config).snippets.filter(
-    ({ storage }) => node !== guest.node && !findStorage(source.storages, node, storage)?.shared,
+    ({ storage }) => node !== guest.node && !findStorageOnNode(source.storages, node, storage)?.shared,
   )
   const plan: PlannedClone['plan'] = {
     node: guest.node,
@@ -111,7 +111,7 @@ export async function planClone(
   return {
     order,
     plan: warnOfNamesakes(plan, { name, guests: source.guests }, strings),
-    shellLine: `${source.tool} clone ${guest.vmid} ${vmid ?? nextVmid} ${options}   # ${guest.node}`,
+    shellLine: `${source.tool} clone ${guest.vmid} ${vmid ?? shellNextVmid} ${options}   # ${guest.node}`,
   }
 }
 
@@ -126,7 +126,7 @@ export function nodesForClone(source: GuestFacts, typedStorage: string | undefin
   const snippetStorages = parseConfig(source.config).snippets.map(({ storage }) => storage)
   const names = [...listStoragesOfDrives(source), ...snippetStorages, typedStorage].filter((name) => name !== undefined)
   const canUse = (node: string, name: string): boolean => {
-    const storage = findStorage(source.storages, node, name)
+    const storage = findStorageOnNode(source.storages, node, name)
     return storage?.shared === true && storage.status === 'available'
   }
   return source.nodes.filter(
@@ -150,10 +150,10 @@ function isFullClone({ guest, called, config, storages }: GuestFacts, wanted: Wa
   if (wanted.full === true) return true
 
   const storageWithoutLinks = parseConfig(config)
-    .disks.flatMap(({ storage }) => findStorage(storages, guest.node, storage) ?? [])
+    .disks.flatMap(({ storage }) => findStorageOnNode(storages, guest.node, storage) ?? [])
     .find(({ type }) => lacksLinkedClones(type, guest.kind))
   const plainDisk = parseConfig(config).disks.find((disk) =>
-    lacksBaseVolume(disk, findStorage(storages, guest.node, disk.storage)?.type),
+    lacksBaseVolume(disk, findStorageOnNode(storages, guest.node, disk.storage)?.type),
   )
   const canLink = guest.template && !storageWithoutLinks && !plainDisk
   if (wanted.full === undefined) return !canLink || wanted.storage !== undefined
@@ -184,11 +184,11 @@ function refuseOtherNode(
 ): void {
   const from = source.guest.node
   const localStorageName = listStoragesOfDrives(source).find(
-    (used) => findStorage(source.storages, from, used)?.shared === false,
+    (used) => findStorageOnNode(source.storages, from, used)?.shared === false,
   )
   if (localStorageName)
     throw userError('source-is-local', { source: source.called, from, new: name, storage: localStorageName })
-  if (storage !== undefined && findStorage(source.storages, node, storage)?.shared === false) {
+  if (storage !== undefined && findStorageOnNode(source.storages, node, storage)?.shared === false) {
     throw new UserError('clone-to-local-storage', { storage, node })
   }
 }
@@ -202,7 +202,7 @@ function findTargetStorages(
   const { disks } = parseConfig(config)
   const findTarget = (disk: Disk): string => typedStorage ?? disk.storage
   return [...new Set(disks.map(findTarget))].map((name) => {
-    const storage = findStorage(storages, node, name)
+    const storage = findStorageOnNode(storages, node, name)
     if (!storage) throw new UserError('not-on-target', { storage: name, node })
     return { storage, disks: disks.filter((disk) => findTarget(disk) === name) }
   })

@@ -15,7 +15,7 @@ import type { Params } from '../../../proxmox/http/params.ts'
 import type { GuestRef, Proxmox } from '../../../proxmox/port.ts'
 import { computeExpiry, withExpiry } from '../expiry/expiry.ts'
 import { taskType, type WithSteps } from '../guest-job.ts'
-import { checkNewGuest, findCreatedGuest, jobMarker, mayBeOwnTask, type NewGuestPayload } from './own-guest.ts'
+import { findCreatedGuest, jobMarker, mayBeOwnTask, type NewGuestPayload, verifyOwnGuest } from './own-guest.ts'
 
 export type ChosenGuest = Pick<GuestRef, 'vmid' | 'node'>
 type ChooseContext = WithSteps<'choose', NewGuestPayload>
@@ -43,7 +43,7 @@ export function createGuest(
       send: () => proxmox.createGuest(node, kind, { vmid, ...params, description }),
     }
     await waitForTask('create', await startTaskOnce('create', createTask, attempt))
-    await runStep('create', () => checkNewGuest(context, guest), attempt)
+    await runStep('create', () => verifyOwnGuest(context, guest), attempt)
     return guest
   }
 
@@ -77,7 +77,7 @@ export async function retryTakenVmid(
       await addCardFields([{ name: 'VMID', value: String(chosen.vmid) }])
       return guest
     } catch (error) {
-      const failure = classifyFailure(error, chosen.vmid)
+      const failure = classifyCreateError(error, chosen.vmid)
       // If the requester typed the VMID, "it is taken" helps more than Proxmox's message about a lock.
       if (failure === 'vmid-contested') await refuseTakenVmid(proxmox, payload.vmid)
 
@@ -87,7 +87,7 @@ export async function retryTakenVmid(
   }
 }
 
-export function classifyFailure(error: unknown, vmid: number): 'vmid-taken' | 'vmid-contested' | 'unrelated' {
+export function classifyCreateError(error: unknown, vmid: number): 'vmid-taken' | 'vmid-contested' | 'unrelated' {
   if (!(error instanceof UserError)) return 'unrelated'
   // A restore task begins only after Proxmox has given it the VMID, so it cannot have lost the race.
   if (String(error.values.type).endsWith('restore')) return 'unrelated'
@@ -134,7 +134,7 @@ export async function refuseTakenVmid(proxmox: Proxmox, vmid: number | undefined
 }
 
 /** Stands for the lowest free VMID in the shell commands that `--explain` shows. */
-export const nextVmid = '$(pvesh get /cluster/nextid)'
+export const shellNextVmid = '$(pvesh get /cluster/nextid)'
 
 /** The guest of a job's last attempt, for its leftovers. The VMIDs of earlier attempts belong to somebody else. */
 export function findChosenGuest(results: StoredSteps): ChosenGuest | undefined {

@@ -15,7 +15,7 @@ import { defineTexts } from '../../../core/language.ts'
 import { type Field, optionalField } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { shellOptions } from '../../../core/shell.ts'
-import { type Disk, formatSize, MiB } from '../../../core/values/args.ts'
+import { type DiskArgument, formatSize, MiB } from '../../../core/values/args.ts'
 import type { JobRequest } from '../../../core/worker.ts'
 import type { GuestNetwork } from '../../../proxmox/port.ts'
 import { checkAddresses } from '../address-check.ts'
@@ -29,7 +29,7 @@ import { addressOptions, chooseConnection, describeNic, refuseUnfitBridge } from
 import { formatTags } from '../tags.ts'
 import { chooseNode } from './choose-node.ts'
 import { chooseStorage } from './choose-storage.ts'
-import { CloneOrder } from './clone-guest.ts'
+import { ClonePayload } from './clone-guest.ts'
 import { type CloneContext, nodesForClone, planClone, warnOfInheritedAddresses } from './clone-plan.ts'
 import { readClosedNodes } from './closed-nodes.ts'
 import { describeSshKeys, parseSshKeys, requireCloudInit } from './cloud-init.ts'
@@ -38,7 +38,7 @@ import { createNetworkTest, warnOfUnfitCards } from './node-networks.ts'
 import { readCurrentWork } from './placement.ts'
 
 /** The payload of the worker `vm-from-template`. What it does not name stays as in the template. */
-export const TemplateOrder = CloneOrder.extend({
+export const TemplatePayload = ClonePayload.extend({
   /** Keys of the configuration with their new values. */
   settings: z.record(z.string(), z.string()),
   nic: z.object({ key: z.string(), bridge: z.string(), vlan: z.int().optional() }).optional(),
@@ -51,12 +51,12 @@ export const TemplateOrder = CloneOrder.extend({
   /** Who can log in with an SSH key. */
   user: z.string().optional(),
 })
-export type TemplateOrder = z.output<typeof TemplateOrder>
+export type TemplatePayload = z.output<typeof TemplatePayload>
 
 interface TemplateArgs extends NewGuestArgs {
   cores?: number | undefined
   memory?: number | undefined
-  disk?: Disk | undefined
+  disk?: DiskArgument | undefined
   user?: string | undefined
 }
 
@@ -92,7 +92,7 @@ type Context = CloneContext &
 
 const minMemoryMiB = 16
 
-type Settings = TemplateOrder['settings']
+type Settings = TemplatePayload['settings']
 
 /**
  * The plan of a VM that is a clone of a template, with its own sizes, network and cloud-init settings.
@@ -102,7 +102,7 @@ type Settings = TemplateOrder['settings']
 export async function planFromTemplate(
   context: Context,
   typedTemplate: string,
-  worker: { job(order: TemplateOrder): JobRequest },
+  worker: { job(order: TemplatePayload): JobRequest },
 ): Promise<Plan> {
   const { args, proxmox, cluster, translate, services, caller, signal } = context
   const template = await readGuest(proxmox, typedTemplate, cluster, signal, args.node)
@@ -128,7 +128,7 @@ export async function planFromTemplate(
 
   const config = { ...template.config, ...settings }
   const hasUserSnippet = parseConfig(config).snippets.some(({ part }) => part === 'user')
-  const order: TemplateOrder = {
+  const order: TemplatePayload = {
     ...clone.order,
     lifetime: args.for,
     settings,
@@ -210,7 +210,7 @@ function calculateSizes({ config }: GuestFacts, settings: Settings): { cores: nu
   return { cores: Number(cores) * sockets, memoryBytes: memoryMiB * MiB }
 }
 
-type Card = NonNullable<TemplateOrder['nic']>
+type Card = NonNullable<TemplatePayload['nic']>
 
 /** The first card of the new VM on a node with these networks. */
 function chooseFirstCard({ bridge, vlan }: TemplateArgs, template: GuestFacts, networks: GuestNetwork[]): Card {
@@ -243,7 +243,7 @@ function planResize(
   { disk, storage }: TemplateArgs,
   { config, called, storages }: GuestFacts,
   node: string,
-): TemplateOrder['resize'] {
+): TemplatePayload['resize'] {
   if (disk === undefined) return undefined
 
   const { systemDisk } = parseConfig(config)
@@ -257,7 +257,7 @@ function planResize(
 }
 
 function describeOrder(
-  { settings, nic, resize, lifetime }: TemplateOrder,
+  { settings, nic, resize, lifetime }: TemplatePayload,
   template: GuestFacts,
   strings: Strings,
 ): Field[] {
@@ -280,7 +280,7 @@ function describeOrder(
   ]
 }
 
-function listShellLinesAfterClone(order: TemplateOrder, { config }: GuestFacts): string[] {
+function listShellLinesAfterClone(order: TemplatePayload, { config }: GuestFacts): string[] {
   const { nic, resize, vmid = 'VMID' } = order
   const settings = { ...order.settings }
   if (settings.sshkeys) settings.sshkeys = 'FILE'

@@ -12,7 +12,7 @@ import { readResources } from '../../../core/guests/find.ts'
 import { interpolate } from '../../../core/language.ts'
 import { type Field, optionalField } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
-import { arg, type Disk, formatSize, GiB, MiB } from '../../../core/values/args.ts'
+import { arg, type DiskArgument, formatSize, GiB, MiB } from '../../../core/values/args.ts'
 import type { GuestRef, StorageOnNode } from '../../../proxmox/port.ts'
 import type { Iso } from '../../storage/iso.ts'
 import { checkAddresses } from '../address-check.ts'
@@ -58,7 +58,7 @@ interface Hardware {
   cores: number
   /** In bytes. */
   memory: number
-  disk: Disk
+  disk: DiskArgument
   iso?: string | undefined
 }
 

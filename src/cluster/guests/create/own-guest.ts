@@ -37,7 +37,7 @@ export const isCreatedBy = async (proxmox: Proxmox, guest: GuestRef, job: string
   hasMarker(await readConfig(proxmox, guest), job)
 
 /** @throws UserError `vmid-taken` if the new guest is somebody else's. The job then tries another VMID, unless it was typed. */
-export async function checkNewGuest({ payload, proxmox, job }: Context, guest: GuestRef): Promise<void> {
+export async function verifyOwnGuest({ payload, proxmox, job }: Context, guest: GuestRef): Promise<void> {
   const config = await proxmox.guestConfig(guest)
   if (hasMarker(config, job.id)) return
 

@@ -15,7 +15,7 @@ import type { Version } from '../../../proxmox/port.ts'
 import { getFileName, suggestPreset } from '../../storage/iso.ts'
 import { prefersQcow2 } from '../../storage/storage-features.ts'
 import { printOptions } from '../config/grammar.ts'
-import { nextVmid } from './create-guest.ts'
+import { shellNextVmid } from './create-guest.ts'
 
 /**
  * Hardware for a guest system. `thesis`: a Windows VM with emulated disk and network card, which needs no drivers.
@@ -161,4 +161,4 @@ const hardwareByPreset: Record<Preset, (spec: VmSpec) => Options> = {
 
 /** The shell command that creates the same VM. */
 export const createLine = (vmid: number | undefined, spec: VmSpec): string =>
-  `qm create ${vmid ?? nextVmid} ${shellOptions(vmOptions(spec))}`
+  `qm create ${vmid ?? shellNextVmid} ${shellOptions(vmOptions(spec))}`

@@ -26,7 +26,7 @@ import type { WithStrings } from '../guest-command.ts'
 import { addressOptions } from '../network.ts'
 import { storagesFor } from './choose-storage.ts'
 import { type CloudImage, cloudImages, describeSshKeys } from './cloud-init.ts'
-import { nextVmid } from './create-guest.ts'
+import { shellNextVmid } from './create-guest.ts'
 import type { NewGuestArgs, PlannedGuest } from './new-guest.ts'
 import { newVolume, vmOptions } from './presets.ts'
 
@@ -116,7 +116,7 @@ export async function planFromImage(
   const shell: string[] = []
   if (file.download) shell.push(downloadLine({ ...file.download, url: image.url }))
   shell.push(
-    `qm create ${args.vmid ?? nextVmid} ${shellOptions({ ...params, sshkeys: sshKeys && 'FILE' })}   # ${planned.node}`,
+    `qm create ${args.vmid ?? shellNextVmid} ${shellOptions({ ...params, sshkeys: sshKeys && 'FILE' })}   # ${planned.node}`,
   )
   shell.push(`qm resize VMID scsi0 ${diskGiB}G`)
   if (order.start) shell.push('qm start VMID')

@@ -8,7 +8,7 @@
 import { LostJob } from '../../../core/errors.ts'
 import type { Order } from '../../../core/order.ts'
 import type { Runs } from '../../../engine/jobs/runs.ts'
-import type { Installation } from '../../../engine/messaging/remote-answers.ts'
+import type { RemoteStore } from '../../../engine/messaging/remote-answers.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
 import type { Expiry } from './expiry.ts'
 
@@ -33,7 +33,7 @@ export class ExpiryStore {
   readonly #runs: Runs
   readonly #hash: SealedHash<ScheduledExpiry>
 
-  constructor({ redis, recordCrypto, runs, prefix }: Omit<Installation, 'now'> & { runs: Runs }) {
+  constructor({ redis, recordCrypto, runs, prefix }: Omit<RemoteStore, 'now'> & { runs: Runs }) {
     this.#runs = runs
     this.#hash = new SealedHash({ redis, recordCrypto, key: `${prefix}:expiries`, kind: 'expiry', purpose: 'expiry' })
   }

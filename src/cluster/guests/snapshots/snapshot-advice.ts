@@ -10,7 +10,7 @@ import type { Version } from '../../../proxmox/port.ts'
 import { prefersQcow2, snapshotSupport } from '../../storage/storage-features.ts'
 import { type Disk, formatOf } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
-import { diskContent, findStorage, storagesFor } from '../create/choose-storage.ts'
+import { diskContent, findStorageOnNode, storagesFor } from '../create/choose-storage.ts'
 import type { GuestFacts } from '../guest.ts'
 
 /**
@@ -20,7 +20,7 @@ import type { GuestFacts } from '../guest.ts'
 export function explainNoSnapshots({ guest, config, state, storages }: GuestFacts, version: Version): UserError {
   const { vmid, node, kind } = guest
   const { disks, hostPaths } = parseConfig(config)
-  const getStorageType = ({ storage }: Disk): string => findStorage(storages, node, storage)?.type ?? 'unknown'
+  const getStorageType = ({ storage }: Disk): string => findStorageOnNode(storages, node, storage)?.type ?? 'unknown'
   const canBeQcow2 = ({ key }: Disk, type: string): boolean => kind === 'qemu' && prefersQcow2(key, type, version)
 
   const obstacles = disks.filter(

@@ -23,10 +23,10 @@ import {
   isLossUnknown,
   listMemoryNotes,
   nameFew,
-  offerImpact,
+  suggestImpact,
 } from './shared-lines.ts'
 import { type CapacityTexts, capacityTexts } from './texts.ts'
-import { type NodeUsage, sumNodeUsages } from './usage.ts'
+import { type NodeLoad, sumNodeUsages } from './usage.ts'
 
 export function fitCard(facts: CapacityFacts, wanted: WantedGuests, caller: Caller): Answer {
   const texts = capacityTexts[caller.language]
@@ -65,7 +65,7 @@ export function fitCard(facts: CapacityFacts, wanted: WantedGuests, caller: Call
     state: isWarning ? 'warning' : 'ok',
     text: lines.join('\n'),
     fields,
-    actions: [...actions, ...offerImpact(loss, texts)],
+    actions: [...actions, ...suggestImpact(loss, texts)],
   }
 }
 
@@ -166,7 +166,7 @@ function listPlacementWarnings(
 }
 
 /** The nodes that get a new VM, with its memory counted as used. */
-function listUsagesAfterwards(facts: CapacityFacts, { places }: Fit, { memoryBytes }: WantedGuests): NodeUsage[] {
+function listUsagesAfterwards(facts: CapacityFacts, { places }: Fit, { memoryBytes }: WantedGuests): NodeLoad[] {
   return sumNodeUsages(facts).flatMap((usage) => {
     const count = places.filter(({ node }) => node === usage.node.name).length
     if (count === 0) return []

@@ -25,11 +25,11 @@ import {
   isLossAWarning,
   isLossUnknown,
   listMemoryNotes,
-  offerImpact,
+  suggestImpact,
   toNote,
 } from './shared-lines.ts'
 import type { CapacityTexts } from './texts.ts'
-import { listStorageUsages, type NodeUsage, type StorageUsage, sumNodeUsages } from './usage.ts'
+import { listStorageUsages, type NodeLoad, type StorageUsage, sumNodeUsages } from './usage.ts'
 
 interface RenderContext {
   strings: Strings
@@ -68,7 +68,7 @@ export function overviewCard(facts: CapacityFacts, cluster: string, context: Ren
     text: lines.join('\n'),
     fields,
     table,
-    actions: offerImpact(loss, texts),
+    actions: suggestImpact(loss, texts),
   }
   if (usages.length <= maxShownNodes) return card
 
@@ -147,7 +147,7 @@ function listStorageFields(storages: readonly StorageUsage[], { strings, texts }
 }
 
 function tabulateNodes(
-  usages: readonly NodeUsage[],
+  usages: readonly NodeLoad[],
   { closed, spares = [] }: CapacityFacts,
   { strings, texts }: RenderContext,
 ): Table {

@@ -16,7 +16,7 @@ import { withoutSpares } from '../../hosts/spare-nodes.ts'
 import { type CapacityFacts, listUnmeasuredNodes } from './facts.ts'
 import type { NodeLoss } from './node-loss.ts'
 import type { CapacityTexts } from './texts.ts'
-import type { NodeUsage } from './usage.ts'
+import type { NodeLoad } from './usage.ts'
 
 const maxNames = 4
 
@@ -49,7 +49,7 @@ export function describeLoss(loss: NodeLoss, texts: CapacityTexts): string {
   return `${fits} ${interpolate(texts.loss.manual, { count: loss.manualCount })}`
 }
 
-export function offerImpact(loss: NodeLoss, texts: CapacityTexts): Action[] {
+export function suggestImpact(loss: NodeLoss, texts: CapacityTexts): Action[] {
   if (loss.verdict === 'unknown') return []
   return [commandButton(`impact ${loss.node}`, interpolate(texts.showImpact, { node: loss.node }))]
 }
@@ -68,10 +68,10 @@ export function describeLeftOutNodes({ nodes, closed, spares = [] }: CapacityFac
 }
 
 /** What may take the free memory of these nodes later, or give some back. */
-export function listMemoryNotes(allUsages: readonly NodeUsage[], facts: CapacityFacts, texts: CapacityTexts): Field[] {
+export function listMemoryNotes(allUsages: readonly NodeLoad[], facts: CapacityFacts, texts: CapacityTexts): Field[] {
   const { notes } = texts
   const usages = allUsages.filter(({ node }) => hasStatistics(node))
-  const listShortNodes = (getNeededBytes: (usage: NodeUsage) => number): string[] =>
+  const listShortNodes = (getNeededBytes: (usage: NodeLoad) => number): string[] =>
     usages.filter((usage) => getNeededBytes(usage) > Math.max(0, freeMemoryOf(usage.node))).map(({ node }) => node.name)
   const fields: Field[] = []
 
@@ -95,7 +95,7 @@ export function listMemoryNotes(allUsages: readonly NodeUsage[], facts: Capacity
 /** Caches below this size change no decision. */
 const minNotedCacheBytes = GiB
 
-function noteZfsCaches(usages: readonly NodeUsage[], { zfsCaches }: CapacityFacts, texts: CapacityTexts): Field[] {
+function noteZfsCaches(usages: readonly NodeLoad[], { zfsCaches }: CapacityFacts, texts: CapacityTexts): Field[] {
   const { notes } = texts
   const sizes: string[] = []
   const unknownNodes: string[] = []

@@ -8,7 +8,7 @@
 import type { Guest, Node, StorageOnNode } from '../../../proxmox/port.ts'
 import { type CapacityFacts, hasKnownSize, holdsMemory } from './facts.ts'
 
-export interface NodeUsage {
+export interface NodeLoad {
   node: Node
   /** The configured memory and cores of its running guests. */
   assignedBytes: number
@@ -22,7 +22,7 @@ export interface NodeUsage {
 }
 
 /** The usage of each node, in the order of the nodes. */
-export function sumNodeUsages({ nodes, guests }: Pick<CapacityFacts, 'nodes' | 'guests'>): NodeUsage[] {
+export function sumNodeUsages({ nodes, guests }: Pick<CapacityFacts, 'nodes' | 'guests'>): NodeLoad[] {
   const empty = {
     assignedBytes: 0,
     assignedCores: 0,
@@ -31,7 +31,7 @@ export function sumNodeUsages({ nodes, guests }: Pick<CapacityFacts, 'nodes' | '
     stoppedCount: 0,
     stoppedBytes: 0,
   }
-  const usages = new Map<string, NodeUsage>(nodes.map((node) => [node.name, { node, ...empty }]))
+  const usages = new Map<string, NodeLoad>(nodes.map((node) => [node.name, { node, ...empty }]))
 
   for (const guest of guests) {
     const usage = usages.get(guest.node)

@@ -12,8 +12,8 @@ import { commandButton, type Field } from '../../../core/message.ts'
 import { describeQdevice } from '../../hosts/describe-qdevice.ts'
 import { listSpareFields, withoutSpares } from '../../hosts/spare-nodes.ts'
 import type { NodeStop } from '../node-stop.ts'
-import { addResults, listVerdicts, type NodeFacts, rateSurvival } from './impact-card.ts'
-import { nameOutlookGuests, type RenderContext } from './outlook.ts'
+import { addResults, type ImpactFacts, listVerdicts, rateSurvival } from './impact-card.ts'
+import { nameOutlookGuests, type OutlookContext } from './outlook.ts'
 import { listStoppedParts } from './own-loss.ts'
 import { listNodeResults } from './summary.ts'
 
@@ -52,15 +52,15 @@ const rankByState = { failed: 0, warning: 1, ok: 2 }
 const toneByState = { failed: 'bad', warning: 'warning', ok: 'good' } as const
 const maxButtons = 3
 
-export interface NodeLoss {
+export interface PredictedLoss {
   stop: NodeStop
-  facts: NodeFacts
+  facts: ImpactFacts
 }
 
 /** @param losses one for each node that has not left the cluster */
 export function anyNodeImpactCard(
-  losses: readonly NodeLoss[],
-  context: RenderContext,
+  losses: readonly PredictedLoss[],
+  context: OutlookContext,
   spares: readonly string[] = [],
 ): Answer {
   const strings = texts[context.language]
@@ -97,7 +97,7 @@ export function anyNodeImpactCard(
   return absentNodes.length > 0 ? { ...card, state: 'warning' } : { ...card, title: strings.survives }
 }
 
-function rateLoss({ stop, facts }: NodeLoss, context: RenderContext) {
+function rateLoss({ stop, facts }: PredictedLoss, context: OutlookContext) {
   const strings = texts[context.language]
   const { node, predictions } = stop.impact
   const { guests, hidden } = facts.placement.ha

@@ -87,11 +87,11 @@ export function recoveryTime(isManager?: boolean): RecoveryTime {
 }
 
 /** What will become of a guest that needs something to happen. */
-export type Forecast = keyof Strings['ha']['outlook']['forecasts']
+export type GuestForecast = keyof Strings['ha']['outlook']['forecasts']
 
 /** Guests about which one sentence can be said. */
 export interface ForecastGroup {
-  forecast: Forecast
+  forecast: GuestForecast
   target: string | undefined
   guests: OutlookGuest[]
 }
@@ -124,7 +124,7 @@ export function groupByForecast(facts: OutlookFacts): ForecastGroup[] {
   return groups
 }
 
-const forecastByCondition: Partial<Record<GuestCondition, Forecast>> = {
+const forecastByCondition: Partial<Record<GuestCondition, GuestForecast>> = {
   paused: 'paused',
   halted: 'hangs',
   'start-failed': 'hangs',
@@ -135,7 +135,7 @@ const forecastByCondition: Partial<Record<GuestCondition, Forecast>> = {
 }
 
 /** Finds a fault of HA itself, which needs a person even while the guest runs. */
-function findHaFault({ protection }: OutlookGuest): Forecast | undefined {
+function findHaFault({ protection }: OutlookGuest): GuestForecast | undefined {
   if (protection?.verdict === 'unknown') return 'haUnknown'
   if (hasGap(protection, 'no-manager')) return 'noManager'
   if (hasGap(protection, 'disarmed')) return 'disarmed'
@@ -143,7 +143,7 @@ function findHaFault({ protection }: OutlookGuest): Forecast | undefined {
 }
 
 /** A guest has no forecast if it works, is stopped on request, or waits for quorum as everything does. */
-function findForecast(guest: OutlookGuest, facts: OutlookFacts): Forecast | undefined {
+function findForecast(guest: OutlookGuest, facts: OutlookFacts): GuestForecast | undefined {
   const { node, hasQuorum, isHaDisarmed, deadLrmNodes = [] } = facts
   const { haState } = guest
   const isOnline = node.state === 'online'

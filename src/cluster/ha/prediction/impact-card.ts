@@ -40,14 +40,14 @@ import { listStoragesLostWith } from '../../storage/storage-cut.ts'
 import { modelCluster } from '../cluster-model.ts'
 import type { NodeStop } from '../node-stop.ts'
 import { type Impact, type Prediction, toOutlookGuests } from './impact.ts'
-import { describeOutlook, describeQuorum, type RenderContext } from './outlook.ts'
+import { describeOutlook, describeQuorum, type OutlookContext } from './outlook.ts'
 import { findOwnPrediction, listStoppedParts, markOwnGuest } from './own-loss.ts'
 import { hasLoweredVotes } from './quorum-outcome.ts'
 import { warnOfSelfFencing } from './self-fencing.ts'
 import { predictStorageLoss, storageImpact } from './storage-cut.ts'
 import { explainGuests, listClusterRisks, listGuestResults, listNodeResults, summaryTexts } from './summary.ts'
 
-export interface NodeFacts {
+export interface ImpactFacts {
   placement: PlacementFacts
   own: OwnLocation
   isHaDisarmed: boolean
@@ -58,7 +58,7 @@ const maxTitleLength = 145
 const seriousObjections: NodeStop['objections'] = ['only-node', 'quorum-lost', 'ceph-unsafe']
 
 /** Shows what would happen if a node failed or was shut down. */
-export function nodeImpactCard(stop: NodeStop, facts: NodeFacts, context: RenderContext): Answer {
+export function nodeImpactCard(stop: NodeStop, facts: ImpactFacts, context: OutlookContext): Answer {
   const { strings } = context
   const { card: labels, titles } = strings.ha.impact
   const { node, kind } = stop.impact
@@ -85,10 +85,10 @@ export function nodeImpactCard(stop: NodeStop, facts: NodeFacts, context: Render
   return card
 }
 
-const isDrillRefused = ({ objections, impact }: NodeStop, { own }: NodeFacts): boolean =>
+const isDrillRefused = ({ objections, impact }: NodeStop, { own }: ImpactFacts): boolean =>
   objections.some((objection) => seriousObjections.includes(objection)) || listStoppedParts(own, impact).length > 0
 
-function listNodeButtons(stop: NodeStop, facts: NodeFacts, { language }: RenderContext): Action[] {
+function listNodeButtons(stop: NodeStop, facts: ImpactFacts, { language }: OutlookContext): Action[] {
   const { node, kind, memory } = stop.impact
   const texts = summaryTexts[language]
 
@@ -99,7 +99,7 @@ function listNodeButtons(stop: NodeStop, facts: NodeFacts, { language }: RenderC
 }
 
 /** A field stays unless it is known to be harmless, so that a new warning is seen. */
-function abridgeNodeCard(card: Answer, stop: NodeStop, { own }: NodeFacts, context: RenderContext): Abridged {
+function abridgeNodeCard(card: Answer, stop: NodeStop, { own }: ImpactFacts, context: OutlookContext): Abridged {
   const { strings, language } = context
   const { card: labels } = strings.ha.impact
   const { impact, cephLoss, objections } = stop
@@ -131,7 +131,7 @@ function abridge(
   { title, fields = [], table }: Answer,
   loss: Parameters<typeof explainGuests>[0],
   sentences: readonly string[],
-  context: RenderContext,
+  context: OutlookContext,
 ): Abridged {
   const guests = explainGuests(loss, title, context)
   const text = [...(guests?.sentences ?? []), ...sentences].join(' ')
@@ -162,14 +162,14 @@ export function listVerdicts(stop: NodeStop, strings: Strings): string[] {
 }
 
 /** A cluster that survives the loss still gets a warning if it has no reserve afterwards. */
-function rateNodeStop(stop: NodeStop, facts: NodeFacts): State {
+function rateNodeStop(stop: NodeStop, facts: ImpactFacts): State {
   const state = rateSurvival(stop, facts)
   const lacksReserve = stop.impact.after.margin === 0 || stop.cephLoss.verdict === 'stays-degraded'
   return state === 'ok' && lacksReserve ? 'warning' : state
 }
 
 /** Whether the cluster and all guests of the node work again after the loss. */
-export function rateSurvival({ impact, objections }: NodeStop, { own }: NodeFacts): 'ok' | 'warning' | 'failed' {
+export function rateSurvival({ impact, objections }: NodeStop, { own }: ImpactFacts): 'ok' | 'warning' | 'failed' {
   const predictions = listAffected(impact)
   const outcomes = predictions.map(({ outcome }) => outcome)
 
@@ -182,7 +182,7 @@ export function rateSurvival({ impact, objections }: NodeStop, { own }: NodeFact
   return isQuorumAtRisk || isRecoveryUncertain || isRecoveryFlawed ? 'warning' : 'ok'
 }
 
-function summarizeNodeStop(stop: NodeStop, facts: NodeFacts, context: RenderContext): string {
+function summarizeNodeStop(stop: NodeStop, facts: ImpactFacts, context: OutlookContext): string {
   const { impact, cephLoss, objections } = stop
   if (!isSafeLoss(cephLoss)) return impactCaveats[context.language]
 
@@ -210,7 +210,11 @@ function summarizeNodeStop(stop: NodeStop, facts: NodeFacts, context: RenderCont
   return next === '' ? disclaimer : `${next}\n${disclaimer}`
 }
 
-function listNodeFields(stop: NodeStop, { placement, own }: NodeFacts, { strings, language }: RenderContext): Field[] {
+function listNodeFields(
+  stop: NodeStop,
+  { placement, own }: ImpactFacts,
+  { strings, language }: OutlookContext,
+): Field[] {
   const { card: labels } = strings.ha.impact
   const { impact, cephLoss } = stop
   const quorum: Field = { name: labels.quorum, value: describeQuorumAfter(stop, strings) }
@@ -315,8 +319,8 @@ export function addResults(condition: string, results: readonly string[]): strin
 export function storageImpactCard(
   storage: string,
   node: string | undefined,
-  { placement, own }: NodeFacts,
-  context: RenderContext,
+  { placement, own }: ImpactFacts,
+  context: OutlookContext,
 ): Answer {
   const { strings, language } = context
   const { card: labels, titles } = strings.ha.impact

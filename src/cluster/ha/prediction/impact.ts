@@ -12,7 +12,7 @@ import { computeQuorum, type Quorum, quorumWithout } from '../../hosts/quorum.ts
 import { type ClusterModel, openNodesOf, votersOf } from '../cluster-model.ts'
 import { countActiveGuests } from '../selection.ts'
 import { type OutlookGuest, type RecoveryTime, recoveryTime } from './forecast.ts'
-import { type Failure, predictGuest } from './predict-guest.ts'
+import { type NodeFailure, predictGuest } from './predict-guest.ts'
 import { predictQuorum } from './quorum-outcome.ts'
 import type { impactEn } from './texts.ts'
 
@@ -25,7 +25,7 @@ export const drillKinds = [...lossKinds, 'storage'] as const
 export type DrillKind = (typeof drillKinds)[number]
 
 /** What happens to a guest when its node fails or its storage is lost. */
-export type Outcome =
+export type PredictedOutcome =
   | 'moves' // It fails, and HA starts it on another node.
   | 'migrates' // It is migrated live.
   | 'relocates' // It is stopped, and started on another node.
@@ -43,7 +43,7 @@ export interface Prediction {
   sid: string
   name: string
   from: string
-  outcome: Outcome
+  outcome: PredictedOutcome
   /** The node on which it runs afterwards. */
   to?: string
   /** Instead of `to` if the scheduler of HA decides by load: it is one of these. */
@@ -115,7 +115,7 @@ export function predictNodeLoss(model: ClusterModel, loss: { node: string; kind:
 
 /** Guests are predicted in the order in which the HA manager handles them, because each one adds load to its new node. */
 function predictGuests(model: ClusterModel, loss: { node: string; kind: LossKind }): Prediction[] {
-  const places: Failure['places'] = {}
+  const places: NodeFailure['places'] = {}
   for (const { sid, node, state, wanted } of model.managed) {
     const isIdle = state === 'stopped' || state === 'request_start' || (state === undefined && wanted !== 'started')
     if (node !== undefined) places[sid] = { node, idle: isIdle }
@@ -127,7 +127,7 @@ function predictGuests(model: ClusterModel, loss: { node: string; kind: LossKind
   const quorum = predictQuorum(loss.node, votersOf(model))
   const guestCounts = countActiveGuests(places)
   const managedBySid = new Map(model.managed.map((resource) => [resource.sid, resource]))
-  const failure: Failure = { ...loss, places, guestCounts, managedBySid, online, quorum }
+  const failure: NodeFailure = { ...loss, places, guestCounts, managedBySid, online, quorum }
 
   const guests = model.guests.filter(({ node }) => node === loss.node).toSorted((a, b) => (a.sid < b.sid ? -1 : 1))
   return guests.map((guest) => {

@@ -18,8 +18,8 @@ import type { Strings } from '../../../core/ports.ts'
 import { describeUnread } from '../../guests/prediction.ts'
 import type { Quorum } from '../../hosts/quorum.ts'
 import {
-  type Forecast,
   type ForecastGroup,
+  type GuestForecast,
   groupByForecast,
   isDown,
   type OutlookFacts,
@@ -41,7 +41,7 @@ export interface Outlook {
   commands: string[]
 }
 
-export interface RenderContext {
+export interface OutlookContext {
   strings: Strings
   language: Language
 }
@@ -53,7 +53,7 @@ interface Advice {
 }
 
 /** Incident cards, `why` and `impact` all describe a node and its guests with this function, so that they agree. */
-export function describeOutlook(facts: OutlookFacts, context: RenderContext): Outlook {
+export function describeOutlook(facts: OutlookFacts, context: OutlookContext): Outlook {
   const { node, hasQuorum } = facts
   const texts = context.strings.ha.outlook
   const groups = groupByForecast(facts)
@@ -91,7 +91,7 @@ function isAboutToReset({ node, guests, isHaDisarmed }: OutlookFacts): boolean {
   return guests.some(({ haState, isSeenStopped }) => haState === 'started' && !isSeenStopped)
 }
 
-function concludeAction(actions: readonly string[], { unread }: OutlookFacts, { strings }: RenderContext): string {
+function concludeAction(actions: readonly string[], { unread }: OutlookFacts, { strings }: OutlookContext): string {
   const texts = strings.ha.outlook
   const conclusion = conclude(known(actions), unread ? { isKnown: false, reason: unread } : known([]))
 
@@ -101,7 +101,7 @@ function concludeAction(actions: readonly string[], { unread }: OutlookFacts, { 
     : `${texts.unchecked} ${describeUnread(conclusion.reason, strings)}`
 }
 
-function describeDownGuests({ node, guests }: OutlookFacts, context: RenderContext): string {
+function describeDownGuests({ node, guests }: OutlookFacts, context: OutlookContext): string {
   const downGuests = guests.filter((guest) => isDown(guest, node))
   if (downGuests.length === 0) return ''
 
@@ -113,7 +113,7 @@ function describeDownGuests({ node, guests }: OutlookFacts, context: RenderConte
   return interpolate(isSingle ? texts.down : texts.downMany, values)
 }
 
-function describeGroup({ forecast, target, guests }: ForecastGroup, facts: OutlookFacts, context: RenderContext) {
+function describeGroup({ forecast, target, guests }: ForecastGroup, facts: OutlookFacts, context: OutlookContext) {
   const { node, deadLrmNodes = [] } = facts
   const texts = context.strings.ha.outlook
   const values = {
@@ -124,7 +124,7 @@ function describeGroup({ forecast, target, guests }: ForecastGroup, facts: Outlo
     when: describeWait(secondsToRecovery(node), context.strings),
   }
 
-  const pluralTexts: Partial<Record<Forecast, Template<keyof typeof values>>> = texts.forecastsMany
+  const pluralTexts: Partial<Record<GuestForecast, Template<keyof typeof values>>> = texts.forecastsMany
   const pluralText = guests.length > 1 ? pluralTexts[forecast] : undefined
   const hypotheticalTexts: typeof pluralTexts = facts.isHypothetical ? texts.hypothetical.forecasts : {}
   let sentence = interpolate(hypotheticalTexts[forecast] ?? pluralText ?? texts.forecasts[forecast], values)
@@ -132,7 +132,7 @@ function describeGroup({ forecast, target, guests }: ForecastGroup, facts: Outlo
   const protection = guests[0]?.protection
   if (protection?.verdict === 'unknown') sentence += ` ${describeUnread(protection.reason, context.strings)}`
 
-  const actionTexts: Partial<Record<Forecast, Template<keyof typeof values>>> = texts.actions
+  const actionTexts: Partial<Record<GuestForecast, Template<keyof typeof values>>> = texts.actions
   const actionText = actionTexts[forecast]
   return { sentence, action: actionText === undefined ? undefined : interpolate(actionText, values) }
 }
@@ -155,12 +155,12 @@ const commandsByForecast = {
   deadTarget: ['ha status'],
   haUnknown: ['ha status'],
   overdue: ['ha status', 'node wake {node}'],
-} as const satisfies Partial<Record<Forecast, readonly string[]>>
+} as const satisfies Partial<Record<GuestForecast, readonly string[]>>
 
 type CommandTemplate = (typeof commandsByForecast)[keyof typeof commandsByForecast][number]
 
 function listCommands({ forecast, guests }: ForecastGroup, node: OutlookNode): string[] {
-  const templatesByForecast: Partial<Record<Forecast, readonly CommandTemplate[]>> = commandsByForecast
+  const templatesByForecast: Partial<Record<GuestForecast, readonly CommandTemplate[]>> = commandsByForecast
   const templates = templatesByForecast[forecast] ?? []
   return guests.flatMap(({ guest }) => {
     const [type = '', vmid = ''] = guest.split(':')
@@ -172,7 +172,7 @@ function addNodeAdvice(
   advice: Advice,
   facts: OutlookFacts,
   groups: readonly ForecastGroup[],
-  { strings }: RenderContext,
+  { strings }: OutlookContext,
 ): Advice {
   const { node, hasQuorum, manualPowerNodes = [] } = facts
   const texts = strings.ha.outlook
@@ -245,7 +245,7 @@ export function describeQuorum(
   return assumedNodes ? interpolate(quorum.assumed, { sentence, nodes: assumedNodes.join(', ') }) : sentence
 }
 
-export function nameOutlookGuests(guests: readonly OutlookGuest[], { language }: RenderContext): string {
+export function nameOutlookGuests(guests: readonly OutlookGuest[], { language }: OutlookContext): string {
   const names = guests.map(({ guest, name }) => name ?? guest)
   return joinInSentence(names, language)
 }

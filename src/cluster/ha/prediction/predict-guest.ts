@@ -18,12 +18,12 @@ import { findHaObstacle } from '../../guests/site-advice.ts'
 import { findBlocker, type StartBlocker } from '../../guests/start-blockers.ts'
 import { findNodeAffinity, listResourceAffinities } from '../affinity.ts'
 import type { ClusterModel, ManagedGuest, ModelGuest } from '../cluster-model.ts'
-import { chooseNode, findFailbackTarget, findPossibleNodes, type Placement } from '../selection.ts'
+import { chooseRecoveryNode, findFailbackTarget, findPossibleNodes, type Placement } from '../selection.ts'
 import type { LossKind, Prediction, PredictionCode } from './impact.ts'
 import type { QuorumOutcome } from './quorum-outcome.ts'
 
 /** A node that fails, and the cluster without it. */
-export interface Failure {
+export interface NodeFailure {
   node: string
   kind: LossKind
   /** Where guests under HA are, including those that were already moved away from the node. */
@@ -40,7 +40,7 @@ export interface Failure {
 /** What becomes of the guest; `predictGuest` adds which guest it is. */
 type Result = Pick<Prediction, 'outcome' | 'code'> & Partial<Prediction>
 
-export function predictGuest(model: ClusterModel, guest: ModelGuest, failure: Failure): Prediction {
+export function predictGuest(model: ClusterModel, guest: ModelGuest, failure: NodeFailure): Prediction {
   const { sid, name, node } = guest
   const result = predict(model, guest, failure)
 
@@ -51,7 +51,7 @@ export function predictGuest(model: ClusterModel, guest: ModelGuest, failure: Fa
 }
 
 /** The first condition that applies decides. */
-function predict(model: ClusterModel, guest: ModelGuest, failure: Failure): Result {
+function predict(model: ClusterModel, guest: ModelGuest, failure: NodeFailure): Result {
   const managed = failure.managedBySid.get(guest.sid)
   const isIgnored = managed?.wanted === 'ignored'
 
@@ -98,7 +98,7 @@ const isInMaintenance = ({ nodes }: ClusterModel, node: string): boolean =>
   nodes.some(({ name, intake }) => name === node && intake === 'maintenance')
 
 /** For a planned shutdown the cluster's shutdown policy decides, unless the node is in maintenance mode. */
-function decideShutdownAction(model: ClusterModel, { node, kind }: Pick<Failure, 'node' | 'kind'>): ShutdownAction {
+function decideShutdownAction(model: ClusterModel, { node, kind }: Pick<NodeFailure, 'node' | 'kind'>): ShutdownAction {
   const { policy } = model
   if (kind === 'power' || kind === 'network') return 'recover'
   if (kind === 'migrate' || policy === 'migrate' || isInMaintenance(model, node)) return 'migrate'
@@ -107,7 +107,7 @@ function decideShutdownAction(model: ClusterModel, { node, kind }: Pick<Failure,
 }
 
 /** HA moves a stopped guest as well, so that it can be started; a disabled or frozen one stays. */
-function predictStopped(model: ClusterModel, { sid, wanted, node, state }: ManagedGuest, failure: Failure): Result {
+function predictStopped(model: ClusterModel, { sid, wanted, node, state }: ManagedGuest, failure: NodeFailure): Result {
   const isMovable = wanted === 'stopped' && node !== undefined && state !== 'freeze'
   const isHaWorking = (failure.quorum === 'kept' || failure.quorum === 'assumed') && !model.disarmed
   const isMoved = isMovable && isHaWorking && decideShutdownAction(model, failure) === 'recover'
@@ -168,7 +168,7 @@ function predictPlacement(
   model: ClusterModel,
   guest: ModelGuest,
   managed: ManagedGuest,
-  failure: Failure,
+  failure: NodeFailure,
   action: ShutdownAction,
 ): Result {
   const { sid, startBlockers, migrationBlockers = startBlockers } = guest
@@ -226,7 +226,7 @@ function explainRecovery(
   model: ClusterModel,
   sid: string,
   { first, targets }: Attempts,
-  failure: Failure,
+  failure: NodeFailure,
 ): Pick<Result, 'code' | 'values'> {
   const failsAtFirst = first.every((node) => !targets.includes(node))
   if (failsAtFirst) return { code: 'after-failed-start', values: { first: first.join(', ') } }
@@ -272,7 +272,7 @@ function explainTarget(
   { affinities, scheduler = 'basic' }: ClusterModel,
   sid: string,
   to: string,
-  { places }: Failure,
+  { places }: NodeFailure,
 ): Pick<Prediction, 'code' | 'values'> {
   const together = listResourceAffinities(affinities, 'together', sid).find(({ sids }) =>
     sids.some((otherSid) => otherSid !== sid && places[otherSid]?.node === to),
@@ -285,14 +285,14 @@ function explainTarget(
   return { code: 'recovered-preferred', values: { to, rule: affinity.name, priority: ranked.priority } }
 }
 
-function predictWithoutTarget(model: ClusterModel, sid: string, failure: Failure): Result {
+function predictWithoutTarget(model: ClusterModel, sid: string, failure: NodeFailure): Result {
   const { affinities } = model
   const { online } = failure
 
   const inMaintenance = model.nodes
     .map(({ name }) => name)
     .filter((name) => name !== failure.node && isInMaintenance(model, name))
-  const maintenanceNode = chooseNode({ ...failure, sid, affinities, online: inMaintenance })
+  const maintenanceNode = chooseRecoveryNode({ ...failure, sid, affinities, online: inMaintenance })
   if (maintenanceNode !== undefined)
     return { outcome: 'waits', code: 'in-maintenance', values: { closed: maintenanceNode } }
 
@@ -327,7 +327,12 @@ export function isBlockedByHardware({ code }: Pick<Prediction, 'code'>): boolean
 }
 
 /** The node to which HA moves the guest back (failback) when the failed node has returned. */
-function findFailbackNode(model: ClusterModel, sid: string, currentNode: string, failure: Failure): string | undefined {
+function findFailbackNode(
+  model: ClusterModel,
+  sid: string,
+  currentNode: string,
+  failure: NodeFailure,
+): string | undefined {
   // The maintenance mode outlasts a reboot.
   if (isInMaintenance(model, failure.node)) return undefined
 

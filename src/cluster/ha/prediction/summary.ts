@@ -10,7 +10,7 @@ import { describePrediction, describeTarget } from '../../guests/prediction.ts'
 import type { NodeStop } from '../node-stop.ts'
 import type { RecoveryTime } from './forecast.ts'
 import type { Prediction } from './impact.ts'
-import { nameOutlookGuests, type RenderContext } from './outlook.ts'
+import { nameOutlookGuests, type OutlookContext } from './outlook.ts'
 
 export const summaryTexts = defineTexts({
   en: {
@@ -129,12 +129,12 @@ function groupGuests(predictions: readonly Prediction[], keyOf: (prediction: Pre
   })
 }
 
-function nameGuests({ predictions }: Group, context: RenderContext): string {
+function nameGuests({ predictions }: Group, context: OutlookContext): string {
   const guests = predictions.map(({ sid, name }) => ({ guest: sid, name }))
   return nameOutlookGuests(guests, context)
 }
 
-function describeResult({ result, predictions }: Group, guests: string, loss: Loss, context: RenderContext): string {
+function describeResult({ result, predictions }: Group, guests: string, loss: Loss, context: OutlookContext): string {
   const { from = 0, to = 0 } = loss.down ?? {}
   const { one, many } = summaryTexts[context.language].results[result === 'moves' && to === 0 ? 'relocates' : result]
   const values = { guests, node: predictions[0]!.from, least: Math.round(from / 60), most: Math.ceil(to / 60) }
@@ -142,7 +142,7 @@ function describeResult({ result, predictions }: Group, guests: string, loss: Lo
 }
 
 /** Clauses such as `db1 would stay down`, the worst first. There is at least one. */
-export function listGuestResults(loss: Loss, { hidden }: { hidden?: unknown }, context: RenderContext): string[] {
+export function listGuestResults(loss: Loss, { hidden }: { hidden?: unknown }, context: OutlookContext): string[] {
   const texts = summaryTexts[context.language]
   const groups = groupGuests(loss.predictions, () => '')
   if (groups.length === 0) return [hidden ? texts.hidden : texts.nobody]
@@ -155,7 +155,7 @@ export function listGuestResults(loss: Loss, { hidden }: { hidden?: unknown }, c
 }
 
 /** Without quorum or Ceph, guests on other nodes are affected too, so the results of this node's would mislead. */
-export function listNodeResults(stop: NodeStop, ha: { hidden?: unknown }, context: RenderContext): string[] {
+export function listNodeResults(stop: NodeStop, ha: { hidden?: unknown }, context: OutlookContext): string[] {
   const texts = summaryTexts[context.language]
   const results = listClusterRisks(stop).map((risk): string => texts[risk])
   return results.length > 0 ? results : listGuestResults(stop.impact, ha, context)
@@ -174,7 +174,7 @@ export function listClusterRisks({ objections, cephLoss }: NodeStop): ClusterRis
 const isFlawless = ({ code, tight, replica, needsQdevice, blocksShutdown }: Prediction): boolean =>
   (code.startsWith('recovered') || code === 'migrates') && !tight && !replica && !needsQdevice && !blocksShutdown
 
-function explain(prediction: Prediction, { strings }: RenderContext): string {
+function explain(prediction: Prediction, { strings }: OutlookContext): string {
   const { tight, needsQdevice } = strings.ha.impact
   const caveats: string[] = []
   if (prediction.needsQdevice) caveats.push(needsQdevice)
@@ -191,7 +191,7 @@ function explain(prediction: Prediction, { strings }: RenderContext): string {
 export function explainGuests(
   loss: Loss,
   title: string,
-  context: RenderContext,
+  context: OutlookContext,
 ): { sentences: string[]; fields: Field[] } | undefined {
   const texts = summaryTexts[context.language]
   const targetOf = (prediction: Prediction): string => describeTarget(prediction, context.strings)

@@ -1,5 +1,5 @@
 import { defineTranslation } from '../../../core/language.ts'
-import type { DrillKind, Outcome } from './impact.ts'
+import type { DrillKind, PredictedOutcome } from './impact.ts'
 
 /** What is predicted for a guest when its node fails, and why. */
 export const impactEn = {
@@ -13,7 +13,7 @@ export const impactEn = {
     stalls: 'hangs on {node}, but is shown as running',
     stays: 'keeps running',
     unknown: 'unknown',
-  } as const satisfies Record<Outcome, string>,
+  } as const satisfies Record<PredictedOutcome, string>,
   predictions: {
     recovered: 'HA would recover it on {to}, the node with the fewest HA guests.',
     'recovered-only': 'HA would recover it on {to}, the only node that can take it.',

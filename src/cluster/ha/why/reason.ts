@@ -5,7 +5,7 @@ import type { reasonsEn } from './texts.ts'
 export type ReasonCode = keyof typeof reasonsEn
 
 /** One sentence in the answer of the command `why`, before it is put into words. */
-export interface Reason {
+export interface WhyReason {
   code: ReasonCode
   /** The values for the placeholders of the text. */
   values: Record<string, string | number>
@@ -21,9 +21,9 @@ type ReasonValues<Code extends ReasonCode> = Exclude<Placeholders<(typeof reason
 export function reason<Code extends ReasonCode>(
   code: Code,
   ...values: [ReasonValues<Code>] extends [never]
-    ? [Reason['values']?]
-    : [Record<ReasonValues<Code>, string | number> & Reason['values']]
-): Reason
-export function reason(code: ReasonCode, values: Reason['values'] = {}): Reason {
+    ? [WhyReason['values']?]
+    : [Record<ReasonValues<Code>, string | number> & WhyReason['values']]
+): WhyReason
+export function reason(code: ReasonCode, values: WhyReason['values'] = {}): WhyReason {
   return { code, values }
 }

@@ -47,7 +47,7 @@ export interface WhyFacts {
   /** Quorum itself runs in it. */
   isOwn?: boolean
   /** Left out if HA still manages a guest that no longer exists. */
-  guest?: GuestState
+  guest?: WhyGuest
   /** The answer to `GET /cluster/ha/status/current`. */
   entries: readonly HaStatusEntry[]
   manager?: Pick<ManagerStatus, 'nodes' | 'services' | 'lrms'>
@@ -80,7 +80,7 @@ export interface WhyFacts {
   unread?: Reason
 }
 
-export interface GuestState {
+export interface WhyGuest {
   node: string
   /**
    * The status that the guest's own node reports, or `no-answer` if the node is silent. The cluster's list shows the guests
@@ -232,7 +232,7 @@ async function readFromGuestNode(
   return facts
 }
 
-type LockFacts = Pick<GuestState, 'lock' | 'isLockStale' | 'backup' | 'backupProgress'>
+type LockFacts = Pick<WhyGuest, 'lock' | 'isLockStale' | 'backup' | 'backupProgress'>
 
 /** The configuration is newer than the cluster's list, so the result replaces what that says of a lock. */
 async function readLock(

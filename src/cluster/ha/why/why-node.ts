@@ -15,7 +15,7 @@ import {
   type NodeAffinity,
   preferredNodes,
 } from '../affinity.ts'
-import { type Reason, reason } from './reason.ts'
+import { reason, type WhyReason } from './reason.ts'
 import { findHaEntry, type WhyFacts } from './why-facts.ts'
 
 /** A guest that must not share a node with the one that is explained. */
@@ -26,7 +26,7 @@ interface SeparatedGuest {
 }
 
 /** Finds the rule or event that brought a running guest to its node. The list is empty if none explains it. */
-export function explainNode(facts: WhyFacts): Reason[] {
+export function explainPlacement(facts: WhyFacts): WhyReason[] {
   const { sid, affinities, manager } = facts
   const entry = findHaEntry(facts)
   if (entry?.state !== 'started') return []
@@ -44,7 +44,7 @@ export function explainNode(facts: WhyFacts): Reason[] {
   return affinity ? explainByNodeAffinity(facts, node, affinity) : [explainWithoutNodeAffinity(facts, node)]
 }
 
-function explainByNodeAffinity(facts: WhyFacts, node: string, affinity: NodeAffinity): Reason[] {
+function explainByNodeAffinity(facts: WhyFacts, node: string, affinity: NodeAffinity): WhyReason[] {
   const { sid, affinities, resource } = facts
   const rule = affinity.name
   const ruleNodes = affinity.nodes.map((ranked) => ranked.node)
@@ -68,7 +68,7 @@ function explainByNodeAffinity(facts: WhyFacts, node: string, affinity: NodeAffi
   return []
 }
 
-function explainWithoutNodeAffinity({ affinities, sid, entries }: WhyFacts, node: string): Reason {
+function explainWithoutNodeAffinity({ affinities, sid, entries }: WhyFacts, node: string): WhyReason {
   const [togetherRule] = listResourceAffinities(affinities, 'together', sid)
   const isOnSameNode = (otherSid: string) => entries.some((entry) => entry.sid === otherSid && entry.node === node)
   const companionSids = listCompanions(affinities, sid).filter((otherSid) => otherSid !== sid && isOnSameNode(otherSid))
@@ -77,7 +77,7 @@ function explainWithoutNodeAffinity({ affinities, sid, entries }: WhyFacts, node
   return reason('follows', { node, sids: companionSids.join(', '), rule: togetherRule.name })
 }
 
-export function explainNoTarget(facts: WhyFacts, node: string): Reason {
+export function explainNoTarget(facts: WhyFacts, node: string): WhyReason {
   const { sid, affinities } = facts
   const affinity = findNodeAffinity(affinities, sid)
   const candidates = allowedNodes(affinities, sid, listAvailableNodes(facts))
@@ -97,7 +97,7 @@ export function explainNoTarget(facts: WhyFacts, node: string): Reason {
   return reason('no-target', { node })
 }
 
-export function explainLeavingMaintenance({ manager }: WhyFacts, node: string): Reason[] {
+export function explainLeavingMaintenance({ manager }: WhyFacts, node: string): WhyReason[] {
   return manager?.nodes[node] === 'maintenance' ? [reason('leaving-maintenance', { node })] : []
 }
 

@@ -24,25 +24,25 @@ import { hasSecondNode } from '../../../core/evidence/second-node.ts'
 import { findHaObstacle } from '../../guests/site-advice.ts'
 import { findBlocker, type StartBlocker } from '../../guests/start-blockers.ts'
 import { allowedNodes, findNodeAffinity } from '../affinity.ts'
-import { type Reason, reason } from './reason.ts'
-import { findHaEntry, type GuestState, type HaStatusEntry, type WhyFacts } from './why-facts.ts'
-import { explainLeavingMaintenance, explainNode, explainNoTarget } from './why-node.ts'
+import { reason, type WhyReason } from './reason.ts'
+import { findHaEntry, type HaStatusEntry, type WhyFacts, type WhyGuest } from './why-facts.ts'
+import { explainLeavingMaintenance, explainNoTarget, explainPlacement } from './why-node.ts'
 
 /**
  * Explains why a guest is in its state and on its node. The main reasons come from the first of these that has any: the
  * cluster (no quorum, HA disarmed), the guest's HA state, and the rules that chose its node. If nothing explains it, the list
  * is empty.
  */
-export function findReasons(facts: WhyFacts): Reason[] {
+export function findReasons(facts: WhyFacts): WhyReason[] {
   const conditionReasons = explainCondition(facts)
   const haReasons =
-    explainCluster(facts) ?? explainHaState(facts) ?? (conditionReasons.length > 0 ? [] : explainNode(facts))
+    explainCluster(facts) ?? explainHaState(facts) ?? (conditionReasons.length > 0 ? [] : explainPlacement(facts))
   const mainReasons = withOwnAct(facts, withBackup(facts, [...conditionReasons, ...haReasons]))
   return [...explainLostDisks(facts), ...mainReasons, ...listAdditionalReasons(facts, mainReasons)]
 }
 
 /** What the tasks and HA seem to say of a guest that its backup keeps from running. */
-const reasonsReplacedByBackup: readonly Reason['code'][] = [
+const reasonsReplacedByBackup: readonly WhyReason['code'][] = [
   'off-unmanaged',
   'stopped-by',
   'stopped-without-task',
@@ -60,21 +60,21 @@ const reasonsReplacedByBackup: readonly Reason['code'][] = [
 ]
 
 /** The backup follows any reason that remains, such as HA's state `error`, because that outlasts it. */
-function withBackup({ guest }: WhyFacts, reasons: Reason[]): Reason[] {
+function withBackup({ guest }: WhyFacts, reasons: WhyReason[]): WhyReason[] {
   if (!guest?.backup) return reasons
   if (judgeGuest(guest) !== 'in-backup') return [...reasons, reason('backup-runs')]
   return [...reasons.filter(({ code }) => !reasonsReplacedByBackup.includes(code)), explainBackup(guest)]
 }
 
 /** What Proxmox seems to say of a guest that a job of Quorum has stopped. */
-const reasonsReplacedByJob: readonly Reason['code'][] = [
+const reasonsReplacedByJob: readonly WhyReason['code'][] = [
   'off-unmanaged',
   'stopped-by',
   'stopped-without-task',
   'never-started',
 ]
 
-function withOwnAct({ ownAct }: WhyFacts, reasons: Reason[]): Reason[] {
+function withOwnAct({ ownAct }: WhyFacts, reasons: WhyReason[]): WhyReason[] {
   if (ownAct === undefined) return reasons
   return [
     ...reasons.filter(({ code }) => !reasonsReplacedByJob.includes(code)),
@@ -82,14 +82,14 @@ function withOwnAct({ ownAct }: WhyFacts, reasons: Reason[]): Reason[] {
   ]
 }
 
-function explainBackup({ status, backupProgress }: GuestState): Reason {
+function explainBackup({ status, backupProgress }: WhyGuest): WhyReason {
   if (backupProgress === 'interrupted') return reason(status === 'paused' ? 'backup-paused' : 'backup-stopped')
   if (backupProgress === 'left-running') return reason('backup-not-cause')
   return reason(backupProgress === 'was-off' ? 'backup-while-off' : 'backup-unclear')
 }
 
 /** Explains a guest that has a process and does not work. HA takes it for running. */
-function explainCondition({ guest, lastTask }: WhyFacts): Reason[] {
+function explainCondition({ guest, lastTask }: WhyFacts): WhyReason[] {
   if (!guest || guest.status === 'no-answer') return []
 
   const condition = judgeGuest(guest)
@@ -104,13 +104,13 @@ function explainCondition({ guest, lastTask }: WhyFacts): Reason[] {
 }
 
 /** Proxmox shows a guest as running although it is blocked because a disk cannot be reached. */
-function explainLostDisks({ guest, lost = [] }: WhyFacts): Reason[] {
+function explainLostDisks({ guest, lost = [] }: WhyFacts): WhyReason[] {
   if (guest?.status !== 'running') return []
   return lost.map(({ key, storage }) => reason('disk-lost', { key, storage, node: guest.node }))
 }
 
 /** Finds reasons that concern all guests, and those of guests that HA does not manage. */
-function explainCluster(facts: WhyFacts): Reason[] | undefined {
+function explainCluster(facts: WhyFacts): WhyReason[] | undefined {
   const { sid, guest, entries } = facts
   const entry = findHaEntry(facts)
   if (!guest && !entry) return [reason('no-guest', { sid })]
@@ -126,12 +126,12 @@ function explainCluster(facts: WhyFacts): Reason[] | undefined {
   return explainDisarmed(facts) ?? explainMissingManager(facts, ha) ?? explainProtection(protectionOf(ha, sid), entry)
 }
 
-function explainProtection(protection: Protection, { node }: HaStatusEntry): Reason[] | undefined {
+function explainProtection(protection: Protection, { node }: HaStatusEntry): WhyReason[] | undefined {
   if (protection.verdict === 'unknown') return [reason('ha-unknown', { word: protection.reason.detail })]
   return hasGap(protection, 'dead-lrm') ? [reason('dead-lrm', { node })] : undefined
 }
 
-function explainUnmanaged(facts: WhyFacts, { template, status, lock, node }: GuestState): Reason {
+function explainUnmanaged(facts: WhyFacts, { template, status, lock, node }: WhyGuest): WhyReason {
   if (template) return reason('is-template')
   if (isOffline(facts, node)) return reason('node-offline', { node })
   if (isSwitchedOff({ status, lock })) return explainStopped(facts, node)
@@ -145,13 +145,13 @@ const reasonByObstacle = {
   unknown: 'runs-unjudged',
 } as const
 
-function explainRunning({ nodes, startBlockers = [] }: WhyFacts, node: string): Reason {
+function explainRunning({ nodes, startBlockers = [] }: WhyFacts, node: string): WhyReason {
   const obstacle = findHaObstacle(nodes, startBlockers)
   return reason(obstacle ? reasonByObstacle[obstacle] : 'runs-unmanaged', { node })
 }
 
 /** The last task tells who stopped a guest that HA does not manage. */
-function explainStopped({ lastTask, lastFailed, hasFailedStart }: WhyFacts, node: string): Reason {
+function explainStopped({ lastTask, lastFailed, hasFailedStart }: WhyFacts, node: string): WhyReason {
   if (hasFailedStart && lastFailed && lastFailed.stoppedBy === undefined) return explainFailure(lastFailed)
   if (!lastTask) return reason('off-unmanaged', { node })
 
@@ -174,7 +174,7 @@ function explainStopped({ lastTask, lastFailed, hasFailedStart }: WhyFacts, node
   }
 }
 
-function explainDisarmed({ entries }: WhyFacts): Reason[] | undefined {
+function explainDisarmed({ entries }: WhyFacts): WhyReason[] | undefined {
   const fencing = entries.find(({ type }) => type === 'fencing')
   const mode = fencing?.resourceMode ?? ''
 
@@ -183,7 +183,7 @@ function explainDisarmed({ entries }: WhyFacts): Reason[] | undefined {
   return undefined
 }
 
-function explainMissingManager(facts: WhyFacts, { manager }: HaVerdict): Reason[] | undefined {
+function explainMissingManager(facts: WhyFacts, { manager }: HaVerdict): WhyReason[] | undefined {
   const master = facts.entries.find(({ type }) => type === 'master')
   if (!master || manager.verdict === 'missing') {
     const isQueued = findHaEntry(facts)?.state === 'queued'
@@ -198,7 +198,7 @@ function explainMissingManager(facts: WhyFacts, { manager }: HaVerdict): Reason[
 }
 
 /** `entry.state` is the state that Proxmox shows to people, and `crmState` is the HA manager's internal one. */
-function explainHaState(facts: WhyFacts): Reason[] | undefined {
+function explainHaState(facts: WhyFacts): WhyReason[] | undefined {
   const entry = findHaEntry(facts)!
   const { node } = entry
   const crmState = entry.crmState ?? entry.state ?? ''
@@ -223,7 +223,7 @@ function explainHaState(facts: WhyFacts): Reason[] | undefined {
   return explainPowerState(facts, entry, crmState)
 }
 
-function explainPowerState(facts: WhyFacts, entry: HaStatusEntry, crmState: string): Reason[] | undefined {
+function explainPowerState(facts: WhyFacts, entry: HaStatusEntry, crmState: string): WhyReason[] | undefined {
   const { node } = entry
   if (entry.state === 'stopping' || crmState === 'request_stop') return [reason('stopping', { node })]
   if (entry.state === 'disabled') return [reason('off-disabled', { node })]
@@ -236,12 +236,12 @@ function explainPowerState(facts: WhyFacts, entry: HaStatusEntry, crmState: stri
   return undefined
 }
 
-function explainTemplate({ guest }: WhyFacts): Reason[] {
+function explainTemplate({ guest }: WhyFacts): WhyReason[] {
   return guest?.template ? [reason('template')] : []
 }
 
 /** The API does not tell why a guest is in the state "error", but two of the causes can be inferred. */
-function explainError({ sid, manager, resource, guest, entries }: WhyFacts): Reason {
+function explainError({ sid, manager, resource, guest, entries }: WhyFacts): WhyReason {
   const expectedNode = entries.find((entry) => entry.sid === sid)?.node
   if (guest && expectedNode && guest.node !== expectedNode) {
     return reason('wrong-node', { node: expectedNode, real: guest.node })
@@ -255,7 +255,7 @@ function explainError({ sid, manager, resource, guest, entries }: WhyFacts): Rea
   return reason('error', { nodes })
 }
 
-function explainStart({ sid, guest, manager }: WhyFacts, node: string): Reason {
+function explainStart({ sid, guest, manager }: WhyFacts, node: string): WhyReason {
   const failedNodes = manager?.services[sid]?.failedNodes ?? []
   if (failedNodes.length > 0 && guest?.status !== 'running') {
     return reason('failed-starts', { nodes: failedNodes.join(', '), node })
@@ -266,7 +266,7 @@ function explainStart({ sid, guest, manager }: WhyFacts, node: string): Reason {
   return reason(isWaitingForLock ? 'waits-for-lock' : 'starting', { node })
 }
 
-const reasonByBlocker: Record<StartBlocker['code'], Reason['code']> = {
+const reasonByBlocker: Record<StartBlocker['code'], WhyReason['code']> = {
   'ha-template': 'is-template',
   'ha-local-disk': 'storage-lacking',
   'ha-cdrom': 'storage-lacking',
@@ -280,7 +280,7 @@ const reasonByBlocker: Record<StartBlocker['code'], Reason['code']> = {
   'ha-start-unknown': 'start-unknown',
 }
 
-function listAdditionalReasons(facts: WhyFacts, mainReasons: readonly Reason[]): Reason[] {
+function listAdditionalReasons(facts: WhyFacts, mainReasons: readonly WhyReason[]): WhyReason[] {
   if (mainReasons.some(({ code }) => code === 'no-guest' || code === 'no-quorum')) return []
 
   const { sid, ignored, lastFailed } = facts
@@ -303,7 +303,7 @@ function listAdditionalReasons(facts: WhyFacts, mainReasons: readonly Reason[]):
   return reasons
 }
 
-function explainFailure({ type, node, cause = '', raw }: NonNullable<WhyFacts['lastFailed']>): Reason {
+function explainFailure({ type, node, cause = '', raw }: NonNullable<WhyFacts['lastFailed']>): WhyReason {
   return { code: 'last-failure', values: { type, node, cause }, raw }
 }
 
@@ -313,7 +313,7 @@ function commandFor({ sid }: WhyFacts, verb: string): string {
   return `${type} ${verb} ${vmid}`
 }
 
-function explainLock(facts: WhyFacts): Reason[] {
+function explainLock(facts: WhyFacts): WhyReason[] {
   if (facts.guest?.lock === undefined || facts.guest.backup) return []
 
   const { lock, isLockStale, node } = facts.guest
@@ -324,12 +324,12 @@ function explainLock(facts: WhyFacts): Reason[] {
   return [{ ...reason('stale-lock', { lock }), repair: commandFor(facts, 'unlock') }]
 }
 
-function explainMissingBridges({ guest, nicsWithoutBridge = [] }: WhyFacts): Reason[] {
+function explainMissingBridges({ guest, nicsWithoutBridge = [] }: WhyFacts): WhyReason[] {
   if (!guest || guest.template) return []
   return nicsWithoutBridge.map(({ key, bridge }) => reason('bridge-missing', { key, bridge, node: guest.node }))
 }
 
-function explainNetwork(facts: WhyFacts): Reason[] {
+function explainNetwork(facts: WhyFacts): WhyReason[] {
   const { guest, unpluggedNics } = facts
   if (!unpluggedNics || guest?.template) return []
 
@@ -338,12 +338,12 @@ function explainNetwork(facts: WhyFacts): Reason[] {
 }
 
 /** Explains what would keep HA from starting the guest on another node. */
-function explainFailover(facts: WhyFacts): Reason[] {
+function explainFailover(facts: WhyFacts): WhyReason[] {
   const { sid, guest, affinities, nodes, startBlockers = [] } = facts
   const nodeNames = nodes.map(({ name }) => name)
   const allowed = allowedNodes(affinities, sid, nodeNames)
 
-  const reasons = startBlockers.map((blocker): Reason => {
+  const reasons = startBlockers.map((blocker): WhyReason => {
     const blocked = { code: reasonByBlocker[blocker.code], values: blocker.values }
     const repair = allowed.some((node) => findBlocker([blocker], node)) ? findRepair(facts, blocker) : undefined
     return repair === undefined ? blocked : { ...blocked, repair }

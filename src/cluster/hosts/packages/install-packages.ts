@@ -26,7 +26,7 @@ export type InstallContext = Omit<
   'translate'
 >
 
-export interface Installation {
+export interface PackageInstall {
   node: string
   /** Counts the installations of one job, from 1. */
   iteration: number
@@ -55,7 +55,7 @@ const resultTimeoutMs = 60_000
  * Shows the lines to paste, and returns when the cluster shows the result.
  * @throws UserError `packages-not-installed` after an hour
  */
-export async function installByPaste(context: InstallContext, installation: Installation): Promise<void> {
+export async function installByPaste(context: InstallContext, installation: PackageInstall): Promise<void> {
   const { node, lines, iteration } = installation
   // Each node gets a message of its own, because an edited one notifies nobody.
   const postInThread: InstallContext['postInThread'] = (name, message) =>
@@ -73,7 +73,7 @@ export async function installByPaste(context: InstallContext, installation: Inst
  * apt does not run, has left nothing unfinished, and has not installed the packages.
  * @throws UserError with a code of `installErrors`
  */
-export async function installAsRoot(context: InstallContext, installation: Installation): Promise<void> {
+export async function installAsRoot(context: InstallContext, installation: PackageInstall): Promise<void> {
   const { node, program, iteration, isDone, hasEndedWell = isDone } = installation
 
   // The step `install` stores three results for each installation, under these numbers.
@@ -101,7 +101,7 @@ export async function installAsRoot(context: InstallContext, installation: Insta
 }
 
 /** Once apt is confirmed, a cancelled job waits for its end too, because closing the terminal would interrupt dpkg. */
-async function runProgram(context: InstallContext, { node, program, retryLine }: Installation): Promise<void> {
+async function runProgram(context: InstallContext, { node, program, retryLine }: PackageInstall): Promise<void> {
   await withRootClient(context, node, async (root) => {
     const { end, lastLines } = await withTerminal(root, node, program, async (terminal) => {
       const result = await followApt(terminal, context.signal)
@@ -146,7 +146,7 @@ async function showRunningApt(
  */
 export async function requireAptFinished(
   context: InstallContext,
-  { node, retryLine }: Installation,
+  { node, retryLine }: PackageInstall,
   timeoutMs = otherAptTimeoutMs,
 ): Promise<void> {
   let report: string[] = []
@@ -179,7 +179,7 @@ export async function requireAptFinished(
   if (report.length > 0) throw installError('apt-unfinished', { node, retryLine }, { raw })
 }
 
-function requireSocket({ hasNoSocket }: Terminal, values: Pick<Installation, 'node' | 'retryLine'>): void {
+function requireSocket({ hasNoSocket }: Terminal, values: Pick<PackageInstall, 'node' | 'retryLine'>): void {
   if (hasNoSocket) throw new UserError('no-websocket', { ...values }).withCode('apt-disconnected')
 }
 
@@ -205,7 +205,7 @@ async function withTerminal<T>(
 
 async function requireDone(
   { pollUntil }: InstallContext,
-  installation: Installation,
+  installation: PackageInstall,
   timeoutMs: number,
 ): Promise<void> {
   const { node, isDone, retryLine } = installation

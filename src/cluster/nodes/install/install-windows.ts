@@ -40,7 +40,7 @@ const closeScript = `return redis.call('DEL', KEYS[1], KEYS[2])`
 /** The token on the installation medium. It is derived from `QUORUM_KEY` and never stored in Redis. */
 export const installToken = (recordCrypto: RecordCrypto, name: string): string => recordCrypto.name(['install', name])
 
-export type State = { window: Window; served: boolean }
+export type WindowState = { window: Window; served: boolean }
 
 /**
  * The windows in which a host may fetch its answer file, stored in Redis. They are signed together with their end, so
@@ -72,7 +72,7 @@ export class InstallWindows {
   }
 
   /** Undefined when no window is open and no installation is running. */
-  async state(name: string): Promise<State | undefined> {
+  async state(name: string): Promise<WindowState | undefined> {
     const [raw, served] = await this.#options.redis.mget(this.#windowKey(name), this.#servedKey(name))
     const window = this.#options.recordCrypto.unwrap<Window>('install window', name, raw ?? undefined)
     if (!window) return undefined

@@ -15,7 +15,7 @@ import { timestampMarkup } from '../../../core/time.ts'
 import { describeLogZone, describeMissingPrivilege, formatLogLines } from './show-log.ts'
 import { kernelTrouble, signs } from './signs.ts'
 import { verdictTexts } from './texts.ts'
-import { type Cause, hasRebooted, lacksRequester, type Requester, type Verdict } from './verdict.ts'
+import { hasRebooted, type LogVerdict, lacksRequester, type OutageCause, type PowerRequester } from './verdict.ts'
 
 interface VerdictContext extends Locale {
   strings: Strings
@@ -25,7 +25,7 @@ interface VerdictContext extends Locale {
 type Texts = typeof verdictTexts.en
 
 /** One sentence without its full stop: `pve3 was rebooted in an orderly way by Ana through Quorum`. */
-export function summarizeVerdict(verdict: Verdict, context: Pick<VerdictContext, 'language' | 'nameOf'>): string {
+export function summarizeVerdict(verdict: LogVerdict, context: Pick<VerdictContext, 'language' | 'nameOf'>): string {
   const { node, cause, nic, fencing, requester } = verdict
   const texts = verdictTexts[context.language]
 
@@ -37,7 +37,7 @@ export function summarizeVerdict(verdict: Verdict, context: Pick<VerdictContext,
   return sentence
 }
 
-function describeRequester(requester: Requester, context: Pick<VerdictContext, 'language' | 'nameOf'>): string {
+function describeRequester(requester: PowerRequester, context: Pick<VerdictContext, 'language' | 'nameOf'>): string {
   const { requesters, byShellUser } = verdictTexts[context.language]
   if (requester.via === 'quorum') return interpolate(requesters.quorum, { person: context.nameOf(requester.person) })
   if (requester.via === 'service') return interpolate(requesters.service, requester)
@@ -48,7 +48,7 @@ function describeRequester(requester: Requester, context: Pick<VerdictContext, '
 }
 
 /** The sentences that follow the summary. There may be none. */
-export function listVerdictDetails(verdict: Verdict, locale: Locale): string[] {
+export function listVerdictDetails(verdict: LogVerdict, locale: Locale): string[] {
   const { cause, fencing, requester, wasCutOff, endedAtSeconds } = verdict
   const { details, lastLine } = verdictTexts[locale.language]
   const keys: (keyof Texts['details'])[] = []
@@ -72,10 +72,10 @@ export function listVerdictDetails(verdict: Verdict, locale: Locale): string[] {
 }
 
 /** Whether the kernel has reported trouble that the cause does not name. */
-const hasOtherKernelTrouble = ({ cause, evidence }: Verdict): boolean =>
+const hasOtherKernelTrouble = ({ cause, evidence }: LogVerdict): boolean =>
   cause !== 'kernel-panic' && cause !== 'out-of-memory' && evidence.some(kernelTrouble)
 
-const adviceByCause: Partial<Record<Cause, Exclude<keyof Texts['advice'], 'nic'>>> = {
+const adviceByCause: Partial<Record<OutageCause, Exclude<keyof Texts['advice'], 'nic'>>> = {
   'self-fenced': 'fenced',
   watchdog: 'readLog',
   'out-of-memory': 'memory',
@@ -88,7 +88,7 @@ const adviceByCause: Partial<Record<Cause, Exclude<keyof Texts['advice'], 'nic'>
 }
 
 /** What to do so that it does not happen again, with the command that shows more. Undefined if there is nothing to do. */
-export function adviseOn(verdict: Verdict, { language }: Locale): string | undefined {
+export function adviseOn(verdict: LogVerdict, { language }: Locale): string | undefined {
   const { node, cause, nic, wasCutOff, evidence } = verdict
 
   // A node also loses quorum when corosync is stopped, and then its cable is fine.
@@ -106,13 +106,13 @@ export function adviseOn(verdict: Verdict, { language }: Locale): string | undef
 }
 
 /** The command that shows more of the log than the verdict does. */
-export function suggestLogCommand(verdict: Verdict): string {
+export function suggestLogCommand(verdict: LogVerdict): string {
   const selection = hasRebooted(verdict) ? 'boot:previous' : 'service:corosync since:1d'
   return `node log ${verdict.node} ${selection}`
 }
 
 /** The lines that the verdict rests on, or the privilege that is needed to read them. */
-export function describeBasis({ evidence, token }: Verdict, locale: Locale): { fields: Field[]; log?: string[] } {
+export function describeBasis({ evidence, token }: LogVerdict, locale: Locale): { fields: Field[]; log?: string[] } {
   if (token !== undefined) return { fields: describeMissingPrivilege(token, locale.language) }
   if (evidence.length === 0) return { fields: [] }
 
@@ -124,7 +124,7 @@ export function describeBasis({ evidence, token }: Verdict, locale: Locale): { f
 }
 
 /** The verdict as a message of its own, for the thread of an incident. */
-export function verdictMessage(verdict: Verdict, context: VerdictContext): Message {
+export function verdictMessage(verdict: LogVerdict, context: VerdictContext): Message {
   const advice = adviseOn(verdict, context)
   const basis = describeBasis(verdict, context)
   if (advice !== undefined) basis.fields.unshift({ name: context.strings.ha.outlook.labels.action, value: advice })

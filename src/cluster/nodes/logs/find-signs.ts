@@ -11,7 +11,7 @@
  */
 import type { LogLine } from './parse-log.ts'
 import { signs } from './signs.ts'
-import type { Requester } from './verdict.ts'
+import type { PowerRequester } from './verdict.ts'
 
 /** Something that happened, with the lines that show it. */
 interface LogEvent {
@@ -21,11 +21,11 @@ interface LogEvent {
 
 export interface Shutdown extends LogEvent {
   action: 'shutdown' | 'reboot'
-  requester: Requester | undefined
+  requester: PowerRequester | undefined
 }
 
 interface ShutdownRequest {
-  requester: Requester
+  requester: PowerRequester
   lines: LogLine[]
 }
 

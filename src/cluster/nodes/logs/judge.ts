@@ -23,7 +23,7 @@ import {
 import type { LogLine } from './parse-log.ts'
 import { kernelTrouble, signs } from './signs.ts'
 import { type Departure, toEvidence } from './survivors.ts'
-import type { Finding } from './verdict.ts'
+import type { LogFinding } from './verdict.ts'
 
 interface EndedBoot {
   node: string
@@ -39,7 +39,7 @@ interface Facts {
   shutdown: Shutdown | undefined
   /** The lines of HA's watchdog, if it reset the node. */
   watchdogLines: LogLine[]
-  fencing: Finding['fencing']
+  fencing: LogFinding['fencing']
   isolation: Isolation | undefined
   /** A hang that cost the node its place in the cluster. */
   nicHang: NicHang | undefined
@@ -49,7 +49,7 @@ interface Facts {
   panic: LogLine | undefined
 }
 
-type Conclusion = Omit<Finding, 'evidence'> & { lines: LogLine[] }
+type Conclusion = Omit<LogFinding, 'evidence'> & { lines: LogLine[] }
 
 /** A node that runs for longer than this after a sign was not brought down by it. */
 const survivedAfterSeconds = 60
@@ -64,7 +64,7 @@ const maxResetSeconds = 900
 /** Without one of these the node loses quorum, or its watchdog gets no update. */
 const clusterServices = ['corosync', 'pmxcfs', 'pve-ha-lrm', 'pve-ha-crm', 'watchdog-mux']
 
-export function judgeEndedBoot(boot: EndedBoot): Finding {
+export function judgeEndedBoot(boot: EndedBoot): LogFinding {
   const lastLine = boot.lines.at(-1)
   const seenByOthers = boot.departure?.evidence.slice(-1) ?? []
   if (!lastLine) return { cause: 'no-log', evidence: seenByOthers }
@@ -96,7 +96,7 @@ function findKernelTrouble(lines: readonly LogLine[]): LogLine[] {
 }
 
 /** For a node that did not reboot: what its log shows of the time when it was away. */
-export function judgeAbsence(node: string, lines: readonly LogLine[]): Pick<Finding, 'nic' | 'evidence'> {
+export function judgeAbsence(node: string, lines: readonly LogLine[]): Pick<LogFinding, 'nic' | 'evidence'> {
   const isolation = findIsolation(lines.slice(0, lines.findLastIndex(signs.quorumLost) + 1))
 
   // A card that hangs fills the log within minutes, so that the loss of quorum is no longer among the lines that were read.
@@ -121,7 +121,7 @@ function collectFacts({ lines, nextBootSeconds, departure }: EndedBoot, lastLine
   const linesBeforeShutdown = lines.filter(({ atSeconds }) => !shutdown || atSeconds < shutdown.atSeconds)
   const isolation = findIsolation(linesBeforeShutdown, watchdog && watchdog.atSeconds - watchdogSeconds)
 
-  let fencing: Finding['fencing']
+  let fencing: LogFinding['fencing']
   if (watchdog) fencing = 'proven'
   else if (!shutdown && isolation && fitsFencing(isolation, endSeconds, nextBootSeconds)) fencing = 'likely'
 

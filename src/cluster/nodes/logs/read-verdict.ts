@@ -20,7 +20,7 @@ import { type BootTime, readBootTime, readEndedBoot } from './previous-boot.ts'
 import { isProxmoxFailure, readNodeLog } from './read-log.ts'
 import { kernelTrouble, signs } from './signs.ts'
 import { findDeparture, readSurvivorLogs } from './survivors.ts'
-import { lacksRequester, type Verdict } from './verdict.ts'
+import { type LogVerdict, lacksRequester } from './verdict.ts'
 
 export interface VerdictSources {
   proxmox: Proxmox
@@ -39,7 +39,9 @@ export interface Absence {
 /** The clock that dated an absence need not agree with that of the node, so it comes with that clock's present time. */
 type DatedAbsence = Absence & { nowSeconds: number }
 
-type VerdictReading = { outcome: 'judged'; verdict: Verdict; boot: BootTime } | { outcome: 'no-answer'; isLate?: true }
+type VerdictReading =
+  | { outcome: 'judged'; verdict: LogVerdict; boot: BootTime }
+  | { outcome: 'no-answer'; isLate?: true }
 
 interface VerdictContext extends VerdictSources {
   node: string
@@ -74,7 +76,7 @@ export async function readVerdict(
   }
 }
 
-async function explainAbsence(context: VerdictContext, datedAbsence: DatedAbsence): Promise<Verdict> {
+async function explainAbsence(context: VerdictContext, datedAbsence: DatedAbsence): Promise<LogVerdict> {
   const { proxmox, node, boot, options } = context
 
   const aheadSeconds = boot.nowSeconds - datedAbsence.nowSeconds
@@ -118,16 +120,16 @@ async function mayHaveBootedWhileAway(
   return log.outcome === 'read' && !log.isCut && !log.lines.some(signs.quorumBack)
 }
 
-function describeUnread({ node, boot }: VerdictContext): Verdict {
+function describeUnread({ node, boot }: VerdictContext): LogVerdict {
   return { node, bootedAtSeconds: boot.bootedAtSeconds, cause: 'unread', evidence: [] }
 }
 
-function describeAbsence({ node, boot }: VerdictContext, absence: Absence, lines: readonly LogLine[]): Verdict {
+function describeAbsence({ node, boot }: VerdictContext, absence: Absence, lines: readonly LogLine[]): LogVerdict {
   const cause = absence.of === 'node' ? 'cut-off' : 'kept-running'
   return { node, bootedAtSeconds: boot.bootedAtSeconds, cause, ...judgeAbsence(node, lines) }
 }
 
-async function explainReboot(context: VerdictContext, absence?: Absence): Promise<Verdict> {
+async function explainReboot(context: VerdictContext, absence?: Absence): Promise<LogVerdict> {
   const { proxmox, node, members, options } = context
   const { bootedAtSeconds } = context.boot
 
@@ -161,7 +163,7 @@ function hasReturnedInSameBoot(lines: readonly LogLine[], { lostAtSeconds, backA
   return hasReturned && lines.at(-1)!.atSeconds > backAtSeconds
 }
 
-async function addPerson({ proxmox, trail, node, boot }: VerdictContext, verdict: Verdict): Promise<Verdict> {
+async function addPerson({ proxmox, trail, node, boot }: VerdictContext, verdict: LogVerdict): Promise<LogVerdict> {
   const { requester, requestedAtSeconds } = verdict
   const mayBeByQuorum = lacksRequester(verdict) || requester?.via === 'proxmox'
   if (requestedAtSeconds === undefined || !mayBeByQuorum) return verdict

@@ -11,7 +11,7 @@ import type { ClusterMember } from '../../../proxmox/port.ts'
 import { cutText, type LogLine } from './parse-log.ts'
 import { type LogQuery, type LogSource, type NodeLog, readNodeLog } from './read-log.ts'
 import { type Sign, signs } from './signs.ts'
-import type { Evidence } from './verdict.ts'
+import type { EvidenceLine } from './verdict.ts'
 
 interface SurvivorLog {
   node: string
@@ -22,7 +22,7 @@ export interface Departure {
   atSeconds: number
   /** `announced`: its corosync said that it leaves, as it does in a shutdown. */
   manner: 'vanished' | 'announced'
-  evidence: Evidence[]
+  evidence: EvidenceLine[]
 }
 
 /** Only this many nodes are asked, so that the number of requests does not grow with the cluster. */
@@ -46,7 +46,7 @@ export function readSurvivorLogs(
   )
 }
 
-export const toEvidence = (node: string, { atSeconds, program, text }: LogLine): Evidence => ({
+export const toEvidence = (node: string, { atSeconds, program, text }: LogLine): EvidenceLine => ({
   node,
   atSeconds,
   program,

@@ -1,5 +1,5 @@
 import { defineTexts, defineTranslation } from '../../../core/language.ts'
-import type { Cause, Requester } from './verdict.ts'
+import type { OutageCause, PowerRequester } from './verdict.ts'
 
 const en = {
   causes: {
@@ -17,7 +17,7 @@ const en = {
     'no-log': '{node} booted, cause unknown: its log has nothing from before',
     'no-privilege': '{node} booted, cause unknown: Quorum may not read its log',
     unread: '{node} booted, cause unknown: it did not deliver its log',
-  } as const satisfies Record<Cause, string>,
+  } as const satisfies Record<OutageCause, string>,
   likelyFenced: '{node} probably reset itself (self-fencing) after it lost its corosync links',
   requesters: {
     'power-key': 'with the power button',
@@ -26,7 +26,7 @@ const en = {
     'open-shell': 'while {user} had a shell open',
     service: 'by the service {unit}',
     quorum: 'by {person} through Quorum',
-  } as const satisfies Record<Requester['via'], string>,
+  } as const satisfies Record<PowerRequester['via'], string>,
   byShellUser: 'by {user} from a shell',
   afterHang: ', after its network card {nic} hung',
   lastLine: 'Last line: {at}.',

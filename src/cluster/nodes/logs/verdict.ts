@@ -5,7 +5,7 @@
  */
 import type { Identity } from '../../../core/roles.ts'
 
-export type Cause =
+export type OutageCause =
   /** It lost its corosync links and quorum, and HA's watchdog reset it. */
   | 'self-fenced'
   /** HA's watchdog reset it, and the log shows no lost links. */
@@ -28,7 +28,7 @@ export type Cause =
   | 'unread'
 
 /** Who asked for a shutdown or reboot. Proxmox logs no user for its own, so only those by Quorum have a person. */
-export type Requester =
+export type PowerRequester =
   | { via: 'power-key' }
   | { via: 'proxmox' }
   | { via: 'shell'; user?: string | undefined }
@@ -38,20 +38,20 @@ export type Requester =
   | { via: 'quorum'; person: Identity }
 
 /** A line that a verdict rests on, from the log of `node`. */
-export interface Evidence {
+export interface EvidenceLine {
   node: string
   atSeconds: number
   program: string
   text: string
 }
 
-export interface Finding {
-  cause: Cause
+export interface LogFinding {
+  cause: OutageCause
   /** `likely`: its watchdog was active and the times fit, but the watchdog's own line did not reach the disk. */
   fencing?: 'proven' | 'likely' | undefined
   /** The network card that hung. */
   nic?: string | undefined
-  requester?: Requester | undefined
+  requester?: PowerRequester | undefined
   /** When the shutdown or reboot began, on the node's clock. */
   requestedAtSeconds?: number | undefined
   /** It had lost quorum before it was shut down or rebooted. */
@@ -59,10 +59,10 @@ export interface Finding {
   /** With an unknown cause: the time of the last line. That line can say anything, and viewers see verdicts. */
   endedAtSeconds?: number | undefined
   /** Only lines that are signs, oldest first. */
-  evidence: Evidence[]
+  evidence: EvidenceLine[]
 }
 
-export interface Verdict extends Finding {
+export interface LogVerdict extends LogFinding {
   node: string
   /** The node's newest boot when the verdict was made, on its own clock. */
   bootedAtSeconds: number
@@ -70,10 +70,10 @@ export interface Verdict extends Finding {
   token?: string | undefined
 }
 
-const isOrderly = ({ cause }: Finding): boolean => cause === 'shutdown' || cause === 'reboot'
+const isOrderly = ({ cause }: LogFinding): boolean => cause === 'shutdown' || cause === 'reboot'
 
-export const hasRebooted = ({ cause }: Finding): boolean => cause !== 'cut-off' && cause !== 'kept-running'
+export const hasRebooted = ({ cause }: LogFinding): boolean => cause !== 'cut-off' && cause !== 'kept-running'
 
 /** Whether it was shut down or rebooted, and nothing says by whom. */
-export const lacksRequester = (finding: Finding): boolean =>
+export const lacksRequester = (finding: LogFinding): boolean =>
   isOrderly(finding) && (finding.requester === undefined || finding.requester.via === 'open-shell')

@@ -21,7 +21,7 @@ interface Options {
 }
 
 /** The state of a host in the cluster, as another member reports it. */
-export interface Membership {
+export interface NodeMembership {
   /** The member that reports it. */
   by: string
   cluster: string
@@ -35,7 +35,7 @@ export interface Membership {
   votes: number
 }
 
-export function isMember(membership: Membership | undefined): membership is Membership {
+export function isMember(membership: NodeMembership | undefined): membership is NodeMembership {
   return membership?.online === true && membership.votes > 0
 }
 
@@ -47,7 +47,7 @@ export async function readMembership(
   proxmox: Pick<ProxmoxPort, 'clusterStatus' | 'votes'>,
   host: string,
   options: Options = {},
-): Promise<Membership | undefined> {
+): Promise<NodeMembership | undefined> {
   const viaOtherNodes = { ...options, avoid: [host] }
   const [{ cluster, members }, corosyncNodes] = await Promise.all([
     proxmox.clusterStatus(viaOtherNodes),

@@ -8,7 +8,7 @@ import { defineTexts, interpolate, type Language } from '../../../core/language.
 import { observe } from '../../../core/observed.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import type { StorageConfig } from '../../../proxmox/port.ts'
-import { quote } from '../../../syntax/write-line.ts'
+import { quoteArg } from '../../../syntax/write-line.ts'
 import { storageArgs } from '../../storage/storage-params.ts'
 
 const texts = defineTexts({
@@ -41,7 +41,7 @@ export function describeLostStorage(host: string, { storage, type, content, opti
   // The volume group exists, so its LUN is not needed.
   const { base: _, ...location } = options
   const args = Object.entries({ ...storageArgs(type, location), content: content.join(','), nodes: host })
-  const words = args.flatMap(([name, value]) => (value ? `${name}:${quote(value)}` : []))
+  const words = args.flatMap(([name, value]) => (value ? `${name}:${quoteArg(value)}` : []))
   return { storage, line: `storage add ${storage} ${words.join(' ')}` }
 }
 

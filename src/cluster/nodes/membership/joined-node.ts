@@ -16,7 +16,7 @@ import { bestEffort, describeReason, observe } from '../../../core/observed.ts'
 import { requireSameCluster } from '../../../proxmox/cluster-identity.ts'
 import type { Task } from '../../../proxmox/port.ts'
 import { logInAsRoot, readFailure } from '../../hosts/root-login.ts'
-import { isMember, type Membership, readMembership } from './join-facts.ts'
+import { isMember, type NodeMembership, readMembership } from './join-facts.ts'
 import { explainJoinFailure, findJoinReasons, maxClockDifferenceSeconds } from './join-rules.ts'
 import type { JoinContext, JoinNames, JoinTask } from './start-join.ts'
 
@@ -74,7 +74,7 @@ async function saveLog(
 function explainFailure(
   failure: string,
   log: readonly string[],
-  membership: Membership | undefined,
+  membership: NodeMembership | undefined,
   names: JoinNames,
 ): UserError {
   const messages = [failure, ...findJoinReasons(log)]

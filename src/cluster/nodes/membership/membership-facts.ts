@@ -11,15 +11,15 @@ import type { Log } from '../../../core/log.ts'
 import type { Identity, Membership } from '../../../core/roles.ts'
 import {
   answerQuestions,
-  type Installation,
   RemoteAnswers,
+  type RemoteStore,
   type Topic,
 } from '../../../engine/messaging/remote-answers.ts'
 
 /** Waits long enough for a bot that restarts. */
 const topic: Topic = { queue: 'membership', freshMs: 5 * 60_000, waitMs: 15_000, checkIntervalMs: 200 }
 
-type AnsweringBot = Installation & {
+type AnsweringBot = RemoteStore & {
   membership: Membership
   log: Pick<Log, 'warn'>
 }
@@ -38,7 +38,7 @@ export class RemoteGroupMembership implements Membership {
   readonly #platforms: readonly string[]
 
   /** @param platforms whose groups the bot knows, such as `slack` and `discord` */
-  constructor(installation: Installation, platforms: readonly string[]) {
+  constructor(installation: RemoteStore, platforms: readonly string[]) {
     this.#answers = new RemoteAnswers(topic, installation)
     this.#platforms = platforms
   }

@@ -74,7 +74,7 @@ export function withChange(current: HostInterface | undefined, change: Interface
   return { ...defaults, ...current, ...omitUndefined(change) }
 }
 
-export function hasChange(current: HostInterface | undefined, change: InterfaceChange): boolean {
+export function isChangeApplied(current: HostInterface | undefined, change: InterfaceChange): boolean {
   return describeInterface(current) === describeInterface(withChange(current, change))
 }
 
@@ -85,7 +85,7 @@ export function affectsTraffic(current: HostInterface | undefined, change: Inter
   // The address of a bridge without ports is the gateway of its guests.
   const isGateway = current.type === 'bridge' && current.ports.length === 0 && current.cidr !== undefined
   const cidr = isGateway ? change.cidr : undefined
-  return !hasChange(current, { ...change, cidr, gateway: undefined, comments: undefined })
+  return !isChangeApplied(current, { ...change, cidr, gateway: undefined, comments: undefined })
 }
 
 /** Builds the parameters with which the Proxmox API creates or updates the interface. */

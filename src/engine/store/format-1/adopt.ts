@@ -9,7 +9,7 @@
  * left.
  */
 import { z } from 'zod'
-import type { Conversion, Migration } from '../migration.ts'
+import type { Conversion, StoreContext } from '../migration.ts'
 import { rewriteHash } from '../rewrite.ts'
 import { scanKeys } from '../scan.ts'
 
@@ -50,7 +50,7 @@ const oldWebMessage = z.object({
 })
 const oldView = z.looseObject({ state: text.default('queued'), endedAt: z.number().optional() })
 
-export async function* findUnsignedRecords(migration: Migration): AsyncGenerator<Conversion> {
+export async function* findUnsignedRecords(migration: StoreContext): AsyncGenerator<Conversion> {
   const { redis, prefix } = migration
   for await (const { key, id } of scanKeys(redis, `${prefix}:card:`, 'hash')) {
     const hash = await redis.hgetall(key)
@@ -66,7 +66,7 @@ export async function* findUnsignedRecords(migration: Migration): AsyncGenerator
 }
 
 /** A field that format 2 has already signed is newer than the unsigned one, so it is kept. */
-async function adoptCard(key: string, id: string, hash: Hash, { redis, recordCrypto }: Migration): Promise<void> {
+async function adoptCard(key: string, id: string, hash: Hash, { redis, recordCrypto }: StoreContext): Promise<void> {
   const card = {
     target: text.parse(hash.target),
     thread: hash.thread || undefined,
@@ -85,7 +85,7 @@ async function adoptCard(key: string, id: string, hash: Hash, { redis, recordCry
   })
 }
 
-async function adoptView(key: string, id: string, hash: Hash, { redis, recordCrypto }: Migration): Promise<void> {
+async function adoptView(key: string, id: string, hash: Hash, { redis, recordCrypto }: StoreContext): Promise<void> {
   const names = ['state', 'progress', 'error', 'endedAt'].filter((name) => hash[`view:${name}`])
   const view = oldView.parse(Object.fromEntries(names.map((name) => [name, JSON.parse(hash[`view:${name}`]!)])))
   const adopted = { view: recordCrypto.wrap('run view', id, view), ended: view.endedAt === undefined ? '0' : '1' }
@@ -98,7 +98,7 @@ async function adoptView(key: string, id: string, hash: Hash, { redis, recordCry
 
 async function* findWebMessages(
   channel: string,
-  { redis, prefix, recordCrypto }: Migration,
+  { redis, prefix, recordCrypto }: StoreContext,
 ): AsyncGenerator<Conversion> {
   const key = `${prefix}:chan:${channel}:bodies`
   const bodies = await redis.hgetall(key)

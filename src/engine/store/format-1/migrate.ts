@@ -6,7 +6,7 @@
  * the one that was read. So several processes can migrate at once, and after a crash the next start finds just the
  * records that still have the old shape.
  */
-import type { Conversion, Migration } from '../migration.ts'
+import type { Conversion, StoreContext } from '../migration.ts'
 import { readRecord } from '../records.ts'
 import { rewriteHash, rewriteString } from '../rewrite.ts'
 import { scanKeys } from '../scan.ts'
@@ -16,7 +16,7 @@ import { type OldJob, oldJob, upgradeJob } from './jobs.ts'
 import { upgradeProgress } from './steps.ts'
 
 /** Each record is judged by its own shape, because format 2 may have run on the same data without converting it. */
-export async function* findSignedRecords(migration: Migration): AsyncGenerator<Conversion> {
+export async function* findSignedRecords(migration: StoreContext): AsyncGenerator<Conversion> {
   yield* findJobs(migration)
   yield* findSchedules(migration)
   const { recordCrypto } = migration
@@ -34,7 +34,7 @@ interface StoredValue {
   replace(sealed: string): Promise<unknown>
 }
 
-async function* findSingleValues({ redis, prefix }: Migration): AsyncGenerator<StoredValue> {
+async function* findSingleValues({ redis, prefix }: StoreContext): AsyncGenerator<StoredValue> {
   async function readHashField(kind: string, id: string, key: string, field: string): Promise<StoredValue> {
     const sealed = (await redis.hget(key, field)) ?? ''
     return {
@@ -65,7 +65,7 @@ async function* findSingleValues({ redis, prefix }: Migration): AsyncGenerator<S
   }
 }
 
-async function* findJobs(migration: Migration): AsyncGenerator<Conversion> {
+async function* findJobs(migration: StoreContext): AsyncGenerator<Conversion> {
   const { redis, prefix, recordCrypto } = migration
   for await (const { key, id } of scanKeys(redis, `${prefix}:run:`, 'hash')) {
     const hash = await redis.hgetall(key)
@@ -77,7 +77,7 @@ async function* findJobs(migration: Migration): AsyncGenerator<Conversion> {
 /** A job and its steps change in one write, since the shape of the job is what says which format its steps have. */
 async function convertJob(
   { key, id, hash, job }: { key: string; id: string; hash: Record<string, string>; job: OldJob },
-  { redis, recordCrypto, tz }: Migration,
+  { redis, recordCrypto, tz }: StoreContext,
 ): Promise<void> {
   const progress: Fields = {}
   for (const [field, sealed] of Object.entries(hash)) {
@@ -91,7 +91,7 @@ async function convertJob(
   await rewriteHash(redis, key, { onlyIf: ['record', hash.record!], set: fieldsToSet, remove: Object.keys(progress) })
 }
 
-async function* findSchedules(migration: Migration): AsyncGenerator<Conversion> {
+async function* findSchedules(migration: StoreContext): AsyncGenerator<Conversion> {
   const { redis, prefix, recordCrypto } = migration
   const kind = 'drill-schedule'
   for await (const { key, id: cluster } of scanKeys(redis, `${prefix}:drill-schedules:`, 'hash')) {
@@ -113,7 +113,7 @@ async function* findSchedules(migration: Migration): AsyncGenerator<Conversion> 
   }
 }
 
-async function readTicks(key: string, scheduleId: string, { redis, recordCrypto }: Migration): Promise<Fields> {
+async function readTicks(key: string, scheduleId: string, { redis, recordCrypto }: StoreContext): Promise<Fields> {
   const ticks: Fields = {}
   for (const [name, sealed] of Object.entries(await redis.hgetall(key))) {
     const tick = recordCrypto.verify('drill-tick', `${scheduleId}/${name}`, sealed)

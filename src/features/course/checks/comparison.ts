@@ -7,12 +7,12 @@
  */
 import type { LessonFacts } from '../lesson.ts'
 import { criteria, findWinners, type Weights } from '../platforms.ts'
-import { type Finding, missing } from './finding.ts'
+import { type GoalFinding, missing } from './finding.ts'
 import { any, type CheckOf } from './schema.ts'
 
 type Comparison = CheckOf<'comparison'>
 
-export function checkComparison(check: Comparison, { progress: { triedWeights = [] } }: LessonFacts): Finding[] {
+export function checkComparison(check: Comparison, { progress: { triedWeights = [] } }: LessonFacts): GoalFinding[] {
   if (triedWeights.some((weights) => meetsGoal(weights, check))) return []
 
   const example = listExamples(check).find((weights) => meetsGoal(weights, check))

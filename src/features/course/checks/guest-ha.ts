@@ -8,31 +8,31 @@
 import { type HaSnapshot, readHa, sidOf } from '../../../cluster/guests/ha-state.ts'
 import { findStartBlockers } from '../../../cluster/guests/start-blockers.ts'
 import { readStartFacts } from '../../../cluster/guests/start-facts.ts'
-import { type Group, listGroups } from '../../../cluster/ha/groups.ts'
+import { listGroups, type NodeGroup } from '../../../cluster/ha/groups.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import type { LessonFacts } from '../lesson.ts'
 import { nodeNames } from '../starting-steps.ts'
-import { type Finding, missing } from './finding.ts'
+import { type GoalFinding, missing } from './finding.ts'
 import { any, type CheckOf } from './schema.ts'
 import { listStoragesMeantBy } from './storage.ts'
 
 type GuestCheck = CheckOf<'guest'>
 
-export async function checkHa(check: GuestCheck, guest: Guest, facts: LessonFacts): Promise<Finding[]> {
+export async function checkHa(check: GuestCheck, guest: Guest, facts: LessonFacts): Promise<GoalFinding[]> {
   const { ha, prefers, startsAnywhere } = check
   if (ha === undefined && prefers === undefined && !startsAnywhere) return []
 
   const snapshot = await readHa(facts.proxmox, facts.signal)
   const group = listGroups(snapshot, []).find(({ sids }) => sids.includes(sidOf(guest)))
 
-  const findings: Finding[] = []
+  const findings: GoalFinding[] = []
   if (startsAnywhere) findings.push(...(await checkDevices(guest, facts)), ...checkRestriction(guest, group))
   if (ha !== undefined || prefers !== undefined) findings.push(...checkManaged(check, guest, snapshot))
   if (prefers !== undefined) findings.push(...checkPriorities(prefers, guest, group))
   return findings
 }
 
-async function checkDevices(guest: Guest, facts: LessonFacts): Promise<Finding[]> {
+async function checkDevices(guest: Guest, facts: LessonFacts): Promise<GoalFinding[]> {
   const { proxmox, signal } = facts
   const { name } = guest
   const config = await proxmox.guestConfig(guest, { signal })
@@ -47,7 +47,7 @@ async function checkDevices(guest: Guest, facts: LessonFacts): Promise<Finding[]
   })
 }
 
-function checkRestriction({ name }: Guest, group: Group | undefined): Finding[] {
+function checkRestriction({ name }: Guest, group: NodeGroup | undefined): GoalFinding[] {
   if (!group?.strict) return []
 
   const excluded = nodeNames.filter((node) => !group.nodes.some((member) => member.node === node))
@@ -56,7 +56,7 @@ function checkRestriction({ name }: Guest, group: Group | undefined): Finding[] 
   return [missing('strict', values, `ha group set ${group.name} restricted:false`)]
 }
 
-function checkManaged({ ha = true }: GuestCheck, guest: Guest, { managed }: HaSnapshot): Finding[] {
+function checkManaged({ ha = true }: GuestCheck, guest: Guest, { managed }: HaSnapshot): GoalFinding[] {
   const { name } = guest
   const resource = managed.find(({ sid }) => sid === sidOf(guest))
 
@@ -69,8 +69,8 @@ function checkManaged({ ha = true }: GuestCheck, guest: Guest, { managed }: HaSn
 function checkPriorities(
   prefers: NonNullable<GuestCheck['prefers']>,
   { name }: Guest,
-  group: Group | undefined,
-): Finding[] {
+  group: NodeGroup | undefined,
+): GoalFinding[] {
   const order = prefers === any ? nodeNames : prefers
   const nodes = order.map((node, index) => `${node}:${order.length - index}`).join(',')
   if (!group) return [missing('noGroup', { name }, `ha prefer ${name} ${nodes.replaceAll(',', ' ')} guests:${name}`)]

@@ -10,13 +10,13 @@ import { type ParsedConfig, parseConfig } from '../../../cluster/guests/config/p
 import { formatSize, parseSize } from '../../../core/values/args.ts'
 import type { Guest, GuestConfig } from '../../../proxmox/port.ts'
 import type { LessonFacts } from '../lesson.ts'
-import { type Finding, missing } from './finding.ts'
+import { type GoalFinding, missing } from './finding.ts'
 import { any, type CheckOf } from './schema.ts'
 import { listStoragesMeantBy } from './storage.ts'
 
 type GuestCheck = CheckOf<'guest'>
 
-export async function checkHardware(check: GuestCheck, guest: Guest, facts: LessonFacts): Promise<Finding[]> {
+export async function checkHardware(check: GuestCheck, guest: Guest, facts: LessonFacts): Promise<GoalFinding[]> {
   const { proxmox, signal } = facts
   const [config, pending] = await Promise.all([
     proxmox.guestConfig(guest, { signal }),
@@ -40,11 +40,11 @@ export async function checkHardware(check: GuestCheck, guest: Guest, facts: Less
   return isInEffect ? [] : [missing('pending', { name: guest.name }, `vm reboot ${guest.name}`)]
 }
 
-function checkLock({ unlocked }: GuestCheck, { name }: Guest, { lock }: GuestConfig): Finding[] {
+function checkLock({ unlocked }: GuestCheck, { name }: Guest, { lock }: GuestConfig): GoalFinding[] {
   return unlocked && lock ? [missing('locked', { name }, `vm unlock ${name}`)] : []
 }
 
-function checkConfig(check: GuestCheck, { name }: Guest, config: ParsedConfig, facts: LessonFacts): Finding[] {
+function checkConfig(check: GuestCheck, { name }: Guest, config: ParsedConfig, facts: LessonFacts): GoalFinding[] {
   return [
     ...checkSize(check, name, config),
     ...checkDisks(check, name, config, facts),
@@ -54,8 +54,8 @@ function checkConfig(check: GuestCheck, { name }: Guest, config: ParsedConfig, f
   ]
 }
 
-function checkSize({ cores, memory }: GuestCheck, name: string, config: ParsedConfig): Finding[] {
-  const findings: Finding[] = []
+function checkSize({ cores, memory }: GuestCheck, name: string, config: ParsedConfig): GoalFinding[] {
+  const findings: GoalFinding[] = []
 
   const coreCount = config.cores === 'all' ? Number.POSITIVE_INFINITY : config.cores * config.sockets
   if (cores !== undefined && coreCount < cores) {
@@ -76,11 +76,11 @@ function checkDisks(
   name: string,
   { disks, systemDisk }: ParsedConfig,
   facts: LessonFacts,
-): Finding[] {
+): GoalFinding[] {
   if (check.storage === undefined && check.disk === undefined) return []
   if (!systemDisk) return [missing('noDisk', { name }, 'learn reset')]
 
-  const findings: Finding[] = []
+  const findings: GoalFinding[] = []
   if (check.storage !== undefined) {
     const allowed = listStoragesMeantBy(check.storage, facts)
     for (const { key, storage } of disks.filter((disk) => !allowed.includes(disk.storage))) {
@@ -98,7 +98,7 @@ function checkDisks(
   return findings
 }
 
-function checkIso({ iso }: GuestCheck, name: string, { cdroms }: ParsedConfig): Finding[] {
+function checkIso({ iso }: GuestCheck, name: string, { cdroms }: ParsedConfig): GoalFinding[] {
   if (iso === undefined) return []
 
   const inserted = cdroms.filter(({ storage }) => storage !== undefined).map(({ disc }) => disc)
@@ -109,14 +109,14 @@ function checkIso({ iso }: GuestCheck, name: string, { cdroms }: ParsedConfig): 
   return hasIso ? [] : [missing('otherIso', { name, iso }, `vm cdrom ${name} ${iso}`)]
 }
 
-function checkBridge({ bridge }: GuestCheck, name: string, { nics }: ParsedConfig): Finding[] {
+function checkBridge({ bridge }: GuestCheck, name: string, { nics }: ParsedConfig): GoalFinding[] {
   if (bridge === undefined || nics.some((nic) => nic.bridge === bridge)) return []
 
   const command = nics[0] ? `vm nic set ${name} ${nics[0].key} bridge:${bridge}` : `vm nic add ${name} ${bridge}`
   return [missing('otherBridge', { name, bridge }, command)]
 }
 
-function checkLink({ connected }: GuestCheck, name: string, { nics }: ParsedConfig): Finding[] {
+function checkLink({ connected }: GuestCheck, name: string, { nics }: ParsedConfig): GoalFinding[] {
   if (!connected || nics.some(({ isConnected }) => isConnected)) return []
 
   const command = nics[0] ? `vm nic set ${name} ${nics[0].key} connected:true` : `vm nic add ${name} vmbr0`
@@ -127,7 +127,7 @@ async function checkSnapshot(
   { snapshot }: GuestCheck,
   guest: Guest,
   { proxmox, signal }: LessonFacts,
-): Promise<Finding[]> {
+): Promise<GoalFinding[]> {
   if (snapshot === undefined) return []
 
   const { name } = guest

@@ -8,14 +8,14 @@
 import type { Guest } from '../../../proxmox/port.ts'
 import type { StudentClusterEvent } from '../classroom/student.ts'
 import type { LessonFacts } from '../lesson.ts'
-import { type Finding, missing } from './finding.ts'
+import { type GoalFinding, missing } from './finding.ts'
 import { any, type CheckOf } from './schema.ts'
 
-export function checkHistory(check: CheckOf<'guest'>, guest: Guest, { history }: LessonFacts): Finding[] {
+export function checkHistory(check: CheckOf<'guest'>, guest: Guest, { history }: LessonFacts): GoalFinding[] {
   const { neverStopped, startedWithout, survived = [] } = check
   const { name, node } = guest
   const events = history.filter(({ vmid }) => vmid === guest.vmid)
-  const findings: Finding[] = []
+  const findings: GoalFinding[] = []
 
   // A guest that ran from the beginning has no start of its own. One that was restored under another VMID has one.
   if (neverStopped && events.length > 0) findings.push(missing('wasStopped', { name }, 'learn reset'))

@@ -9,8 +9,8 @@
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest } from '../../../proxmox/port.ts'
-import type { LessonFacts, Task } from '../lesson.ts'
-import { type Finding, missing } from './finding.ts'
+import type { LessonFacts, LessonTask } from '../lesson.ts'
+import { type GoalFinding, missing } from './finding.ts'
 import { checkHa } from './guest-ha.ts'
 import { checkHardware } from './guest-hardware.ts'
 import { checkHistory } from './guest-history.ts'
@@ -18,7 +18,11 @@ import { any, type CheckOf } from './schema.ts'
 
 type GuestCheck = CheckOf<'guest'>
 
-export async function checkGuest(check: GuestCheck, facts: LessonFacts, { vmidByName }: Task): Promise<Finding[]> {
+export async function checkGuest(
+  check: GuestCheck,
+  facts: LessonFacts,
+  { vmidByName }: LessonTask,
+): Promise<GoalFinding[]> {
   const startingVmid = vmidByName.get(check.guest)
   const candidates = await findCandidates(check, facts, startingVmid)
 
@@ -74,7 +78,7 @@ async function readClones({ guests, onlineNodes, proxmox, signal }: LessonFacts)
     .map(({ vm }) => vm)
 }
 
-function describeAbsent(check: GuestCheck, { guests }: LessonFacts): Finding {
+function describeAbsent(check: GuestCheck, { guests }: LessonFacts): GoalFinding {
   const isNamed = check.guest !== any
 
   if (check.is === 'clone') {
@@ -107,7 +111,7 @@ function listOptions({ node, cores, memory, disk }: GuestCheck): string {
 }
 
 /** The findings are in the order in which their commands can be run. */
-async function checkCandidate(check: GuestCheck, guest: Guest, facts: LessonFacts): Promise<Finding[]> {
+async function checkCandidate(check: GuestCheck, guest: Guest, facts: LessonFacts): Promise<GoalFinding[]> {
   const { name, node } = guest
   if (!facts.onlineNodes.includes(node)) {
     const waitsForHa = guest.haState !== undefined && guest.haState !== 'stopped'
@@ -122,7 +126,11 @@ async function checkCandidate(check: GuestCheck, guest: Guest, facts: LessonFact
   return [...findings, ...(await checkState(check, guest, facts)), ...checkHistory(check, guest, facts)]
 }
 
-async function checkState({ state }: GuestCheck, guest: Guest, { proxmox, signal }: LessonFacts): Promise<Finding[]> {
+async function checkState(
+  { state }: GuestCheck,
+  guest: Guest,
+  { proxmox, signal }: LessonFacts,
+): Promise<GoalFinding[]> {
   if (state === undefined) return []
 
   // The list of a node calls a paused or frozen VM running.

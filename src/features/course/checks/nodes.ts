@@ -11,17 +11,17 @@ import { requestEach } from '../../../core/parallel.ts'
 import type { HostInterface } from '../../../proxmox/port.ts'
 import type { LessonFacts } from '../lesson.ts'
 import { nodeNames } from '../starting-steps.ts'
-import { type Finding, missing } from './finding.ts'
+import { type GoalFinding, missing } from './finding.ts'
 import { any, type CheckOf } from './schema.ts'
 
-export function checkOnline(nodes: readonly string[], { onlineNodes }: LessonFacts): Finding[] {
+export function checkOnline(nodes: readonly string[], { onlineNodes }: LessonFacts): GoalFinding[] {
   const offline = nodes.filter((node) => !onlineNodes.includes(node))
   if (offline.length === 0) return []
   return [missing('offline', { nodes: offline.join(', ') }, ...offline.map((node) => `learn restore ${node}`))]
 }
 
 /** One node is offline, and the other two have quorum. */
-export function checkOffline({ offline: node }: CheckOf<'offline'>, { onlineNodes }: LessonFacts): Finding[] {
+export function checkOffline({ offline: node }: CheckOf<'offline'>, { onlineNodes }: LessonFacts): GoalFinding[] {
   if (onlineNodes.length < 2) return [missing('noQuorum', {}, 'learn restore')]
   if (node !== any) return onlineNodes.includes(node) ? [missing('stillOnline', { node }, `learn cut ${node}`)] : []
   return onlineNodes.length === nodeNames.length ? [missing('allOnline', {}, 'learn cut pve3')] : []
@@ -30,7 +30,7 @@ export function checkOffline({ offline: node }: CheckOf<'offline'>, { onlineNode
 export async function checkCluster(
   { cluster: name, nodes }: CheckOf<'cluster'>,
   facts: LessonFacts,
-): Promise<Finding[]> {
+): Promise<GoalFinding[]> {
   const { cluster, members } = await facts.proxmox.clusterStatus({ signal: facts.signal })
   if (!cluster) {
     const joins = nodes.filter((node) => node !== 'pve1').map((node) => `cluster join ${node}`)
@@ -49,7 +49,7 @@ export async function checkCluster(
   return checkOnline(nodes, facts)
 }
 
-export async function checkUpdates({ updates: nodes }: CheckOf<'updates'>, facts: LessonFacts): Promise<Finding[]> {
+export async function checkUpdates({ updates: nodes }: CheckOf<'updates'>, facts: LessonFacts): Promise<GoalFinding[]> {
   const offline = checkOnline(nodes, facts)
   if (offline.length > 0) return offline
 
@@ -58,7 +58,7 @@ export async function checkUpdates({ updates: nodes }: CheckOf<'updates'>, facts
     .map(({ node }) => missing('noUpdates', { node }, `node set ${node} repository:no-subscription`))
 }
 
-export async function checkBridge(check: CheckOf<'bridge'>, facts: LessonFacts): Promise<Finding[]> {
+export async function checkBridge(check: CheckOf<'bridge'>, facts: LessonFacts): Promise<GoalFinding[]> {
   const { card, nodes } = check
   const offline = checkOnline(nodes, facts)
   if (offline.length > 0) return offline

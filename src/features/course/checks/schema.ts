@@ -6,40 +6,51 @@
  * is a check of a guest, and `{ offline: any }` wants one node to be off.
  */
 import { z } from 'zod'
-import { leaf, map, wordList } from '../../blueprints/schema.ts'
-import { byFirstKey, listOf, nodeList, nodeName, oneOf, parseWith, plainText, refuse, text } from '../lessons/values.ts'
-import { type Criterion, criteria, platforms } from '../platforms.ts'
+import { map } from '../../../config/kinds.ts'
+import { scalar, wordList } from '../../blueprints/schema.ts'
+import {
+  byFirstKey,
+  lessonText,
+  listOf,
+  nodeList,
+  nodeName,
+  parseWith,
+  refuse,
+  singleText,
+  wordOf,
+} from '../lessons/values.ts'
+import { type Criterion, criteria, hypervisors } from '../platforms.ts'
 import { nodeNames } from '../starting-steps.ts'
 
 /** In place of a name it leaves the choice to the student. */
 export const any = 'any'
 
-const flag = leaf('boolean').optional()
+const flag = scalar('boolean').optional()
 
 const anyOr = <T>(schema: z.ZodType<T>): z.ZodType<T | typeof any> =>
   z.unknown().transform((value, context) => (value === any ? any : parseWith(schema, value, context)))
 
 /** `says` replaces the sentences of a failed check, so that they give nothing away. `solution` replaces its commands. */
-const wording = { says: text(300).optional(), solution: listOf(plainText(300), 8).optional() }
+const wording = { says: lessonText(300).optional(), solution: listOf(singleText(300), 8).optional() }
 
-const weight: z.ZodType<[Criterion, number]> = plainText(30).transform((written, context) => {
+const weight: z.ZodType<[Criterion, number]> = singleText(30).transform((written, context) => {
   const [, name, value] = /^(\w+):([0-5])$/.exec(written) ?? []
   const criterion = criteria.find((candidate) => candidate === name)
   return criterion ? [criterion, Number(value)] : refuse(context, 'weight', { words: criteria.join(', ') })
 })
 
 const guest = map({
-  guest: leaf('guestName'),
-  is: oneOf(['vm', 'clone', 'container']).optional(),
-  state: oneOf(['running', 'stopped', 'deleted']).optional(),
+  guest: scalar('guestName'),
+  is: wordOf(['vm', 'clone', 'container']).optional(),
+  state: wordOf(['running', 'stopped', 'deleted']).optional(),
   node: nodeList.optional(),
-  cores: leaf('cores').optional(),
-  memory: leaf('size').optional(),
-  disk: leaf('size').optional(),
-  storage: leaf('storage').optional(),
-  iso: leaf('word').optional(),
-  bridge: leaf('word').optional(),
-  snapshot: leaf('word').optional(),
+  cores: scalar('cores').optional(),
+  memory: scalar('size').optional(),
+  disk: scalar('size').optional(),
+  storage: scalar('storage').optional(),
+  iso: scalar('word').optional(),
+  bridge: scalar('word').optional(),
+  snapshot: scalar('word').optional(),
   unlocked: flag,
   connected: flag,
   ha: flag,
@@ -47,7 +58,7 @@ const guest = map({
   startsAnywhere: flag,
   neverStopped: flag,
   startedWithout: anyOr(nodeName).optional(),
-  survived: listOf(oneOf(['shutdown', 'crash']), 2).optional(),
+  survived: listOf(wordOf(['shutdown', 'crash']), 2).optional(),
   ...wording,
 })
 
@@ -56,23 +67,23 @@ export const checkSchema = byFirstKey({
   guest,
   online: map({ online: nodeList, ...wording }),
   offline: map({ offline: anyOr(nodeName), ...wording }),
-  cluster: map({ cluster: leaf('clusterName'), nodes: nodeList.default([...nodeNames]), ...wording }),
+  cluster: map({ cluster: scalar('clusterName'), nodes: nodeList.default([...nodeNames]), ...wording }),
   updates: map({ updates: nodeList, ...wording }),
   bridge: map({
-    bridge: leaf('word'),
-    card: oneOf(['eno1', 'eno2']).default('eno2'),
+    bridge: scalar('word'),
+    card: wordOf(['eno1', 'eno2']).default('eno2'),
     nodes: nodeList.default([...nodeNames]),
     ...wording,
   }),
-  storage: map({ storage: leaf('storage'), content: wordList('content').default(['images']), ...wording }),
-  ceph: map({ ceph: oneOf(['healthy', 'rebuilt']), node: nodeName.optional(), ...wording }),
+  storage: map({ storage: scalar('storage'), content: wordList('content').default(['images']), ...wording }),
+  ceph: map({ ceph: wordOf(['healthy', 'rebuilt']), node: nodeName.optional(), ...wording }),
   comparison: map({
-    comparison: anyOr(listOf(oneOf(platforms.map(({ name }) => name)), platforms.length)),
+    comparison: anyOr(listOf(wordOf(hypervisors.map(({ name }) => name)), hypervisors.length)),
     weights: listOf(weight, criteria.length).default([]),
-    order: listOf(oneOf(criteria), criteria.length).default([]),
+    order: listOf(wordOf(criteria), criteria.length).default([]),
     ...wording,
   }),
 })
 
-export type Check = z.output<typeof checkSchema>
-export type CheckOf<K extends Check['kind']> = Extract<Check, { kind: K }>
+export type GoalCheck = z.output<typeof checkSchema>
+export type CheckOf<K extends GoalCheck['kind']> = Extract<GoalCheck, { kind: K }>

@@ -8,7 +8,7 @@
  */
 import type { LessonFacts } from '../lesson.ts'
 import { nodeNames } from '../starting-steps.ts'
-import { type Finding, missing } from './finding.ts'
+import { type GoalFinding, missing } from './finding.ts'
 import { checkOnline } from './nodes.ts'
 import { any, type CheckOf } from './schema.ts'
 
@@ -33,7 +33,7 @@ export function listStoragesMeantBy(word: string, facts: LessonFacts): string[] 
   return [word]
 }
 
-export function checkStorage({ storage: name, content }: CheckOf<'storage'>, facts: LessonFacts): Finding[] {
+export function checkStorage({ storage: name, content }: CheckOf<'storage'>, facts: LessonFacts): GoalFinding[] {
   const isMeant = (storage: string): boolean => name === any || storage === name
   if (listSuitable(content, facts).some(isMeant)) return []
 
@@ -50,7 +50,7 @@ export function checkStorage({ storage: name, content }: CheckOf<'storage'>, fac
   return [missing('unsuitable', { storage, content: content.join(', ') }, update)]
 }
 
-export async function checkCeph(check: CheckOf<'ceph'>, facts: LessonFacts): Promise<Finding[]> {
+export async function checkCeph(check: CheckOf<'ceph'>, facts: LessonFacts): Promise<GoalFinding[]> {
   const offline = checkOnline(nodeNames, facts)
   if (offline.length > 0) return offline
   if (listStoragesMeantBy('ceph', facts).length === 0) return [missing('noCeph', {}, 'ceph setup vms')]

@@ -5,10 +5,10 @@
 import { normalizeWord } from '../../../core/normalize-word.ts'
 import type { IdentifierKind } from './listing.ts'
 
-export type Meaning = 'name' | 'surname' | 'secondSurname' | Exclude<IdentifierKind, 'canvasId'>
+export type ColumnKind = 'name' | 'surname' | 'secondSurname' | Exclude<IdentifierKind, 'canvasId'>
 
 /** `Nombre` is the first name next to a column of surnames and the whole name without one, so both are `name`. */
-const headingsByMeaning: Record<Meaning, string> = {
+const headingsByMeaning: Record<ColumnKind, string> = {
   name: `Name, Names, First name, Given name, Full name, Student, Students, Student name, Nombre, Nombres,
     Nombre completo, Nombres completos, Estudiante, Estudiantes, Alumno, Alumnos, Alumno/a, Nombre del estudiante,
     Nombre del alumno, Nombre y apellido, Nombre y apellidos, Nombres y apellidos, Apellido y nombre,
@@ -27,8 +27,8 @@ export const simplifyHeading = (heading: string): string => normalizeWord(headin
 
 const meanings = new Map(
   Object.entries(headingsByMeaning).flatMap(([meaning, headings]) =>
-    headings.split(',').map((heading) => [simplifyHeading(heading), meaning as Meaning] as const),
+    headings.split(',').map((heading) => [simplifyHeading(heading), meaning as ColumnKind] as const),
   ),
 )
 
-export const meaningOf = (heading: string): Meaning | undefined => meanings.get(simplifyHeading(heading))
+export const meaningOf = (heading: string): ColumnKind | undefined => meanings.get(simplifyHeading(heading))

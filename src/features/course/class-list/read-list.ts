@@ -11,10 +11,10 @@ import { classSizes } from '../../../config/schema.ts'
 import { readTextFile } from '../../../config/text-file.ts'
 import { escapeFormulas } from '../../../core/spreadsheet.ts'
 import { areNamesAlike } from '../classroom/student-names.ts'
-import { type Meaning, meaningOf, simplifyHeading } from './headings.ts'
+import { type ColumnKind, meaningOf, simplifyHeading } from './headings.ts'
 import { ListFault } from './list-faults.ts'
 import { findSharedIdentifier, type IdentifierKind, identifierKinds, type Listing, listIdentifiers } from './listing.ts'
-import { type Row, readTable, type Table } from './read-table.ts'
+import { readTable, type Sheet, type SheetRow } from './read-table.ts'
 
 export interface ListEntry {
   line: number
@@ -22,7 +22,7 @@ export interface ListEntry {
 }
 
 /** The index of the column that has each meaning. */
-type Columns = Partial<Record<Meaning | 'canvasId', number>>
+type Columns = Partial<Record<ColumnKind | 'canvasId', number>>
 
 const maxMebibytes = 1
 const maxCellLength = 100
@@ -60,24 +60,24 @@ export function readClassList(path: string): ListEntry[] {
   return entries
 }
 
-const isPointsRow = ({ cells }: Row): boolean => cells.includes('Points Possible')
+const isPointsRow = ({ cells }: SheetRow): boolean => cells.includes('Points Possible')
 
 /** Canvas translates neither its headings nor the row of points. */
-function isFromCanvas({ header, rows }: Table): boolean {
+function isFromCanvas({ header, rows }: Sheet): boolean {
   return (
     header.cells.some((heading) => /^sis(?:user|login)id$/.test(simplifyHeading(heading))) || rows.some(isPointsRow)
   )
 }
 
 /** Below its headings Canvas has the points of each assignment, and a row without a student for how they are posted. */
-function isCanvasSettingsRow(row: Row, columns: Columns): boolean {
+function isCanvasSettingsRow(row: SheetRow, columns: Columns): boolean {
   return isPointsRow(row) || Object.values(columns).every((index) => !row.cells[index])
 }
 
 const isTestStudent = ({ name, idNumber }: Listing): boolean =>
   idNumber === undefined && testStudentNames.some((testName) => areNamesAlike(testName, name))
 
-function findColumns({ cells, line }: Row, { isCanvas }: { isCanvas: boolean }): Columns {
+function findColumns({ cells, line }: SheetRow, { isCanvas }: { isCanvas: boolean }): Columns {
   const columns: Columns = {}
   for (const [index, heading] of cells.entries()) {
     const meaning = isCanvas && simplifyHeading(heading) === 'id' ? 'canvasId' : meaningOf(heading)
@@ -92,8 +92,8 @@ function findColumns({ cells, line }: Row, { isCanvas }: { isCanvas: boolean }):
 }
 
 /** In a row of another width the cells may have moved. Some programs end only the headings, or only the rows, with a separator. */
-function checkWidths({ header, rows }: Table): void {
-  const countFilled = ({ cells }: Row): number => cells.findLastIndex((cell) => cell !== '') + 1
+function checkWidths({ header, rows }: Sheet): void {
+  const countFilled = ({ cells }: SheetRow): number => cells.findLastIndex((cell) => cell !== '') + 1
   const headingCount = countFilled(header)
   const isUniform = rows.every(
     (row) =>
@@ -106,7 +106,7 @@ function checkWidths({ header, rows }: Table): void {
   if (ragged) throw new ListFault('ragged', ragged.line, { found: ragged.cells.length, expected: header.cells.length })
 }
 
-function readPerson({ cells, line }: Row, columns: Columns, header: Row): Listing {
+function readPerson({ cells, line }: SheetRow, columns: Columns, header: SheetRow): Listing {
   function readCell(meaning: keyof Columns): string {
     const index = columns[meaning]
     if (index === undefined) return ''

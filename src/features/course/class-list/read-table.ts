@@ -9,16 +9,16 @@ import { CsvError, parse } from 'csv-parse/sync'
 import { meaningOf } from './headings.ts'
 import { ListFault } from './list-faults.ts'
 
-export interface Row {
+export interface SheetRow {
   /** From 1: where the row begins in the file. */
   line: number
   cells: string[]
 }
 
-export interface Table {
-  header: Row
+export interface Sheet {
+  header: SheetRow
   /** Without the empty ones. */
-  rows: Row[]
+  rows: SheetRow[]
 }
 
 /** A file of one column fits all of them. The comma is last, because a Spanish Excel saves `Pérez, Ana` without quotes. */
@@ -30,7 +30,7 @@ const maxTitleLines = 30
 const textFormula = /(?<=^|[,;\t])="(\w*)"(?=$|[,;\t])/gm
 
 /** @throws ListFault `no-headings`, `open-quote` */
-export function readTable(text: string): Table {
+export function readTable(text: string): Sheet {
   const lines = text.replace(textFormula, '$1').split('\n')
   const declared = /^"?sep=(.)/i.exec(text)?.[1]
   const delimiters = declared ? [declared] : usualDelimiters
@@ -53,8 +53,8 @@ function countHeadings(line: string, delimiter: string): number {
   return meanings.includes('name') ? meanings.length : 0
 }
 
-function parseRows(text: string, delimiter: string, firstLine: number): Row[] {
-  const rows: Row[] = []
+function parseRows(text: string, delimiter: string, firstLine: number): SheetRow[] {
+  const rows: SheetRow[] = []
   let line = firstLine
 
   function addRow(cells: string[], { lines }: { lines: number }): undefined {

@@ -5,7 +5,7 @@
  * A reset gives the student a new cluster with a new id, in which all nodes run. The cut stores the id of its cluster,
  * so that a reset is not mistaken for a repair.
  */
-import type { Progress } from './student.ts'
+import type { Transcript } from './student.ts'
 import type { StudentRecord } from './student-files.ts'
 
 /** Stored as JSON. */
@@ -16,10 +16,10 @@ export interface ClassCut {
 }
 
 /** `replaced`: the student has reset the cluster, or has opened another lesson, before its nodes were back. */
-export type Recovery = 'not-cut' | 'down' | 'recovered' | 'replaced'
+export type CutState = 'not-cut' | 'down' | 'recovered' | 'replaced'
 
 /** A failure would spoil their grade, and a repair would do their work. The part stays open after its grade is final. */
-export function isBeingGraded({ part, exams, results, lessonId = '' }: Progress): boolean {
+export function isBeingGraded({ part, exams, results, lessonId = '' }: Transcript): boolean {
   if (part === 'exam') return exams?.at(-1)?.grade === undefined
   return part === 'challenge' && results[lessonId]?.challenge?.firstAnswer === undefined
 }
@@ -29,7 +29,7 @@ export function addCutNode({ classCut, clusterId }: StudentRecord, node: string)
   return { clusterId, downNodes: [...new Set([...earlierNodes, node])].sort() }
 }
 
-export function judgeRecovery({ classCut, clusterId }: StudentRecord): Recovery {
+export function judgeRecovery({ classCut, clusterId }: StudentRecord): CutState {
   if (!classCut) return 'not-cut'
   if (classCut.downNodes.length === 0) return 'recovered'
   return classCut.clusterId === clusterId ? 'down' : 'replaced'

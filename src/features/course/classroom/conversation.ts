@@ -11,7 +11,7 @@ import type { Target } from '../../../core/message.ts'
 import type { Identity } from '../../../core/roles.ts'
 import type { TypedLine } from '../../../orders/events.ts'
 
-export type Speaker = Pick<TypedLine, 'identity' | 'target' | 'thread' | 'isDirect'>
+export type LineOrigin = Pick<TypedLine, 'identity' | 'target' | 'thread' | 'isDirect'>
 
 const webPrefix = 'web:learn.'
 
@@ -35,5 +35,5 @@ export function courseChannelOf(identity: Identity): string {
 
 export const isCourseChannel = (target: Target): boolean => target.startsWith(webPrefix)
 
-export const isInOwnConversation = ({ identity, target, isDirect = false }: Speaker): boolean =>
+export const isInOwnConversation = ({ identity, target, isDirect = false }: LineOrigin): boolean =>
   isDirect || isDirectMessage({ identity, target }) || target === conversationOf(identity)

@@ -1,10 +1,10 @@
 /** Adds a student's working time to a copy of their progress in the course. */
-import type { Progress } from './student.ts'
+import type { Transcript } from './student.ts'
 
 /** A student who is silent for longer has left, or works on something else. */
 const maxPauseSeconds = 300
 
-export function addActiveTime(before: Progress, pauseSeconds: number): Progress {
+export function addActiveTime(before: Transcript, pauseSeconds: number): Transcript {
   const progress = structuredClone(before)
   const seconds = Math.round(Math.min(pauseSeconds, maxPauseSeconds))
 

@@ -13,17 +13,17 @@ import { averageGrade, isPassing, type Marks, markExam, markLesson } from '../gr
 import type { Lesson } from '../lesson.ts'
 import { describePassMark, describeVerdict, explainChallenge, toneOfGrade } from '../verdict.ts'
 import { numberTitles } from './results.ts'
-import type { ChallengeResult, LessonResult, Progress } from './student.ts'
+import type { ChallengeResult, LessonResult, Transcript } from './student.ts'
 import type { StudentRecord } from './student-files.ts'
 
 /**
  * `guided-passed` is also the state of a lesson that was passed before lessons had a challenge. `passed` is the end of a lesson that
  * has none.
  */
-export type Stage = 'not-begun' | 'begun' | 'guided-passed' | 'in-challenge' | 'graded' | 'passed'
+export type LessonStage = 'not-begun' | 'begun' | 'guided-passed' | 'in-challenge' | 'graded' | 'passed'
 
-export interface Entry extends Marks {
-  stage: Stage
+export interface GradeEntry extends Marks {
+  stage: LessonStage
   /** ISO 8601: when the guided part was passed. */
   passedAt?: string | undefined
   challenge?: ChallengeResult | undefined
@@ -33,8 +33,8 @@ export interface GradebookRow {
   identity: string
   name: string
   /** In the order of the course. */
-  lessons: Entry[]
-  exam: Entry
+  lessons: GradeEntry[]
+  exam: GradeEntry
   mean: number
 }
 
@@ -97,7 +97,7 @@ export const gradebookStrings = defineTexts({
   },
 })
 
-const notBegun: Entry = { stage: 'not-begun', hintCount: 0, wrongAnswerCount: 0, minutes: 0, grade: undefined }
+const notBegun: GradeEntry = { stage: 'not-begun', hintCount: 0, wrongAnswerCount: 0, minutes: 0, grade: undefined }
 
 export function gradeStudent({ identity, name, progress }: StudentRecord, lessons: readonly Lesson[]): GradebookRow {
   return {
@@ -109,7 +109,7 @@ export function gradeStudent({ identity, name, progress }: StudentRecord, lesson
   }
 }
 
-function buildLessonEntry({ results, lessonId }: Progress, { id, drawChallenge }: Lesson): Entry {
+function buildLessonEntry({ results, lessonId }: Transcript, { id, drawChallenge }: Lesson): GradeEntry {
   const result = results[id]
   if (!result) return id === lessonId ? { ...notBegun, stage: 'begun' } : notBegun
 
@@ -119,20 +119,20 @@ function buildLessonEntry({ results, lessonId }: Progress, { id, drawChallenge }
   return { ...marks, stage, passedAt: result.passedAt, challenge: result.challenge }
 }
 
-function findStage({ challenge, passedAt }: LessonResult, { grade }: Marks): Stage {
+function findStage({ challenge, passedAt }: LessonResult, { grade }: Marks): LessonStage {
   if (grade !== undefined) return 'graded'
   if (challenge) return 'in-challenge'
   return passedAt ? 'guided-passed' : 'begun'
 }
 
-function buildExamEntry(progress: Progress): Entry {
+function buildExamEntry(progress: Transcript): GradeEntry {
   const marks = markExam(progress)
   if (!marks) return notBegun
   return { ...marks, stage: marks.grade === undefined ? 'begun' : 'graded' }
 }
 
 /** Says whether the grade passes, and for a challenge how it came about. Without a grade there is nothing to say. */
-export function describeResult({ grade, challenge }: Entry, language: Language): string | undefined {
+export function describeResult({ grade, challenge }: GradeEntry, language: Language): string | undefined {
   if (grade === undefined) return undefined
   return explainChallenge(challenge, language) ?? describeVerdict(grade, language)
 }
@@ -140,7 +140,7 @@ export function describeResult({ grade, challenge }: Entry, language: Language):
 const stageSigns = { 'not-begun': '–', begun: '…', 'guided-passed': '✓', 'in-challenge': '▸', graded: '', passed: '✓' }
 
 /** The grade, or the sign of the stage before it. */
-export const abbreviateEntry = ({ grade, stage }: Entry): string => String(grade ?? stageSigns[stage])
+export const abbreviateEntry = ({ grade, stage }: GradeEntry): string => String(grade ?? stageSigns[stage])
 
 /** Says what the signs of `abbreviateEntry` mean. */
 export function explainSigns(language: Language): string[] {
@@ -155,7 +155,7 @@ export function explainSigns(language: Language): string[] {
 export function classGradesTable(rows: readonly GradebookRow[], language: Language, failedSign = ''): Table {
   const strings = gradebookStrings[language]
   const signOf = (grade: number | undefined): string => (grade === undefined || isPassing(grade) ? '' : failedSign)
-  const writeEntry = (entry: Entry): string => abbreviateEntry(entry) + signOf(entry.grade)
+  const writeEntry = (entry: GradeEntry): string => abbreviateEntry(entry) + signOf(entry.grade)
 
   return {
     columns: [strings.student, strings.mean, strings.exam, strings.grades],

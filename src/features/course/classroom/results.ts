@@ -12,7 +12,7 @@ import { findOpenAttempt, isHandedIn, isPractice } from '../exam/attempt.ts'
 import { countChallengeHints } from '../grades.ts'
 import type { Lesson } from '../lesson.ts'
 import { judgeRecovery } from './class-cut.ts'
-import type { Progress } from './student.ts'
+import type { Transcript } from './student.ts'
 import type { StudentRecord } from './student-files.ts'
 
 const columns = {
@@ -52,7 +52,7 @@ const strings = defineTexts({
 export const countRequired = (lessons: readonly Lesson[]): number =>
   lessons.filter(({ isOptional }) => !isOptional).length
 
-export const countPassed = ({ results }: Progress, lessons: readonly Lesson[]): number =>
+export const countPassed = ({ results }: Transcript, lessons: readonly Lesson[]): number =>
   lessons.filter(({ id, isOptional }) => !isOptional && results[id]?.passedAt).length
 
 /** The titles with their numbers, such as `1. Why converge`. */
@@ -60,7 +60,7 @@ export const numberTitles = (lessons: readonly Lesson[], language: Language): st
   lessons.map(({ title }, index) => `${index + 1}. ${title[language]}`)
 
 export function findOpenTitle(
-  { lessonId }: Progress,
+  { lessonId }: Transcript,
   lessons: readonly Lesson[],
   language: Language,
 ): string | undefined {
@@ -90,13 +90,13 @@ export function progressTable(
   return tableOf(columns[language].progress, rows)
 }
 
-function findExamStage(progress: Progress): 'exam' | 'handedIn' | 'practice' {
+function findExamStage(progress: Transcript): 'exam' | 'handedIn' | 'practice' {
   const attempt = findOpenAttempt(progress)
   if (attempt && isPractice(attempt, progress)) return 'practice'
   return attempt && isHandedIn(attempt) ? 'handedIn' : 'exam'
 }
 
-function countOpenHints({ part, exams, results, lessonId = '' }: Progress): number {
+function countOpenHints({ part, exams, results, lessonId = '' }: Transcript): number {
   if (part === 'exam') return exams?.at(-1)?.hintCount ?? 0
 
   const { hintCount = 0, challenge } = results[lessonId] ?? {}

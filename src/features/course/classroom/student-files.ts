@@ -15,7 +15,7 @@ import type { Listing } from '../class-list/listing.ts'
 import type { ClassCut } from './class-cut.ts'
 import { studentIdOf } from './conversation.ts'
 import type { StartingState } from './starting-state.ts'
-import type { OrderedChange, Progress } from './student.ts'
+import type { OrderedChange, Transcript } from './student.ts'
 
 export interface StudentRecord {
   identity: Identity
@@ -29,7 +29,7 @@ export interface StudentRecord {
   chosenLanguage?: Language
   /** Students of `quorum class` sign in again with it. Somebody on the class list has none before they first join. */
   personalPin?: string
-  progress: Progress
+  progress: Transcript
   /** Each reset begins a cluster with a new id, so that nothing stored about the one before can be taken for it. */
   clusterId: string
   /** The state in which that cluster began. */

@@ -20,8 +20,8 @@ export const practiceCluster = 'practice'
 export interface Student {
   /** In the order of the course. The teacher's own lessons follow the built-in ones. */
   lessons: readonly Lesson[]
-  progress(): Progress
-  saveProgress(progress: Progress): Promise<void>
+  progress(): Transcript
+  saveProgress(progress: Transcript): Promise<void>
   examState(): ExamState
   cluster: StudentCluster
 }
@@ -67,7 +67,7 @@ export type StudentClusterEvent =
   | { kind: 'guest-shut-down' | 'guest-killed' | 'guest-lost-with-node'; vmid: number; node: string }
 
 /** Stored as JSON. */
-export interface Progress {
+export interface Transcript {
   /** The id of the open lesson. A student who has only joined has none. */
   lessonId?: string
   /** What the student's cluster is prepared for. Records without it are in the guided part. */

@@ -3,7 +3,7 @@
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
 import { resultCard } from '../exam/result-card.ts'
-import type { Progress } from './student.ts'
+import type { Transcript } from './student.ts'
 import type { ClassSwitch } from './teaching.ts'
 
 const texts = defineTexts({
@@ -72,6 +72,6 @@ export function examNoticeCard(kind: 'open' | 'retake'): TeacherCard {
 
 /** The result of the exam that the teacher has just handed in for the student. */
 export const examClosedCard =
-  (progress: Progress): TeacherCard =>
+  (progress: Transcript): TeacherCard =>
   (language) =>
     resultCard(progress.exams!.at(-1)!, progress, language)

@@ -8,7 +8,7 @@ import { toWallClock } from '../../../core/values/wall-clock.ts'
 import { isPassing } from '../grades.ts'
 import type { Lesson } from '../lesson.ts'
 import { describePassMark } from '../verdict.ts'
-import { describeResult, type Entry, type GradebookRow, gradebookStrings } from './gradebook.ts'
+import { describeResult, type GradebookRow, type GradeEntry, gradebookStrings } from './gradebook.ts'
 import { numberTitles } from './results.ts'
 
 const sheetStrings = defineTexts({
@@ -64,7 +64,7 @@ function layOutSheet(sheet: string, headings: string[], rows: Row[], firstWidths
   return { sheet, data: [header, ...rows], columns, stickyRowsCount: 1, stickyColumnsCount: 1 }
 }
 
-function entryCells(entry: Entry, { language, tz }: Locale): Row {
+function entryCells(entry: GradeEntry, { language, tz }: Locale): Row {
   const { stage, grade, hintCount, wrongAnswerCount, minutes, passedAt } = entry
   if (stage === 'not-begun') return []
 

@@ -6,9 +6,9 @@
  * is needed. One attempt gives the grade: the first that begins while the teacher has not closed the exam, or a retake
  * that the teacher has allowed. All others are practice.
  */
-import type { Progress, Student } from '../classroom/student.ts'
+import type { Student, Transcript } from '../classroom/student.ts'
 import type { Diagnosis } from './diagnosis.ts'
-import type { Problem } from './problem.ts'
+import type { ExamProblem } from './problem.ts'
 import type { FaultKind } from './scenario.ts'
 
 /** `automatic`: no teacher has opened or closed the exam, as when somebody studies alone. It behaves as `open`. */
@@ -35,7 +35,7 @@ export interface ExamAttempt {
   /** The faults that hints have pointed to, oldest first. */
   hintedFaults?: FaultKind[]
   /** What the student has broken. It is read from the cluster before each reset, and when the exam is handed in. */
-  damage?: Problem[]
+  damage?: ExamProblem[]
   /** They are known once the exam is handed in. */
   repairs?: Repair[]
 }
@@ -45,42 +45,42 @@ export interface Repair {
 }
 
 /** Finds the attempt for which the student's cluster is prepared, whether or not it is handed in. */
-export const findOpenAttempt = ({ part, exams }: Progress): ExamAttempt | undefined =>
+export const findOpenAttempt = ({ part, exams }: Transcript): ExamAttempt | undefined =>
   part === 'exam' ? exams?.at(-1) : undefined
 
 export const isHandedIn = (attempt: ExamAttempt): attempt is ExamAttempt & { grade: number } =>
   attempt.grade !== undefined
 
 /** Finds the attempt that the student still works on. */
-export function findRunningAttempt(progress: Progress): ExamAttempt | undefined {
+export function findRunningAttempt(progress: Transcript): ExamAttempt | undefined {
   const attempt = findOpenAttempt(progress)
   return attempt && !isHandedIn(attempt) ? attempt : undefined
 }
 
 /** The attempts that were begun for a grade, oldest first. There are several after a retake. */
-export const listCountedAttempts = ({ exams = [] }: Progress): ExamAttempt[] =>
+export const listCountedAttempts = ({ exams = [] }: Transcript): ExamAttempt[] =>
   exams.filter(({ isPractice }, index) => !(isPractice ?? index > 0))
 
 /** Finds the attempt that gives the grade. A retake replaces the one before it once it is handed in. */
-export function findCountedAttempt(progress: Progress): ExamAttempt | undefined {
+export function findCountedAttempt(progress: Transcript): ExamAttempt | undefined {
   const counted = listCountedAttempts(progress)
   return counted.findLast(isHandedIn) ?? counted.at(-1)
 }
 
-export const isPractice = (attempt: ExamAttempt, progress: Progress): boolean =>
+export const isPractice = (attempt: ExamAttempt, progress: Transcript): boolean =>
   !listCountedAttempts(progress).includes(attempt)
 
-export function isInCountedExam(progress: Progress): boolean {
+export function isInCountedExam(progress: Transcript): boolean {
   const running = findRunningAttempt(progress)
   return running !== undefined && !isPractice(running, progress)
 }
 
 /** Whether the next attempt that the student begins is for a grade. */
-export const willCount = (progress: Progress, state: ExamState): boolean =>
+export const willCount = (progress: Transcript, state: ExamState): boolean =>
   progress.mayRetake === true || (state !== 'closed' && listCountedAttempts(progress).length === 0)
 
 /** Changes the newest attempt, and returns the progress with it. */
-export async function saveAttempt(student: Student, change: Partial<ExamAttempt>): Promise<Progress> {
+export async function saveAttempt(student: Student, change: Partial<ExamAttempt>): Promise<Transcript> {
   const progress = student.progress()
   const { exams = [] } = progress
 

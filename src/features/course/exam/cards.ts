@@ -8,10 +8,10 @@
 import { interpolate, type Language } from '../../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../../core/message.ts'
 import { spellOption } from '../../../syntax/spanish-arguments.ts'
-import type { Progress } from '../classroom/student.ts'
+import type { Transcript } from '../classroom/student.ts'
 import { passMark } from '../grades.ts'
 import { type ExamAttempt, isPractice } from './attempt.ts'
-import { causes, type Diagnosis, maxDiagnoses, type SubjectKind, subjectKinds } from './diagnosis.ts'
+import { causes, type Diagnosis, maxDiagnoses, type SuspectKind, subjectKinds } from './diagnosis.ts'
 import { backupStorage, type ExamCluster } from './exam-cluster.ts'
 import { examPoints } from './grading.ts'
 import { scenarioOf } from './scenario.ts'
@@ -42,7 +42,7 @@ export const describeDiagnosis = ({ cause, subject }: Diagnosis, language: Langu
 export const describeScoring = (language: Language): string =>
   interpolate(examTexts[language].scoring, { ...examPoints, passMark })
 
-export function titleOfExam(progress: Progress, language: Language): string {
+export function titleOfExam(progress: Transcript, language: Language): string {
   const { title, practiceTitle } = examTexts[language]
   return isPractice(progress.exams!.at(-1)!, progress) ? practiceTitle : title
 }
@@ -63,7 +63,7 @@ export function describeShop({ services, hasCeph }: ExamCluster, language: Langu
 
 export function describeWork(language: Language): string {
   const texts = examTexts[language]
-  const kinds: SubjectKind[] = ['guest', 'node', 'storage']
+  const kinds: SuspectKind[] = ['guest', 'node', 'storage']
   const causeLines = kinds.map((kind) => {
     const ownCauses = causes.filter((cause) => subjectKinds[cause][0] === kind)
     const meanings = ownCauses.map((cause) => `\`${spellOption(cause, language)}\` (${texts.causes[cause]})`)
@@ -74,7 +74,7 @@ export function describeWork(language: Language): string {
   return [texts.tools, reporting, describeScoring(language), texts.handIn].join('\n\n')
 }
 
-export function examCard(progress: Progress, language: Language): Message {
+export function examCard(progress: Transcript, language: Language): Message {
   const night = scenarioOf(progress.exams!.at(-1)!)
   return {
     title: titleOfExam(progress, language),

@@ -8,8 +8,8 @@
 
 import { nodeNames } from '../starting-steps.ts'
 import { backupStorage, type ExamCluster, osdsPerNode, ruleOf } from './exam-cluster.ts'
-import type { Problem, ProblemKind } from './problem.ts'
-import { type ExamScenario, type Fault, losesNodes } from './scenario.ts'
+import type { ExamProblem, ExamProblemKind } from './problem.ts'
+import { type ExamFault, type ExamScenario, losesNodes } from './scenario.ts'
 
 export const causes = [
   'offline',
@@ -38,10 +38,10 @@ export interface Diagnosis {
 /** There is room for a mistake or two, but not for trying everything. */
 export const maxDiagnoses = 5
 
-export type SubjectKind = 'guest' | 'node' | 'storage'
+export type SuspectKind = 'guest' | 'node' | 'storage'
 
 /** What each cause can be said of. The card names the first. */
-export const subjectKinds: Record<Cause, readonly [SubjectKind, ...SubjectKind[]]> = {
+export const subjectKinds: Record<Cause, readonly [SuspectKind, ...SuspectKind[]]> = {
   offline: ['node', 'storage'],
   quorum: ['node'],
   'ceph-disk': ['node'],
@@ -57,37 +57,37 @@ export const subjectKinds: Record<Cause, readonly [SubjectKind, ...SubjectKind[]
   'local-disk': ['guest'],
 }
 
-export interface Subject {
-  kind: SubjectKind
+export interface Suspect {
+  kind: SuspectKind
   name: string
   /** Other ways to name it: the VMID or HA rule of a guest, and the OSDs of a node. */
   aliases: string[]
 }
 
-export function listSubjects({ services, hasCeph }: ExamCluster): Subject[] {
-  const guests = services.map((service): Subject => {
+export function listSuspects({ services, hasCeph }: ExamCluster): Suspect[] {
+  const guests = services.map((service): Suspect => {
     const { name, vmid } = service
     return { kind: 'guest', name, aliases: [String(vmid), `vm:${vmid}`, ruleOf(service)] }
   })
 
-  const nodes = nodeNames.map((name, nodeIndex): Subject => {
+  const nodes = nodeNames.map((name, nodeIndex): Suspect => {
     const osds = Array.from({ length: osdsPerNode }, (_, index) => `osd.${nodeIndex * osdsPerNode + index}`)
     return { kind: 'node', name, aliases: hasCeph ? osds : [] }
   })
 
-  const storages: Subject[] = [{ kind: 'storage', name: backupStorage, aliases: ['nas'] }]
+  const storages: Suspect[] = [{ kind: 'storage', name: backupStorage, aliases: ['nas'] }]
   for (const name of ['Storage', 'local', 'local-lvm']) storages.push({ kind: 'storage', name, aliases: [] })
   if (hasCeph) storages.push({ kind: 'storage', name: 'vms', aliases: [] })
 
   return [...guests, ...nodes, ...storages]
 }
 
-export function findSubject(subjects: readonly Subject[], input: string): Subject | undefined {
+export function findSuspect(subjects: readonly Suspect[], input: string): Suspect | undefined {
   const typed = input.toLowerCase()
   return subjects.find(({ name, aliases }) => name.toLowerCase() === typed || aliases.includes(typed))
 }
 
-export function isDiagnosisOf(fault: Fault, { cause, subject }: Diagnosis): boolean {
+export function isDiagnosisOf(fault: ExamFault, { cause, subject }: Diagnosis): boolean {
   if (!fault.causes.includes(cause)) return false
 
   // The node that is left has lost its quorum too.
@@ -95,7 +95,7 @@ export function isDiagnosisOf(fault: Fault, { cause, subject }: Diagnosis): bool
 }
 
 /** The cause under which a student would report what they have broken themselves. */
-const causeByDamage: Partial<Record<ProblemKind, Cause>> = {
+const causeByDamage: Partial<Record<ExamProblemKind, Cause>> = {
   offline: 'offline',
   'osd-down': 'ceph-disk',
   'storage-off': 'disabled',
@@ -116,13 +116,13 @@ const causeByDamage: Partial<Record<ProblemKind, Cause>> = {
  * Only `right` earns points, and only `wrong` costs any. A `consequence` is a VM that a lost node has stopped. `true` is
  * any other fact that is none of the faults, such as a VM that has no HA because it needs none.
  */
-export type Verdict = 'right' | 'consequence' | 'true' | 'wrong'
+export type DiagnosisVerdict = 'right' | 'consequence' | 'true' | 'wrong'
 
 export function judgeDiagnosis(
   { faults, services }: ExamScenario,
   diagnosis: Diagnosis,
-  damage: readonly Problem[] = [],
-): Verdict {
+  damage: readonly ExamProblem[] = [],
+): DiagnosisVerdict {
   const { cause, subject } = diagnosis
   if (faults.some((fault) => isDiagnosisOf(fault, diagnosis))) return 'right'
 

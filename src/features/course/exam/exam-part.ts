@@ -1,6 +1,6 @@
 import { answer, type Plan } from '../../../core/command.ts'
 import type { Language } from '../../../core/language.ts'
-import type { LessonView, Progress } from '../classroom/student.ts'
+import type { LessonView, Transcript } from '../classroom/student.ts'
 import { isPassing } from '../grades.ts'
 import type { CoursePart, PartContext } from '../parts/part.ts'
 import { requireStudent } from '../progress.ts'
@@ -22,13 +22,13 @@ export const examPart: CoursePart = {
 }
 
 /** An exam that is handed in answers with its result. */
-function untilHandedIn(context: PartContext, plan: (attempt: ExamAttempt, progress: Progress) => Plan): Plan {
+function untilHandedIn(context: PartContext, plan: (attempt: ExamAttempt, progress: Transcript) => Plan): Plan {
   const progress = requireStudent(context.services).progress()
   const attempt = findOpenAttempt(progress)!
   return isHandedIn(attempt) ? answer(resultCard(attempt, progress, context.caller.language)) : plan(attempt, progress)
 }
 
-function viewExam(progress: Progress, language: Language): LessonView | undefined {
+function viewExam(progress: Transcript, language: Language): LessonView | undefined {
   const attempt = findOpenAttempt(progress)
   if (!attempt) return undefined
 

@@ -10,8 +10,8 @@
  */
 import type { ExamAttempt, Repair } from './attempt.ts'
 import { isDiagnosisOf, judgeDiagnosis } from './diagnosis.ts'
-import { isDataLoss, keepMostSevere, type Problem, type ProblemKind } from './problem.ts'
-import { type ExamScenario, type Fault, losesNodes } from './scenario.ts'
+import { type ExamProblem, type ExamProblemKind, isDataLoss, keepMostSevere } from './problem.ts'
+import { type ExamFault, type ExamScenario, losesNodes } from './scenario.ts'
 
 /** Repairs without a diagnosis give at most 2.5 points with the bonus, since buttons alone can make them. */
 export const examPoints = {
@@ -25,18 +25,18 @@ export const examPoints = {
   perDataLoss: 2,
 }
 
-function isSymptom(fault: Fault, { kind, subject }: Problem): boolean {
+function isSymptom(fault: ExamFault, { kind, subject }: ExamProblem): boolean {
   return fault.subjects.includes(subject) && fault.symptoms.includes(kind)
 }
 
 /** A guest that has never run is down because of its own fault, or else because nodes were lost. */
-function findCause({ faults }: ExamScenario, problem: Problem): Fault | undefined {
+function findCause({ faults }: ExamScenario, problem: ExamProblem): ExamFault | undefined {
   const ownFault = faults.find((fault) => isSymptom(fault, problem))
   return ownFault ?? (problem.kind === 'down' ? faults.find(losesNodes) : undefined)
 }
 
-export function isRepaired(fault: Fault, scenario: ExamScenario, problems: readonly Problem[]): boolean {
-  const hidingKinds: ProblemKind[] = ['deleted', 'unreachable', ...(fault.hiddenBy ?? [])]
+export function isRepaired(fault: ExamFault, scenario: ExamScenario, problems: readonly ExamProblem[]): boolean {
+  const hidingKinds: ExamProblemKind[] = ['deleted', 'unreachable', ...(fault.hiddenBy ?? [])]
   const isHidden = problems.some(({ kind, subject }) => fault.subjects.includes(subject) && hidingKinds.includes(kind))
   return !isHidden && !problems.some((problem) => findCause(scenario, problem) === fault)
 }
@@ -45,9 +45,9 @@ export function isRepaired(fault: Fault, scenario: ExamScenario, problems: reado
 export function addDamage(
   { damage = [] }: ExamAttempt,
   scenario: ExamScenario,
-  problems: readonly Problem[],
-): Problem[] {
-  const isSideEffect = ({ kind, subject }: Problem): boolean =>
+  problems: readonly ExamProblem[],
+): ExamProblem[] {
+  const isSideEffect = ({ kind, subject }: ExamProblem): boolean =>
     scenario.faults.some(({ subjects, sideEffects }) => subjects.includes(subject) && sideEffects?.includes(kind))
 
   const newDamage = problems.filter(
@@ -56,23 +56,23 @@ export function addDamage(
   return keepMostSevere([...damage, ...newDamage])
 }
 
-export function listRepairs(scenario: ExamScenario, problems: readonly Problem[]): Repair[] {
+export function listRepairs(scenario: ExamScenario, problems: readonly ExamProblem[]): Repair[] {
   return scenario.faults.filter((fault) => isRepaired(fault, scenario, problems)).map(({ kind }) => ({ fault: kind }))
 }
 
-export const isFound = (fault: Fault, { diagnoses = [] }: ExamAttempt): boolean =>
+export const isFound = (fault: ExamFault, { diagnoses = [] }: ExamAttempt): boolean =>
   diagnoses.some((diagnosis) => isDiagnosisOf(fault, diagnosis))
 
-export const findRepair = ({ kind }: Fault, { repairs = [] }: ExamAttempt): Repair | undefined =>
+export const findRepair = ({ kind }: ExamFault, { repairs = [] }: ExamAttempt): Repair | undefined =>
   repairs.find(({ fault }) => fault === kind)
 
-export function scoreFault(fault: Fault, attempt: ExamAttempt): number {
+export function scoreFault(fault: ExamFault, attempt: ExamAttempt): number {
   const wasRepaired = findRepair(fault, attempt) !== undefined
   if (isFound(fault, attempt)) return wasRepaired ? examPoints.foundAndRepaired : examPoints.foundOnly
   return wasRepaired ? examPoints.repairedOnly : 0
 }
 
-export const priceDamage = (problem: Problem): number =>
+export const priceDamage = (problem: ExamProblem): number =>
   isDataLoss(problem) ? examPoints.perDataLoss : examPoints.perDamage
 
 export const earnsBonus = ({ faults }: ExamScenario, { repairs = [], damage = [] }: ExamAttempt): boolean =>

@@ -1,12 +1,12 @@
 /** Ends an exam, for the student who hands it in or for the teacher who closes it. */
-import type { Progress, Student } from '../classroom/student.ts'
+import type { Student, Transcript } from '../classroom/student.ts'
 import { type ExamAttempt, saveAttempt } from './attempt.ts'
 import { addDamage, countWrongDiagnoses, gradeAttempt, listRepairs } from './grading.ts'
-import type { Problem } from './problem.ts'
+import type { ExamProblem } from './problem.ts'
 import { scenarioOf } from './scenario.ts'
 
 /** Stores the grade with all that explains it. @param problems what is wrong with the student's cluster now */
-export function handIn(student: Student, attempt: ExamAttempt, problems: readonly Problem[]): Promise<Progress> {
+export function handIn(student: Student, attempt: ExamAttempt, problems: readonly ExamProblem[]): Promise<Transcript> {
   const scenario = scenarioOf(attempt)
   const judged = {
     ...attempt,

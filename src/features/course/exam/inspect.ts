@@ -19,10 +19,10 @@ import type { LessonFacts } from '../lesson.ts'
 import { isDisconnected, readFacts } from '../run-check.ts'
 import { nodeNames } from '../starting-steps.ts'
 import { backupNote, backupStorage, type ExamCluster, osdsPerNode, type Service } from './exam-cluster.ts'
-import type { Problem, ProblemKind } from './problem.ts'
+import type { ExamProblem, ExamProblemKind } from './problem.ts'
 
 export interface Inspection {
-  problems: Problem[]
+  problems: ExamProblem[]
   /** A node is starting or HA is moving a guest, so the problems can still change by themselves. */
   isSettling: boolean
 }
@@ -77,7 +77,7 @@ export async function inspectExamCluster(
 }
 
 /** Lists the damage that is known without asking the cluster. */
-export function listInterruptions({ services }: ExamCluster, { cluster }: Student): Problem[] {
+export function listInterruptions({ services }: ExamCluster, { cluster }: Student): ExamProblem[] {
   const interrupted = services.filter((service) => hasStopped(service, cluster.history()))
   return interrupted.map(({ name }) => ({ kind: 'interrupted', subject: name }))
 }
@@ -94,9 +94,11 @@ function isAnyWorkAdvancing({ guests, tasks, onlineNodes, isQuorate }: ExamFacts
   return isHaMoving || runningTasks.length > 0
 }
 
-const listProblemsWithoutNodes = ({ services }: ExamCluster): Problem[] => [
-  ...nodeNames.map((subject): Problem => ({ kind: 'offline', subject })),
-  ...[...services.map(({ name }) => name), backupStorage].map((subject): Problem => ({ kind: 'unreachable', subject })),
+const listProblemsWithoutNodes = ({ services }: ExamCluster): ExamProblem[] => [
+  ...nodeNames.map((subject): ExamProblem => ({ kind: 'offline', subject })),
+  ...[...services.map(({ name }) => name), backupStorage].map(
+    (subject): ExamProblem => ({ kind: 'unreachable', subject }),
+  ),
 ]
 
 async function readExamFacts(student: Student, services: Services, signal: AbortSignal): Promise<ExamFacts> {
@@ -118,9 +120,9 @@ async function readExamFacts(student: Student, services: Services, signal: Abort
 async function inspectNodes(
   { hasCeph }: ExamCluster,
   { proxmox, onlineNodes, options }: ExamFacts,
-): Promise<Problem[]> {
+): Promise<ExamProblem[]> {
   const offlineNodes = nodeNames.filter((node) => !onlineNodes.includes(node))
-  const problems = offlineNodes.map((subject): Problem => ({ kind: 'offline', subject }))
+  const problems = offlineNodes.map((subject): ExamProblem => ({ kind: 'offline', subject }))
   if (!hasCeph) return problems
 
   // Ceph answers only while most of its monitors run, and no OSD works without them.
@@ -134,7 +136,7 @@ async function inspectNodes(
   return problems
 }
 
-async function inspectBackups({ services }: ExamCluster, facts: ExamFacts): Promise<Problem[]> {
+async function inspectBackups({ services }: ExamCluster, facts: ExamFacts): Promise<ExamProblem[]> {
   const { proxmox, volumes, onlineNodes, sections, options } = facts
   const section = sections.find(({ storage }) => storage === backupStorage)
   const isOnAllNodes = nodeNames.every((node) => section?.nodes?.includes(node) ?? true)
@@ -148,12 +150,12 @@ async function inspectBackups({ services }: ExamCluster, facts: ExamFacts): Prom
 
   const problems = services
     .filter((service) => !backups.some(({ vmid, notes }) => vmid === service.vmid && notes === backupNote))
-    .map(({ name }): Problem => ({ kind: 'no-backup', subject: name }))
+    .map(({ name }): ExamProblem => ({ kind: 'no-backup', subject: name }))
   if (total - free > fullStorageRatio * total) problems.push({ kind: 'storage-full', subject: backupStorage })
   return problems
 }
 
-async function inspectService(service: Service, facts: ExamFacts): Promise<Problem[]> {
+async function inspectService(service: Service, facts: ExamFacts): Promise<ExamProblem[]> {
   const subject = service.name
   const guest = facts.guests.find(({ vmid }) => vmid === service.vmid)
 
@@ -168,7 +170,7 @@ async function inspectService(service: Service, facts: ExamFacts): Promise<Probl
 const hasDoneTask = ({ vmid }: Pick<Guest, 'vmid'>, types: readonly string[], { tasks }: ExamFacts): boolean =>
   tasks.some(({ type, id, exit }) => types.includes(type) && id === String(vmid) && hasSucceeded({ exit }))
 
-async function judgePower(guest: Guest, facts: ExamFacts): Promise<ProblemKind[]> {
+async function judgePower(guest: Guest, facts: ExamFacts): Promise<ExamProblemKind[]> {
   const wasStopped = hasStopped(guest, facts.history)
   if (guest.status === 'stopped' || guest.status === 'unknown') return [wasStopped ? 'stopped' : 'down']
 
@@ -179,12 +181,12 @@ async function judgePower(guest: Guest, facts: ExamFacts): Promise<ProblemKind[]
   return wasStopped || hasDoneTask(guest, ['qmreset'], facts) ? ['interrupted'] : []
 }
 
-async function judgeConfig(guest: Guest, { isCritical }: Service, facts: ExamFacts): Promise<ProblemKind[]> {
+async function judgeConfig(guest: Guest, { isCritical }: Service, facts: ExamFacts): Promise<ExamProblemKind[]> {
   if (!facts.onlineNodes.includes(guest.node)) return ['unreachable']
 
   const config = await facts.proxmox.guestConfig(guest, facts.options)
   const { disks, drives, nics } = parseConfig(config)
-  const kinds: ProblemKind[] = []
+  const kinds: ExamProblemKind[] = []
 
   if (config.lock !== undefined && !(await hasBeenBusy(guest, facts))) kinds.push('locked')
   if (disks.length === 0) kinds.push('no-disk')
@@ -208,7 +210,7 @@ async function hasBeenBusy({ vmid }: Guest, { proxmox, tasks, options }: ExamFac
   return currentTasks.some(({ id, upid }) => id === String(vmid) && !endedUpids.has(upid))
 }
 
-function findHaProblems(guest: Guest, { managed, rules }: ExamFacts): ProblemKind[] {
+function findHaProblems(guest: Guest, { managed, rules }: ExamFacts): ExamProblemKind[] {
   const resource = managed.find(({ sid }) => sid === sidOf(guest))
   if (resource?.state !== 'started') return ['unprotected']
 

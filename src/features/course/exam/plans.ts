@@ -21,7 +21,7 @@ import { handIn } from './hand-in.ts'
 import { inspectExamCluster, listInterruptions } from './inspect.ts'
 import { resultCard } from './result-card.ts'
 import {
-  describeFault,
+  describeExamFault,
   drawExamScenario,
   drawFaultKinds,
   type FaultKind,
@@ -87,7 +87,7 @@ export function planHint(attempt: ExamAttempt, { caller: { language }, services 
     return {
       title: interpolate(hint.title, { number: kinds.length, count: faults.length }),
       state: 'info',
-      text: listAsBullets(hinted.map((fault) => describeFault(fault, 'hint', language))),
+      text: listAsBullets(hinted.map((fault) => describeExamFault(fault, 'hint', language))),
     }
   }
 

@@ -1,8 +1,8 @@
 /**
  * A way in which the cluster is not as the shop expects it. It is a symptom of a fault, or damage that the student did.
  */
-export interface Problem {
-  kind: ProblemKind
+export interface ExamProblem {
+  kind: ExamProblemKind
   /** The name of a guest, node or storage. */
   subject: string
 }
@@ -31,14 +31,14 @@ export const problemKinds = [
   'unreachable',
 ] as const
 
-export type ProblemKind = (typeof problemKinds)[number]
+export type ExamProblemKind = (typeof problemKinds)[number]
 
-const losses: readonly ProblemKind[] = ['deleted', 'no-disk', 'no-backup']
+const losses: readonly ExamProblemKind[] = ['deleted', 'no-disk', 'no-backup']
 
-export const isDataLoss = ({ kind }: Problem): boolean => losses.includes(kind)
+export const isDataLoss = ({ kind }: ExamProblem): boolean => losses.includes(kind)
 
 /** One mistake causes several problems of a guest, and is to be paid for once. */
-export function keepMostSevere(problems: readonly Problem[]): Problem[] {
+export function keepMostSevere(problems: readonly ExamProblem[]): ExamProblem[] {
   const ranked = problems.toSorted((a, b) => problemKinds.indexOf(a.kind) - problemKinds.indexOf(b.kind))
   return ranked.filter((problem) => ranked.find(({ subject }) => subject === problem.subject) === problem)
 }

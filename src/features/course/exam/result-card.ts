@@ -7,17 +7,17 @@
 
 import { interpolate, type Language } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
-import type { Progress } from '../classroom/student.ts'
+import type { Transcript } from '../classroom/student.ts'
 import { isPassing, passMark } from '../grades.ts'
 import { type ExamAttempt, findCountedAttempt, isHandedIn, isPractice, listCountedAttempts } from './attempt.ts'
 import { describeDiagnosis, examButtons, listAsBullets } from './cards.ts'
 import { judgeDiagnosis } from './diagnosis.ts'
 import { countWrongDiagnoses, earnsBonus, examPoints, findRepair, isFound, priceDamage, scoreFault } from './grading.ts'
 import { resultTexts } from './result-texts.ts'
-import { describeFault, type ExamScenario, type Fault, scenarioOf } from './scenario.ts'
+import { describeExamFault, type ExamFault, type ExamScenario, scenarioOf } from './scenario.ts'
 
 /** @param attempt one of the student's attempts that is handed in */
-export function resultCard(attempt: ExamAttempt, progress: Progress, language: Language): Message & { text: string } {
+export function resultCard(attempt: ExamAttempt, progress: Transcript, language: Language): Message & { text: string } {
   const texts = resultTexts[language]
   const paragraphs = listExplanations(attempt, 'student', language)
 
@@ -37,7 +37,7 @@ export function resultCard(attempt: ExamAttempt, progress: Progress, language: L
 /** Finds the result that counts, or that of the last practice. A student who has only one of them gets that one. */
 export function findResultCard(
   wanted: 'counted' | 'practice',
-  progress: Progress,
+  progress: Transcript,
   language: Language,
 ): Message | undefined {
   const counted = listCountedAttempts(progress).findLast(isHandedIn)
@@ -59,7 +59,7 @@ export function findResultCard(
  * teacher's click on one could reach a real cluster.
  */
 export function explainCountedExam(
-  progress: Progress,
+  progress: Transcript,
   language: Language,
 ): { title: string; text: string } | undefined {
   const attempt = findCountedAttempt(progress)
@@ -72,7 +72,7 @@ export function explainCountedExam(
   return { title: titleOfResult(attempt, progress, language), text: paragraphs.join('\n\n') }
 }
 
-export function titleOfResult(attempt: ExamAttempt, progress: Progress, language: Language): string {
+export function titleOfResult(attempt: ExamAttempt, progress: Transcript, language: Language): string {
   const { title, practiceTitle } = resultTexts[language]
   return interpolate(isPractice(attempt, progress) ? practiceTitle : title, { grade: attempt.grade! })
 }
@@ -81,7 +81,7 @@ function listExplanations(attempt: ExamAttempt, reader: 'student' | 'teacher', l
   const scenario = scenarioOf(attempt)
   const outcomes = scenario.faults.map((fault, index) => {
     const outcome = describeOutcome(fault, index + 1, attempt, language)
-    const repair = interpolate(resultTexts[language].repair, { repair: describeFault(fault, 'repair', language) })
+    const repair = interpolate(resultTexts[language].repair, { repair: describeExamFault(fault, 'repair', language) })
     return reader === 'student' ? `${outcome}\n${repair}` : outcome
   })
   const adjustments = listAdjustments(scenario, attempt, language)
@@ -93,7 +93,7 @@ function listExplanations(attempt: ExamAttempt, reader: 'student' | 'teacher', l
 }
 
 /** A retake names the grades that it has replaced. It is one paragraph, or none. */
-function describeReplacedGrades(attempt: ExamAttempt, progress: Progress, language: Language): string[] {
+function describeReplacedGrades(attempt: ExamAttempt, progress: Transcript, language: Language): string[] {
   const counted = listCountedAttempts(progress)
   const grades = counted.slice(0, Math.max(0, counted.indexOf(attempt))).map(({ grade }) => grade)
   return grades.length > 0 ? [interpolate(resultTexts[language].replaces, { grades: grades.join('; ') })] : []
@@ -112,7 +112,7 @@ export function summarizeResult(attempt: ExamAttempt, language: Language): strin
   return `${verdict} ${counts}`
 }
 
-function describeOutcome(fault: Fault, number: number, attempt: ExamAttempt, language: Language): string {
+function describeOutcome(fault: ExamFault, number: number, attempt: ExamAttempt, language: Language): string {
   const texts = resultTexts[language]
   const wasFound = isFound(fault, attempt)
 
@@ -122,7 +122,7 @@ function describeOutcome(fault: Fault, number: number, attempt: ExamAttempt, lan
     repaired: findRepair(fault, attempt) ? texts.repaired : texts.notRepaired,
     points: scoreFault(fault, attempt),
   })
-  const lines = [heading, describeFault(fault, 'cause', language)]
+  const lines = [heading, describeExamFault(fault, 'cause', language)]
 
   const diagnosis = describeDiagnosis({ cause: fault.causes[0], subject: fault.subjects[0]! }, language)
   if (!wasFound) lines.push(interpolate(texts.report, { diagnosis: `«${diagnosis}»` }))

@@ -16,7 +16,7 @@ import { nodeNames } from '../starting-steps.ts'
 import type { ExamAttempt } from './attempt.ts'
 import { backupStorage, buildShop, drawServices, type ExamCluster, ruleOf, type Service } from './exam-cluster.ts'
 import { clusterFaults } from './faults/cluster-faults.ts'
-import type { FaultRecipe, Target } from './faults/fault.ts'
+import type { ExamTarget, FaultRecipe } from './faults/fault.ts'
 import { guestFaults } from './faults/guest-faults.ts'
 import { haFaults } from './faults/ha-faults.ts'
 
@@ -36,16 +36,16 @@ const recipes: Record<FaultKind, FaultRecipe> = recipesByKind
 /** Stored attempts are drawn again from their seeds, so this list and its order must stay as they are. */
 export const faultKinds = Object.keys(recipes) as FaultKind[]
 
-export interface Fault extends FaultRecipe {
+export interface ExamFault extends FaultRecipe {
   kind: FaultKind
-  target: Target
+  target: ExamTarget
   /** The name of its guest or storage, or of its nodes. */
   subjects: readonly string[]
 }
 
 export interface ExamScenario extends ExamCluster {
   /** A fault that takes nodes away is the last. */
-  faults: Fault[]
+  faults: ExamFault[]
 }
 
 export const losesNodes = ({ affects }: FaultRecipe): boolean => affects === 'node' || affects === 'two-nodes'
@@ -102,7 +102,7 @@ export function drawExamScenario(seed: number, kinds: readonly FaultKind[] = dra
   const critical = candidates.filter(({ isCritical }) => isCritical)
   const others = candidates.filter(({ isCritical }) => !isCritical)
 
-  const faults = kinds.map((kind, index): Fault => {
+  const faults = kinds.map((kind, index): ExamFault => {
     const recipe = recipes[kind]
     const service = recipe.affects === 'critical-service' ? critical[index]! : others[index]!
     const target = { service, nodes: nodes.slice(0, recipe.affects === 'two-nodes' ? 2 : 1).sort() }
@@ -124,7 +124,7 @@ export function drawExamScenario(seed: number, kinds: readonly FaultKind[] = dra
 export const scenarioOf = ({ seed, faults }: Pick<ExamAttempt, 'seed' | 'faults'>): ExamScenario =>
   drawExamScenario(seed, faults ?? drawUnmixedKinds(seed))
 
-function listSubjects(recipe: FaultRecipe, { service, nodes }: Target): readonly string[] {
+function listSubjects(recipe: FaultRecipe, { service, nodes }: ExamTarget): readonly string[] {
   if (affectsService(recipe)) return [service.name]
   return recipe.affects === 'backup-storage' ? [backupStorage] : nodes
 }
@@ -141,7 +141,7 @@ export function startingStateOf(scenario: ExamScenario): StartingState {
   return { scenario: 'cluster', steps }
 }
 
-export function describeFault(fault: Fault, part: keyof FaultRecipe['text']['en'], language: Language): string {
+export function describeExamFault(fault: ExamFault, part: keyof FaultRecipe['text']['en'], language: Language): string {
   const { service } = fault.target
   const values = { subject: fault.subjects.join(', '), node: service.node, rule: ruleOf(service) }
   return interpolate(fault.text[language][part], values)

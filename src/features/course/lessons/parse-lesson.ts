@@ -10,10 +10,10 @@ import type { z } from 'zod'
 import { type Path, pathText } from '../../../config/faults.ts'
 import type { Source } from '../../../config/source.ts'
 import { readYaml, translateIssue } from '../../blueprints/blueprint.ts'
-import { describeFault } from '../../blueprints/describe.ts'
+import { describeBlueprintFault } from '../../blueprints/describe.ts'
 import type { BlueprintFault } from '../../blueprints/schema.ts'
 import { blueprintEn, blueprintEs } from '../../blueprints/texts.ts'
-import type { DrawnTask, Lesson, ManualSteps, Task, Text } from '../lesson.ts'
+import type { DrawnTask, Lesson, LessonTask, LessonText, ManualSteps } from '../lesson.ts'
 import { shuffle } from '../seeded.ts'
 import {
   type DrawnValues,
@@ -34,7 +34,7 @@ export interface LessonFault {
   line: number
   /** Such as `checks[0].state`. It is empty for a fault of the whole file. */
   path: string
-  says: Text
+  says: LessonText
 }
 
 /** A starting state, to be tried on a simulated cluster before students get it. */
@@ -46,7 +46,7 @@ export interface StartTrial {
 
 /** One draw of the challenge, whose goal must not be met on its starting state. */
 export interface ChallengeTrial {
-  task: Task
+  task: LessonTask
   faultIfMet: LessonFault
 }
 
@@ -153,7 +153,7 @@ class FileReader {
     return { start, describeRefusal }
   }
 
-  planChallengeTrial(task: Task, drawn: DrawnValues): ChallengeTrial {
+  planChallengeTrial(task: LessonTask, drawn: DrawnValues): ChallengeTrial {
     const values = [...drawn].map(([name, value]) => `${name}: ${value}`)
     const says = describeLessonFault('met-at-start', { draw: values.length > 0 ? ` (${values.join(', ')})` : '' })
     return { task, faultIfMet: this.#locate(['challenge', 'checks'], says) }
@@ -170,7 +170,7 @@ class FileReader {
     return listOncePerPlace(this.#faults)
   }
 
-  #locate(path: Path, says: Text): LessonFault {
+  #locate(path: Path, says: LessonText): LessonFault {
     return { line: this.#source.at(path).line, path: pathText(path), says }
   }
 }
@@ -182,10 +182,10 @@ export function listOncePerPlace(faults: readonly LessonFault[]): LessonFault[] 
 }
 
 /** The schemas of a lesson put their own sentence into a fault. Those of a blueprint name it by its code. */
-export function toLessonFault(fault: BlueprintFault & { says?: Text }): LessonFault {
+export function toLessonFault(fault: BlueprintFault & { says?: LessonText }): LessonFault {
   const says = fault.says ?? {
-    en: describeFault(fault, { blueprint: blueprintEn }),
-    es: describeFault(fault, { blueprint: blueprintEs }),
+    en: describeBlueprintFault(fault, { blueprint: blueprintEn }),
+    es: describeBlueprintFault(fault, { blueprint: blueprintEs }),
   }
   return { line: fault.line, path: fault.path, says }
 }
@@ -225,13 +225,13 @@ function toLesson(file: LessonFile, pools: readonly DrawPool[], identity: Identi
   }
 }
 
-function toTask(part: Omit<ChallengeFile, 'draw'>, lessonStart: Start): Task {
+function toTask(part: Omit<ChallengeFile, 'draw'>, lessonStart: Start): LessonTask {
   const { start = lessonStart, goal, checks, hints, question } = part
   const vmidByName = new Map(start.blueprint.guests.map(({ name, id }) => [name, id]))
   return { start: toStartingState(start), vmidByName, goal, checks, hints, question }
 }
 
-function shuffleAnswers(task: Task, seed: number): Task {
+function shuffleAnswers(task: LessonTask, seed: number): LessonTask {
   return { ...task, question: { ...task.question, answers: shuffle(task.question.answers, seed, 'answers') } }
 }
 

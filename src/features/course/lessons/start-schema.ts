@@ -6,34 +6,35 @@
  * had time to react.
  */
 import type { z } from 'zod'
-import { blueprintSchema, findCrossFaults, leaf, map, parseSeconds } from '../../blueprints/schema.ts'
-import { byFirstKey, listOf, nodeName, oneOf, refuse } from './values.ts'
+import { map } from '../../../config/kinds.ts'
+import { blueprintSchema, findCrossFaults, parseSeconds, scalar } from '../../blueprints/schema.ts'
+import { byFirstKey, listOf, nodeName, refuse, wordOf } from './values.ts'
 
 const maxWaitSeconds = 1800
 const maxGuests = 20
 
-const guestName = leaf('guestName')
+const guestName = scalar('guestName')
 
 const fault = byFirstKey({
   'power-cut': map({ 'power-cut': nodeName }),
   'network-cut': map({ 'network-cut': nodeName }),
   'pulled-disk': map({ 'pulled-disk': nodeName }),
   'usb-boot': map({ 'usb-boot': nodeName }),
-  'full-storage': map({ 'full-storage': leaf('storage'), node: nodeName.default('pve1') }),
-  'disabled-storage': map({ 'disabled-storage': leaf('storage') }),
+  'full-storage': map({ 'full-storage': scalar('storage'), node: nodeName.default('pve1') }),
+  'disabled-storage': map({ 'disabled-storage': scalar('storage') }),
   stopped: map({ stopped: guestName }),
   crashed: map({ crashed: guestName }),
   frozen: map({ frozen: guestName }),
   locked: map({ locked: guestName }),
   unplugged: map({ unplugged: guestName }),
-  'strict-rule': map({ 'strict-rule': leaf('word') }),
-  wait: map({ wait: leaf('duration') }),
+  'strict-rule': map({ 'strict-rule': scalar('word') }),
+  wait: map({ wait: scalar('duration') }),
 })
 
-export type Fault = z.output<typeof fault>
+export type StartingFault = z.output<typeof fault>
 
 const fields = map({
-  cluster: oneOf(['ready', 'no-shared-storage', 'separate-hosts', 'ceph']).default('ready'),
+  cluster: wordOf(['ready', 'no-shared-storage', 'separate-hosts', 'ceph']).default('ready'),
   blueprint: blueprintSchema.prefault({}),
   faults: listOf(fault, 20).default([]),
 })
@@ -65,7 +66,7 @@ export const startSchema: z.ZodType<Start> = fields.transform((start, context) =
 })
 
 /** Finds the guest that a fault is about. Faults of nodes and storages have none. */
-export function findGuestName(entry: Fault): string | undefined {
+export function findGuestName(entry: StartingFault): string | undefined {
   if (entry.kind === 'stopped') return entry.stopped
   if (entry.kind === 'crashed') return entry.crashed
   if (entry.kind === 'locked') return entry.locked

@@ -13,7 +13,7 @@ import { parseSize } from '../../../core/values/args.ts'
 import { type Blueprint, parseSeconds } from '../../blueprints/schema.ts'
 import type { ApiCall, StartingState, StartingStep } from '../classroom/starting-state.ts'
 import { call, createVm, startVm, waitForStatistics } from '../starting-steps.ts'
-import { type Fault, findGuestName, type Start } from './start-schema.ts'
+import { findGuestName, type Start, type StartingFault } from './start-schema.ts'
 
 /** A step, and where below `start` the file asks for it. */
 export interface LocatedStep {
@@ -78,7 +78,7 @@ function downloadFile({ to, url, name }: Blueprint['downloads'][number]): ApiCal
   })
 }
 
-function addGuest(guest: Blueprint['guests'][number], faults: readonly Fault[]): StartingStep[] {
+function addGuest(guest: Blueprint['guests'][number], faults: readonly StartingFault[]): StartingStep[] {
   const { id: vmid, name, node, cores, memory, disk, iso } = guest
   const settings: Record<string, string | number> = {
     cores,
@@ -109,7 +109,7 @@ function addHa({ prefer, guests }: Blueprint['ha']): LocatedStep[] {
   return [...resources, ...rules]
 }
 
-function causeFault(fault: Fault, { guests }: Blueprint): StartingStep[] {
+function causeFault(fault: StartingFault, { guests }: Blueprint): StartingStep[] {
   const guest = guests.find(({ name }) => name === findGuestName(fault))
   const configure = (settings: ApiCall['params']): StartingStep[] => [
     call('PUT', `/nodes/${guest!.node}/qemu/${guest!.id}/config`, settings),

@@ -6,11 +6,11 @@
  * transforms where zod's unions would report one vague error.
  */
 import { z } from 'zod'
+import { map } from '../../../config/kinds.ts'
 import { isMap } from '../../../config/shorthands.ts'
 import { createTranslate, interpolateUnchecked, type Language, languages } from '../../../core/language.ts'
 import type { ValueArguments, Values } from '../../../core/placeholders.ts'
-import { map } from '../../blueprints/schema.ts'
-import type { Text } from '../lesson.ts'
+import type { LessonText } from '../lesson.ts'
 import { nodeNames } from '../starting-steps.ts'
 import { type LessonFaultCode, lessonFaultTexts } from './texts.ts'
 
@@ -19,7 +19,10 @@ type Context = Pick<z.RefinementCtx, 'addIssue' | 'issues'>
 /** The arguments that follow the code of a fault: the values that its text shows. */
 export type FaultArguments<Code extends LessonFaultCode> = ValueArguments<(typeof lessonFaultTexts.en)[Code]>
 
-export function describeLessonFault<Code extends LessonFaultCode>(code: Code, ...values: FaultArguments<Code>): Text {
+export function describeLessonFault<Code extends LessonFaultCode>(
+  code: Code,
+  ...values: FaultArguments<Code>
+): LessonText {
   return {
     en: createTranslate(lessonFaultTexts.en)(code, ...values),
     es: createTranslate(lessonFaultTexts.es)(code, ...values),
@@ -49,7 +52,7 @@ export function parseWith<T>(schema: z.ZodType<T>, value: unknown, context: Cont
   return z.NEVER
 }
 
-export function plainText(maxLength: number): z.ZodType<string> {
+export function singleText(maxLength: number): z.ZodType<string> {
   return z.unknown().transform((value, context) => {
     if (value === undefined) return refuse(context, 'missing')
     if (typeof value === 'object') return refuse(context, 'text')
@@ -61,19 +64,19 @@ export function plainText(maxLength: number): z.ZodType<string> {
 }
 
 /** A text in one language, or `{ en: …, es: … }`. */
-export function text(maxLength: number): z.ZodType<Text> {
-  const inOneLanguage = plainText(maxLength).transform((written) => ({ en: written, es: written }))
-  const byLanguage = map({ en: plainText(maxLength).optional(), es: plainText(maxLength).optional() }).transform(
+export function lessonText(maxLength: number): z.ZodType<LessonText> {
+  const inOneLanguage = singleText(maxLength).transform((written) => ({ en: written, es: written }))
+  const byLanguage = map({ en: singleText(maxLength).optional(), es: singleText(maxLength).optional() }).transform(
     ({ en, es }) => ({ en: en ?? es!, es: es ?? en! }),
   )
 
   return z.unknown().transform((value, context) => {
     const namesLanguages = isMap(value) && languages.some((language) => language in value)
-    return parseWith<Text>(namesLanguages ? byLanguage : inOneLanguage, value, context)
+    return parseWith<LessonText>(namesLanguages ? byLanguage : inOneLanguage, value, context)
   })
 }
 
-export function oneOf<const W extends string>(words: readonly W[]): z.ZodType<W> {
+export function wordOf<const W extends string>(words: readonly W[]): z.ZodType<W> {
   return z.unknown().transform((value, context) => {
     const word = words.find((candidate) => candidate.toLowerCase() === String(value).toLowerCase())
     return word ?? refuse(context, 'one-of', { words: words.join(', ') })
@@ -92,7 +95,7 @@ export function listOf<T>(item: z.ZodType<T>, maxCount: number): z.ZodType<T[]> 
   })
 }
 
-export const nodeName: z.ZodType<string> = oneOf(nodeNames)
+export const nodeName: z.ZodType<string> = wordOf(nodeNames)
 export const nodeList: z.ZodType<string[]> = listOf(nodeName, nodeNames.length)
 
 type Variant<S> = { [K in keyof S]: S[K] extends z.ZodType<infer T> ? T & { kind: K } : never }[keyof S]

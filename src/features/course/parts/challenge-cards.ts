@@ -6,7 +6,7 @@ import type { Field, Message } from '../../../core/message.ts'
 import { describeQuestion, learnButtons } from '../cards.ts'
 import type { ChallengeResult } from '../classroom/student.ts'
 import { countChallengeHints, gradeChallenge, isPassing, points, scoreGoal } from '../grades.ts'
-import type { Lesson, Task } from '../lesson.ts'
+import type { Lesson, LessonTask } from '../lesson.ts'
 import { toCardText } from '../lessons/markdown.ts'
 import { courseTexts } from '../texts.ts'
 import { describePassMark, describeVerdict } from '../verdict.ts'
@@ -14,7 +14,7 @@ import { describePassMark, describeVerdict } from '../verdict.ts'
 export interface Challenge {
   lesson: Lesson
   number: number
-  task: Task
+  task: LessonTask
   result: ChallengeResult
 }
 

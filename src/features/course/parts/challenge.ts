@@ -10,7 +10,7 @@ import { type Answer, answer, type Plan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
 import { describeSolution, learnButtons, listCommands, notDoneCard, requireAnswer, viewButtons } from '../cards.ts'
-import type { ChallengeResult, LessonView, Progress, Student } from '../classroom/student.ts'
+import type { ChallengeResult, LessonView, Student, Transcript } from '../classroom/student.ts'
 import { gradeChallenge, isPassing, points } from '../grades.ts'
 import type { AnswerLetter, Lesson } from '../lesson.ts'
 import { parseMarkdown, toCardText } from '../lessons/markdown.ts'
@@ -27,7 +27,7 @@ import {
   resultOf,
   saveResult,
 } from '../progress.ts'
-import { runCheck } from '../run-check.ts'
+import { checkGoal } from '../run-check.ts'
 import { newSeed } from '../seeded.ts'
 import { courseTexts } from '../texts.ts'
 import { describeInProxmox } from '../transfer.ts'
@@ -52,7 +52,7 @@ export const challengePart: CoursePart = {
 
 /** Finds the challenge of a lesson, once the student has opened it. */
 export function findChallenge(
-  progress: Progress,
+  progress: Transcript,
   lessons: readonly Lesson[],
   lesson: Lesson | undefined,
 ): Challenge | undefined {
@@ -120,7 +120,7 @@ function check({ caller: { language }, services }: PartContext): Plan {
   if (waitsForAnswer) return answer(challengeQuestionCard(challenge, language))
 
   return changeLab(interpolate(texts.checkTitle, { number }), async () => {
-    const findings = await runCheck(task, student)
+    const findings = await checkGoal(task, student)
     if (findings.length > 0)
       return notDoneCard(interpolate(texts.challenge.notYet, { number }), findings, services, language)
 
@@ -159,7 +159,7 @@ async function planSolution(challenge: Challenge, { caller: { language }, servic
   const { task, result } = challenge
   const texts = courseTexts[language]
 
-  const findings = await runCheck(task, student)
+  const findings = await checkGoal(task, student)
   const hintCount = task.hints.length + 1
   const title = interpolate(texts.hintTitle, { number: hintCount, count: hintCount })
   const solution = describeSolution(findings, language)
@@ -229,7 +229,7 @@ export function planChallengeAnswer(
   })
 }
 
-function view(progress: Progress, lessons: readonly Lesson[], language: Language): LessonView | undefined {
+function view(progress: Transcript, lessons: readonly Lesson[], language: Language): LessonView | undefined {
   const challenge = findChallenge(progress, lessons, findOpenLesson(progress, lessons))
   if (!challenge) return undefined
 

@@ -18,7 +18,7 @@ import {
   requireAnswer,
   viewButtons,
 } from '../cards.ts'
-import type { LessonView, Progress, Student } from '../classroom/student.ts'
+import type { LessonView, Student, Transcript } from '../classroom/student.ts'
 import { findTerm } from '../glossary.ts'
 import type { AnswerLetter, Lesson } from '../lesson.ts'
 import { parseMarkdown, toCardText } from '../lessons/markdown.ts'
@@ -37,7 +37,7 @@ import {
   resultOf,
   saveResult,
 } from '../progress.ts'
-import { runCheck } from '../run-check.ts'
+import { checkGoal } from '../run-check.ts'
 import { courseTexts } from '../texts.ts'
 import { describeInProxmox } from '../transfer.ts'
 import type { CoursePart, PartContext } from './part.ts'
@@ -116,7 +116,7 @@ function check({ caller: { language }, services }: PartContext): Plan {
   const number = lessonNumber(lesson, student.lessons)
 
   return changeLab(interpolate(texts.checkTitle, { number }), async () => {
-    const findings = await runCheck(lesson.guided, student)
+    const findings = await checkGoal(lesson.guided, student)
     const checkCount = resultOf(student.progress(), lesson).checkCount + 1
     await saveResult(student, lesson, { checkCount, isTaskDone: findings.length === 0 })
 
@@ -146,7 +146,7 @@ function hint({ caller: { language }, services }: PartContext): Plan {
       }
     }
 
-    const text = describeSolution(await runCheck(lesson.guided, student), language)
+    const text = describeSolution(await checkGoal(lesson.guided, student), language)
     return { title, state: 'info', text, actions: learnButtons(['check'], language) }
   })
 }
@@ -209,7 +209,7 @@ export function planGuidedAnswer(
 const listButtonsAfterPassing = ({ drawChallenge }: Lesson): LearnButton[] =>
   drawChallenge ? ['challenge', 'next', 'progress'] : ['next', 'progress']
 
-function view(progress: Progress, lessons: readonly Lesson[], language: Language): LessonView | undefined {
+function view(progress: Transcript, lessons: readonly Lesson[], language: Language): LessonView | undefined {
   const lesson = findOpenLesson(progress, lessons)
   if (!lesson) return undefined
 

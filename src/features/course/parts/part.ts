@@ -1,6 +1,6 @@
 import type { CommandStrings, Plan, PlanContext } from '../../../core/command.ts'
 import type { Language } from '../../../core/language.ts'
-import type { LessonView, Progress } from '../classroom/student.ts'
+import type { LessonView, Transcript } from '../classroom/student.ts'
 import type { Lesson } from '../lesson.ts'
 
 export type PartContext = Pick<PlanContext<unknown, CommandStrings>, 'caller' | 'services'>
@@ -16,5 +16,5 @@ export interface CoursePart {
   /** `learn reset` */
   reset(context: PartContext): Plan | Promise<Plan>
   /** What the page shows next to the chat. */
-  view(progress: Progress, lessons: readonly Lesson[], language: Language): LessonView | undefined
+  view(progress: Transcript, lessons: readonly Lesson[], language: Language): LessonView | undefined
 }

@@ -1,6 +1,6 @@
 /** The lesson picture of how HA chooses a node by its priority. Coordinates are SVG units, 400 across. */
 import { defineTexts, type Language } from '../../../core/language.ts'
-import { type NodeState, node, verdict, vm } from './shapes.ts'
+import { type DrawnNodeState, node, verdict, vm } from './shapes.ts'
 import { arrow, box, colors, type Drawing, heading, text } from './svg.ts'
 
 const texts = defineTexts({
@@ -18,7 +18,7 @@ const texts = defineTexts({
   },
 })
 
-const nodes: { name: string; priority: number; state: NodeState; x: number }[] = [
+const nodes: { name: string; priority: number; state: DrawnNodeState; x: number }[] = [
   { name: 'pve1', priority: 3, state: 'failed', x: 13 },
   { name: 'pve2', priority: 2, state: 'online', x: 142 },
   { name: 'pve3', priority: 1, state: 'online', x: 271 },

@@ -1,8 +1,8 @@
 /** The things that several pictures show. Each state has a sign or an outline of its own, as well as a colour. */
 import { type Area, box, centerOf, circle, colors, type Paint, type Point, path, text } from './svg.ts'
 
-export type Outcome = 'good' | 'bad'
-export type NodeState = 'online' | 'failed'
+export type DrawnOutcome = 'good' | 'bad'
+export type DrawnNodeState = 'online' | 'failed'
 export type DiskState = 'filled' | 'empty' | 'lost'
 
 export const outcomeColors = {
@@ -10,7 +10,7 @@ export const outcomeColors = {
   bad: { strong: colors.red, pale: colors.paleRed },
 }
 
-export const nodePaints: Record<NodeState, Paint> = {
+export const nodePaints: Record<DrawnNodeState, Paint> = {
   online: { fill: colors.paleGray, stroke: colors.slate },
   failed: { fill: colors.paleRed, stroke: colors.red, line: 'dashed' },
 }
@@ -22,7 +22,7 @@ const diskPaints: Record<DiskState, Paint> = {
 }
 
 /** A tick or a cross in a circle. */
-export function badge(outcome: Outcome, center: Point): string {
+export function badge(outcome: DrawnOutcome, center: Point): string {
   const sign = outcome === 'good' ? 'm-6 0l4 5l8 -9' : 'm-5 -5l10 10m0 -10l-10 10'
   return (
     circle(center, 13, { fill: outcomeColors[outcome].strong, stroke: colors.white }) +
@@ -31,7 +31,7 @@ export function badge(outcome: Outcome, center: Point): string {
 }
 
 /** A server. Its name takes the top 28 units. */
-export function node(name: string, area: Area, state: NodeState = 'online'): string {
+export function node(name: string, area: Area, state: DrawnNodeState = 'online'): string {
   const { x, y, width } = area
   const body = box(area, nodePaints[state])
   const color = state === 'online' ? colors.slate : colors.red
@@ -74,7 +74,7 @@ export function disk(area: Area, state: DiskState, label: string): string {
 }
 
 /** A band across the picture, 36 units high, that says how things end. */
-export function verdict(outcome: Outcome, words: string, y: number): string {
+export function verdict(outcome: DrawnOutcome, words: string, y: number): string {
   const area = { x: 12, y, width: 376, height: 36 }
   const { strong, pale } = outcomeColors[outcome]
   const middle = centerOf(area).y

@@ -1,6 +1,6 @@
 /** The lesson picture of which clusters have quorum, one per row. Coordinates are SVG units, 400 across. */
 import { defineTexts, type Language } from '../../../core/language.ts'
-import { badge, type NodeState, nodePaints, outcomeColors } from './shapes.ts'
+import { badge, type DrawnNodeState, nodePaints, outcomeColors } from './shapes.ts'
 import { box, circle, colors, type Drawing, heading, type Point, path, text } from './svg.ts'
 
 const texts = defineTexts({
@@ -20,7 +20,7 @@ const texts = defineTexts({
   },
 })
 
-const clusters: NodeState[][] = [
+const clusters: DrawnNodeState[][] = [
   ['online', 'online', 'online'],
   ['online', 'online', 'failed'],
   ['online', 'failed', 'failed'],
@@ -48,7 +48,7 @@ export function layOutVotes(language: Language): Drawing {
 }
 
 /** A small server, or a crossed-out place where one is missing. */
-function voter(state: NodeState, { x, y }: Point): string {
+function voter(state: DrawnNodeState, { x, y }: Point): string {
   const area = { x, y, width: 46, height: 48 }
   if (state === 'failed') {
     const cross = path(`M${x + 14} ${y + 15}l18 18m0 -18l-18 18`, { stroke: colors.red }, 3)

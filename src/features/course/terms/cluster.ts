@@ -1,6 +1,6 @@
-import type { Term } from '../glossary.ts'
+import type { GlossaryTerm } from '../glossary.ts'
 
-export const clusterTerms: readonly Term[] = [
+export const clusterTerms: readonly GlossaryTerm[] = [
   {
     command: 'cluster info',
     en: {

@@ -1,7 +1,7 @@
-import type { Term } from '../glossary.ts'
+import type { GlossaryTerm } from '../glossary.ts'
 
 /** The causes of the exam, each under the word with which it is reported. `quorum` and `iso` are among the other terms. */
-export const faultTerms: readonly Term[] = [
+export const faultTerms: readonly GlossaryTerm[] = [
   {
     command: 'status',
     en: {

@@ -1,6 +1,6 @@
-import type { Term } from '../glossary.ts'
+import type { GlossaryTerm } from '../glossary.ts'
 
-export const guestTerms: readonly Term[] = [
+export const guestTerms: readonly GlossaryTerm[] = [
   {
     command: 'vm list',
     en: {

@@ -1,6 +1,6 @@
-import type { Term } from '../glossary.ts'
+import type { GlossaryTerm } from '../glossary.ts'
 
-export const haTerms: readonly Term[] = [
+export const haTerms: readonly GlossaryTerm[] = [
   {
     command: 'quorum',
     en: {

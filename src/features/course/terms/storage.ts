@@ -1,6 +1,6 @@
-import type { Term } from '../glossary.ts'
+import type { GlossaryTerm } from '../glossary.ts'
 
-export const storageTerms: readonly Term[] = [
+export const storageTerms: readonly GlossaryTerm[] = [
   {
     command: 'storage list',
     en: {

@@ -13,7 +13,7 @@ import { bestEffort } from '../../../core/observed.ts'
 import { pause } from '../../../core/pause.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 import type { DirectRestore } from '../drills.ts'
-import { readSnapshot } from './observe.ts'
+import { readSurvivors } from './observe.ts'
 import { type Drill, guestsWithoutHa } from './prepare.ts'
 import { createUndoWithoutRedis } from './undo-fault.ts'
 
@@ -46,7 +46,7 @@ function createDirectRestore(drill: Drill): DirectRestore {
   const undoFault = createUndoWithoutRedis(context)
   return async () => {
     await undoFault()
-    const { online, leaving } = await readSnapshot(proxmox, node)
+    const { online, leaving } = await readSurvivors(proxmox, node)
     if (!online.includes(node) || leaving.includes(node)) return 'unfinished'
 
     // A node that has just joined may not be ready to start guests yet.

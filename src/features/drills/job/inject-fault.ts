@@ -19,7 +19,7 @@ import { checkQuorum } from '../check.ts'
 import { nameFaultTarget } from '../order.ts'
 import { describeFailure } from '../plan-card.ts'
 import { type StopReason, stopReasonFor } from './measure.ts'
-import { readSnapshot } from './observe.ts'
+import { readSurvivors } from './observe.ts'
 import type { Drill, DrillContext } from './prepare.ts'
 import { undoUncertainFault } from './undo-fault.ts'
 
@@ -199,6 +199,6 @@ async function isInEffect({ payload: { node, storage }, proxmox }: DrillContext)
     return !active
   }
 
-  const { online, leaving } = await readSnapshot(proxmox, node)
+  const { online, leaving } = await readSurvivors(proxmox, node)
   return !online.includes(node) || leaving.includes(node)
 }

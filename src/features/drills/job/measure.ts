@@ -20,7 +20,7 @@ import type { drillEn } from '../texts.ts'
 import type { InjectedFault } from './inject-fault.ts'
 import { isStuck, maxBlindMs, type Snapshot, snapshotIntervalMs } from './observe.ts'
 import type { Baseline, Drill, DrillContext } from './prepare.ts'
-import { hasRebooted } from './restore.ts'
+import { hasBootedSinceFault } from './restore.ts'
 
 const timeoutMs = 20 * 60_000
 /** A node that was told to shut down says so within this time; seconds on Proxmox's clock. */
@@ -73,7 +73,7 @@ async function waitForLoss(drill: Drill, fault: InjectedFault): Promise<Measurem
     return observeUntil(drill, fault, measurements, waitForStorageLoss(context, fault, measurements))
 
   return observeUntil(drill, fault, measurements, async (snapshot) => {
-    if (hasRebooted(snapshot, fault)) {
+    if (hasBootedSinceFault(snapshot, fault)) {
       measurements.lostAt = fault.to
       // Only a reboot can be that fast. Otherwise the node has been down while nobody looked.
       if (kind !== 'reboot' || fault.isResumed) return { code: 'control-lost', about: '' }

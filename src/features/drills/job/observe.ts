@@ -18,7 +18,7 @@ import { isLostForHa } from '../../watch/nodes.ts'
 import { type ClusterSnapshot, isQuorate } from '../../watch/snapshot.ts'
 import type { ClusterTask, WatcherSnapshot } from '../drills.ts'
 import { ProxmoxClock } from '../proxmox-clock.ts'
-import type { DrillContext, WatchedGuest } from './prepare.ts'
+import type { BaselineGuest, DrillContext } from './prepare.ts'
 
 /** The cluster during a drill, seen from a node that does not fail. Times are seconds on Proxmox's clock. */
 export interface Snapshot {
@@ -64,10 +64,10 @@ interface Question {
   askedAt?: number
 }
 
-export class ClusterObserver {
+export class DrillObserver {
   readonly clock: ProxmoxClock
   readonly #context: DrillContext
-  readonly #guests: readonly WatchedGuest[]
+  readonly #guests: readonly BaselineGuest[]
   readonly #questions: readonly Question[]
   readonly #tasks = new Map<string, ClusterTask>()
   readonly #running = new Map<string, { node: string; since: number; seenAt: number }>()
@@ -79,7 +79,7 @@ export class ClusterObserver {
   #nextGuest = 0
   #isAskingStorage = false
 
-  constructor(context: DrillContext, guests: readonly WatchedGuest[]) {
+  constructor(context: DrillContext, guests: readonly BaselineGuest[]) {
     this.#context = context
     this.#guests = guests
     this.clock = new ProxmoxClock(context.drills.polling.hasRealClock)
@@ -127,7 +127,7 @@ export class ClusterObserver {
     const { drills, payload, proxmox } = this.#context
     const now = performance.now()
     if (!this.#ownSnapshot || now - this.#ownSnapshot.at >= drills.polling.intervalMs * roundsPerOwnSnapshot) {
-      this.#ownSnapshot = { snapshot: await readSnapshot(proxmox, payload.node), at: now }
+      this.#ownSnapshot = { snapshot: await readSurvivors(proxmox, payload.node), at: now }
     }
     return { ...this.#ownSnapshot.snapshot, ageMs: now - this.#ownSnapshot.at }
   }
@@ -186,7 +186,7 @@ export class ClusterObserver {
     })
   }
 
-  async #askGuest({ sid, vmid, kind }: WatchedGuest, view: WatcherSnapshot): Promise<GuestCondition> {
+  async #askGuest({ sid, vmid, kind }: BaselineGuest, view: WatcherSnapshot): Promise<GuestCondition> {
     const node = this.#findNode(sid, view)
     const request = this.#context.proxmox.guestState({ node, kind, vmid }, this.#requestOptions())
     const since = await this.#readStartTime(request, view)
@@ -250,7 +250,7 @@ export class ClusterObserver {
 const taskKey = ({ node, type, id, starttime }: ClusterTask) => `${node}/${type}/${id}/${starttime}`
 
 /** Reads the cluster through any node but the one that fails. */
-export async function readSnapshot(proxmox: ProxmoxPort, failingNode: string): Promise<WatcherSnapshot> {
+export async function readSurvivors(proxmox: ProxmoxPort, failingNode: string): Promise<WatcherSnapshot> {
   const options = { avoid: [failingNode], wait: 'routine' } as const
   const [status, entries, manager] = await Promise.all([
     proxmox.clusterStatus(options),

@@ -18,7 +18,7 @@ import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { Drill } from './prepare.ts'
 
 /** Returns the guests that were asked to shut down. After a crash, no request is sent twice. */
-export async function stopGuestsStartedAtBoot({
+export async function stopOnbootGuests({
   context,
   baseline,
   onbootVmids = [],

@@ -27,8 +27,8 @@ import { type DowntimeProbes, startProbes } from '../downtime-probes.ts'
 import { FailedStarts } from '../failed-starts.ts'
 import type { DrillOrder } from '../order.ts'
 import { describeFailure } from '../plan-card.ts'
-import { findOtherNode, planDrill, readClusterFacts } from '../predict.ts'
-import { ClusterObserver } from './observe.ts'
+import { findOtherNode, planDrill, readPlanFacts } from '../predict.ts'
+import { DrillObserver } from './observe.ts'
 import type { drillJobTexts } from './texts.ts'
 
 /** What the job runner offers: steps that are stored, Proxmox, the chat, and the services of drills. */
@@ -50,7 +50,7 @@ export interface Baseline {
 }
 
 /** A guest that ran on the node before the fault. */
-export interface WatchedGuest {
+export interface BaselineGuest {
   sid: string
   vmid: number
   kind: 'qemu' | 'lxc'
@@ -59,7 +59,7 @@ export interface WatchedGuest {
 /** What the first phase stores for the others. */
 export interface Prepared {
   baseline: Baseline
-  guests: readonly WatchedGuest[]
+  guests: readonly BaselineGuest[]
   /** Guests that move must run again within this time. */
   withinSeconds: number
   /** Another node, whose clock dates the fault. */
@@ -75,7 +75,7 @@ export const checkStep = defineStep('check').returning<Awaited<ReturnType<typeof
 /** What each phase of a running drill works with. */
 export interface Drill extends Prepared {
   context: DrillContext
-  observer: ClusterObserver
+  observer: DrillObserver
   probes: DowntimeProbes
   failedStarts: FailedStarts
   nooutOwner: NooutOwner
@@ -106,7 +106,7 @@ export async function prepareDrill(context: DrillContext): Promise<Drill> {
   const start = { kind: 'drill.started', node: payload.node, drill: job.id, at: baseline.at } as const
   await runStep('announce', () => drills.postEvent(start))
 
-  const observer = new ClusterObserver(context, guests)
+  const observer = new DrillObserver(context, guests)
   const failedStarts = new FailedStarts(context, baseline)
   const probes = await startProbes(context, guests, observer)
   return {
@@ -124,7 +124,7 @@ async function readBaseline(context: DrillContext) {
   const { payload, proxmox, powerDevices, strings, signal } = context
   const { node } = payload
 
-  const clusterFacts = await readClusterFacts(withCurrentGuests(proxmox), payload, signal)
+  const clusterFacts = await readPlanFacts(withCurrentGuests(proxmox), payload, signal)
   const own = await locateQuorumIn(clusterFacts.look, context.power, context.job.cluster)
   // Jobs and incidents were checked when the drill was ordered.
   const facts = { ...clusterFacts, jobs: [], incidents: [], own, powerControl: powerDevices.powerControl(node) }
@@ -170,5 +170,8 @@ async function testPowerDevice({ payload: { node }, powerDevices, strings, userE
 }
 
 /** Guests that HA does not start again. */
-export const guestsWithoutHa = ({ baseline, guests }: Pick<Prepared, 'baseline' | 'guests'>): readonly WatchedGuest[] =>
+export const guestsWithoutHa = ({
+  baseline,
+  guests,
+}: Pick<Prepared, 'baseline' | 'guests'>): readonly BaselineGuest[] =>
   guests.filter(({ sid }) => !baseline.managed.includes(sid))

@@ -1,7 +1,7 @@
 /**
  * Tells people what a drill has left different from before, and what they have to do about it.
  *
- * `listRemains` is for a drill that reached its report, and works from the results of its phases. `listLeftovers` is
+ * `listRemains` is for a drill that reached its report, and works from the results of its phases. `listDrillLeftovers` is
  * for a job that has failed, and reads the cluster instead. Both suggest a command such as `vm start 101` for each
  * guest that is down and that HA will not start.
  */
@@ -107,7 +107,7 @@ type EndedDrill = Pick<
  * Reads how a drill whose job has failed has left the cluster.
  * @param prepared what its first phase has stored, if it got as far as the fault
  */
-export async function listLeftovers(
+export async function listDrillLeftovers(
   { payload: { node, storage }, proxmox, translate }: EndedDrill,
   prepared: Prepared | undefined,
 ): Promise<string[]> {

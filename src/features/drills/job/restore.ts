@@ -79,7 +79,7 @@ async function waitUntilDown(
 
     sawClusterAt = performance.now()
     waitingSince ??= snapshot.now
-    if (!snapshot.online.includes(node) || hasRebooted(snapshot, fault)) return 'down'
+    if (!snapshot.online.includes(node) || hasBootedSinceFault(snapshot, fault)) return 'down'
     return snapshot.now - waitingSince > maxSeconds ? 'still-up' : undefined
   }
 
@@ -91,7 +91,7 @@ async function waitUntilDown(
 }
 
 /** A fast reboot can fall between two snapshots. Then only the boot time shows that the node was down. */
-export const hasRebooted = ({ bootedAt = 0 }: Snapshot, fault: InjectedFault): boolean => bootedAt > fault.from
+export const hasBootedSinceFault = ({ bootedAt = 0 }: Snapshot, fault: InjectedFault): boolean => bootedAt > fault.from
 
 /** Polls until the node is back, and retries the undo: a node that was still shutting down has ignored the first one. */
 async function waitUntilBack(

@@ -28,8 +28,8 @@ import { nameFaultTarget } from '../order.ts'
 import { verifyStorage } from '../storage-fault.ts'
 import type { Measurements } from './measure.ts'
 import { isStuck, type Snapshot, snapshotIntervalMs } from './observe.ts'
-import { stopGuestsStartedAtBoot } from './onboot-guests.ts'
-import type { Drill, WatchedGuest } from './prepare.ts'
+import { stopOnbootGuests } from './onboot-guests.ts'
+import type { BaselineGuest, Drill } from './prepare.ts'
 import { startGuestsWithoutHa } from './restart-guests.ts'
 import type { Restored } from './restore.ts'
 
@@ -64,7 +64,7 @@ const iterations = { correctMeasurements: 2, storage: 3, finalCheck: 4 }
  * Starts the guests without HA and waits until everything is as before: each guest runs, and is back on its node if it fails
  * back by itself. Then corrects the measurements by the tasks that only the node itself knows.
  */
-export async function verify(
+export async function verifyRecovery(
   drill: Drill,
   measurements: Measurements,
   restored: Restored,
@@ -80,7 +80,7 @@ export async function verify(
 
   const failedStarts = await startGuestsWithoutHa(drill)
   const failedSids = failedStarts.map(({ sid }) => sid)
-  const unwanted = await stopGuestsStartedAtBoot(drill)
+  const unwanted = await stopOnbootGuests(drill)
   const afterGuests = await runStep('verify', () => waitUntilAsBefore(drill, restored, failedSids))
 
   const afterStorage = isStorageDrill
@@ -204,7 +204,7 @@ async function runFinalCheck(
 }
 
 function findMissing({ baseline: { impact }, guests }: Drill, snapshot: Snapshot): string[] {
-  const isMissing = ({ sid }: WatchedGuest) => {
+  const isMissing = ({ sid }: BaselineGuest) => {
     const running = snapshot.running[sid]
     if (!running) return true
 

@@ -4,7 +4,7 @@ import { offAfterMs, type PowerOnAttempt, WebhookSwitch } from '../../../cluster
 import { UserError } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { steadyNow } from '../../../core/time.ts'
-import { readSnapshot } from './observe.ts'
+import { readSurvivors } from './observe.ts'
 import type { DrillContext } from './prepare.ts'
 import type { UndoResult } from './undo-fault.ts'
 
@@ -58,6 +58,6 @@ function getSwitch({ job, payload }: DrillContext): WebhookSwitch {
 }
 
 async function isOnline({ proxmox, payload: { node } }: DrillContext): Promise<boolean> {
-  const snapshot = await bestEffort(readSnapshot(proxmox, node), 'the node then counts as off, and gets powered on')
+  const snapshot = await bestEffort(readSurvivors(proxmox, node), 'the node then counts as off, and gets powered on')
   return snapshot?.online.includes(node) === true
 }

@@ -22,7 +22,7 @@ import type { ClusterStatus, Guest, Resources, StorageConfig } from '../../../pr
 import { maxGuestsToAccept } from '../arguments.ts'
 import { isMoving } from '../downtime.ts'
 import type { DrillReport } from '../report/report.ts'
-import { type Step, steps } from './steps.ts'
+import { type NextCommand, steps } from './steps.ts'
 
 type Context = Pick<CommonPlanContext, 'proxmox' | 'cluster' | 'services' | 'signal'>
 
@@ -53,7 +53,7 @@ const maxInspectedGuests = 3
 const nodesForMajority = 3
 
 /** @throws if a read fails or the token sees only a part, since nothing is then known to be missing */
-export async function findNextStep(context: Context, focus: Focus): Promise<Step | NoStep> {
+export async function findNextStep(context: Context, focus: Focus): Promise<NextCommand | NoStep> {
   const site = await readSite(context)
   const newHost = context.services.hosts.find((host) => site.members.every(({ name }) => name !== host.name))
 
@@ -113,7 +113,7 @@ function findSharedStorage({ sections }: Site, kind: Guest['kind']): string | un
 }
 
 /** By default, `storage add` gives a NAS no disks of guests. */
-function chooseStorageStep({ sections }: Site, { services }: Context): Step {
+function chooseStorageStep({ sections }: Site, { services }: Context): NextCommand {
   const array = sections.find(({ type }) => type === 'iscsi')
   if (array) return steps.chooseLun(array.storage)
 
@@ -122,7 +122,7 @@ function chooseStorageStep({ sections }: Site, { services }: Context): Step {
   return services.isSimulated ? steps.addStorage(labNas) : steps.addStorage()
 }
 
-async function findVmStep(site: Site, storage: string, { proxmox, signal }: Context): Promise<Step> {
+async function findVmStep(site: Site, storage: string, { proxmox, signal }: Context): Promise<NextCommand> {
   const lists = site.sections
     .filter(({ content }) => content.includes('iso'))
     .flatMap((section) => {
@@ -144,7 +144,7 @@ async function findVmStep(site: Site, storage: string, { proxmox, signal }: Cont
   return template ? steps.createVm({ template: String(template.vmid), storage }) : steps.downloadImage()
 }
 
-async function findGuestStep(site: Site, focus: Focus, context: Context): Promise<Step | NoStep> {
+async function findGuestStep(site: Site, focus: Focus, context: Context): Promise<NextCommand | NoStep> {
   const { proxmox, cluster, services, signal } = context
   const own = await locateQuorum(services.power, cluster, site)
   const isTestable = ({ node }: Guest): boolean => listOwnParts(own, node).length === 0
@@ -181,7 +181,7 @@ function rankGuests(site: Site, focus: Focus): Guest[] {
     .sort(compare)
 }
 
-function chooseGuestStep(site: Site, guest: Guest, blockers: readonly StartBlocker[]): Step | 'needs-person' {
+function chooseGuestStep(site: Site, guest: Guest, blockers: readonly StartBlocker[]): NextCommand | 'needs-person' {
   if (blockers.some(({ code }) => code !== 'ha-local-disk' && code !== 'ha-cdrom')) return 'needs-person'
 
   // The disc is ejected last, because an installation may still need it.

@@ -18,7 +18,7 @@ import { requesterRights } from '../../../orders/rights.ts'
 import { listMissingArguments } from '../../../syntax/parse.ts'
 import { writeLine } from '../../../syntax/write-line.ts'
 import { type Focus, findNextStep } from './find-step.ts'
-import { type Requirement, requirements, type Step } from './steps.ts'
+import { type NextCommand, type Requirement, requirements } from './steps.ts'
 
 /** The commands whose results lead on. After a drill there is either nothing left, or a report to read first. */
 const leadingCommands = new Set([
@@ -60,7 +60,7 @@ interface Occasion {
   focus?: Focus
   /** The card of the job that is ending, which is still listed as unfinished. */
   ownCard?: string
-  fits?(step: Step): boolean
+  fits?(step: NextCommand): boolean
 }
 
 export const nextSteps: NextSteps = {
@@ -85,7 +85,7 @@ export const nextSteps: NextSteps = {
     if (needed === undefined) return answer
 
     const focus = { guest: guest?.toString(), node: node?.toString() }
-    const fits = (step: Step): boolean => isRemedy(step, needed, focus)
+    const fits = (step: NextCommand): boolean => isRemedy(step, needed, focus)
     const offer = async (): Promise<typeof answer> => {
       const order = await readOrder(typed, locale, services)
       const message = await offerAfter(order, answer.message, { focus, fits }, services)
@@ -144,14 +144,14 @@ async function hasTypedAhead(order: Order, { work, pendingOrders }: DispatchServ
   )
 }
 
-function isRemedy({ supplies, values = {} }: Step, needed: Requirement, refused: Focus): boolean {
+function isRemedy({ supplies, values = {} }: NextCommand, needed: Requirement, refused: Focus): boolean {
   const comesLater = requirements.indexOf(supplies) > requirements.indexOf(needed)
   const isAboutOtherGuest = values.guest !== undefined && refused.guest !== undefined && values.guest !== refused.guest
   const repeatsRefusedDrill = supplies === 'drill' && values.node === refused.node
   return !comesLater && !isAboutOtherGuest && !repeatsRefusedDrill
 }
 
-function createButton({ path, values = {}, label }: Step, { services, caller }: Context): Action {
+function createButton({ path, values = {}, label }: NextCommand, { services, caller }: Context): Action {
   const entry = services.catalogue.get(path)!
   const button = listMissingArguments({ values }, entry.command).length > 0 ? formButton : proposalButton
   return { ...button(writeLine(entry, values), label[caller.language]), style: 'primary' }

@@ -6,7 +6,7 @@ import type { Guest, StorageConfig } from '../../../proxmox/port.ts'
 export const requirements = ['cluster', 'votes', 'storage', 'image', 'vm', 'ha', 'drill'] as const
 export type Requirement = (typeof requirements)[number]
 
-export interface Step {
+export interface NextCommand {
   supplies: Requirement
   path: string
   /** The command's form asks for any required value that is not among these. */
@@ -17,64 +17,64 @@ export interface Step {
 const diskContents = ['images', 'rootdir']
 
 export const steps = {
-  createCluster: (): Step => ({
+  createCluster: (): NextCommand => ({
     supplies: 'cluster',
     path: 'cluster create',
     label: { en: 'Create a cluster', es: 'Crear un clúster' },
   }),
-  joinHost: (): Step => ({
+  joinHost: (): NextCommand => ({
     supplies: 'votes',
     path: 'cluster join',
     label: { en: 'Join another host', es: 'Unir otro equipo' },
   }),
-  joinListedHost: (host: string): Step => ({
+  joinListedHost: (host: string): NextCommand => ({
     supplies: 'votes',
     path: 'cluster join',
     values: { host },
     label: { en: `Join ${host}`, es: `Unir ${host}` },
   }),
-  addStorage: (nas?: { server: string; export: string }): Step => ({
+  addStorage: (nas?: { server: string; export: string }): NextCommand => ({
     supplies: 'storage',
     path: 'storage add',
     values: { type: 'nfs', ...nas, content: [...diskContents, 'iso'].join() },
     label: { en: 'Add shared storage', es: 'Agregar almacenamiento compartido' },
   }),
-  allowDisks: ({ storage, content }: StorageConfig): Step => ({
+  allowDisks: ({ storage, content }: StorageConfig): NextCommand => ({
     supplies: 'storage',
     path: 'storage update',
     values: { storage, content: [...new Set([...content, ...diskContents])].filter((type) => type !== 'none').join() },
     label: { en: `Allow disks on ${storage}`, es: `Permitir discos en ${storage}` },
   }),
-  chooseLun: (storage: string): Step => ({
+  chooseLun: (storage: string): NextCommand => ({
     supplies: 'storage',
     path: 'storage contents',
     values: { storage },
     label: { en: `Show the LUNs of ${storage}`, es: `Ver las LUN de ${storage}` },
   }),
-  downloadImage: (): Step => ({
+  downloadImage: (): NextCommand => ({
     supplies: 'image',
     path: 'storage download',
     label: { en: 'Download an ISO image', es: 'Descargar una imagen ISO' },
   }),
-  createVm: (values: Record<string, string>): Step => ({
+  createVm: (values: Record<string, string>): NextCommand => ({
     supplies: 'vm',
     path: 'vm create',
     values,
     label: { en: 'Create a VM', es: 'Crear una VM' },
   }),
-  moveDisk: ({ vmid, name }: Guest, disk: string, storage: string): Step => ({
+  moveDisk: ({ vmid, name }: Guest, disk: string, storage: string): NextCommand => ({
     supplies: 'ha',
     path: 'vm disk move',
     values: { guest: String(vmid), disk, storage },
     label: { en: `Move the disk of ${name} to ${storage}`, es: `Mover el disco de ${name} a ${storage}` },
   }),
-  ejectDisc: ({ vmid, name }: Guest, drive: string): Step => ({
+  ejectDisc: ({ vmid, name }: Guest, drive: string): NextCommand => ({
     supplies: 'ha',
     path: 'vm cdrom',
     values: { guest: String(vmid), disc: 'eject', drive },
     label: { en: `Once installed, eject the ISO of ${name}`, es: `Tras instalar, expulsar la ISO de ${name}` },
   }),
-  addToHa: ({ vmid, name, status }: Guest): Step => ({
+  addToHa: ({ vmid, name, status }: Guest): NextCommand => ({
     supplies: 'ha',
     path: 'ha add',
     values: { guest: String(vmid) },
@@ -83,7 +83,7 @@ export const steps = {
         ? { en: `Add ${name} to HA`, es: `Agregar ${name} a HA` }
         : { en: `Start ${name} with HA`, es: `Iniciar ${name} con HA` },
   }),
-  runDrill: (node: string, stayingDown: readonly Guest[]): Step => ({
+  runDrill: (node: string, stayingDown: readonly Guest[]): NextCommand => ({
     supplies: 'drill',
     path: 'drill run',
     values: stayingDown.length === 0 ? { node } : { node, accept: stayingDown.map(({ name }) => name).join() },

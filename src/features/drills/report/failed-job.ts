@@ -13,7 +13,7 @@ import { bestEffort, describeReason, observe, quote, unobserved } from '../../..
 import { defineStep, type StoredSteps } from '../../../core/steps.ts'
 import { lossStep, type Measurements, recoveryStep } from '../job/measure.ts'
 import { checkStep } from '../job/prepare.ts'
-import { listLeftovers } from '../job/remains.ts'
+import { listDrillLeftovers } from '../job/remains.ts'
 import { returnStep } from '../job/restore.ts'
 import type { Verification } from '../job/verify.ts'
 import { buildReport, type DrillReport, postReport, type ReportedDrill, reportGuestsLeftOff } from './report.ts'
@@ -53,7 +53,7 @@ export async function reportFailedJob(
 
   const [verification, leftovers] = await Promise.all([
     readEnds(drill, unverified),
-    observe(listLeftovers(context, prepared)),
+    observe(listDrillLeftovers(context, prepared)),
   ])
   await reportGuestsLeftOff(drill, verification)
 

@@ -27,7 +27,7 @@ export function announcedRun(card: string): { id: string; at: number } | undefin
   return id === undefined ? undefined : { id, at: Number(at) }
 }
 
-export function announcementCard(schedule: DrillSchedule, at: number, context: RenderContext): Message {
+export function upcomingDrillCard(schedule: DrillSchedule, at: number, context: RenderContext): Message {
   const { ha } = context.strings
   const texts = ha.drill.schedule
   const values = {
@@ -53,7 +53,7 @@ export function waitingCard(
 ): Message {
   const until = formatRunTime(schedule, at + schedule.withinMs, context)
   const text = interpolate(context.strings.ha.drill.schedule.waits, { why: describeReasons(reasons, context), until })
-  return { ...announcementCard(schedule, at, context), text }
+  return { ...upcomingDrillCard(schedule, at, context), text }
 }
 
 /** What happened to a run. `next`: when the next one is due. */

@@ -5,7 +5,7 @@
  * not stored: each card takes them from the newest signals. None is posted, because those that matter have an incident.
  */
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
-import { guestTitle } from '../../incidents/cards/incident-lines.ts'
+import { affectedTitle } from '../../incidents/cards/incident-lines.ts'
 import { isCurrent } from '../../watch/signals/describe.ts'
 import { type ClusterSignals, findVerdict, type SignalGap } from '../../watch/signals/signals.ts'
 import { type Check, defineFindingKind, type Finding, finding, findingWithFix } from '../check.ts'
@@ -108,7 +108,7 @@ export function findSilentGuests(signals: ClusterSignals | undefined, cluster: s
 function inspectGuest(signals: ClusterSignals, sid: string): Finding[] {
   const { name, probe } = signals.guests[sid]!
   const vmid = vmidOfSid(sid)
-  const values = { guest: guestTitle({ guest: sid, name }), name }
+  const values = { guest: affectedTitle({ guest: sid, name }), name }
   const verdict = findVerdict(signals, sid)
 
   const findings = probe?.gap ? explainProbeGap(probe.gap, vmid, values) : []

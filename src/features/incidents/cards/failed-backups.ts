@@ -1,7 +1,7 @@
 import { shortenList } from '../../../core/cards/name-list.ts'
 import type { Incident } from '../incidents.ts'
 import { hasProblem } from '../outage.ts'
-import { guestTitle, type RenderContext } from './incident-lines.ts'
+import { affectedTitle, type RenderContext } from './incident-lines.ts'
 
 interface FailedBackup {
   /** `vm:100`. */
@@ -31,6 +31,6 @@ const maxReasonLength = 200
 /** A line for each guest with its reason; empty if no backup has failed. */
 export function describeFailedBackups(incident: Incident, { language }: RenderContext): string {
   const failed = failedBackupsOf(incident)
-  const lines = failed.map((backup) => `${guestTitle(backup)}: ${backup.reason.slice(0, maxReasonLength)}`)
+  const lines = failed.map((backup) => `${affectedTitle(backup)}: ${backup.reason.slice(0, maxReasonLength)}`)
   return shortenList(lines, language, maxLines).join('\n')
 }

@@ -9,12 +9,12 @@ import { joinInSentence } from '../../../core/cards/name-list.ts'
 import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import type { Placeholders, Template, Unchecked, ValueArguments, Values } from '../../../core/placeholders.ts'
 import { guestsStillDown } from '../affected.ts'
-import { describeMoment, formatDowntime } from '../faults/time-ranges.ts'
+import { describeMoment, formatGuestDowntime } from '../faults/time-ranges.ts'
 import type { AffectedGuest, Incident } from '../incidents.ts'
 import { cephOutageOf } from '../outage.ts'
-import { guestTitle, plural, type RenderContext } from './incident-lines.ts'
+import { affectedTitle, plural, type RenderContext } from './incident-lines.ts'
 
-export const getGuestName = (guest: Pick<AffectedGuest, 'guest' | 'name'>): string => guest.name ?? guestTitle(guest)
+export const getGuestName = (guest: Pick<AffectedGuest, 'guest' | 'name'>): string => guest.name ?? affectedTitle(guest)
 
 /** A text whose `{guests}` is filled in already. */
 type WithoutGuests<Text> = Template<Exclude<Placeholders<Text>, 'guests'>> | Unchecked<Text>
@@ -99,7 +99,7 @@ function describeRunning(incident: Incident, context: RenderContext): string[] {
 
   const addDowntime = (text: string, guest: AffectedGuest): string => {
     if (guest.downSeconds === undefined) return text
-    return interpolate(withDowntime, { guest: text, down: formatDowntime(guest, incident) })
+    return interpolate(withDowntime, { guest: text, down: formatGuestDowntime(guest, incident) })
   }
   const describe = (node: string, sighting: (typeof sightings)[number]): string => {
     const guests = running.filter((guest) => guest.node === node && findSighting(guest) === sighting)

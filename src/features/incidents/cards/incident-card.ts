@@ -15,9 +15,9 @@ import { describeReason } from '../../../core/observed.ts'
 import { formatDuration } from '../../../core/time.ts'
 import { guestsStillDown } from '../affected.ts'
 import { describeDegradedTime } from '../ceph-card.ts'
-import { offerFailback } from '../failback/displaced-guests.ts'
+import { suggestFailback } from '../failback/displaced-guests.ts'
 import { describeFaultOutcome, listFaultEvidence } from '../faults/fault-card.ts'
-import { describeUnseenBeginning, formatDowntime } from '../faults/time-ranges.ts'
+import { describeUnseenBeginning, formatGuestDowntime } from '../faults/time-ranges.ts'
 import { type AffectedGuest, type Incident, type IncidentEvent, isActive, mainEvent } from '../incidents.ts'
 import { isOnlyAboutNodes } from '../maintenance.ts'
 import { isOpenEnded } from '../oncall/oncall.ts'
@@ -113,7 +113,7 @@ function buildResolvedBody(incident: Incident, context: RenderContext): CardBody
     ...listResponseFields(incident, context),
   ]
   // The only button left moves recovered guests back to the node that they came from.
-  const failback = offerFailback(incident, context.strings)
+  const failback = suggestFailback(incident, context.strings)
   return { sentences, log: listFaultEvidence(incident), fields, actions: failback ? [failback] : [] }
 }
 
@@ -202,7 +202,7 @@ function describeDowntimes(incident: Incident, { strings, language }: RenderCont
     .toSorted((a, b) => b.downSeconds! - a.downSeconds!)
   if (longestFirst.length === 0) return undefined
 
-  const parts = longestFirst.map((guest) => `${getGuestName(guest)} ${formatDowntime(guest, incident)}`)
+  const parts = longestFirst.map((guest) => `${getGuestName(guest)} ${formatGuestDowntime(guest, incident)}`)
   return interpolate(strings.incidents.downtimes, { guests: joinFirstNames(parts, language, maxDowntimes) })
 }
 

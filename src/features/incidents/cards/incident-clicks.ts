@@ -19,7 +19,7 @@ import { readLocale } from '../../../orders/read-order.ts'
 import { requireRole } from '../../../orders/rights.ts'
 import { failbackLineOf } from '../failback/displaced-guests.ts'
 import { changeIncident } from '../incident-commands.ts'
-import { type Incident, isBroken, type PersonAction } from '../incidents.ts'
+import { type Incident, isOngoing, type PersonAction } from '../incidents.ts'
 import { isPowerCut } from '../power-cut.ts'
 import { takeOverAction } from './incident-card.ts'
 import { createRenderContext } from './incident-lines.ts'
@@ -90,7 +90,7 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
           // Without a text, the `incident note` command asks for one.
           return text ? change({ kind: 'note', text }) : executeLine(`incident note ${id}`, click, locale, services)
         case 'resolve':
-          return isBroken(incident) ? askToResolve(click, incident, locale, services) : change({ kind: 'resolve' })
+          return isOngoing(incident) ? askToResolve(click, incident, locale, services) : change({ kind: 'resolve' })
         default:
           throw new UserError('not-a-decision')
       }

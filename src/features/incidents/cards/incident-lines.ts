@@ -46,7 +46,7 @@ export const createRenderContext = (
 })
 
 /** `VM 100 (web1)`, `CT 101 (dns)`. */
-export function guestTitle({ guest, name }: Pick<AffectedGuest, 'guest' | 'name'>): string {
+export function affectedTitle({ guest, name }: Pick<AffectedGuest, 'guest' | 'name'>): string {
   const [type, vmid] = guest.split(':')
   const number = `${type!.toUpperCase()} ${vmid}`
   return name === undefined || name === number ? number : `${number} (${name})`
@@ -230,7 +230,7 @@ export function getEventTemplateValues(
     ...values,
     cluster,
     node: node ?? from ?? to ?? unknown,
-    guest: guest === undefined ? '' : guestTitle({ guest, name: name?.toString() }),
+    guest: guest === undefined ? '' : affectedTitle({ guest, name: name?.toString() }),
     vmid: guest?.split(':')[1] ?? 'VMID',
     from: from ?? node ?? unknown,
     to: to ?? node ?? unknown,

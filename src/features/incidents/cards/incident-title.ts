@@ -8,7 +8,7 @@ import { formatSpan } from '../faults/time-ranges.ts'
 import { type AffectedGuest, type Incident, isActive, mainEvent } from '../incidents.ts'
 import { cephOutageOf, findCurrentOutageEvent, isOutage } from '../outage.ts'
 import { failedBackupsOf } from './failed-backups.ts'
-import { eventText, guestTitle, plural, type RenderContext } from './incident-lines.ts'
+import { affectedTitle, eventText, plural, type RenderContext } from './incident-lines.ts'
 import { describeFailedNode } from './incident-outlook.ts'
 import { describeStorageLoss } from './storage-loss.ts'
 
@@ -56,7 +56,7 @@ function buildTitle(incident: Incident, recoveredText: string, context: RenderCo
   const backups = incident.kind === 'backup.failed' ? failedBackupsOf(incident) : []
   if (backups.length > 0) {
     const node = event?.node ?? context.strings.common.unknown
-    return interpolate(more.backups, { guests: joinInSentence(backups.map(guestTitle), context.language), node })
+    return interpolate(more.backups, { guests: joinInSentence(backups.map(affectedTitle), context.language), node })
   }
   return incident.affected.length > 1 ? `${line}: ${countGuests(incident.affected, context)}` : line
 }

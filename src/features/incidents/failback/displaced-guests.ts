@@ -26,7 +26,7 @@ export const listDisplacedGuests = (incident: Incident): DisplacedGuest[] =>
 export const failbackLineOf = ({ id }: Incident): string => `ha failback ${id}`
 
 /** The button of a resolved card. An incident that somebody has resolved while its node is still offline has none. */
-export function offerFailback(incident: Incident, strings: Strings): Action | undefined {
+export function suggestFailback(incident: Incident, strings: Strings): Action | undefined {
   const guests = listDisplacedGuests(incident).filter(({ isDeleted }) => !isDeleted)
   if (guests.length === 0 || incident.problems.some(isActive)) return undefined
 

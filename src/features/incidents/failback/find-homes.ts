@@ -33,7 +33,7 @@ const sameEventSeconds = 24 * 3600
 const taskLimit = 5000
 
 /** Without a choice, the latest incident whose guests are still displaced is taken, with those of the day before it. */
-export interface Choice {
+export interface FailbackFilter {
   incident?: string | undefined
   node?: string | undefined
 }
@@ -47,7 +47,7 @@ const getOpenedAtSeconds = ({ openedAt }: Incident): number => Math.floor(Date.p
 export async function findAwayGuests(
   proxmox: Proxmox,
   incidents: readonly Incident[],
-  choice: Choice,
+  choice: FailbackFilter,
   signal: AbortSignal,
 ): Promise<AwayGuest[]> {
   const all = incidents.flatMap((incident) => listDisplacedGuests(incident).map((guest) => ({ incident, guest })))

@@ -39,7 +39,7 @@ const unitEnded =
 const cleanupBegun = /^Starting cleanup for (\d+)$/
 
 /** What the log shows about one guest, and when. */
-export interface Evidence {
+export interface DeathEvidence {
   /** `vm:100`. */
   guest: string
   atSeconds: number
@@ -47,11 +47,11 @@ export interface Evidence {
 }
 
 /** All evidence in the lines, which are oldest first. */
-export function findDeathEvidence(lines: readonly LogLine[]): Evidence[] {
+export function findDeathEvidence(lines: readonly LogLine[]): DeathEvidence[] {
   return [...findScopeKills(lines), ...findOomKills(lines), ...findCrashes(lines)]
 }
 
-function findOomKills(lines: readonly LogLine[]): Evidence[] {
+function findOomKills(lines: readonly LogLine[]): DeathEvidence[] {
   const kernelLines = lines.filter(isKernel)
   const killsByPid = new Map(kernelLines.map((line) => [killedProcess.exec(line.text)?.[1], line]))
 
@@ -76,7 +76,7 @@ function findKilledGuest(group: string, task: string): string | undefined {
 }
 
 /** The scope of a VM has no memory limit of its own, so the node's memory ran out. */
-function findScopeKills(lines: readonly LogLine[]): Evidence[] {
+function findScopeKills(lines: readonly LogLine[]): DeathEvidence[] {
   return lines.filter(isSystemd).flatMap((line) => {
     const vmid = scopeKilled.exec(line.text)?.[1]
     if (vmid === undefined) return []
@@ -87,7 +87,7 @@ function findScopeKills(lines: readonly LogLine[]): Evidence[] {
 }
 
 /** A crash names only a process id. It counts for a guest if that is the only one of its type that ends right afterwards. */
-function findCrashes(lines: readonly LogLine[]): Evidence[] {
+function findCrashes(lines: readonly LogLine[]): DeathEvidence[] {
   const ends = lines.flatMap((line) => {
     const guest = findEndedGuest(line)
     return guest === undefined ? [] : [{ guest, line }]

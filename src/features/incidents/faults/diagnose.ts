@@ -15,7 +15,7 @@ import { findDeathEvidence } from './death-evidence.ts'
 import { findFreezeCause } from './freeze-cause.ts'
 import {
   type DeathCause,
-  type Diagnosis,
+  type FaultDiagnosis,
   type FaultProblem,
   getReportedCause,
   isDeath,
@@ -33,7 +33,7 @@ export async function diagnoseFaults(
   proxmox: Requests,
   problems: readonly FaultProblem[],
   stopSignal: AbortSignal,
-): Promise<Map<string, Diagnosis>> {
+): Promise<Map<string, FaultDiagnosis>> {
   // A page for a guest that died waits for its diagnosis, so what has not answered by then stays unknown.
   const signal = AbortSignal.any([stopSignal, proxmox.pace.signal('usual')])
   const options = { signal, wait: 'usual' } as const
@@ -48,7 +48,7 @@ export async function diagnoseFaults(
   // If this worker is stopping, its aborted reads must not be stored as unknown causes. Another worker repeats them.
   stopSignal.throwIfAborted()
 
-  const diagnose = (problem: FaultProblem, config: GuestConfig | undefined): Diagnosis => {
+  const diagnose = (problem: FaultProblem, config: GuestConfig | undefined): FaultDiagnosis => {
     const cause = getReportedCause(problem.fault)
     if (cause) return { cause, onboot: problem.fault.silence?.isManagedByHa ? 'ha' : readOnboot(config) }
     if (isDeath(problem)) return { cause: deathCauses.get(problem.key)!, onboot: readOnboot(config) }
@@ -67,7 +67,7 @@ function readConfig(
   return bestEffort(proxmox.guestConfig(guest, options), 'the card says that the configuration is unknown')
 }
 
-function readOnboot(config: GuestConfig | undefined): NonNullable<Diagnosis['onboot']> {
+function readOnboot(config: GuestConfig | undefined): NonNullable<FaultDiagnosis['onboot']> {
   if (!config) return 'unknown'
   return config.onboot === '1' ? 'yes' : 'no'
 }

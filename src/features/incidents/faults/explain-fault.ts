@@ -13,7 +13,7 @@ import type { Guest, Proxmox, StorageOnNode } from '../../../proxmox/port.ts'
 import type { SignalVerdict } from '../../watch/signals/signals.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
 import type { Incident } from '../incidents.ts'
-import { describeCauses, describeFaults, faultOutlook, faultTitle } from './fault-card.ts'
+import { describeCauses, describeGuestFaults, faultOutlook, faultTitle } from './fault-card.ts'
 import { findFreezeCause } from './freeze-cause.ts'
 import {
   activeFaultsOf,
@@ -53,7 +53,8 @@ export async function explainFault(
   const incident = incidents.find((candidate) => activeFaultsOf(candidate).some(isOfGuest))
   const recorded = incident && activeFaultsOf(incident).find(isOfGuest)
   if (!isFrozen) {
-    const card = recorded && describeFault(recorded, describeFaults([recorded], incident, context), incident, context)
+    const card =
+      recorded && describeFault(recorded, describeGuestFaults([recorded], incident, context), incident, context)
     return card && isInBackup ? postponeStart(card, context) : card
   }
 
@@ -90,7 +91,7 @@ export function explainSilence(
   const problem = { key: sid, kind: `guest.${signal}`, at: new Date(atMs).toISOString(), node: guest.node, fault }
 
   const incident = incidents.find((open) => activeFaultsOf(open).some((active) => active.fault.guest === sid))
-  const card = describeFault(problem, describeFaults([problem], { timeline: [] }, context), incident, context)
+  const card = describeFault(problem, describeGuestFaults([problem], { timeline: [] }, context), incident, context)
   return signal === 'silent' ? card : { ...card, state: 'warning' }
 }
 

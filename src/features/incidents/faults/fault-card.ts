@@ -15,7 +15,7 @@ import type { Template, Values } from '../../../core/placeholders.ts'
 import { formatSize } from '../../../core/values/args.ts'
 import { groupBy } from '../../../core/values/group-by.ts'
 import { formatGuestSentence, getGuestName, joinSentences } from '../cards/guest-sentences.ts'
-import { guestTitle, plural, type RenderContext } from '../cards/incident-lines.ts'
+import { affectedTitle, plural, type RenderContext } from '../cards/incident-lines.ts'
 import type { IncidentOutlook } from '../cards/incident-outlook.ts'
 import { listScreenCommands } from '../cards/screen-buttons.ts'
 import type { Incident } from '../incidents.ts'
@@ -30,7 +30,7 @@ import {
   isDeath,
   isFreeze,
   isHalt,
-  isSilent,
+  isSilenceEvent,
 } from './guest-fault.ts'
 import { faultTexts } from './texts.ts'
 import { describeMoment, formatSpan } from './time-ranges.ts'
@@ -60,7 +60,7 @@ export function faultIncidentTitle(incident: Incident, context: RenderContext): 
   const faults = keepNewestPerGuest(faultsOf(incident))
   let line = faults.every(isDeath) ? faultTitle(faults, context) : formatFaultTitle(titles.wasHalted, faults)
   if (faults.every(isFreeze)) line = formatFaultTitle(titles.wasFrozen, faults)
-  if (faults.every(isSilent)) line = formatFaultTitle(titles.wasSilent, faults)
+  if (faults.every(isSilenceEvent)) line = formatFaultTitle(titles.wasSilent, faults)
   if (faults.every(isAgentSilent)) line = formatFaultTitle(titles.agentWasSilent, faults)
   return interpolate(context.strings.incidents.resolvedTitle, { line })
 }
@@ -68,13 +68,13 @@ export function faultIncidentTitle(incident: Incident, context: RenderContext): 
 const formatFaultTitle = (texts: readonly Template<'count' | 'guest'>[], faults: readonly FaultProblem[]): string =>
   interpolate(plural(texts, faults.length), {
     count: faults.length,
-    guest: faults[0] ? guestTitle(faults[0].fault) : '',
+    guest: faults[0] ? affectedTitle(faults[0].fault) : '',
   })
 
 /** `VM 100 (web1) stopped, cause unknown`. A cause is named only if it holds for all guests. */
 export function faultTitle(faults: readonly FaultProblem[], { language }: RenderContext): string {
   const { titles, shortCauses } = faultTexts[language]
-  if (faults.length > 0 && faults.every(isSilent)) {
+  if (faults.length > 0 && faults.every(isSilenceEvent)) {
     return formatFaultTitle(faults.every(isAgentSilent) ? titles.agentSilent : titles.silent, faults)
   }
 
@@ -150,7 +150,7 @@ export function faultIncidentOutlook(incident: Incident, context: RenderContext)
   return {
     ...outlook,
     broken: joinSentences([
-      describeFaults(active, incident, context),
+      describeGuestFaults(active, incident, context),
       formatGuestSentence(faultTexts[context.language].over, over, context),
     ]),
     next: joinSentences([outlook.next, describeUrgency(incident, context)]),
@@ -158,7 +158,7 @@ export function faultIncidentOutlook(incident: Incident, context: RenderContext)
 }
 
 /** Which guests are frozen or stopped, since when, and why. */
-export function describeFaults(
+export function describeGuestFaults(
   faults: readonly FaultProblem[],
   incident: Pick<Incident, 'timeline'>,
   context: RenderContext,
@@ -174,7 +174,7 @@ export function describeFaults(
       context,
     ),
     describeSince(texts.notStartedSince, faults.filter(hasStartError), incident, context),
-    describeSince(texts.silentSince, faults.filter(isSilent), incident, context),
+    describeSince(texts.silentSince, faults.filter(isSilenceEvent), incident, context),
     describeCauses(faults, context),
   ])
 }
@@ -185,7 +185,7 @@ export function faultOutlook(faults: readonly FaultProblem[], context: RenderCon
     next: joinSentences([
       formatGuestSentence(texts.staysFrozen, listGuests(faults.filter(isFreeze)), context),
       faults.some(isHalt) && texts.staysHalted,
-      faults.some(isSilent) && texts.staysSilent,
+      faults.some(isSilenceEvent) && texts.staysSilent,
       formatGuestSentence(texts.staysStopped, listGuests(faults.filter(isDeath)), context),
     ]),
     action: describeActions(faults, context),
@@ -271,7 +271,7 @@ function listCommands(
   const toRemedy = (problem: FaultProblem): IncidentOutlook['commands'][number] => {
     const [type, vmid] = problem.fault.guest.split(':')
     const guest = getGuestName(problem.fault)
-    if (isSilent(problem)) {
+    if (isSilenceEvent(problem)) {
       const verb = type === 'vm' ? 'reset' : 'reboot'
       return { line: `${type} ${verb} ${vmid}`, label: interpolate(texts[verb], { guest }) }
     }
@@ -284,7 +284,7 @@ function listCommands(
   const shown = faults.slice(0, maxButtons)
   const screens = listScreenCommands(listGuests(shown.filter((problem) => !isDeath(problem))), language)
   const remedies = shown.map(toRemedy)
-  const commands = shown.some(isSilent) ? [...screens, ...remedies] : [...remedies, ...screens]
+  const commands = shown.some(isSilenceEvent) ? [...screens, ...remedies] : [...remedies, ...screens]
 
   const storage = faults.map(getTemplateValues).find((values) => values.storage !== undefined)?.storage
   if (storage === undefined) return commands

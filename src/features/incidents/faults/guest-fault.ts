@@ -23,10 +23,10 @@ export interface GuestFault {
   /** Milliseconds on the clock of incidents: when a worker began to look for the cause. */
   claimedAtMs?: number | undefined
   /** Absent until the cause has been looked for. */
-  diagnosis?: Diagnosis | undefined
+  diagnosis?: FaultDiagnosis | undefined
 }
 
-export interface Diagnosis {
+export interface FaultDiagnosis {
   cause: FaultCause
   /** Whether a guest that died or is silent is set to start at boot. `ha`: HA keeps it running, whatever that option says. */
   onboot?: 'yes' | 'no' | 'unknown' | 'ha'
@@ -54,7 +54,7 @@ export type FreezeCause =
 export type FaultProblem = Problem & { fault: GuestFault }
 
 export const beginsFault = ({ kind }: { kind: string }): boolean =>
-  isDeath({ kind }) || isFreeze({ kind }) || isHalt({ kind }) || isSilent({ kind })
+  isDeath({ kind }) || isFreeze({ kind }) || isHalt({ kind }) || isSilenceEvent({ kind })
 
 export const endsFault = ({ kind }: { kind: string }): boolean =>
   kind === 'guest.back' || kind === 'guest.answers' || kind === 'guest.off' || kind === 'guest.deleted'
@@ -71,7 +71,7 @@ export const isProbeSilent = ({ kind }: { kind: string }): boolean => kind === '
 
 export const isAgentSilent = ({ kind }: { kind: string }): boolean => kind === 'guest.agent-silent'
 
-export const isSilent = (event: { kind: string }): boolean => isProbeSilent(event) || isAgentSilent(event)
+export const isSilenceEvent = (event: { kind: string }): boolean => isProbeSilent(event) || isAgentSilent(event)
 
 /** @param agent the state of the guest's agent while its probe fails */
 export function toProbeCause(agent: unknown): SilenceCause {
@@ -123,6 +123,6 @@ export function isAmongFaults(incident: Incident, event: Pick<ClusterEvent, 'kin
   if (!newest) return false
 
   let windowMs = isFreeze(event) ? freezeTogetherMs : dieTogetherMs
-  if (isSilent(event)) windowMs = silentTogetherMs
+  if (isSilenceEvent(event)) windowMs = silentTogetherMs
   return Math.abs(Date.parse(event.at) - Date.parse(newest.at)) <= windowMs
 }

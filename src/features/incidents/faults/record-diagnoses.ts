@@ -11,14 +11,17 @@ import { waitLimitsMs } from '../../../proxmox/http/time-limits.ts'
 import { alertAgain } from '../alerts.ts'
 import type { Incident, Problem } from '../incidents.ts'
 import { raiseVersion } from '../timeline.ts'
-import { activeFaultsOf, type Diagnosis, type FaultProblem, type GuestFault } from './guest-fault.ts'
+import { activeFaultsOf, type FaultDiagnosis, type FaultProblem, type GuestFault } from './guest-fault.ts'
 import { escalationSeverity, isMeantToRun } from './urgency.ts'
 
 /** A claim that is older than this is taken to belong to a crashed worker. */
 const claimTimeoutMs = 2 * waitLimitsMs.usual
 
 /** Resolves to the diagnosis of each fault, by the key of its problem. */
-export type Diagnose = (faults: readonly FaultProblem[], signal: AbortSignal) => Promise<ReadonlyMap<string, Diagnosis>>
+export type Diagnose = (
+  faults: readonly FaultProblem[],
+  signal: AbortSignal,
+) => Promise<ReadonlyMap<string, FaultDiagnosis>>
 
 interface Options {
   diagnose(faults: readonly FaultProblem[]): ReturnType<Diagnose>
@@ -67,7 +70,7 @@ function claimFaults(incident: Incident, faults: readonly FaultProblem[], now: n
  * Adds the diagnoses, and begins the escalation if they show that a guest which is meant to run has died.
  * @param diagnoses by the key of their problem
  */
-function recordDiagnoses(incident: Incident, diagnoses: ReadonlyMap<string, Diagnosis>, now: number): Incident {
+function recordDiagnoses(incident: Incident, diagnoses: ReadonlyMap<string, FaultDiagnosis>, now: number): Incident {
   const diagnosed: FaultProblem[] = []
   const problems = incident.problems.map((problem) => {
     const { key, fault } = problem

@@ -62,5 +62,5 @@ export function formatSpan(
   return shortest === longest ? shortest : `${shortest} – ${longest}`
 }
 
-export const formatDowntime = ({ downSeconds = 0, downSince }: AffectedGuest, incident: Incident): string =>
+export const formatGuestDowntime = ({ downSeconds = 0, downSince }: AffectedGuest, incident: Incident): string =>
   formatSpan(downSeconds, { at: downSince ?? incident.openedAt }, incident)

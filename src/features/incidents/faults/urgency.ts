@@ -8,12 +8,12 @@
 import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
 import type { Severity } from '../../../core/cluster-events.ts'
 import type { Incident } from '../incidents.ts'
-import { activeFaultsOf, type FaultProblem, isAgentSilent, isDeath, isSilent } from './guest-fault.ts'
+import { activeFaultsOf, type FaultProblem, isAgentSilent, isDeath, isSilenceEvent } from './guest-fault.ts'
 
 type Steps = OncallPlan['policy'][Severity]
 
 /** Whether the guest decides who is alerted, and not the kind of event. */
-export const dependsOnGuest = (event: { kind: string }): boolean => isDeath(event) || isSilent(event)
+export const dependsOnGuest = (event: { kind: string }): boolean => isDeath(event) || isSilenceEvent(event)
 
 const isGuestWarning = (incident: Incident): boolean => dependsOnGuest(incident) && incident.severity === 'warning'
 
@@ -35,7 +35,8 @@ export function escalationSteps(incident: Incident, { policy }: Pick<OncallPlan,
   if (!isGuestWarning(incident) || severity === 'critical') return policy[severity]
 
   // The card is all that a silent agent gets.
-  if (activeFaultsOf(incident).every(isAgentSilent) && isSilent(incident)) return [{ afterMs: 0, notify: ['channel'] }]
+  if (activeFaultsOf(incident).every(isAgentSilent) && isSilenceEvent(incident))
+    return [{ afterMs: 0, notify: ['channel'] }]
 
   return policy.warning.map((step) => ({ ...step, notify: step.notify.filter((method) => method === 'channel') }))
 }

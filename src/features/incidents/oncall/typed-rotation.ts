@@ -13,7 +13,7 @@ import {
   nameOfColleague,
 } from '../../../cluster/access/find-colleague.ts'
 import type { WeeklyRotation } from '../../../cluster/access/oncall-plan.ts'
-import { isSameName } from '../../../cluster/access/team-record.ts'
+import { isSamePerson } from '../../../cluster/access/team-record.ts'
 import { handoff as handoffKind } from '../../../config/people-kinds.ts'
 import { createErrorFactory, UserError } from '../../../core/errors.ts'
 import { defineTexts, type Language } from '../../../core/language.ts'
@@ -90,7 +90,7 @@ export async function readRotation(
   const viewers: Participant[] = []
   for (const word of splitPeople(people, services.access.people)) {
     // Somebody who has only a push contact has no account that could hold a role.
-    const withoutAccount = services.access.people.find(({ name, ids }) => ids.length === 0 && isSameName(name, word))
+    const withoutAccount = services.access.people.find(({ name, ids }) => ids.length === 0 && isSamePerson(name, word))
     if (withoutAccount) {
       if (names.includes(withoutAccount.name)) throw rotationError('twice-in-rotation', { name: withoutAccount.name })
       names.push(withoutAccount.name)
@@ -133,7 +133,7 @@ function readHandoff(typed: string | undefined, current: Handoff): Handoff {
 /** Splits at commas, arrows and spaces, except inside a mention or the name of a known person. */
 function splitPeople(text: string, people: readonly Person[]): string[] {
   const words: string[] = text.match(/<[^<>]*>|[^\s,;<→]+/g) ?? []
-  const isKnown = (name: string): boolean => people.some((person) => isSameName(person.name, name))
+  const isKnown = (name: string): boolean => people.some((person) => isSamePerson(person.name, name))
 
   const typedNames: string[] = []
   while (words.length > 0) {

@@ -30,14 +30,14 @@ import { listScreenCommands } from '../cards/screen-buttons.ts'
 import { explainFault, explainSilence } from '../faults/explain-fault.ts'
 import { readMuteFields } from '../mutes.ts'
 import { describeAct, isUnderWay, readOwnActs } from '../own-acts.ts'
-import { type ClusterFacts, describeGuest, type Subject, severeReasons } from './guest-card.ts'
+import { type ClusterSituation, describeGuest, type ExplainedGuest, severeReasons } from './guest-card.ts'
 import { deferToJob, namePeople, readLastJobFields } from './guest-jobs.ts'
 
 const maxIncidents = 50
 
 type Context = Pick<WithStrings<never>, 'proxmox' | 'cluster' | 'services' | 'caller' | 'signal'>
 
-export async function readGuestContext({ proxmox, cluster, services, signal }: Context): Promise<ClusterFacts> {
+export async function readGuestContext({ proxmox, cluster, services, signal }: Context): Promise<ClusterSituation> {
   const [ha, incidents] = await Promise.all([
     readHa(proxmox, signal),
     observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
@@ -57,7 +57,11 @@ export async function readGuestContext({ proxmox, cluster, services, signal }: C
 }
 
 /** @throws UserError as `findGuest` */
-export async function explainGuest(context: Context, clusterFacts: ClusterFacts, typedGuest: string): Promise<Answer> {
+export async function explainGuest(
+  context: Context,
+  clusterFacts: ClusterSituation,
+  typedGuest: string,
+): Promise<Answer> {
   const subject = findSubject(clusterFacts, typedGuest.trim().toLowerCase(), context.cluster)
   const absentNodes = listAbsentNodes(clusterFacts.nodes).filter((node) => node === subject.guest?.node)
   const cutOffNodes = await context.proxmox.cutOffNodes(absentNodes, { signal: context.signal })
@@ -68,7 +72,11 @@ export async function explainGuest(context: Context, clusterFacts: ClusterFacts,
   return muteFields.length === 0 ? card : { ...card, fields: [...(card.fields ?? []), ...muteFields] }
 }
 
-async function explainSubject(context: Context, clusterFacts: ClusterFacts, subject: Subject): Promise<Answer> {
+async function explainSubject(
+  context: Context,
+  clusterFacts: ClusterSituation,
+  subject: ExplainedGuest,
+): Promise<Answer> {
   const { proxmox, services, caller, signal } = context
   const renderContext = createRenderContext(services.strings, services.access, caller)
 
@@ -116,8 +124,8 @@ async function explainSubject(context: Context, clusterFacts: ClusterFacts, subj
 
 async function describeWithJob(
   context: Context,
-  clusterFacts: ClusterFacts,
-  subject: Subject,
+  clusterFacts: ClusterSituation,
+  subject: ExplainedGuest,
   facts: WhyFacts,
 ): Promise<Answer> {
   const { services, caller } = context
@@ -152,7 +160,7 @@ function findErrorText(errors: object, code = ''): string | undefined {
 }
 
 /** HA may still manage a guest that no longer exists; `guest` is then absent. */
-function findSubject(snapshot: HaSnapshot, typedGuest: string, cluster: string): Subject {
+function findSubject(snapshot: HaSnapshot, typedGuest: string, cluster: string): ExplainedGuest {
   const isManaged = snapshot.managed.some(({ sid }) => sid === typedGuest || String(vmidOfSid(sid)) === typedGuest)
   if (isManaged) return findManaged(snapshot, typedGuest, cluster)
 

@@ -5,7 +5,7 @@
  * card, and its repair takes the place of "Nothing to do".
  */
 import { type Outlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
-import type { Reason, ReasonCode } from '../../../cluster/ha/why/reason.ts'
+import type { ReasonCode, WhyReason } from '../../../cluster/ha/why/reason.ts'
 import type { WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
 import { defineTexts } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
@@ -79,7 +79,7 @@ const texts = defineTexts({
 })
 
 /** A fault of a running guest, or a stale lock on any, says more than the ordinary reason for its state. */
-export function leadWithFault(reasons: readonly Reason[], { guest }: WhyFacts): readonly Reason[] {
+export function leadWithFault(reasons: readonly WhyReason[], { guest }: WhyFacts): readonly WhyReason[] {
   const fault = reasons.find(({ code }) => hiddenFaults.includes(code))
   const mayLead = guest?.status === 'running' || guest?.isLockStale
   if (!fault || !mayLead || !normalReasons.includes(reasons[0]!.code)) return reasons

@@ -79,7 +79,7 @@ const texts = defineTexts({
   },
 })
 
-export interface ClusterFacts extends HaSnapshot {
+export interface ClusterSituation extends HaSnapshot {
   manualPowerNodes: readonly string[]
   boots: BootingNodes
   /** Only the node in question is asked. */
@@ -90,11 +90,11 @@ export interface ClusterFacts extends HaSnapshot {
   unread?: Reason
 }
 
-export type Subject = Omit<ReturnType<typeof findManaged>, 'resource'>
+export type ExplainedGuest = Omit<ReturnType<typeof findManaged>, 'resource'>
 
 export function describeGuest(
-  clusterFacts: ClusterFacts,
-  { vmid, title, guest: listed }: Subject,
+  clusterFacts: ClusterSituation,
+  { vmid, title, guest: listed }: ExplainedGuest,
   facts: WhyFacts,
   context: RenderContext,
 ): Answer {

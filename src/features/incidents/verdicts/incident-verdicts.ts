@@ -6,11 +6,11 @@
  * stored. Nothing else records the work, so any process can find what is left after a crash.
  */
 import type { Absence } from '../../../cluster/nodes/logs/read-verdict.ts'
-import type { Verdict } from '../../../cluster/nodes/logs/verdict.ts'
+import type { LogVerdict } from '../../../cluster/nodes/logs/verdict.ts'
 import { type Incident, type IncidentVerdict, isActive, type Problem } from '../incidents.ts'
 import { appendToTimeline, raiseVersion } from '../timeline.ts'
 
-export interface OpenQuestion {
+export interface UnexplainedAbsence {
   node: string
   absence: Absence
 }
@@ -25,7 +25,7 @@ const isOutageProblem = ({ key }: Problem): boolean => key === 'quorum' || key =
  * The nodes that are back, and have no verdict for that return.
  * @param sinceSeconds earlier returns get none, on the clock of events
  */
-export function listOpenQuestions(incident: Incident, sinceSeconds: number): OpenQuestion[] {
+export function listOpenQuestions(incident: Incident, sinceSeconds: number): UnexplainedAbsence[] {
   const lostNodes = incident.problems.flatMap(({ key }) => /^node (.+)/.exec(key)?.[1] ?? [])
   const outageNodes = incident.outage?.nodes.map(({ name }) => name) ?? []
 
@@ -64,7 +64,12 @@ const listNodeVerdicts = ({ verdicts = [] }: Incident, node: string): IncidentVe
   verdicts.filter((verdict) => verdict.node === node)
 
 /** Stores a verdict, and gives it a line in the thread if it is news. Returns the same object if that return has one already. */
-export function addVerdict(incident: Incident, verdict: Verdict, { backAtSeconds }: Absence, nowMs: number): Incident {
+export function addVerdict(
+  incident: Incident,
+  verdict: LogVerdict,
+  { backAtSeconds }: Absence,
+  nowMs: number,
+): Incident {
   const previous = listNodeVerdicts(incident, verdict.node).at(-1)
   if (previous && previous.backAtSeconds >= backAtSeconds) return incident
 

@@ -8,7 +8,7 @@
 import { tokenIdOf } from '../../../cluster/access/rights.ts'
 import { readVerdict, type VerdictSources } from '../../../cluster/nodes/logs/read-verdict.ts'
 import { type Departure, findDeparture, readSurvivorLogs } from '../../../cluster/nodes/logs/survivors.ts'
-import { hasRebooted, type Verdict } from '../../../cluster/nodes/logs/verdict.ts'
+import { hasRebooted, type LogVerdict } from '../../../cluster/nodes/logs/verdict.ts'
 import type { Services } from '../../../core/command.ts'
 import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -19,7 +19,7 @@ const maxIncidents = 50
 
 export interface RejoinedNode {
   state: 'back'
-  verdict: Verdict
+  verdict: LogVerdict
   uptimeSeconds: number
   /** It is probably what the person asks about. */
   isRecent: boolean

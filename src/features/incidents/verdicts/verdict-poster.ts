@@ -8,7 +8,7 @@
  */
 
 import { readVerdict } from '../../../cluster/nodes/logs/read-verdict.ts'
-import type { Verdict } from '../../../cluster/nodes/logs/verdict.ts'
+import type { LogVerdict } from '../../../cluster/nodes/logs/verdict.ts'
 import type { AuditTrail } from '../../../core/audit.ts'
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
@@ -19,7 +19,7 @@ import type { EventLog } from '../../watch/event-log.ts'
 import { type IncidentChannel, postIncident } from '../cards/post-incident.ts'
 import type { IncidentStore } from '../incident-store.ts'
 import type { Incident } from '../incidents.ts'
-import { addVerdict, listOpenQuestions, type OpenQuestion } from './incident-verdicts.ts'
+import { addVerdict, listOpenQuestions, type UnexplainedAbsence } from './incident-verdicts.ts'
 
 interface Options {
   proxmox: Proxmox
@@ -138,7 +138,7 @@ export class VerdictPoster {
     }
   }
 
-  #listQuestions(incident: Incident): OpenQuestion[] {
+  #listQuestions(incident: Incident): UnexplainedAbsence[] {
     const { state, resolved } = incident
     const isLongAgo = (atMs: number): boolean => this.#options.incidentNow() - atMs > giveUpAfterMs
     const isLongResolved = state === 'resolved' && resolved !== undefined && isLongAgo(Date.parse(resolved.at))
@@ -176,7 +176,7 @@ export class VerdictPoster {
   }
 
   /** After a crash between storing and posting, `IncidentUpdater` posts what was not shown. */
-  async #post(id: string, verdict: Verdict, { absence }: OpenQuestion): Promise<void> {
+  async #post(id: string, verdict: LogVerdict, { absence }: UnexplainedAbsence): Promise<void> {
     const { store, incidentNow } = this.#options
 
     for (let before = await store.get(id); before; before = await store.get(id)) {

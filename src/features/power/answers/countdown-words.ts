@@ -65,7 +65,7 @@ const beginsWithAbort = /^\W*(?:no\W+)?abort\w*\b(?!.*\b(?:job|trabajo|j-))/
 const opposesShutdown = /^\W*(?:cancel\w*|stop|don.?t|do not|parar?|deten\w*|no)\b.*\b(?:shut|count ?down|apag|cuenta)/
 
 /** A line that says more, such as "abort, the generator is on", gets the card of `ups` with the deadline and Abort. */
-export const offerAbortShortcut: Shortcut = {
+export const suggestAbortShortcut: Shortcut = {
   matches(text) {
     const line = normalizeWord(text).replace(courtesies, '')
     return !abortShortcut.matches(text) && (beginsWithAbort.test(line) || opposesShutdown.test(line))

@@ -9,7 +9,7 @@ import { defineTexts, interpolate } from '../../../core/language.ts'
 import { commandButton, type Message } from '../../../core/message.ts'
 import { timestampMarkup } from '../../../core/time.ts'
 import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
-import type { Silence, UpsState, WarningAlert } from '../ups/outage.ts'
+import type { UpsSilence, UpsState, WarningAlert } from '../ups/outage.ts'
 import { describeUpsFault, describeUpsWarning } from './texts.ts'
 
 const en = {
@@ -81,7 +81,7 @@ function buildWarningMessage(
 }
 
 function buildSilenceMessages(
-  { firstAtMs, sinceMs, fault, phase, backAtMs }: Silence,
+  { firstAtMs, sinceMs, fault, phase, backAtMs }: UpsSilence,
   situation: 'inOutage' | 'onMains',
   cluster: string,
   context: RenderContext,

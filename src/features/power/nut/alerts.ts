@@ -7,7 +7,7 @@
  * message is edited, so that a loose cable does not fill the channel.
  */
 import type { UpsWarning } from '../power.ts'
-import { type PollFacts, type Silence, silenceGraceMs, type WarningAlert } from '../ups/outage.ts'
+import { silenceGraceMs, type UpsPoll, type UpsSilence, type WarningAlert } from '../ups/outage.ts'
 
 /** A UPS that falls silent again within this time gets no second alert. */
 const silenceRelapseWindowMs = 10 * 60_000
@@ -21,7 +21,7 @@ const confirmMs = 1000
 /** Each poll offers a message to the outbox for this long. The outbox forgets old messages, and would post a lasting warning again. */
 const offerForMs = 60_000
 
-export function followSilence(silence: Silence | undefined, { reading, nowMs }: PollFacts): Silence | undefined {
+export function followSilence(silence: UpsSilence | undefined, { reading, nowMs }: UpsPoll): UpsSilence | undefined {
   if (reading.state === 'unknown') {
     const { fault } = reading
     if (!silence) return { firstAtMs: nowMs, sinceMs: nowMs, fault, phase: 'grace' }
@@ -44,7 +44,7 @@ export function followSilence(silence: Silence | undefined, { reading, nowMs }: 
   }
 }
 
-export function followWarnings(alerts: readonly WarningAlert[], facts: PollFacts): WarningAlert[] {
+export function followWarnings(alerts: readonly WarningAlert[], facts: UpsPoll): WarningAlert[] {
   const { reading, nowMs } = facts
   if (reading.state === 'unknown') return alerts.map((alert) => endOffer(alert, facts))
 
@@ -79,7 +79,7 @@ function followWarning(alert: WarningAlert, current: UpsWarning | undefined, now
 }
 
 /** The first poll of a process ends no offer, because the process before it may have been killed before it made one. */
-function endOffer(alert: WarningAlert, { nowMs, witnessed }: PollFacts): WarningAlert {
+function endOffer(alert: WarningAlert, { nowMs, witnessed }: UpsPoll): WarningAlert {
   const isDone = witnessed.sinceOwnPollMs !== undefined && Math.abs(nowMs - alert.sinceMs) >= offerForMs
   return isDone ? { ...alert, isOffered: false } : alert
 }

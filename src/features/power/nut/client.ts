@@ -8,7 +8,7 @@
  */
 import { connect } from 'node:net'
 import type { UpsFault, UpsReading } from '../power.ts'
-import { type Reply, ReplyParser } from './reply.ts'
+import { type NutReply, ReplyParser } from './reply.ts'
 import { interpretVariables } from './status.ts'
 
 interface NutUps {
@@ -29,13 +29,13 @@ export async function readNutUps(ups: NutUps, { timeoutMs = defaultTimeoutMs } =
   return reply.state === 'listed' ? interpretVariables(reply.variables) : { state: 'unknown', fault: reply.fault }
 }
 
-function listVariables({ address, name }: NutUps, timeoutMs: number): Promise<Reply> {
+function listVariables({ address, name }: NutUps, timeoutMs: number): Promise<NutReply> {
   return new Promise((resolve) => {
     const socket = connect(address)
     const timer = setTimeout(() => fail('unreachable'), timeoutMs)
     const parser = new ReplyParser()
 
-    function finish(reply: Reply): void {
+    function finish(reply: NutReply): void {
       clearTimeout(timer)
       socket.destroy()
       resolve(reply)

@@ -10,18 +10,18 @@
  * A UPS that stops answering while a shutdown is due is presumed to be still on battery.
  */
 import type { UpsStatus } from '../power.ts'
-import type { ForcedFlag, PollFacts, Stage, UpsState } from '../ups/outage.ts'
-import { judgeAbsence, type PollMoment } from './observer.ts'
+import type { ForcedFlag, OutageStage, UpsPoll, UpsState } from '../ups/outage.ts'
+import { judgePollGap, type PollMoment } from './observer.ts'
 import { hasWarning } from './status.ts'
 
-type Reading = PollFacts['reading']
-type Poll = PollMoment & Pick<PollFacts, 'reading' | 'rule'>
+type Reading = UpsPoll['reading']
+type Poll = PollMoment & Pick<UpsPoll, 'reading' | 'rule'>
 
 /** In these stages a shutdown is due or under way, and continues even if the UPS stops answering. */
-const committedStages: readonly Stage[] = ['counting', 'shutting-down', 'shutdown-retry', 'person-shuts-down']
+const committedStages: readonly OutageStage[] = ['counting', 'shutting-down', 'shutdown-retry', 'person-shuts-down']
 
 /** In these stages the shutdown that `FSD` asks for is done, aborted or given up. */
-const settledStages: readonly Stage[] = ['down', 'aborted', 'shutdown-failed']
+const settledStages: readonly OutageStage[] = ['down', 'aborted', 'shutdown-failed']
 
 export function judgeReading(state: UpsState, poll: Poll): Reading {
   const { reading } = poll
@@ -40,7 +40,7 @@ export function judgeReading(state: UpsState, poll: Poll): Reading {
 
 function presumeStatus({ outage, silence }: UpsState, moment: PollMoment): UpsStatus | undefined {
   if (!outage || !committedStages.includes(outage.stage)) return undefined
-  if (outage.isStatusOutdated || judgeAbsence(outage, moment) === 'long') return undefined
+  if (outage.isStatusOutdated || judgePollGap(outage, moment) === 'long') return undefined
 
   // Nobody knows how much of the last runtime is left.
   return silence?.phase === 'alerted' ? { ...outage.status, isBatteryLow: true } : outage.status
@@ -59,14 +59,14 @@ export function followForcedFlag(state: UpsState, poll: Poll): ForcedFlag | unde
 
   if (!rule) return 'left-over'
   if (forcedFlag === undefined) return judgeNewFlagOnMains(state, poll)
-  if (!outage || judgeAbsence(outage, poll) === 'long') return 'left-over'
+  if (!outage || judgePollGap(outage, poll) === 'long') return 'left-over'
   return outage.isStatusOutdated || settledStages.includes(outage.stage) ? 'settled' : forcedFlag
 }
 
 function judgeNewFlagOnMains({ outage }: UpsState, poll: Poll): ForcedFlag {
   // The mains can return in the seconds between a low battery and the flag.
   const wasOnBattery = outage?.status.source === 'battery' && !outage.isStatusOutdated
-  if (wasOnBattery && judgeAbsence(outage, poll) === 'none') return 'set-on-battery'
+  if (wasOnBattery && judgePollGap(outage, poll) === 'none') return 'set-on-battery'
 
   return poll.witnessed.hasSeenNoFlag ? 'set-on-mains' : 'left-over'
 }

@@ -7,7 +7,7 @@
  * the stored times move with it.
  */
 import { uptime } from 'node:os'
-import { type Outage, type PollerMemory, type PollFacts, silenceGraceMs } from '../ups/outage.ts'
+import { type Outage, type PollerMemory, silenceGraceMs, type UpsPoll } from '../ups/outage.ts'
 import { hasWarning } from './status.ts'
 
 /** A poll has the time at which it began, and the UPS may take 3 s to answer, so the polls of two workers can overlap. */
@@ -33,13 +33,13 @@ export class UpsObserver {
   }
 
   /** Call it once this poll, or that of a faster worker, is stored. */
-  note({ reading, witnessed }: PollFacts): void {
+  note({ reading, witnessed }: UpsPoll): void {
     this.#polledAtMs = witnessed.monotonicMs
     if (reading.state === 'read' && !hasWarning(reading, 'forced-flag')) this.#hasSeenNoFlag = true
   }
 }
 
-export type PollMoment = Pick<PollFacts, 'nowMs' | 'witnessed'>
+export type PollMoment = Pick<UpsPoll, 'nowMs' | 'witnessed'>
 
 const measureSincePoll = (outage: Outage, nowMs: number): number => nowMs - (outage.polledAtMs ?? outage.readAtMs)
 
@@ -63,7 +63,7 @@ export function followClock(stored: Outage, { nowMs, witnessed }: PollMoment): O
 }
 
 /** For how long no worker has followed the outage. After a `long` absence, nothing that was read before is a reason to shut down. */
-export function judgeAbsence(outage: Outage, { nowMs, witnessed }: PollMoment): 'none' | 'short' | 'long' {
+export function judgePollGap(outage: Outage, { nowMs, witnessed }: PollMoment): 'none' | 'short' | 'long' {
   const absenceMs = Math.abs(measureSincePoll(outage, nowMs))
   if (absenceMs < silenceGraceMs) return 'none'
 

@@ -7,7 +7,9 @@
  */
 import type { UpsFault } from '../power.ts'
 
-export type Reply = { state: 'listed'; variables: ReadonlyMap<string, string> } | { state: 'failed'; fault: UpsFault }
+export type NutReply =
+  | { state: 'listed'; variables: ReadonlyMap<string, string> }
+  | { state: 'failed'; fault: UpsFault }
 
 const faultsByError = new Map<string, UpsFault>([
   ['DATA-STALE', 'stale'],
@@ -16,7 +18,7 @@ const faultsByError = new Map<string, UpsFault>([
   ['ACCESS-DENIED', 'denied'],
 ])
 
-const unreadable: Reply = { state: 'failed', fault: 'unreadable' }
+const unreadable: NutReply = { state: 'failed', fault: 'unreadable' }
 
 /** Collects one reply from the pieces in which it arrives. A list counts only with its last line. */
 export class ReplyParser {
@@ -24,7 +26,7 @@ export class ReplyParser {
   #hasBegun = false
   #partialLine = ''
 
-  add(text: string): Reply | 'incomplete' {
+  add(text: string): NutReply | 'incomplete' {
     const lines = (this.#partialLine + text).split('\n')
     this.#partialLine = lines.pop() ?? ''
 
@@ -35,7 +37,7 @@ export class ReplyParser {
     return 'incomplete'
   }
 
-  #addLine(line: string): Reply | 'incomplete' {
+  #addLine(line: string): NutReply | 'incomplete' {
     const [firstWord, secondWord = ''] = line.split(' ', 2)
     if (firstWord === 'ERR') return { state: 'failed', fault: faultsByError.get(secondWord) ?? 'unreadable' }
 

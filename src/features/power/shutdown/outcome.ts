@@ -152,7 +152,7 @@ async function describeNodesNow({ proxmox, translate }: ShutdownContext): Promis
 const startButton = ({ translate }: ShutdownContext) => commandButton('cluster start', translate('startButton'))
 
 /** After a failure or a cancel. It replaces the question about forcing guests, if that is still open. */
-export async function offerNextSteps(context: ShutdownContext): Promise<void> {
+export async function suggestNextSteps(context: ShutdownContext): Promise<void> {
   const { power, job, translate, postInThread } = context
   const record = await power.readShutdown(job.cluster)
   if (record?.shown.job !== job.id) return
@@ -170,7 +170,7 @@ export async function offerNextSteps(context: ShutdownContext): Promise<void> {
 }
 
 /** Reads what an unfinished shutdown has left. What cannot be read is said to be unknown. */
-export async function listLeftovers(
+export async function listShutdownLeftovers(
   context: Pick<ShutdownContext, 'proxmox' | 'translate' | 'strings'> & { results: StoredSteps },
 ): Promise<string[]> {
   const { proxmox, translate, strings, results } = context

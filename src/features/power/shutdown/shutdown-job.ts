@@ -18,9 +18,9 @@ import { findUpsStatus } from './battery.ts'
 import type { SeenNode } from './stop-nodes.ts'
 import type { shutdownTexts } from './texts.ts'
 
-export const ShutdownOrder = z.object({ orderedBy: z.enum(['person', 'ups']) })
+export const ShutdownPayload = z.object({ orderedBy: z.enum(['person', 'ups']) })
 
-export type ShutdownContext = RunContext<z.output<typeof ShutdownOrder>, typeof shutdownTexts.en>
+export type ShutdownContext = RunContext<z.output<typeof ShutdownPayload>, typeof shutdownTexts.en>
 
 /** The cluster as it was when the shutdown began. */
 export interface Beginning {

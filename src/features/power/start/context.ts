@@ -12,9 +12,9 @@ import { expectClusterToStayOff } from '../expected-events.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { startError, type startTexts } from './texts.ts'
 
-export const StartOrder = z.object({ orderedBy: z.enum(['person', 'ups']) })
+export const StartPayload = z.object({ orderedBy: z.enum(['person', 'ups']) })
 
-export type StartContext = RunContext<z.output<typeof StartOrder>, typeof startTexts.en>
+export type StartContext = RunContext<z.output<typeof StartPayload>, typeof startTexts.en>
 
 export const pollIntervalMs = 2000
 const maxTaskMs = 24 * 3600_000

@@ -5,7 +5,7 @@
  * they are, and the next group waits for their `up` delay. Booting nodes start their `onboot` guests at the same time,
  * so running start tasks are awaited and each guest is read again right before its start.
  *
- * A guest that cannot start does not fail the job: the reason is returned as an `Obstacle`. After a crash all groups
+ * A guest that cannot start does not fail the job: the reason is returned as a `StartObstacle`. After a crash all groups
  * are gone through again; guests that run are skipped, and a start task that was already sent is found again.
  */
 import { groupByStartOrder } from '../../../cluster/guests/config/startup.ts'
@@ -27,7 +27,7 @@ import { type FindMissingStorage, watchStorages } from './storages.ts'
  * Why a guest was not started. `gone`: it was deleted, and its VMID may be another guest's by now. `kept-off`: somebody has
  * told HA since to keep it off.
  */
-export type Obstacle =
+export type StartObstacle =
   | { vmid: number; kind: 'gone' | 'kept-off' }
   | { vmid: number; kind: 'node-off'; node: string }
   | { vmid: number; kind: 'no-storage'; storage: string }
@@ -49,10 +49,10 @@ export async function startGuests(
   context: StartContext,
   record: ShutdownRecord,
   { missingNodes, ceph }: { missingNodes: readonly string[]; ceph: CephResult },
-): Promise<Obstacle[]> {
+): Promise<StartObstacle[]> {
   const { proxmox } = context
   const goneVmids = await findGoneGuests(proxmox, record)
-  const obstacles = [...goneVmids].map((vmid): Obstacle => ({ vmid, kind: 'gone' }))
+  const obstacles = [...goneVmids].map((vmid): StartObstacle => ({ vmid, kind: 'gone' }))
 
   const keptOffVmids = await readKeptOff(proxmox, record)
   const existing = record.guests.filter(({ vmid }) => !goneVmids.has(vmid))
@@ -104,7 +104,7 @@ export async function readStoppedByHa(proxmox: Proxmox, { haChange }: ShutdownRe
   return new Set(stopped.map(({ sid }) => vmidOfSid(sid)))
 }
 
-async function startGroup(start: StartRun, group: readonly RecordedGuest[]): Promise<Obstacle[]> {
+async function startGroup(start: StartRun, group: readonly RecordedGuest[]): Promise<StartObstacle[]> {
   const { context } = start
   const vmids = listVmids(group)
   await waitForPowerTasks(context, vmids)
@@ -138,7 +138,7 @@ async function waitForPowerTasks(context: StartContext, vmids: readonly number[]
   await waitUntil(context, areTasksOver, taskTimeoutMs)
 }
 
-async function tryToStart(start: StartRun, vmid: number, guest: Guest | undefined): Promise<Obstacle | 'started'> {
+async function tryToStart(start: StartRun, vmid: number, guest: Guest | undefined): Promise<StartObstacle | 'started'> {
   const { context, missingNodes, findMissingStorage, stoppedByHa } = start
   if (!guest) return { vmid, kind: 'gone' }
   if (guest.status === 'unknown' && missingNodes.includes(guest.node))

@@ -13,7 +13,7 @@ import { buildStateChange, readHaStates } from '../shutdown/ha-states.ts'
 import type { RecordedGuest, ShutdownRecord } from '../shutdown-record.ts'
 import { requirePower, type StartContext, waitUntil } from './context.ts'
 import { concernsOneGuest } from './guest-power.ts'
-import { listVmids, type Obstacle, readStoppedByHa } from './guests.ts'
+import { listVmids, readStoppedByHa, type StartObstacle } from './guests.ts'
 
 /**
  * `untouched`: the shutdown has not changed it, or somebody has disarmed it again. `restored`: it stayed armed, and its guests are to run again.
@@ -29,12 +29,12 @@ const armIteration = 2
 export async function restoreHa(
   context: StartContext,
   record: ShutdownRecord,
-  obstacles: readonly Obstacle[],
+  obstacles: readonly StartObstacle[],
 ): Promise<HaResult> {
   if (record.haChange === 'none' && !record.ignoredSids?.length) return 'untouched'
   await requirePower(context)
 
-  const listManaged = (kind: Obstacle['kind']): RecordedGuest[] => {
+  const listManaged = (kind: StartObstacle['kind']): RecordedGuest[] => {
     const vmids = new Set(listVmids(obstacles.filter((obstacle) => obstacle.kind === kind)))
     return record.guests.filter(({ vmid, isHaManaged }) => isHaManaged && vmids.has(vmid))
   }
@@ -59,8 +59,8 @@ export async function restoreHa(
 /** The ignored resources of the record, without those whose guest has one of these obstacles. */
 function listSidsWithout(
   { ignoredSids = [] }: ShutdownRecord,
-  obstacles: readonly Obstacle[],
-  kinds: readonly Obstacle['kind'][],
+  obstacles: readonly StartObstacle[],
+  kinds: readonly StartObstacle['kind'][],
 ): string[] {
   const vmids = new Set(listVmids(obstacles.filter(({ kind }) => kinds.includes(kind))))
   return ignoredSids.filter((sid) => !vmids.has(vmidOfSid(sid)))
@@ -70,7 +70,7 @@ function listSidsWithout(
 async function endIgnoring(
   context: StartContext,
   record: ShutdownRecord,
-  obstacles: readonly Obstacle[],
+  obstacles: readonly StartObstacle[],
 ): Promise<void> {
   const sids = listSidsWithout(record, obstacles, ['gone', 'no-storage'])
   if (sids.length === 0) return
@@ -88,7 +88,7 @@ async function endIgnoring(
 export async function readUnmanagedSids(
   context: StartContext,
   record: ShutdownRecord,
-  obstacles: readonly Obstacle[],
+  obstacles: readonly StartObstacle[],
 ): Promise<string[]> {
   const sids = new Set(listSidsWithout(record, obstacles, ['gone']))
   if (sids.size === 0) return []

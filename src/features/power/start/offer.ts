@@ -35,7 +35,7 @@ type Services = Pick<DispatchServices, 'power' | 'jobs' | 'work' | 'outbox' | 'c
 type Watch = Pick<EventLog<WatchState>, 'view' | 'loadState'>
 
 /** Posts the offer once, if it is due. Proxmox is asked only while the watcher sees a node that Quorum has shut down. */
-export async function offerStart(cluster: string, watch: Watch, services: Services): Promise<void> {
+export async function suggestStart(cluster: string, watch: Watch, services: Services): Promise<void> {
   const record = await services.power.readShutdown(cluster)
   if (!record || record.phase === 'started') return
 

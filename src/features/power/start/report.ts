@@ -12,7 +12,7 @@ import {
   isStopTask,
   type JudgedGuest,
   readConditions,
-  readTasks,
+  readTasksSince,
 } from '../../../cluster/guests/guest-states.ts'
 import { isInTransition } from '../../../cluster/guests/read-condition.ts'
 import type { UnwantedGuest } from '../../../cluster/nodes/onboot.ts'
@@ -23,26 +23,26 @@ import type { Guest, Proxmox } from '../../../proxmox/port.ts'
 import type { RecordedGuest, ShutdownRecord } from '../shutdown-record.ts'
 import type { CephResult } from './ceph.ts'
 import { type StartContext, waitUntil } from './context.ts'
-import { listVmids, type Obstacle } from './guests.ts'
+import { listVmids, type StartObstacle } from './guests.ts'
 import { type HaResult, readUnmanagedSids } from './ha.ts'
 
 export interface StepResults {
   missingNodes: string[]
   ceph: CephResult
-  obstacles: Obstacle[]
+  obstacles: StartObstacle[]
   unwanted: UnwantedGuest[]
   ha: HaResult
 }
 
-export interface RunningGuest extends RecordedGuest {
+export interface StartedGuest extends RecordedGuest {
   /** From the beginning of its shutdown to the end of its start. The boot of its operating system comes on top. */
   downtimeSeconds: number | 'unknown' | 'never-stopped'
 }
 
 export interface StartReport extends Pick<StepResults, 'missingNodes' | 'ceph' | 'ha'> {
-  running: RunningGuest[]
+  running: StartedGuest[]
   /** Without an obstacle, a guest was started and does not run. */
-  notRunning: (RecordedGuest & { obstacle: Obstacle | undefined; seen?: JudgedGuest | undefined })[]
+  notRunning: (RecordedGuest & { obstacle: StartObstacle | undefined; seen?: JudgedGuest | undefined })[]
   gone: RecordedGuest[]
   keptOff: RecordedGuest[]
   /** The resources that the shutdown has set to `ignored`, and that HA does not manage again yet. */
@@ -60,7 +60,7 @@ export interface StartReport extends Pick<StepResults, 'missingNodes' | 'ceph' |
 /** A start that hangs on its storage fails within this time. */
 const settleTimeoutMs = 2 * 60_000
 
-export async function readReport(
+export async function readStartReport(
   context: StartContext,
   record: ShutdownRecord,
   results: StepResults,
@@ -113,14 +113,14 @@ async function addDowntimes(
   proxmox: Proxmox,
   { guests, seenAtSeconds }: ShutdownRecord,
   currentByVmid: ReadonlyMap<number, Guest>,
-): Promise<RunningGuest[]> {
+): Promise<StartedGuest[]> {
   const nodes = [...new Set(guests.map(({ vmid }) => currentByVmid.get(vmid)!.node))]
   if (nodes.length === 0) return []
 
   const nowSeconds = await proxmox.nodeTime(nodes[0]!)
   const startedAtByVmid = await readStartTimes(proxmox, nodes, seenAtSeconds)
 
-  const measureDowntime = ({ vmid, stoppedAtSeconds }: RecordedGuest): RunningGuest['downtimeSeconds'] => {
+  const measureDowntime = ({ vmid, stoppedAtSeconds }: RecordedGuest): StartedGuest['downtimeSeconds'] => {
     const startedAtSeconds = startedAtByVmid.get(vmid)
     if (startedAtSeconds === undefined) {
       const upSinceSeconds = nowSeconds - currentByVmid.get(vmid)!.uptime
@@ -136,7 +136,7 @@ async function addDowntimes(
 /** When each guest was started after its last stop. Further starts belong to migrations. */
 async function readStartTimes(proxmox: Proxmox, nodes: string[], sinceSeconds: number): Promise<Map<number, number>> {
   const lists = await requestEach(nodes, (node) =>
-    bestEffort(readTasks(proxmox, node, sinceSeconds), 'the downtime is shown as unknown'),
+    bestEffort(readTasksSince(proxmox, node, sinceSeconds), 'the downtime is shown as unknown'),
   )
   const tasks = lists.flatMap((list) => list ?? []).filter(hasSucceeded)
 
@@ -164,11 +164,11 @@ export function findRemainingWork(record: ShutdownRecord, report: StartReport): 
     haChange,
     ignoredSids: report.unmanagedSids,
     offVmids: report.offVmidsOfMissingNodes,
-    phase: isUnfinished(report) ? 'starting' : 'started',
+    phase: isPartialStart(report) ? 'starting' : 'started',
   }
 }
 
-export function isUnfinished({ missingNodes, notRunning, ceph, ha, unmanagedSids }: StartReport): boolean {
+export function isPartialStart({ missingNodes, notRunning, ceph, ha, unmanagedSids }: StartReport): boolean {
   if (unmanagedSids.length > 0) return true
   return missingNodes.length > 0 || notRunning.length > 0 || ceph.keptFlags.length > 0 || isHaPending(ha)
 }

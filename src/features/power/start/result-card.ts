@@ -13,7 +13,7 @@ import { groupBy } from '../../../core/values/group-by.ts'
 import type { Outcome } from '../../../core/worker.ts'
 import { waitForCephMinutes } from './ceph.ts'
 import type { StartContext } from './context.ts'
-import { isUnfinished, type RunningGuest, type StartReport } from './report.ts'
+import { isPartialStart, type StartedGuest, type StartReport } from './report.ts'
 
 type TextContext = Pick<StartContext, 'translate' | 'strings' | 'job'>
 
@@ -39,7 +39,7 @@ export function describeReport(report: StartReport, context: TextContext): Outco
     warnings: [...listGuestWarnings(report, context), ...listClusterWarnings(report, context)],
   }
   if (report.running.length > 0) outcome.table = tabulateDowntimes(report.running, context)
-  if (isUnfinished(report)) outcome.actions = [commandButton('cluster start', translate('finish'))]
+  if (isPartialStart(report)) outcome.actions = [commandButton('cluster start', translate('finish'))]
   return outcome
 }
 
@@ -49,7 +49,7 @@ function describeVerdict(report: StartReport, { translate, job }: TextContext): 
   const values = { cluster: job.cluster, count: running.length, total, nodes: missingNodes.join(', ') }
 
   if (missingNodes.length > 0) return translate('upWithoutNodes', values)
-  if (isUnfinished(report)) return translate('partlyUp', values)
+  if (isPartialStart(report)) return translate('partlyUp', values)
   return translate(total === 0 ? 'upWithoutGuests' : 'up', values)
 }
 
@@ -122,12 +122,12 @@ function listClusterWarnings(
 }
 
 /** The longest downtime comes first, and those that were not measured last. */
-function sortByDowntime(guests: readonly RunningGuest[]): RunningGuest[] {
-  const rank = ({ downtimeSeconds }: RunningGuest) => (typeof downtimeSeconds === 'number' ? downtimeSeconds : -1)
+function sortByDowntime(guests: readonly StartedGuest[]): StartedGuest[] {
+  const rank = ({ downtimeSeconds }: StartedGuest) => (typeof downtimeSeconds === 'number' ? downtimeSeconds : -1)
   return guests.toSorted((a, b) => rank(b) - rank(a))
 }
 
-function tabulateDowntimes(guests: readonly RunningGuest[], { translate }: TextContext): Table {
+function tabulateDowntimes(guests: readonly StartedGuest[], { translate }: TextContext): Table {
   const rows = sortByDowntime(guests)
     .slice(0, maxRowCount)
     .map(({ name, vmid, downtimeSeconds }) => {
@@ -139,7 +139,7 @@ function tabulateDowntimes(guests: readonly RunningGuest[], { translate }: TextC
 }
 
 /** Sums up the guests that the table has no room for. */
-function describeDowntimes(guests: readonly RunningGuest[], { translate }: TextContext): Field[] {
+function describeDowntimes(guests: readonly StartedGuest[], { translate }: TextContext): Field[] {
   const others = sortByDowntime(guests).slice(maxRowCount)
   if (others.length === 0) return []
 

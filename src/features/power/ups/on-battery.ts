@@ -11,7 +11,7 @@
  */
 import type { UpsRule, UpsStatus } from '../power.ts'
 import { nodeReserveSeconds } from '../shutdown/battery.ts'
-import { type Outage, type PollFacts, type RuleJobKind, type Stage, silenceGraceMs } from './outage.ts'
+import { type Outage, type OutageStage, type RuleJobKind, silenceGraceMs, type UpsPoll } from './outage.ts'
 
 /** Readings of several workers can come in the same moment, so two count as consecutive only this far apart. */
 const confirmMs = 1000
@@ -24,7 +24,7 @@ const poweringOffMs = 3 * 60_000
 const seenRecentlyMs = 2 * 60_000
 
 /** Changes the outage, which is the caller's own copy, and returns its stage. */
-export function decideOnBattery(outage: Outage, facts: PollFacts): Stage {
+export function decideOnBattery(outage: Outage, facts: UpsPoll): OutageStage {
   const { rule, nowMs } = facts
   if (outage.order?.kind === 'start') return 'interrupted'
   if (outage.notices['mains-back']) outage.notices['mains-lost-again'] ??= { atMs: nowMs }
@@ -50,7 +50,7 @@ export function decideOnBattery(outage: Outage, facts: PollFacts): Stage {
 const hasSucceeded = (order: Outage['order']): boolean => order?.end?.state === 'ok' || order?.end?.state === 'warning'
 
 /** Why the rule orders nothing, whatever the battery says. */
-function findObstacle({ order, abortedBy, tryCount }: Outage, facts: PollFacts): Stage | undefined {
+function findObstacle({ order, abortedBy, tryCount }: Outage, facts: UpsPoll): OutageStage | undefined {
   if (order && !order.end) return 'shutting-down'
   if (facts.runningJob === 'shutdown') return 'person-shuts-down'
 
@@ -62,7 +62,7 @@ function findObstacle({ order, abortedBy, tryCount }: Outage, facts: PollFacts):
 }
 
 /** The record alone does not tell: nodes can stay on, boot when the power returns, or be switched on by hand. */
-function isClusterDown({ record, clusterSeenAtMs, nowMs }: PollFacts): boolean {
+function isClusterDown({ record, clusterSeenAtMs, nowMs }: UpsPoll): boolean {
   if (record?.phase !== 'down') return false
   if (clusterSeenAtMs === undefined || nowMs - clusterSeenAtMs > seenRecentlyMs) return true
 
@@ -75,24 +75,24 @@ const isSilentTooLong = ({ silentSinceMs }: Outage, nowMs: number): boolean =>
   silentSinceMs !== undefined && nowMs - silentSinceMs >= silenceGraceMs
 
 /** An old status must not shut down a cluster that has come back. After a restart, NUT's server `upsd` also gets time to come up. */
-function needsFreshReading(outage: Outage, { reading, nowMs }: PollFacts): boolean {
+function needsFreshReading(outage: Outage, { reading, nowMs }: UpsPoll): boolean {
   const isSilent = reading.state === 'unknown'
   if (outage.isStatusOutdated) return isSilent || outage.isOrderedOnMains === true
   return isSilent && outage.countdown?.state === 'lost' && !isSilentTooLong(outage, nowMs)
 }
 
 /** NUT's own shutdown has begun, or has already taken `upsd` with it. The UPS is about to cut its output. */
-function hasNoTimeLeft({ status, isStatusOutdated }: Outage, { reading }: PollFacts): boolean {
+function hasNoTimeLeft({ status, isStatusOutdated }: Outage, { reading }: UpsPoll): boolean {
   if (status.isOrderedOnMains || isStatusOutdated) return false
   return status.isForcedShutdown === true || (status.isBatteryLow && reading.state === 'unknown')
 }
 
-function followRule(outage: Outage, rule: UpsRule, facts: PollFacts): Stage {
+function followRule(outage: Outage, rule: UpsRule, facts: UpsPoll): OutageStage {
   const { nowMs } = facts
   const failedAtMs = outage.tryCount > 0 && outage.order?.end?.state === 'failed' ? outage.order.end.atMs : undefined
 
   // A failed shutdown may have stopped guests, which lengthens the runtime. It is repeated all the same.
-  if (!isCritical(outage.status, rule) && !isSilentTooLong(outage, nowMs) && failedAtMs === undefined) {
+  if (!isDepleted(outage.status, rule) && !isSilentTooLong(outage, nowMs) && failedAtMs === undefined) {
     delete outage.criticalSinceMs
     pauseCountdown(outage, nowMs)
     return 'watching'
@@ -121,10 +121,10 @@ function followRule(outage: Outage, rule: UpsRule, facts: PollFacts): Stage {
 }
 
 /** A UPS that reports no runtime is critical only when it says that its battery is low. */
-export const isCritical = ({ isBatteryLow, runtimeSeconds = Infinity }: UpsStatus, rule: UpsRule): boolean =>
+export const isDepleted = ({ isBatteryLow, runtimeSeconds = Infinity }: UpsStatus, rule: UpsRule): boolean =>
   isBatteryLow || runtimeSeconds * 1000 <= rule.runtimeLeftMs
 
-function findCountdownEnd({ countdown, status }: Outage, rule: UpsRule, { record, nowMs }: PollFacts): number {
+function findCountdownEnd({ countdown, status }: Outage, rule: UpsRule, { record, nowMs }: UpsPoll): number {
   switch (countdown?.state) {
     case 'running':
       return countdown.endsAtMs

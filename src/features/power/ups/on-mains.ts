@@ -8,8 +8,15 @@
  */
 import { hasWarning } from '../nut/status.ts'
 import type { UpsRule } from '../power.ts'
-import { isCritical, pauseCountdown, placeOrder } from './on-battery.ts'
-import { chargeWaitMs, defaultStableForMs, type ForcedFlag, type Outage, type PollFacts, type Stage } from './outage.ts'
+import { isDepleted, pauseCountdown, placeOrder } from './on-battery.ts'
+import {
+  chargeWaitMs,
+  defaultStableForMs,
+  type ForcedFlag,
+  type Outage,
+  type OutageStage,
+  type UpsPoll,
+} from './outage.ts'
 
 /** The return of the mains is announced after this time, so that a flicker announces nothing. */
 const announceAfterMs = 10_000
@@ -18,7 +25,7 @@ const maxStartAttempts = 2
 const retryAfterMs = 60_000
 
 /** Changes the outage, which is the caller's own copy, and returns its stage. */
-export function decideOnMains(outage: Outage, facts: PollFacts, flag: ForcedFlag | undefined): Stage {
+export function decideOnMains(outage: Outage, facts: UpsPoll, flag: ForcedFlag | undefined): OutageStage {
   const { rule, record, nowMs } = facts
   const { order } = outage
   pauseCountdown(outage, nowMs)
@@ -57,7 +64,7 @@ export function decideOnMains(outage: Outage, facts: PollFacts, flag: ForcedFlag
   return 'starting'
 }
 
-function giveUpStart(outage: Outage, nowMs: number): Stage {
+function giveUpStart(outage: Outage, nowMs: number): OutageStage {
   if (outage.order?.end?.state === 'cancelled') return 'start-incomplete'
 
   outage.notices['start-failed'] ??= { atMs: nowMs }
@@ -72,6 +79,6 @@ function mustWaitForUps({ status }: Outage, rule: UpsRule, stableMs: number, fla
   if (hasWarning(status, 'output-off') || (status.isBatteryLow && status.chargePercent !== 100)) return true
 
   // Some models call a full battery low, and a flag can stay for ever.
-  const isInDoubt = isCritical(status, rule) || flag === 'settled'
+  const isInDoubt = isDepleted(status, rule) || flag === 'settled'
   return isInDoubt && stableMs < rule.stableForMs + chargeWaitMs
 }

@@ -15,7 +15,7 @@ import { hasWarning } from '../nut/status.ts'
 import { describeBattery, describeUpsSource } from '../nut/texts.ts'
 import type { UpsRule } from '../power.ts'
 import { chooseOutageTexts } from './order-texts.ts'
-import { chargeWaitMs, type ForcedFlag, type Outage, type Stage } from './outage.ts'
+import { chargeWaitMs, type ForcedFlag, type Outage, type OutageStage } from './outage.ts'
 import type { upsTexts } from './texts.ts'
 
 export interface OutageContext {
@@ -37,7 +37,7 @@ interface Appearance {
   buttons: readonly (keyof Texts['buttons'])[]
 }
 
-const appearances: Record<Stage, Appearance> = {
+const appearances: Record<OutageStage, Appearance> = {
   'no-rule': { title: 'battery', state: 'warning', buttons: ['shutdown'] },
   watching: { title: 'battery', state: 'warning', buttons: ['shutdown'] },
   counting: { title: 'counting', state: 'waiting', buttons: ['abort'] },
@@ -62,7 +62,7 @@ const appearances: Record<Stage, Appearance> = {
 }
 
 /** The stages that only a reading can end, as they look while there is none. */
-const silentAppearances: Partial<Record<Stage, Appearance>> = {
+const silentAppearances: Partial<Record<OutageStage, Appearance>> = {
   'no-rule': { title: 'silent', state: 'failed', buttons: ['shutdown'] },
   watching: { title: 'silent', state: 'failed', buttons: ['shutdown'] },
   aborted: { title: 'silent', state: 'failed', buttons: ['shutdown'] },

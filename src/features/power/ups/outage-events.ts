@@ -8,7 +8,7 @@ import type { EventKind } from '../../../core/cluster-events.ts'
 import type { Incident } from '../../incidents/incidents.ts'
 import { hasProblem } from '../../incidents/outage.ts'
 import { coversOutage, listEventsSinceCut } from '../../incidents/power-cut.ts'
-import { hasEnded, type Outage, type Stage } from './outage.ts'
+import { hasEnded, type Outage, type OutageStage } from './outage.ts'
 
 export interface OutageFacts {
   outage: Outage
@@ -31,7 +31,7 @@ const lastingWhenLowAfterMs = 6000
 /** A shorter return of the mains ends nothing. */
 const backAfterMs = 10_000
 
-const shutdownStages: readonly Stage[] = ['counting', 'shutting-down', 'shutdown-retry', 'shutdown-failed']
+const shutdownStages: readonly OutageStage[] = ['counting', 'shutting-down', 'shutdown-retry', 'shutdown-failed']
 
 export function listMissingEvents(incident: Incident | undefined, facts: OutageFacts): OutageEvent[] {
   const { beganAtMs, mainsBackAtMs, readAtMs } = facts.outage

@@ -24,7 +24,7 @@ import { coversOutage, isPowerCut, type PowerCut } from '../../incidents/power-c
 import { type Severities, severityOf } from '../../watch/severity.ts'
 import { isUnfinished } from '../planned-outage.ts'
 import type { Power } from '../power.ts'
-import type { Outage, Stage } from './outage.ts'
+import type { Outage, OutageStage } from './outage.ts'
 import { buildOutageMessage, findDeadlineMs, type OutageContext } from './outage-card.ts'
 import { listMissingEvents, type OutageFacts } from './outage-events.ts'
 import { nameRuleJob } from './rule-jobs.ts'
@@ -46,7 +46,7 @@ interface Options extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
 }
 
 /** An outage that ends in one of these stages leaves the start to a person. */
-const unstartedStages: readonly Stage[] = ['left-to-person', 'start-incomplete', 'start-failed']
+const unstartedStages: readonly OutageStage[] = ['left-to-person', 'start-incomplete', 'start-failed']
 
 const findUnreportedOutage = ({ endedOutage, outage }: UpsRecord): Outage | undefined => endedOutage ?? outage
 

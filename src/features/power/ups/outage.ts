@@ -18,7 +18,7 @@ export interface UpsState {
   /** Goes up with each change, so that cards keep their order and a worker notices that another one was faster. */
   version: number
   outage?: Outage
-  silence?: Silence
+  silence?: UpsSilence
   alerts?: WarningAlert[]
   forcedFlag?: ForcedFlag
   /** The outage for which the external pager may have an open alert. */
@@ -43,7 +43,7 @@ export interface WarningAlert {
 }
 
 /** A time in which the UPS gives no status. */
-export interface Silence {
+export interface UpsSilence {
   /** It names the alert, which a UPS that soon falls silent again gets back. */
   firstAtMs: number
   sinceMs: number
@@ -68,7 +68,7 @@ type MainsStage = 'mains-back' | 'awaits-job' | 'awaits-stable' | 'awaits-charge
 
 const endStages = ['over', 'left-to-person', 'started', 'start-incomplete', 'start-failed', 'interrupted'] as const
 
-export type Stage = BatteryStage | MainsStage | (typeof endStages)[number]
+export type OutageStage = BatteryStage | MainsStage | (typeof endStages)[number]
 
 export const hasEnded = ({ stage }: Outage): boolean => endStages.some((end) => end === stage)
 
@@ -102,7 +102,7 @@ export type NoticeKind =
 export interface Outage {
   /** It names the outage. */
   beganAtMs: number
-  stage: Stage
+  stage: OutageStage
   /** It began with somebody's `FSD`, and the mains have not failed since. */
   isOrderedOnMains?: boolean
   /** The newest status, and when it was read. */
@@ -148,7 +148,7 @@ export interface PollerMemory {
 }
 
 /** What a decision is made from. */
-export interface PollFacts {
+export interface UpsPoll {
   /** When the UPS was asked. */
   nowMs: number
   witnessed: PollerMemory

@@ -17,7 +17,7 @@ import type { Locks } from '../../../engine/jobs/locks.ts'
 import { jobCard, type Runs } from '../../../engine/jobs/runs.ts'
 import { describeBattery } from '../nut/texts.ts'
 import { chooseOutageTexts } from './order-texts.ts'
-import type { Outage, PollFacts, RuleOrder } from './outage.ts'
+import type { Outage, RuleOrder, UpsPoll } from './outage.ts'
 
 interface Options {
   cluster: string
@@ -53,7 +53,7 @@ export class RuleJobs {
     return nameRuleJob(this.#options, outage, order)
   }
 
-  async read(id: string): Promise<PollFacts['job']> {
+  async read(id: string): Promise<UpsPoll['job']> {
     const { runs } = this.#options
     if (!(await runs.record(id))) return undefined
 
@@ -62,7 +62,7 @@ export class RuleJobs {
   }
 
   /** A job that is scheduled, or waits for other jobs, does not hold the lock, and so does not stand in for the rule's. */
-  async findRunningJob(): Promise<PollFacts['runningJob']> {
+  async findRunningJob(): Promise<UpsPoll['runningJob']> {
     const { cluster, locks, runs } = this.#options
     const holder = await locks.holderOf(`${cluster}:power`)
     const job = holder === undefined ? undefined : await runs.record(holder)

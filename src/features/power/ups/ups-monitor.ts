@@ -16,7 +16,7 @@ import type { IncidentChannel } from '../../incidents/cards/post-incident.ts'
 import { judgeReading } from '../nut/judge.ts'
 import type { UpsObserver } from '../nut/observer.ts'
 import type { Power } from '../power.ts'
-import { hasEnded, type PollFacts, type RuleOrder, type UpsState } from './outage.ts'
+import { hasEnded, type RuleOrder, type UpsPoll, type UpsState } from './outage.ts'
 import type { OutageContext } from './outage-card.ts'
 import type { RuleJobs } from './rule-jobs.ts'
 import { buildUpsCards } from './ups-cards.ts'
@@ -38,7 +38,7 @@ interface Options extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
 /** The worker that has stored an order has this long to queue it, before another one takes it for killed. */
 const takeOverAfterMs = 2000
 
-function needsQueueing({ atMs, end }: RuleOrder, { job, nowMs }: PollFacts): boolean {
+function needsQueueing({ atMs, end }: RuleOrder, { job, nowMs }: UpsPoll): boolean {
   if (atMs === nowMs) return true
   if (end || nowMs - atMs < takeOverAfterMs) return false
   return job === undefined || job.state === 'queued'
@@ -92,7 +92,7 @@ export class UpsMonitor {
     return isFirst ? stored : undefined
   }
 
-  async #readFacts(state: UpsState): Promise<PollFacts | undefined> {
+  async #readFacts(state: UpsState): Promise<UpsPoll | undefined> {
     const { cluster, power, observer, jobs, readClusterSeenAtMs, now } = this.#options
     const { outage } = state
     const nowMs = now()
@@ -124,7 +124,7 @@ export class UpsMonitor {
   }
 
   /** The job comes first, since the battery does not wait. People are told also if it cannot be queued. */
-  async #act(state: UpsState, facts: PollFacts): Promise<void> {
+  async #act(state: UpsState, facts: UpsPoll): Promise<void> {
     const { outage } = state
 
     try {

@@ -12,16 +12,16 @@
 import type { Identity } from '../../../core/roles.ts'
 import { followSilence, followWarnings } from '../nut/alerts.ts'
 import { followForcedFlag, judgeReading } from '../nut/judge.ts'
-import { followClock, judgeAbsence } from '../nut/observer.ts'
+import { followClock, judgePollGap } from '../nut/observer.ts'
 import type { UpsStatus } from '../power.ts'
 import { decideOnBattery } from './on-battery.ts'
 import { decideOnMains } from './on-mains.ts'
-import { type ForcedFlag, hasEnded, type Outage, type PollFacts, silenceGraceMs, type UpsState } from './outage.ts'
+import { type ForcedFlag, hasEnded, type Outage, silenceGraceMs, type UpsPoll, type UpsState } from './outage.ts'
 
 /** The runtime on the card is edited this often. */
 const showIntervalMs = 30_000
 
-export function advanceUpsState(stored: UpsState, rawFacts: PollFacts): UpsState {
+export function advanceUpsState(stored: UpsState, rawFacts: UpsPoll): UpsState {
   const state = stored.outage ? { ...stored, outage: followClock(stored.outage, rawFacts) } : stored
   const forcedFlag = followForcedFlag(state, rawFacts)
   const facts = { ...rawFacts, reading: judgeReading(state, rawFacts) }
@@ -40,7 +40,7 @@ export function advanceUpsState(stored: UpsState, rawFacts: PollFacts): UpsState
 }
 
 /** Changes the outage, which is the caller's own copy. */
-function followOutage(before: Outage | undefined, facts: PollFacts, flag: ForcedFlag | undefined): Outage | undefined {
+function followOutage(before: Outage | undefined, facts: UpsPoll, flag: ForcedFlag | undefined): Outage | undefined {
   const outage = before && !hasEnded(before) ? before : beginOutage(before, facts)
   if (!outage) return undefined
 
@@ -63,7 +63,7 @@ function followOutage(before: Outage | undefined, facts: PollFacts, flag: Forced
 }
 
 /** A failure that has interrupted the start is an outage of its own, which inherits the start that is owed. */
-function beginOutage(ended: Outage | undefined, { reading, nowMs }: PollFacts): Outage | undefined {
+function beginOutage(ended: Outage | undefined, { reading, nowMs }: UpsPoll): Outage | undefined {
   const interrupted = ended?.stage === 'interrupted' ? ended : undefined
   const isOnBattery = reading.state === 'read' && reading.source === 'battery'
   const status = isOnBattery ? toStatus(reading) : interrupted?.status
@@ -85,8 +85,8 @@ function beginOutage(ended: Outage | undefined, { reading, nowMs }: PollFacts): 
 const toStatus = ({ state: _state, ...status }: UpsStatus & { state: 'read' }): UpsStatus => status
 
 /** Resets the timers after a time without polls, because nobody knows what the UPS did meanwhile. */
-function forgetAfterGap(outage: Outage, facts: PollFacts): void {
-  const absence = judgeAbsence(outage, facts)
+function forgetAfterGap(outage: Outage, facts: UpsPoll): void {
+  const absence = judgePollGap(outage, facts)
   outage.polledAtMs = facts.nowMs
   if (Math.abs(facts.nowMs - outage.readAtMs) >= silenceGraceMs) delete outage.stableSinceMs
   if (absence === 'none') return
@@ -97,7 +97,7 @@ function forgetAfterGap(outage: Outage, facts: PollFacts): void {
   if (absence === 'long') outage.isStatusOutdated = true
 }
 
-function noteReading(outage: Outage, { reading, nowMs }: PollFacts): void {
+function noteReading(outage: Outage, { reading, nowMs }: UpsPoll): void {
   if (reading.state !== 'read') {
     outage.silentSinceMs ??= nowMs
     return
@@ -134,7 +134,7 @@ function noteCause(outage: Outage): void {
   if (outage.countdown?.state === 'paused' && outage.mainsBackAtMs !== undefined) delete outage.countdown
 }
 
-function noteJob(outage: Outage, { job, nowMs }: PollFacts): void {
+function noteJob(outage: Outage, { job, nowMs }: UpsPoll): void {
   const { order } = outage
   if (!order || order.end) return
 

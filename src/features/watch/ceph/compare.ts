@@ -8,11 +8,11 @@
 import { Draft } from '../copy-on-write.ts'
 import type { EventCollector } from '../event-collector.ts'
 import type { WatchState } from '../state.ts'
-import { endKinds, findProblems, milderKinds, type ProblemKind } from './findings.ts'
+import { type CephProblemKind, endKinds, findProblems, milderKinds } from './findings.ts'
 import type { CephSnapshot } from './poller.ts'
 
 export interface CephProblemState {
-  kind: ProblemKind
+  kind: CephProblemKind
   item: string
   node: string | undefined
   /** On Proxmox's clock, like the timers of Ceph. */
@@ -30,7 +30,7 @@ export function compareCeph(
   const lastReturnAtMs = Math.max(0, ...Object.values(nodes).map(({ onlineAt = 0 }) => onlineAt))
   const ended: CephProblemState[] = []
 
-  for (const kind of Object.keys(endKinds) as ProblemKind[]) {
+  for (const kind of Object.keys(endKinds) as CephProblemKind[]) {
     const findings = findProblems(kind, snapshot, (node) => nodes[node]?.isOnline === false)
     if (findings === 'unknown') continue
 

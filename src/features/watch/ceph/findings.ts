@@ -21,16 +21,16 @@ export const endKinds = {
   'ceph.unhealthy': 'ceph.check-cleared',
 } as const
 
-export type ProblemKind = keyof typeof endKinds
+export type CephProblemKind = keyof typeof endKinds
 
 /** What often remains of a problem when it ends. */
-export const milderKinds: Readonly<Record<string, ProblemKind>> = {
+export const milderKinds: Readonly<Record<string, CephProblemKind>> = {
   'ceph.unavailable': 'ceph.degraded',
   'ceph.full': 'ceph.full-soon',
 }
 
 /** A problem that one snapshot shows. */
-export interface Finding {
+export interface CephFinding {
   /** The OSD, monitor or health check; empty for Ceph as a whole. */
   item: string
   /** It is reported when it has lasted this long. */
@@ -42,7 +42,7 @@ export interface Finding {
 }
 
 /** `unknown` neither begins nor ends a problem. */
-type Findings = Finding[] | 'unknown'
+type Findings = CephFinding[] | 'unknown'
 
 /** Longer than an election of the monitors, or the peering after an OSD has stopped. */
 const urgentGraceMs = 60_000
@@ -70,7 +70,7 @@ const stopsAccess = (check: CephCheck): boolean => check.code === 'MDS_ALL_DOWN'
  * @param isOffline the incident of an offline node covers its OSDs and its monitor
  */
 export function findProblems(
-  kind: ProblemKind,
+  kind: CephProblemKind,
   { reading, downOsds, storages }: CephSnapshot,
   isOffline: (node: string) => boolean,
 ): Findings {
@@ -94,7 +94,7 @@ export function findProblems(
       return redundancy === 'whole' ? [] : [{ item: '', graceMs }]
     case 'ceph.osd-down':
       if (downOsds === 'unknown') return 'unknown'
-      return downOsds.map(({ id, node }): Finding => {
+      return downOsds.map(({ id, node }): CephFinding => {
         const finding = { item: `osd.${id}`, graceMs, values: { id } }
         return node === undefined ? finding : { ...finding, node, isMinor: isOffline(node) }
       })

@@ -14,7 +14,7 @@ import type { ClusterSnapshot } from '../snapshot.ts'
 import type { WatchState } from '../state.ts'
 import { AgentAsker } from './ask-agent.ts'
 import type { SignalReport } from './compare.ts'
-import { forgetPendingMisses, type Lists, type Member, Roster } from './roster.ts'
+import { forgetPendingMisses, GuestRoster, type Lists, type RosterRow } from './roster.ts'
 import { chooseAgent, findDueTime, measureCoverage, type Scope } from './schedule.ts'
 import type { SignalStore } from './signal-store.ts'
 import {
@@ -66,7 +66,7 @@ export class SignalMonitor {
   readonly #scope: Scope
   readonly #openProbes = new Set<string>()
   readonly #errorsInARow: Record<SignalKind, number> = { probe: 0, agent: 0 }
-  #roster: Roster | undefined
+  #roster: GuestRoster | undefined
   #probeOutage: ProbeOutage | undefined
   #state: WatchState | undefined
   #tasks: Lists['tasks'] | undefined
@@ -122,7 +122,7 @@ export class SignalMonitor {
   }
 
   /** No turn waits for its questions, so a later turn fails for them. */
-  #requireWorkingQuestions({ members }: Roster): void {
+  #requireWorkingQuestions({ members }: GuestRoster): void {
     for (const kind of signalKinds.filter((candidate) => this.#errorsInARow[candidate] >= errorsUntilBroken)) {
       const isInUse = [...members.values()].some((member) => member.isAskable && this.#scope.hasSignal(member, kind))
       if (isInUse) throw new Error(`The last ${this.#errorsInARow[kind]} ${kind} questions ended in an error.`)
@@ -144,15 +144,15 @@ export class SignalMonitor {
 
   #now = (): number => this.#options.clock.now() + this.#getClockOffsetMs()
 
-  async #load(): Promise<Roster> {
+  async #load(): Promise<GuestRoster> {
     const stored = await this.#options.store.read(this.#options.cluster)
     this.#probeOutage = stored?.probeOutage
     this.#listedAtMs = 0
-    this.#roster = new Roster(stored?.guests ?? {}, this.#now())
+    this.#roster = new GuestRoster(stored?.guests ?? {}, this.#now())
     return this.#roster
   }
 
-  #updateRoster(roster: Roster, lists: Lists, state: WatchState): void {
+  #updateRoster(roster: GuestRoster, lists: Lists, state: WatchState): void {
     const nowMs = this.#now()
     this.#listedAtMs = nowMs
     roster.update(lists, state, nowMs)
@@ -168,16 +168,16 @@ export class SignalMonitor {
   }
 
   /** Each question needs a newer list than the one before, so a stop or a lock always shows before the last miss. */
-  #listAskable({ members }: Roster, kind: SignalKind): Member[] {
-    const isListedSince = ({ signals }: Member): boolean => (signals[kind]?.askedAtMs ?? 0) < this.#listedAtMs
+  #listAskable({ members }: GuestRoster, kind: SignalKind): RosterRow[] {
+    const isListedSince = ({ signals }: RosterRow): boolean => (signals[kind]?.askedAtMs ?? 0) < this.#listedAtMs
     return [...members.values()].filter(
       (member) => member.isAskable && isListedSince(member) && this.#scope.hasSignal(member, kind),
     )
   }
 
-  #startProbes(roster: Roster): void {
+  #startProbes(roster: GuestRoster): void {
     const nowMs = this.#now()
-    const getDueMs = (member: Member): number => findDueTime(member, 'probe').atMs
+    const getDueMs = (member: RosterRow): number => findDueTime(member, 'probe').atMs
     const due = this.#listAskable(roster, 'probe')
       .filter((member) => !this.#openProbes.has(member.sid) && getDueMs(member) <= nowMs)
       .sort((a, b) => getDueMs(a) - getDueMs(b))
@@ -189,9 +189,9 @@ export class SignalMonitor {
     }
   }
 
-  #startAgentQuestion(roster: Roster): void {
+  #startAgentQuestion(roster: GuestRoster): void {
     const nowMs = this.#now()
-    const candidates: Member[] = []
+    const candidates: RosterRow[] = []
     for (const vm of this.#listAskable(roster, 'agent')) {
       const support = this.#agents.getSupport(vm.row.node, nowMs)
       if (support === 'old-proxmox' || support === 'api-error') vm.signals.agent = { ...vm.signals.agent, gap: support }
@@ -209,7 +209,12 @@ export class SignalMonitor {
     }
   }
 
-  async #ask(roster: Roster, member: Member, kind: SignalKind, question: Promise<SignalOutcome>): Promise<void> {
+  async #ask(
+    roster: GuestRoster,
+    member: RosterRow,
+    kind: SignalKind,
+    question: Promise<SignalOutcome>,
+  ): Promise<void> {
     const { signals } = member
     const askedAtMs = this.#now()
     const before = judgeSignal(signals[kind], member.bootedAtMs)
@@ -235,13 +240,13 @@ export class SignalMonitor {
     if (this.#unsaved !== 'verdicts') this.#unsaved = isNews ? 'verdicts' : 'readings'
   }
 
-  #recordAnswer(signals: Member['signals'], kind: SignalKind): void {
+  #recordAnswer(signals: RosterRow['signals'], kind: SignalKind): void {
     const nowMs = this.#now()
     signals[kind] = { askedAtMs: signals[kind]?.askedAtMs ?? nowMs, readAtMs: nowMs, answeredAtMs: nowMs }
     if (kind === 'probe') this.#probeOutage = undefined
   }
 
-  async #recordMiss(roster: Roster, member: Member, kind: SignalKind, askedAtMs: number): Promise<void> {
+  async #recordMiss(roster: GuestRoster, member: RosterRow, kind: SignalKind, askedAtMs: number): Promise<void> {
     const { signals } = member
     const state = judgeSignal(signals[kind], 0)
     const mayCount = state !== 'unproven' && state !== 'silent' && !(await this.#isMissExcused(roster, member, kind))
@@ -262,7 +267,7 @@ export class SignalMonitor {
     if (isLast && kind === 'probe') this.#checkProbeOutage(roster, sinceMs)
   }
 
-  async #isMissExcused(roster: Roster, member: Member, kind: SignalKind): Promise<boolean> {
+  async #isMissExcused(roster: GuestRoster, member: RosterRow, kind: SignalKind): Promise<boolean> {
     if (roster.isMissExpected(member, kind, this.#now())) return true
 
     const { sid, row, signals } = member
@@ -270,7 +275,7 @@ export class SignalMonitor {
   }
 
   /** A guest can be deleted and its VMID used again between two lists, or while no worker runs. */
-  async #isAnotherGuest({ row, signals, bootedAtMs }: Member, kind: SignalKind): Promise<boolean> {
+  async #isAnotherGuest({ row, signals, bootedAtMs }: RosterRow, kind: SignalKind): Promise<boolean> {
     const answeredAtMs = signals[kind]?.answeredAtMs ?? 0
     if (answeredAtMs >= bootedAtMs) return false
 
@@ -280,12 +285,12 @@ export class SignalMonitor {
   }
 
   /** If no probe answers and several have failed together, their misses are taken for one problem and not counted. */
-  #checkProbeOutage({ members }: Roster, sinceMs: number): void {
+  #checkProbeOutage({ members }: GuestRoster, sinceMs: number): void {
     const probed = [...members.values()].filter(({ isAskable, signals }) => isAskable && signals.probe)
     const failed = probed.filter(({ signals: { probe } }) => {
       return probe?.misses !== undefined && Math.abs(probe.misses.sinceMs - sinceMs) <= failTogetherMs
     })
-    const mayAnswer = ({ signals }: Member): boolean => judgeSignal(signals.probe, 0) === 'answers'
+    const mayAnswer = ({ signals }: RosterRow): boolean => judgeSignal(signals.probe, 0) === 'answers'
     if (failed.length < 2 || probed.some(mayAnswer)) return
 
     this.#probeOutage = { sinceMs, count: failed.length }
@@ -294,7 +299,7 @@ export class SignalMonitor {
   }
 
   /** The verdicts on the guests that are silent, or were reported as such. */
-  #report({ members }: Roster): SignalReport {
+  #report({ members }: GuestRoster): SignalReport {
     const report: SignalReport = { verdicts: {}, probes: this.#probeOutage ?? 'unknown' }
     for (const { sid, signals, bootedAtMs } of members.values()) {
       if (!this.#probeOutage && judgeSignal(signals.probe, bootedAtMs) === 'answers') report.probes = 'answer'
@@ -308,7 +313,7 @@ export class SignalMonitor {
     return report
   }
 
-  async #saveIfDue(roster: Roster): Promise<void> {
+  async #saveIfDue(roster: GuestRoster): Promise<void> {
     const { store, cluster, clock } = this.#options
     const intervalsMs = { verdicts: 0, readings: roster.members.size * saveIntervalMsPerGuest, nothing: Infinity }
     if (clock.steady() - this.#savedAt < Math.min(intervalsMs[this.#unsaved], maxSaveIntervalMs)) return

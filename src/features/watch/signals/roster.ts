@@ -21,7 +21,7 @@ import {
   staleAfterMs,
 } from './signals.ts'
 
-export interface Member {
+export interface RosterRow {
   sid: string
   /** A copy that is updated in place, so that no list of 10,000 guests stays in memory. */
   row: Pick<ListedGuest, 'vmid' | 'kind' | 'node' | 'uptime'>
@@ -45,8 +45,8 @@ const powerTask = /^(?:qm|vz)(?:start|stop|shutdown|reboot|reset|pause|suspend|r
 const diskContents = ['images', 'rootdir']
 const blockingCephProblems = ['ceph.unavailable', 'ceph.full']
 
-export class Roster {
-  readonly members = new Map<string, Member>()
+export class GuestRoster {
+  readonly members = new Map<string, RosterRow>()
   /** The stored signals of guests that no list has shown to this process yet. */
   #stored: Record<string, GuestSignals>
   #troubledNodes: ReadonlySet<string> = new Set()
@@ -87,7 +87,7 @@ export class Roster {
     this.#troubledNodes = findTroubledNodes(resources, state)
   }
 
-  #follow(row: ListedGuest, state: WatchState, nowMs: number): Member {
+  #follow(row: ListedGuest, state: WatchState, nowMs: number): RosterRow {
     const sid = getCachedSid(row)
     const { node, name = sid } = row
     const condition = state.nodes[node]?.isOnline ? judgeGuest(row) : 'unknown'
@@ -116,7 +116,7 @@ export class Roster {
   }
 
   /** Whether the cluster itself explains a miss of this signal. */
-  isMissExpected({ row, signals, isAskable, bootedAtMs }: Member, kind: SignalKind, nowMs: number): boolean {
+  isMissExpected({ row, signals, isAskable, bootedAtMs }: RosterRow, kind: SignalKind, nowMs: number): boolean {
     const isBooting = nowMs - bootedAtMs < bootMs && (signals[kind]?.answeredAtMs ?? 0) < bootedAtMs
     return !isAskable || isBooting || this.#troubledNodes.has(row.node)
   }

@@ -4,7 +4,7 @@
  * A probe costs Proxmox nothing, so each is asked every minute. Agents share one request a second. With 100 of them a
  * round takes 100 s, and two more misses 160 s, so a hung VM is reported within five minutes.
  */
-import type { Member } from './roster.ts'
+import type { RosterRow } from './roster.ts'
 import type { Coverage, SignalKind, UnwatchedReason } from './signals.ts'
 
 /** Each turn sends at most one request to Proxmox. */
@@ -21,7 +21,7 @@ const maxRetryMs: Record<SignalKind, number> = { probe: routineMs, agent: 3600_0
 /** `suspect`: it has missed, or has not answered since its start. `unproven`: it was asked, and has never answered. */
 type Queue = 'suspect' | 'routine' | 'unproven'
 
-export function findDueTime({ signals, bootedAtMs }: Member, kind: SignalKind): { queue: Queue; atMs: number } {
+export function findDueTime({ signals, bootedAtMs }: RosterRow, kind: SignalKind): { queue: Queue; atMs: number } {
   const { askedAtMs, answeredAtMs, misses, gap } = signals[kind] ?? {}
   if (askedAtMs === undefined) return { queue: 'routine', atMs: signals.firstSeenAtMs }
   if (misses) return { queue: 'suspect', atMs: askedAtMs + recheckMs[kind] }
@@ -44,8 +44,8 @@ function orderQueues(turn: number): Queue[] {
 }
 
 /** The VM that is longest overdue in the first queue that has one. */
-export function chooseAgent(vms: readonly Member[], turn: number, nowMs: number): Member | undefined {
-  const firsts = new Map<Queue, { vm: Member; atMs: number }>()
+export function chooseAgent(vms: readonly RosterRow[], turn: number, nowMs: number): RosterRow | undefined {
+  const firsts = new Map<Queue, { vm: RosterRow; atMs: number }>()
   for (const vm of vms) {
     const { queue, atMs } = findDueTime(vm, 'agent')
     if (atMs <= nowMs && atMs < (firsts.get(queue)?.atMs ?? Infinity)) firsts.set(queue, { vm, atMs })
@@ -56,12 +56,12 @@ export function chooseAgent(vms: readonly Member[], turn: number, nowMs: number)
 export interface Scope {
   /** The configuration leaves it out. */
   isExcluded(sid: string): boolean
-  hasSignal(member: Member, kind: SignalKind): boolean
+  hasSignal(member: RosterRow, kind: SignalKind): boolean
 }
 
-export function measureCoverage(members: readonly Member[], scope: Scope): Coverage {
+export function measureCoverage(members: readonly RosterRow[], scope: Scope): Coverage {
   const running = members.filter(({ isRunning }) => isRunning)
-  const isWatchedBy = ({ signals }: Member, kind: SignalKind): boolean =>
+  const isWatchedBy = ({ signals }: RosterRow, kind: SignalKind): boolean =>
     signals[kind]?.answeredAtMs !== undefined && signals[kind].gap === undefined
   const countWatched = (kind: SignalKind): number => running.filter((member) => isWatchedBy(member, kind)).length
 
@@ -80,7 +80,7 @@ export function measureCoverage(members: readonly Member[], scope: Scope): Cover
   return { runningCount: running.length, watchedCounts, unwatchedCounts, agentRoundMs }
 }
 
-function explainUnwatched(member: Member, { isExcluded, hasSignal }: Scope): UnwatchedReason {
+function explainUnwatched(member: RosterRow, { isExcluded, hasSignal }: Scope): UnwatchedReason {
   const { agent, probe } = member.signals
   if (isExcluded(member.sid)) return 'excluded'
   if (agent?.gap === 'old-proxmox' || agent?.gap === 'privilege') return agent.gap

@@ -1,5 +1,5 @@
 /** Keeps the signals of each cluster's guests in one signed record in Redis, for commands and for the next worker. */
-import type { Installation } from '../../../engine/messaging/remote-answers.ts'
+import type { RemoteStore } from '../../../engine/messaging/remote-answers.ts'
 import type { ClusterSignals, StoredSignals } from './signals.ts'
 
 export interface SignalStore {
@@ -12,7 +12,7 @@ const purpose = 'guest-signals'
 /** The record of a cluster that is no longer watched goes away by itself. */
 const retentionSeconds = 90 * 86_400
 
-export function openSignalStore({ redis, prefix, recordCrypto, now }: Installation): SignalStore {
+export function openSignalStore({ redis, prefix, recordCrypto, now }: RemoteStore): SignalStore {
   const getRedisKey = (cluster: string): string => `${prefix}:${purpose}:${cluster}`
   return {
     async read(cluster) {

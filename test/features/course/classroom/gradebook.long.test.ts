@@ -7,7 +7,7 @@ import type { Message } from '../../../../src/core/message.ts'
 import { isBeingGraded } from '../../../../src/features/course/classroom/class-cut.ts'
 import { classGradesTable, gradeStudent } from '../../../../src/features/course/classroom/gradebook.ts'
 import { progressTable, resultsCsv } from '../../../../src/features/course/classroom/results.ts'
-import type { LessonResult, Progress } from '../../../../src/features/course/classroom/student.ts'
+import type { LessonResult, Transcript } from '../../../../src/features/course/classroom/student.ts'
 import type { StudentRecord } from '../../../../src/features/course/classroom/student-files.ts'
 import { announcementCard } from '../../../../src/features/course/classroom/teacher-cards.ts'
 import { writeWorkbook } from '../../../../src/features/course/classroom/workbook.ts'
@@ -46,7 +46,7 @@ test('a passed lesson that has no challenge does not wait for one', () => {
 
 const attempt = { seed: 1, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 0 }
 
-test.each<[string, Partial<Progress>, boolean]>([
+test.each<[string, Partial<Transcript>, boolean]>([
   ['the guided part', {}, false],
   ['a challenge', { part: 'challenge' }, true],
   ['a challenge that is finished', { part: 'challenge', results: { l1: gradedResult(0, 1) } }, false],

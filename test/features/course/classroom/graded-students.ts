@@ -1,10 +1,10 @@
-import type { LessonResult, Progress } from '../../../../src/features/course/classroom/student.ts'
+import type { LessonResult, Transcript } from '../../../../src/features/course/classroom/student.ts'
 import { newClusterId, type StudentRecord } from '../../../../src/features/course/classroom/student-files.ts'
 import type { Lesson } from '../../../../src/features/course/lesson.ts'
 
 export const passedAt = '2026-03-04T02:05:00.000Z'
 
-export function studentWith(name: string, progress: Progress, identity = `web:${newClusterId()}`): StudentRecord {
+export function studentWith(name: string, progress: Transcript, identity = `web:${newClusterId()}`): StudentRecord {
   const startingState = { scenario: 'cluster', steps: [] } as const
   return { identity, name, chatLanguage: 'en', progress, clusterId: newClusterId(), startingState }
 }

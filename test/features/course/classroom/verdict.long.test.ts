@@ -7,7 +7,7 @@ import {
   gradeStudent,
   studentGradesCard,
 } from '../../../../src/features/course/classroom/gradebook.ts'
-import type { ChallengeResult, LessonResult, Progress } from '../../../../src/features/course/classroom/student.ts'
+import type { ChallengeResult, LessonResult, Transcript } from '../../../../src/features/course/classroom/student.ts'
 import type { ExamAttempt } from '../../../../src/features/course/exam/attempt.ts'
 import { type Lesson, maxLessons } from '../../../../src/features/course/lesson.ts'
 import { readBuiltInLessons } from '../../../../src/features/course/lessons/lesson-folder.ts'
@@ -28,7 +28,7 @@ const resultWith = (change: Partial<ChallengeResult>): LessonResult => ({
 const failed = resultWith({ hintCount: 1, givenLines: ['vm start vm:web1'] })
 const exam: ExamAttempt = { seed: 1, hintCount: 1, wrongAnswerCount: 0, activeSeconds: 60, grade: 0 }
 
-const progressCard = (progress: Progress, lessons: Lesson[], language: 'en' | 'es' = 'en'): Message => ({
+const progressCard = (progress: Transcript, lessons: Lesson[], language: 'en' | 'es' = 'en'): Message => ({
   title: 'Progress',
   state: 'info',
   ...summarizeProgress(progress, lessons, [], language),

@@ -2,10 +2,10 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { addDamage, isRepaired } from '../../../../src/features/course/exam/grading.ts'
 import { inspectExamCluster } from '../../../../src/features/course/exam/inspect.ts'
 import {
-  describeFault,
+  describeExamFault,
   drawExamScenario,
+  type ExamFault,
   type ExamScenario,
-  type Fault,
   faultKinds,
   startingStateOf,
 } from '../../../../src/features/course/exam/scenario.ts'
@@ -53,8 +53,8 @@ async function judge(student: Examinee, night: ExamScenario) {
 }
 
 /** Types the repair that the result shows. */
-async function repair(student: Examinee, fault: Fault): Promise<void> {
-  const line = /`\/pve (.+?)`/.exec(describeFault(fault, 'repair', 'en'))![1]!
+async function repair(student: Examinee, fault: ExamFault): Promise<void> {
+  const line = /`\/pve (.+?)`/.exec(describeExamFault(fault, 'repair', 'en'))![1]!
   const card = await student.order(line)
   if (fault.kind === 'full-storage') await student.order(`storage delete ${/\S+qemu-900\S+/.exec(card)}`)
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { causes, judgeDiagnosis, listSubjects, subjectKinds } from '../../../../src/features/course/exam/diagnosis.ts'
+import { causes, judgeDiagnosis, listSuspects, subjectKinds } from '../../../../src/features/course/exam/diagnosis.ts'
 import { examPoints } from '../../../../src/features/course/exam/grading.ts'
 import { explainCountedExam } from '../../../../src/features/course/exam/result-card.ts'
 import { drawExamScenario, faultKinds, scenarioOf } from '../../../../src/features/course/exam/scenario.ts'
@@ -36,7 +36,7 @@ test('a guess loses points on average, whichever cause it names', () => {
 
   for (const cause of causes) {
     const points = nights.flatMap((night) =>
-      listSubjects(night)
+      listSuspects(night)
         .filter(({ kind, name }) => kind === subjectKinds[cause][0] && (kind !== 'storage' || name === 'NASAccess'))
         .map(({ name }) => pointsByVerdict[judgeDiagnosis(night, { cause, subject: name })]),
     )

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { strings } from '../../../../src/app/runtime.ts'
 import { createTranslate } from '../../../../src/core/language.ts'
-import type { RunningGuest, StartReport } from '../../../../src/features/power/start/report.ts'
+import type { StartedGuest, StartReport } from '../../../../src/features/power/start/report.ts'
 import { describeReport } from '../../../../src/features/power/start/result-card.ts'
 import { startTexts } from '../../../../src/features/power/start/texts.ts'
 
@@ -13,7 +13,7 @@ const writer: Writer = {
   job: { cluster: 'main' } as Writer['job'],
 }
 
-const makeGuest = (vmid: number, downtimeSeconds: RunningGuest['downtimeSeconds']): RunningGuest => ({
+const makeGuest = (vmid: number, downtimeSeconds: StartedGuest['downtimeSeconds']): StartedGuest => ({
   vmid,
   kind: 'qemu',
   name: `vm${vmid}`,

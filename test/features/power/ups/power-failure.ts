@@ -2,7 +2,7 @@ import { judgeReading } from '../../../../src/features/power/nut/judge.ts'
 import { UpsObserver } from '../../../../src/features/power/nut/observer.ts'
 import { interpretVariables } from '../../../../src/features/power/nut/status.ts'
 import type { UpsRule, UpsStatus } from '../../../../src/features/power/power.ts'
-import type { Outage, PollFacts, RuleJobKind, Stage, UpsState } from '../../../../src/features/power/ups/outage.ts'
+import type { Outage, OutageStage, RuleJobKind, UpsPoll, UpsState } from '../../../../src/features/power/ups/outage.ts'
 import { type AbortResult, abort, advanceUpsState } from '../../../../src/features/power/ups/ups-state.ts'
 
 export const rule: UpsRule = {
@@ -12,7 +12,7 @@ export const rule: UpsRule = {
   stableForMs: 300_000,
 }
 
-const read = (status: Partial<UpsStatus>): PollFacts['reading'] => ({
+const read = (status: Partial<UpsStatus>): UpsPoll['reading'] => ({
   state: 'read',
   source: 'battery',
   isBatteryLow: false,
@@ -30,14 +30,14 @@ export const readings = {
   noRuntime: read({}),
   low: read({ isBatteryLow: true }),
   stale: { state: 'unknown', fault: 'stale' },
-} satisfies Record<string, PollFacts['reading']>
+} satisfies Record<string, UpsPoll['reading']>
 
 const pollSeconds = 2
 
 /** Plays readings to the state machine, and stands for the jobs and the record around it. */
 export class PowerFailure {
   state: UpsState = { version: 0 }
-  readonly facts: PollFacts = {
+  readonly facts: UpsPoll = {
     nowMs: Date.UTC(2026, 11, 17, 3, 12),
     witnessed: new UpsObserver().recall(),
     reading: readings.mains,
@@ -58,12 +58,12 @@ export class PowerFailure {
     return this.state.outage
   }
 
-  get stage(): Stage | undefined {
+  get stage(): OutageStage | undefined {
     return this.outage?.stage
   }
 
   /** How the newest outage stood when it was last stored. */
-  get lastStage(): Stage | undefined {
+  get lastStage(): OutageStage | undefined {
     return this.history.findLast(({ outage }) => outage)?.outage?.stage
   }
 
@@ -75,16 +75,16 @@ export class PowerFailure {
   /** Polls a UPS that has these words as its status, and a full battery. */
   says(status: string, seconds = pollSeconds): this {
     const variables = { 'ups.status': status, 'battery.charge': '100', 'battery.runtime': '1800' }
-    return this.#polls(interpretVariables(new Map(Object.entries(variables))) as PollFacts['reading'], seconds)
+    return this.#polls(interpretVariables(new Map(Object.entries(variables))) as UpsPoll['reading'], seconds)
   }
 
   /** What a job or a command makes of the last reading. */
-  get judged(): PollFacts['reading'] {
+  get judged(): UpsPoll['reading'] {
     const witnessed = { ...new UpsObserver().recall(), machineUptimeMs: this.#uptimeMs }
     return judgeReading(this.state, { ...this.facts, witnessed })
   }
 
-  #polls(reading: PollFacts['reading'], seconds: number): this {
+  #polls(reading: UpsPoll['reading'], seconds: number): this {
     this.facts.reading = reading
 
     for (let passed = 0; passed < seconds; passed += pollSeconds) {
@@ -125,12 +125,12 @@ export class PowerFailure {
     return this
   }
 
-  endsJob(state: 'ok' | 'warning' | 'failed' | 'cancelled', phase?: NonNullable<PollFacts['record']>['phase']): this {
+  endsJob(state: 'ok' | 'warning' | 'failed' | 'cancelled', phase?: NonNullable<UpsPoll['record']>['phase']): this {
     this.facts.job = { state, endedAt: this.facts.nowMs, cancelledBy: state === 'cancelled' ? 'web:ana' : undefined }
     return phase ? this.hasRecord(phase, 'ups') : this
   }
 
-  hasRecord(phase: NonNullable<PollFacts['record']>['phase'], orderedBy: 'person' | 'ups'): this {
+  hasRecord(phase: NonNullable<UpsPoll['record']>['phase'], orderedBy: 'person' | 'ups'): this {
     const nodes = [{ name: 'pve1', isCephMonitor: false, commandedAtMs: this.facts.nowMs }]
     this.facts.record = { phase, orderedBy, nodes }
     return this

@@ -6,7 +6,7 @@ import { loadConfig, readEnvironment } from '../../../../src/config.ts'
 import type { PagerEvent } from '../../../../src/features/incidents/oncall/pagerduty.ts'
 import { UpsObserver } from '../../../../src/features/power/nut/observer.ts'
 import { resolveFormerPagerAlert } from '../../../../src/features/power/ups/former-pager-alert.ts'
-import type { PollFacts } from '../../../../src/features/power/ups/outage.ts'
+import type { UpsPoll } from '../../../../src/features/power/ups/outage.ts'
 import { RuleJobs } from '../../../../src/features/power/ups/rule-jobs.ts'
 import { UpsMonitor } from '../../../../src/features/power/ups/ups-monitor.ts'
 import { UpsStore } from '../../../../src/features/power/ups/ups-store.ts'
@@ -47,7 +47,7 @@ async function openMonitors(prefix: string) {
   const store = new UpsStore(queueRedis, prefix, recordCrypto)
   const world = {
     nowMs: Date.now() - 3600_000,
-    reading: readings.critical as PollFacts['reading'],
+    reading: readings.critical as UpsPoll['reading'],
     writesLeft: Infinity,
   }
 

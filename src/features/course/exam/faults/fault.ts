@@ -3,10 +3,10 @@ import type { Template } from '../../../../core/placeholders.ts'
 import type { StartingStep } from '../../classroom/starting-state.ts'
 import type { Cause } from '../diagnosis.ts'
 import type { Service } from '../exam-cluster.ts'
-import type { ProblemKind } from '../problem.ts'
+import type { ExamProblemKind } from '../problem.ts'
 
 /** What the seed has drawn for a fault. Each fault uses the part that it affects. */
-export interface Target {
+export interface ExamTarget {
   service: Service
   /** One node, or two for a lost quorum. */
   nodes: readonly string[]
@@ -20,12 +20,12 @@ export interface FaultRecipe {
   /** The causes that count as its diagnosis. The result names the first. */
   causes: readonly [Cause, ...Cause[]]
   /** The fault is repaired when its subject has none of these problems. */
-  symptoms: readonly ProblemKind[]
+  symptoms: readonly ExamProblemKind[]
   /** These problems of its subject take the symptoms away without repairing anything. */
-  hiddenBy?: readonly ProblemKind[]
+  hiddenBy?: readonly ExamProblemKind[]
   /** A fair repair can cause these problems of its subject, so they are no damage. */
-  sideEffects?: readonly ProblemKind[]
-  steps(target: Target): StartingStep[]
+  sideEffects?: readonly ExamProblemKind[]
+  steps(target: ExamTarget): StartingStep[]
   /** A hint says where to look, and the others stand in the result. */
   text: Record<Language, Record<'hint' | 'cause' | 'repair', Template<'subject' | 'node' | 'rule'>>>
 }
