@@ -2,7 +2,7 @@
  * The stored result of a cluster's health checks.
  *
  * Not everything is read in each run: a node may be offline, and the guests of a large cluster take turns. So a report
- * consists of "readings", one for each guest and for each check of a node or of the cluster, and each has its own time.
+ * consists of readings, one for each guest and for each check of a node or of the cluster, and each has its own time.
  * A failed attempt keeps the earlier findings, so that a problem does not seem fixed because it could not be read.
  */
 import { type Check, type Finding, type FindingKind, findingId, findingSeverities, getSubjectOwner } from './check.ts'

@@ -1,6 +1,5 @@
 /**
- * Folds the watcher's events into incidents. An incident groups related problems, such as a failed node and the guests
- * that went down with it, and is resolved when all of them are over.
+ * Folds the watcher's events into incidents. An incident is resolved when all of its problems are over.
  *
  * For example, `node.lost` opens an incident and marks the node's guests as down, `guest.running` marks one as up
  * again, and `node.back` ends the problem. The incident resolves when all its guests are seen running at once. An event

@@ -1,9 +1,8 @@
 /**
  * The data model of incidents, and the interface through which the rest of Quorum reads and changes them.
  *
- * An incident is one failure as people see it, with one card in each channel. It holds problems, such as `node pve1`;
- * the affected guests, which ran before it; and a timeline of events, actions and notifications, which appears as the
- * card's thread. HA is Proxmox's high availability, which restarts guests of a failed node on another one.
+ * An incident holds problems, such as `node pve1`; the affected guests, which ran before it; and a timeline of events,
+ * actions and notifications, which appears as the thread of its card in each channel.
  */
 import type { LogVerdict } from '../../cluster/nodes/logs/verdict.ts'
 import type { ClusterEvent, Severity, StorageDependents } from '../../core/cluster-events.ts'

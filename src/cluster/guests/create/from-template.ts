@@ -3,7 +3,7 @@
  *
  * Proxmox's clone call takes no hardware settings. So the plan is a clone followed by changes: cores and memory, the
  * network card, a larger system disk, and the user, SSH key and address that cloud-init applies at the first start. The
- * "order" is the job's payload with all of these; whatever it does not name stays as in the template.
+ * job's payload has all of these; whatever it does not name stays as in the template.
  *
  * Nothing is changed here. The worker `vm-from-template` runs the steps.
  */
