@@ -150,12 +150,6 @@ describe('why NODE', () => {
     )
   })
 
-  test('is refused to roles that are limited to pools', async () => {
-    const { harness } = await openSite()
-    harness.grants.push({ role: 'operator', who: ['web:tenant'], pools: ['web'] })
-    expect(await harness.say('why pve3', 'tenant')).toMatchObject({ state: 'refused' })
-  })
-
   test('has nothing to do for a node that has run for long', async () => {
     const { harness } = await openSite()
     const card = await harness.say('why pve1')
@@ -227,24 +221,24 @@ describe('node log', () => {
     expect(slack.match(/```/g)).toHaveLength(2)
     expect(discord.split('```')).toEqual([expect.any(String), expect.stringContaining('@everyone'), expect.any(String)])
   })
+})
 
-  test('is refused to viewers and to roles that are limited to pools', async () => {
-    const { harness } = await openSite()
-    harness.grants.push({ role: 'operator', who: ['web:tenant'], pools: ['web'] })
+test('both refuse roles that are limited to pools, and node log also viewers and bad arguments', async () => {
+  const { harness } = await openSite()
+  harness.grants.push({ role: 'operator', who: ['web:tenant'], pools: ['web'] })
 
-    for (const who of ['viewer', 'tenant']) {
-      expect(await harness.say('node log pve3', who)).toMatchObject({ state: 'refused' })
-    }
-  })
+  expect(await harness.say('why pve3', 'tenant')).toMatchObject({ state: 'refused' })
+  for (const who of ['viewer', 'tenant']) {
+    expect(await harness.say('node log pve3', who), who).toMatchObject({ state: 'refused' })
+  }
 
-  test.each([
+  for (const [line, code] of [
     ['node log pve3 service:--all', 'log-service'],
     ['node log pve3 since:1h boot:previous', 'log-since-and-boot'],
     ['node log pve9', 'unknown-node'],
-  ])('refuses %s', async (line, code) => {
-    const { harness } = await openSite()
-    expect((await harness.say(line)).error?.code).toBe(code)
-  })
+  ] as const) {
+    expect((await harness.say(line)).error?.code, line).toBe(code)
+  }
 })
 
 test('with a token of an earlier release the cards name the privilege, and their lines add it', async () => {

@@ -1,28 +1,220 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+/** What follows from the readings of a UPS: one incident and one shutdown. Each test has its own Redis prefix. */
+
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { openIncidents } from '../../../../src/app/features/incidents/incidents.ts'
+import { startOutageReporter } from '../../../../src/app/features/power/ups.ts'
 import { localMembership } from '../../../../src/app/membership.ts'
-import { openJobService, openRuntime } from '../../../../src/app/runtime.ts'
+import { openJobService, openRuntime, strings } from '../../../../src/app/runtime.ts'
 import { loadConfig, readEnvironment } from '../../../../src/config.ts'
+import type { Language } from '../../../../src/core/language.ts'
+import { splitTimestamps } from '../../../../src/core/time.ts'
+import { applyEvents } from '../../../../src/features/incidents/apply-events.ts'
+import { incidentCard } from '../../../../src/features/incidents/cards/incident-card.ts'
+import type { OncallMaintenanceWindow } from '../../../../src/features/incidents/oncall/oncall.ts'
+import { pagerDue } from '../../../../src/features/incidents/oncall/pager-sync.ts'
 import type { PagerEvent } from '../../../../src/features/incidents/oncall/pagerduty.ts'
+import { pagesDue } from '../../../../src/features/incidents/oncall/paging.ts'
+import { readIncidentSubject } from '../../../../src/features/incidents/oncall/push/incident-subject.ts'
 import { UpsObserver } from '../../../../src/features/power/nut/observer.ts'
+import type { ShutdownRecord } from '../../../../src/features/power/shutdown-record.ts'
 import { resolveFormerPagerAlert } from '../../../../src/features/power/ups/former-pager-alert.ts'
 import type { UpsPoll } from '../../../../src/features/power/ups/outage.ts'
+import { OutageReporter } from '../../../../src/features/power/ups/outage-reporter.ts'
 import { RuleJobs } from '../../../../src/features/power/ups/rule-jobs.ts'
 import { UpsMonitor } from '../../../../src/features/power/ups/ups-monitor.ts'
 import { UpsStore } from '../../../../src/features/power/ups/ups-store.ts'
-import { TestInstallation } from '../../../fixtures/test-installation.ts'
-import { readings, rule } from './power-failure.ts'
+import { MemoryPower } from '../../../commands/fixtures/memory-power.ts'
+import { TestInstallation, until } from '../../../fixtures/test-installation.ts'
+import { PowerFailure, readings, rule } from './power-failure.ts'
 
 let installation: TestInstallation
-const closers: (() => Promise<void>)[] = []
+let siteCount = 0
 
 beforeAll(async () => {
   installation = await TestInstallation.start({ speed: 0 })
 })
+afterAll(() => installation.close())
 
-afterAll(async () => {
-  for (const close of closers) await close()
-  await installation.close()
+const readerIn = (language: Language) => ({ strings: strings[language], language, tz: 'UTC', nameOf: String })
+
+/** The test is the UPS and the clock. Each poll is followed by two new reporters at once, like workers that were just started. */
+async function openSite(oncall: object = {}) {
+  const prefix = `site-${++siteCount}`
+  const env = await installation.environment(prefix, {
+    channels: [{ post: ['web:ops'] }],
+    people: [{ name: 'Ana', ids: ['web:ana'] }],
+    oncall: { rotation: { everyone: ['Ana'], handoff: 'mon 09:00' }, ...oncall },
+  })
+  let nowMs = Date.UTC(2026, 11, 17, 3, 12)
+  const runtime = await openRuntime({
+    name: 'test',
+    config: loadConfig({ role: 'worker', env }),
+    environment: readEnvironment({ ...env, QUORUM_DATA: `${env.QUORUM_DATA}/${prefix}`, LOG_LEVEL: 'silent' }),
+    key: Buffer.from(env.QUORUM_KEY!, 'hex'),
+    membership: localMembership(false),
+    labTime: () => nowMs,
+  })
+  onTestFinished(() => runtime.close())
+
+  const { recordCrypto, outbox, now, config } = runtime
+  const { store, posts, incidents } = openIncidents(runtime, false)
+  const ups = new UpsStore(runtime.queueRedis, prefix, recordCrypto)
+  const power = new MemoryPower()
+  power.rule = { ...rule, stableForMs: 90_000 }
+
+  const hash = (value: unknown) => recordCrypto.name(value)
+  const shared = { cluster: 'main', power, outbox, posts: posts('main'), hash, now, toCardTime: (ms: number) => ms }
+  const findNothing = async () => undefined
+  const jobs = { idOf: () => 'j-1', read: findNothing, findRunningJob: findNothing, queue: findNothing }
+  const monitor = new UpsMonitor({
+    ...shared,
+    store: ups,
+    jobs,
+    observer: new UpsObserver(now),
+    readClusterSeenAtMs: findNothing,
+  })
+  const report = () =>
+    new OutageReporter({ ...shared, ups, incidents: store, severities: config.oncall.severity, readerIn }).report()
+
+  const windows: OncallMaintenanceWindow[] = []
+  const pages = new Set<string>()
+  const list = () => incidents.list({ limit: 10 })
+  const readContext = () => ({ now: nowMs, plan: config.oncall, swaps: [], windows })
+
+  async function reads(name: keyof typeof readings, seconds = 2, { isReported = true } = {}) {
+    power.ups = readings[name]
+    for (let passed = 0; passed < seconds; passed += 2) {
+      nowMs += 2000
+      await monitor.poll()
+      if (isReported) await Promise.all([report(), report()])
+      for (const { id } of (await list()).flatMap((incident) => pagesDue(incident, readContext()))) pages.add(id)
+    }
+    return (await list())[0]!
+  }
+  return { runtime, ups, power, incidents, windows, pages, list, reads, readContext }
+}
+
+describe('the incident of a power cut', () => {
+  it('wakes nobody for flickers, which share it', async () => {
+    const { reads, pages, list } = await openSite()
+    for (const mainsSeconds of [2, 2, 14, 80, 14]) {
+      expect((await reads('battery', 16)).state).toBe('open')
+      await reads('mains', mainsSeconds)
+    }
+    expect(await list()).toMatchObject([{ kind: 'ups.on-battery', state: 'resolved' }])
+    expect(pages.size).toBe(0)
+  })
+
+  it('notifies after 30 s without a rule, in a maintenance window, and with a policy of channels only', async () => {
+    const { reads, pages, power, windows } = await openSite({
+      policy: { critical: [{ after: '0s', notify: ['channel'] }] },
+    })
+    power.rule = undefined
+    windows.push({ id: 'w', cluster: 'main', from: 0, until: Infinity, by: 'web:ana' })
+
+    await reads('battery', 30)
+    expect(pages.size).toBe(0)
+    await reads('battery', 10)
+    expect([...pages]).toEqual([expect.stringMatching(/Ana$/)])
+  })
+
+  it.each(['ack', 'resolve'] as const)('notifies again at the countdown after an %s', async (kind) => {
+    const { reads, pages, incidents } = await openSite()
+    const { id } = await reads('battery', 32)
+    await incidents.act(id, { kind, by: 'web:ana' }, {})
+    expect((await reads('battery')).state).not.toBe('open')
+
+    const incident = await reads('critical', 10)
+    expect([incident.id, incident.state, pages.size]).toEqual([id, 'open', 2])
+
+    const renderContextOf = async () => ({ ...readerIn('en'), tz: 'America/Lima' })
+    const push = await readIncidentSubject(
+      incident,
+      incidents,
+      {
+        renderContextOf,
+        identityOf: String,
+        mayAcknowledge: () => true,
+      },
+      { windows: async () => [], now: Date.now },
+    )
+    expect((await push?.write('Ana'))?.text).toMatch(/22:13:38 GMT-5.*cluster abort/)
+  })
+
+  it('waits for the countdown if its severity was lowered, and then skips the delay of the pager', async () => {
+    const { reads, pages, readContext } = await openSite({ severity: { 'ups.on-battery': 'info' } })
+    expect([(await reads('battery', 40)).state, pages.size]).toEqual(['open', 0])
+
+    const incident = await reads('critical', 4)
+    const { plan, ...context } = readContext()
+    const policy = { ...plan.policy, critical: [{ afterMs: 600_000, notify: ['pager' as const] }] }
+    expect(pagerDue(incident, undefined, { ...context, plan: { ...plan, policy } })?.action).toBe('trigger')
+    expect(pages.size).toBe(1)
+  })
+
+  it.each([rule, undefined])(
+    'notifies once when the UPS falls silent on battery, and is not resolved by silence',
+    async (given) => {
+      const { reads, pages, power } = await openSite()
+      power.rule = given
+      await reads('battery')
+      await reads('stale', 26)
+      expect(pages.size).toBe(1)
+
+      await reads('mains')
+      expect((await reads('stale', 100)).state).toBe('open')
+      expect((await reads('mains', 12)).state).toBe('resolved')
+    },
+  )
+
+  it('stays open until a cluster that a person has shut down is started', async () => {
+    const { reads, power, runtime, list } = await openSite()
+    await reads('battery')
+    const shutdown: Partial<ShutdownRecord> = {
+      phase: 'down',
+      orderedBy: 'person',
+      nodes: [],
+      beganAtMs: runtime.now(),
+    }
+    await power.saveShutdown('main', shutdown as ShutdownRecord)
+    await reads('mains', 100)
+    await reads('battery', 4)
+    expect((await reads('mains', 100)).state).toBe('open')
+
+    power.shutdowns.get('main')!.phase = 'started'
+    expect(incidentCard(await reads('mains'), readerIn('en'))).toMatchObject({ state: 'ok', actions: [] })
+    expect(await list()).toMatchObject([{ state: 'resolved' }])
+  })
+
+  it('is resolved although no reporter saw the end, and the next outage has its own', async () => {
+    const { reads, list } = await openSite()
+    await reads('battery')
+    await reads('mains', 100, { isReported: false })
+    await reads('battery', 4)
+    expect(await list()).toMatchObject([{ state: 'open' }, { state: 'resolved' }])
+  })
+
+  it.each(['node.lost', 'cluster.unseen', 'storage.lost'] as const)('does not absorb %s', async (kind) => {
+    const cut = await (await openSite()).reads('battery')
+    const event = { kind, cluster: 'main', key: 'k', severity: 'critical', at: cut.lastAt, node: 'pve1' } as const
+    expect(applyEvents([cut], [event], { now: 0, severities: {}, makeId: () => 'other' })).toMatchObject([
+      { id: 'i-other' },
+    ])
+  })
+
+  it("shows its deadline on the lab's clock", async () => {
+    const { runtime, ups, list } = await openSite()
+    const failure = new PowerFailure()
+    failure.facts.nowMs = Date.now()
+    await ups.update('main', () => failure.reads('critical', 4).state)
+
+    const reporter = startOutageReporter(runtime, { cluster: 'main', lab: true })
+    const incident = await until(async () => (await list())[0], 'the incident').finally(reporter.stop)
+
+    const { text = '', countdownEndsAt } = incidentCard(incident, readerIn('en'))
+    expect(splitTimestamps(text)[1]).toMatchObject({ text: expect.stringMatching(/^17 Dec, 03:1/) })
+    expect(countdownEndsAt).toBe(new Date(failure.facts.nowMs + rule.countdownMs).toISOString())
+  })
 })
 
 class Killed extends Error {}
@@ -38,10 +230,10 @@ async function openMonitors(prefix: string) {
     membership: localMembership(false),
   })
   const jobService = openJobService(runtime, { get: () => expect.unreachable('Proxmox was asked') })
-  closers.push(
-    () => jobService.close(),
-    () => runtime.close(),
-  )
+  onTestFinished(async () => {
+    await jobService.close()
+    await runtime.close()
+  })
 
   const { runs, locks, audit, recordCrypto, queueRedis } = runtime
   const store = new UpsStore(queueRedis, prefix, recordCrypto)
