@@ -1,7 +1,11 @@
-/** The story of main-job.test.ts in Slack and Discord. */
+/** The story of the main job in each chat. */
 import { onTestFinished, test } from 'vitest'
+import { stateIcons } from '../../src/core/message.ts'
+import { visibleText } from '../card-text.ts'
 import { workspace } from '../chat/slack/installation.ts'
+import { Channel } from '../cluster/guests/installation.ts'
 import { personInDiscord, personInSlack } from '../fixtures/person.ts'
+import { Chat } from '../fixtures/web-chat.ts'
 import { startDiscord } from '../stand-ins/discord/index.ts'
 import { expectMainJobDone, type Platform } from './main-job-story.ts'
 
@@ -9,6 +13,23 @@ const users = [
   { name: 'ana', locale: 'en-US' },
   { name: 'luis', locale: 'en-US' },
 ]
+
+async function openWebChat(): Promise<Platform> {
+  return {
+    chat: { web: { listen: '127.0.0.1:0', signIn: 'none' } },
+    admins: ['web:admin', 'web:operator'],
+    signIn(webUrl) {
+      const channel = new Channel(new Chat(webUrl!))
+      return {
+        async type(line) {
+          const card = await channel.type(line)
+          return `${stateIcons[card.state]} ${visibleText(card)}`
+        },
+      }
+    },
+    violations: [],
+  }
+}
 
 async function openSlack(): Promise<Platform> {
   const slack = await workspace({ users })
@@ -31,6 +52,8 @@ async function openDiscord(): Promise<Platform> {
     violations: discord.violations,
   }
 }
+
+test('in the web chat, three hosts become a cluster whose VM survives a drill', () => expectMainJobDone(openWebChat))
 
 test('in Slack, three hosts become a cluster whose VM survives a drill', () => expectMainJobDone(openSlack))
 
