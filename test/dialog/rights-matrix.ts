@@ -92,6 +92,10 @@ export function startDispatch() {
     counters: new MemoryCounters(),
     restoreTests: new MemoryRestoreTests(),
     student: undefined as never,
+    // This hook is synchronous, so the rejected promise of the other services would pass for a plan.
+    amendPlan() {
+      throw reached
+    },
     entriesOf: undefined,
     planReaders: undefined as never,
     refuseAmbiguousHost: () => {},
