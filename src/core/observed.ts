@@ -90,10 +90,13 @@ export function bestEffort<T>(work: Promise<T>, why: string, fallback?: T): Prom
 
 const builtInErrors: unknown[] = [Error, TypeError, ReferenceError, RangeError, SyntaxError, URIError]
 
+/** ioredis gives the errors of an outage neither a class nor a code. */
+const redisOutage = /^(?:Connection is closed|Command timed out|Stream isn't writeable)/
+
 /** A failure that somebody has foreseen has a class of its own, such as `Unavailable`, or a code, such as `ENOENT`. */
 function isExpected(error: unknown): boolean {
   if (!(error instanceof Error) || error.name === 'ZodError') return false
-  if (!builtInErrors.includes(error.constructor)) return true
+  if (!builtInErrors.includes(error.constructor) || redisOutage.test(error.message)) return true
 
   // `fetch` wraps a network's error in a TypeError. Node's own TypeErrors have a code too, but are mistakes.
   if (error instanceof TypeError) return isExpected(error.cause)

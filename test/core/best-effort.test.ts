@@ -26,6 +26,7 @@ test.each<[string, () => Promise<unknown>]>([
 
 test.each<[string, () => Promise<unknown>]>([
   ['a slow cluster', () => Promise.reject(new Unavailable('proxmox-slow', { service: 'Proxmox' }))],
+  ['an outage of Redis', () => Promise.reject(new Error('Connection is closed.'))],
   ['a cancel', () => Promise.reject(new Cancelled())],
   ['an abort', async () => AbortSignal.abort().throwIfAborted()],
   ['a time limit', () => withTimeLimit(1, new Promise(() => {}))],
