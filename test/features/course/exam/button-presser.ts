@@ -10,6 +10,9 @@ const endsTheNight = /^(?:aprender|learn) (?:examen entregar|exam finish|reinici
 /** A slower clock would only make the run longer. */
 const setsTheSpeed = /^(?:aprender velocidad|learn speed)/
 
+/** Its answer is never edited, so that for a running job would look busy forever. It cannot change the grade. */
+const showsAJob = /^(?:trabajo ver|job show) /
+
 /** The places where a person would look first. With a `porqué` for each VM that does not run, they lead to most repairs. */
 const firstLines = ['aprender examen', 'aprender velocidad 50', 'estado', 'ha estado', 'almacenamiento listar']
 
@@ -55,7 +58,9 @@ function listOffers(card: ListedMessage, web: Examinee['web']): Offer[] {
     }))
   const chips = listChips(card).map((line) => ({ key: line, press: () => web.type(line) }))
 
-  return [...buttons, ...chips].filter(({ key }) => !endsTheNight.test(key) && !setsTheSpeed.test(key))
+  return [...buttons, ...chips].filter(
+    ({ key }) => ![endsTheNight, setsTheSpeed, showsAJob].some((skip) => skip.test(key)),
+  )
 }
 
 async function pressNewOffers({ web }: Examinee, pressed: Set<string>): Promise<'nothing-left' | 'more-to-come'> {
