@@ -11,7 +11,8 @@ import { type Figure, median } from './figures.ts'
 import { type BenchInstallation, ended, lineWith, root } from './installation.ts'
 
 const runCount = 3
-const targetSeconds = 21
+/** On the machine on which release 0.4.0 takes 32 s. Beside a baseline, the target is a third less than its time. */
+const defaultTargetSeconds = 21
 
 /** npm needs the caller's proxy and certificates, but the lab must not get a real Redis or chat, nor npm this project's folder. */
 const withheldVariable = /^(?:QUORUM_|REDIS_|SLACK_|DISCORD_|npm_config_local_prefix)/
@@ -27,6 +28,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
 
   const measured: Figure['measured'] = { p50: median(seconds) }
   if (baseline) measured['baseline.p50'] = median(baselineSeconds)
+  const targetSeconds = baseline ? (2 / 3) * median(baselineSeconds) : defaultTargetSeconds
   return [
     {
       name: 'fresh-clone',
@@ -34,7 +36,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       unit: 'seconds',
       samples: runCount,
       measured,
-      target: `p50 < ${targetSeconds}`,
+      target: `p50 < ${targetSeconds.toFixed(1)}`,
       holds: median(seconds) < targetSeconds,
     },
   ]
