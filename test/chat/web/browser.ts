@@ -10,21 +10,8 @@ const executablePath = ['chromium', 'chromium-browser', 'google-chrome', 'google
 /** Where none is installed, what needs one is skipped. */
 export const hasBrowser = executablePath !== undefined
 
-/** Nothing runs beside the page: no update, no spare process, no network of the browser's own. */
-const args = [
-  '--headless',
-  '--disable-gpu',
-  '--disable-quic',
-  '--no-first-run',
-  '--mute-audio',
-  '--disable-background-networking',
-  '--disable-component-update',
-  '--disable-sync',
-  '--disable-extensions',
-  '--disable-site-isolation-trials',
-  '--renderer-process-limit=1',
-  '--disable-features=Translate,OptimizationHints,MediaRouter,PaintHolding,BackForwardCache,SpareRendererForSitePerProcess',
-]
+/** A `--disable-features` here would replace Playwright's list, which avoids known hangs and background requests. */
+const args = ['--disable-gpu', '--disable-quic']
 
 /** Sends a text through the clipboard. `fill` would lose its line breaks. */
 export async function pasteAndSend(page: Page, text: string): Promise<void> {

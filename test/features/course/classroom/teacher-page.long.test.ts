@@ -24,7 +24,8 @@ const namesakes = ['Eva Paz (0102)', 'Eva Paz (0103)']
 let testRedis: TestRedis
 let running: Awaited<ReturnType<typeof startClass>>
 let browser: Browser
-let teacher: Page
+/** Each width has its own page, because headless Chromium can stop drawing after a resize, and a click waits for a frame. */
+const panels = new Map<typeof laptop, Page>()
 let student: Page
 const pageErrors: string[] = []
 
@@ -35,13 +36,15 @@ async function open(path: string, viewport: typeof laptop): Promise<Page> {
   return page
 }
 
-async function showPanel(viewport: typeof laptop): Promise<void> {
-  await teacher.setViewportSize(viewport)
-  if (viewport === phone) await teacher.locator('.tabs').getByText('Clase').click()
+async function openPanel(viewport: typeof laptop): Promise<Page> {
+  const page = await open(`/teach?key=${running.teacherKey}`, viewport)
+  await page.getByRole('button').click()
+  if (viewport === phone) await page.locator('.tabs').getByText('Clase').click()
+  return page
 }
 
-const measureHiddenWidth = (selector: string): Promise<number> =>
-  teacher.locator(selector).evaluate((box) => box.scrollWidth - box.clientWidth)
+const measureHiddenWidth = (page: Page, selector: string): Promise<number> =>
+  page.locator(selector).evaluate((box) => box.scrollWidth - box.clientWidth)
 
 describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
   beforeAll(async () => {
@@ -78,8 +81,7 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
     await student.getByText('Tu docente puede leer el chat de este curso.').waitFor()
     await student.getByRole('button', { name: 'Empezar el curso' }).click()
 
-    teacher = await open(`/teach?key=${running.teacherKey}`, laptop)
-    await teacher.getByRole('button').click()
+    for (const viewport of [laptop, phone]) panels.set(viewport, await openPanel(viewport))
   }, 120_000)
 
   afterAll(async () => {
@@ -90,8 +92,9 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
   })
 
   test('a laptop shows every column of the progress and of the gradebook', async () => {
+    const teacher = panels.get(laptop)!
     await teacher.getByRole('row', { name: /^Ana 1\. / }).waitFor()
-    expect(await measureHiddenWidth('.progress-sheet')).toBe(0)
+    expect(await measureHiddenWidth(teacher, '.progress-sheet')).toBe(0)
     expect(await barriers(teacher)).toEqual([])
 
     for (const name of namesakes) await teacher.getByRole('rowheader', { name: `${name} aún no entra` }).waitFor()
@@ -104,22 +107,23 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
     expect(await failed.locator('strong').textContent()).toBe('6✗')
     expect(await teacher.locator('.legend').textContent()).toContain('✗ no llega a la nota mínima de 7')
     expect(await row.getByRole('cell').count()).toBe(lessons.length + 2)
-    expect(await measureHiddenWidth('.grade-sheet')).toBe(0)
+    expect(await measureHiddenWidth(teacher, '.grade-sheet')).toBe(0)
     expect(await barriers(teacher)).toEqual([])
   })
 
   test('on a phone the names stay in view while the grades scroll', async () => {
-    await showPanel(phone)
+    const teacher = panels.get(phone)!
+    await teacher.getByRole('button', { name: 'Notas', exact: true }).click()
     await teacher.locator('.grade-sheet').evaluate((box) => box.scrollTo(box.scrollWidth, 0))
 
     const name = await teacher.getByRole('button', { name: 'Ana', exact: true }).boundingBox()
     expect(name!.x).toBeGreaterThan(0)
-    expect(await measureHiddenWidth('.panel')).toBe(0)
+    expect(await measureHiddenWidth(teacher, '.panel')).toBe(0)
     expect(await barriers(teacher)).toEqual([])
   })
 
   test("the gradebook is downloaded as a workbook in the browser's time zone", async () => {
-    await showPanel(laptop)
+    const teacher = panels.get(laptop)!
     await teacher.getByRole('button', { name: 'Exportar notas (.xlsx)' }).click()
     const [download] = await Promise.all([teacher.waitForEvent('download'), teacher.getByLabel('Descargar').click()])
 
@@ -130,12 +134,13 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
   })
 
   test.each(['Moodle', 'Canvas'])('a button asks for the export to %s', async (platform) => {
+    const teacher = panels.get(laptop)!
     await teacher.getByRole('button', { name: `Exportar para ${platform}` }).click()
     await teacher.locator('.said', { hasText: `class export ${platform.toLowerCase()}` }).waitFor()
   })
 
   test.each([laptop, phone])("at $width px a student's chat is shown live, with nothing to click", async (viewport) => {
-    await showPanel(viewport)
+    const teacher = panels.get(viewport)!
     await teacher.getByRole('button', { name: 'Ana', exact: true }).click()
     const chat = teacher.getByRole('region', { name: 'Chat de Ana' })
     await chat
@@ -156,7 +161,7 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
   test.each([laptop, phone])('a message from $width px is text on a phone that shows the lesson', async (viewport) => {
     const text = `<b>${viewport.width}</b> "ya" 'tis \`/pve learn reset\` --explain @everyone`
     await student.locator('.tabs').getByText('Lección').click()
-    await showPanel(viewport)
+    const teacher = panels.get(viewport)!
     await teacher.getByLabel('Mensaje para todos').fill(text)
     await teacher.getByRole('button', { name: 'Enviar a todos' }).click()
 
@@ -171,7 +176,7 @@ describe.skipIf(!hasBrowser)("the teacher's page with 30 students", () => {
   })
 
   test('the exam is opened and closed with buttons, and its state is shown', async () => {
-    await showPanel(laptop)
+    const teacher = panels.get(laptop)!
     const state = teacher.locator('.panel').getByRole('status')
     await state.getByText('Cuenta el primer examen').waitFor()
 
