@@ -216,8 +216,6 @@ export interface Outcome {
   verified: Observed<unknown>
   /** In place of `done`. */
   title?: string
-  /** In place of "sent, result unknown", for a job that knows more than that although `verified` is unknown. */
-  unverifiedTitle?: string
   values?: Values
   fields?: Field[]
   warnings?: string[]

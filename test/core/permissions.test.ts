@@ -38,7 +38,6 @@ const calls: Record<string, string[]> = {
   updates: ['GET /nodes/{node}/apt/update'],
   corosyncNodes: ['GET /cluster/config/nodes'],
   wakeAddress: ['GET /nodes/{node}/config'],
-  migrationCheck: ['GET /nodes/{node}/qemu/{vmid}/migrate'],
   hostPower: ['POST /nodes/{node}/status'],
   wakeHost: ['POST /nodes/{node}/wakeonlan'],
   setWakeAddress: ['PUT /nodes/{node}/config'],

@@ -111,7 +111,6 @@ const calls: [path: RegExp, ask: Ask, needed: string[]][] = [
   [/^\/nodes\/(\w+)\/(qemu|lxc)\/(\d+)\/config$/, (m) => proxmox.guestConfig(guestOf(m)), []],
   [/^\/nodes\/(\w+)\/(qemu|lxc)\/(\d+)\/pending$/, (m) => proxmox.pendingChanges(guestOf(m)), ['*.key']],
   [/^\/nodes\/(\w+)\/(qemu|lxc)\/(\d+)\/status\/current$/, (m) => proxmox.guestState(guestOf(m)), []],
-  [/^\/nodes\/(\w+)\/(qemu)\/(\d+)\/migrate$/, (m) => proxmox.migrationCheck(guestOf(m), 'pve2'), []],
   [/^\/cluster\/nextid$/, (_, { vmid }) => proxmox.nextId(vmid === undefined ? undefined : Number(vmid)), []],
   [/^\/nodes\/(\w+)\/time$/, ([node]) => proxmox.nodeTime(node!), ['time']],
   [

@@ -38,13 +38,13 @@ export function markUnverified(
   { common }: Strings,
 ): Outcome {
   // A step that an earlier release has stored can hold an outcome without `verified`. Its read-back had succeeded.
-  const { verified, unverifiedTitle, warnings = [] } = outcome
+  const { verified, warnings = [] } = outcome
   if (verified === undefined || verified.isKnown) return outcome
 
   const warning = interpolate(common.unconfirmed, { reason: describeReason(verified.reason, job.language) })
   return {
     ...outcome,
-    title: unverifiedTitle ?? interpolate(common.unconfirmedTitle, { title: job.title }),
+    title: interpolate(common.unconfirmedTitle, { title: job.title }),
     warnings: [...new Set([...warnings, warning])],
   }
 }

@@ -24,7 +24,6 @@ import {
   PendingReply,
   SnapshotsReply,
 } from '../replies/guest.ts'
-import { MigrationCheckReply } from '../replies/host.ts'
 import { type GuestRef, NextIdReply } from '../replies/resources.ts'
 import { UpidReply } from '../replies/task.ts'
 import { type Api, type Client, guestAt, parseWritten, send, startTask } from './api.ts'
@@ -48,9 +47,6 @@ export const guestReads = ({ api, read }: Client) => ({
   /** The settings that take effect with the next start. */
   pendingChanges: (guest: GuestRef, options?: CallOptions) =>
     read(PendingReply, guestAt(api(options), guest).pending.$get()),
-  /** Only for VMs: Proxmox has no such call for containers. */
-  migrationCheck: (guest: GuestRef, target: string, options?: CallOptions) =>
-    read(MigrationCheckReply, guestAt(api(options), guest).migrate.$get({ target })),
   /** Oldest first. */
   snapshots: (guest: GuestRef, options?: CallOptions) =>
     read(SnapshotsReply, guestAt(api(options), guest).snapshot.$get()),

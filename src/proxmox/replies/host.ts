@@ -194,24 +194,3 @@ export const SyslogReply: z.ZodType<{ lines: string[]; total: number }> = z
 export const NodeConfigReply: z.ZodType<string | undefined> = z
   .object({ wakeonlan: Text.optional() })
   .transform(({ wakeonlan }) => wakeonlan)
-
-/** What prevents the migration of a VM, or makes it slow. */
-export interface MigrationCheck {
-  running: boolean
-  /** Volumes on storages that only this node has, including discs in CD-ROM drives. */
-  localDisks: { volid: string; cdrom: boolean }[]
-  /** `hostpci0` and the like. */
-  localResources: string[]
-}
-
-export const MigrationCheckReply: z.ZodType<MigrationCheck> = z
-  .object({
-    running: Flag,
-    local_disks: z.array(z.object({ volid: Text.optional(), cdrom: Flag })).default([]),
-    local_resources: z.array(Text).default([]),
-  })
-  .transform((row) => ({
-    running: row.running,
-    localDisks: row.local_disks.map(({ volid, cdrom }) => ({ volid: volid ?? '', cdrom })),
-    localResources: row.local_resources,
-  }))
