@@ -2,7 +2,7 @@
  * Decides where and in which form each card appears in Discord. The delivery of cards calls `post` once and `edit` for
  * each later state. It stores the returned place, and retries after any error but `Gone`. After a crash it repeats `post`
  * with `isRetry`, and poster.ts then searches for the message before it sends another.
- * After `Gone` from `edit`, a result is posted anew with `replaced` set. Progress, or a failed `post`, is dropped.
+ * After `Gone` from `edit`, a result is posted again with `replaced` set. Progress, or a failed `post`, is dropped.
  *
  * The `choose…` functions at the end name a case, and the class carries it out. Most cases concern cards for one person
  * (`onlyTo`). Discord shows an ephemeral message only through the token of that person's interaction (their command or
@@ -175,7 +175,7 @@ export class DiscordSender {
     return result
   }
 
-  /** The channel of the closed thread, and the direct messages of whoever ordered the job, in the order to try them. */
+  /** The channel of the closed thread, and the direct messages of the job's requester, in the order to try them. */
   async #listFallbacks(post: Post, rootPosted = nowhere): Promise<Post[]> {
     const card = withMovedNote(post.card, this.#options.getStyle)
     const requester = await findWaitingPerson(card, 'discord', this.#options.findRequester)

@@ -2,7 +2,7 @@
  * Decides where each card appears in Slack. The delivery of cards calls `post` once, `edit` for each later state and
  * `attach` for files. It stores the returned place, and retries after any error but `Gone`. After a crash it repeats the
  * call with `isRetry`, and poster.ts then searches for the message before it sends another.
- * After `Gone` from `edit`, a result is posted anew with `replaced` set. Progress, or a failed `post`, is dropped.
+ * After `Gone` from `edit`, a result is posted again with `replaced` set. Progress, or a failed `post`, is dropped.
  *
  * The `choose…` functions at the end name a case, and the class carries it out. Two facts about Slack make the cases:
  * - An ephemeral message, which one person sees, takes no files, and can be edited or removed only after a click on it.
@@ -185,7 +185,7 @@ export class SlackSender {
 
   async #update(card: ShownCard, place: MessageLocation): Promise<MessageLocation> {
     await this.#poster.update(card, place)
-    // Whoever saw an earlier state through a response URL gets the result there too. Progress would use the URL up.
+    // A person who saw an earlier state through a response URL gets the result there too. Progress would use the URL up.
     if (!isTransientState(card) && this.#responseUrls.wasUsed(card.key)) await this.#respond(card, 'notInChannel')
     return place
   }

@@ -290,7 +290,7 @@ export class Run {
     return this.#runStep(name, () => this.#retries.sendCall(step, apply), iteration)
   }
 
-  /** Proxmox reuses VMIDs. If guest 100 was deleted and created anew since the plan, `send` throws instead of changing it. */
+  /** Proxmox reuses VMIDs. If guest 100 was deleted and recreated since the plan, `send` throws instead of changing it. */
   #withGuestCheck<E extends TaskEffect | ChangeEffect>(effect: E): E {
     const isPlanFresh = !this.scope.hasBegun && performance.now() - this.#openedAtMs < planFreshMs
     if (isPlanFresh) return effect

@@ -222,7 +222,7 @@ async function deliverFiles(key: string, { attemptsStarted }: Job, options: Deli
   return { kind: 'done' }
 }
 
-/** Names the two failures of a sender that a plain retry would not mend. */
+/** Names the two failures of a sender that a plain retry would not fix. */
 async function trySend<T>(sending: T): Promise<{ kind: 'done'; value: Awaited<T> } | SendFailure> {
   try {
     return { kind: 'done', value: await sending }

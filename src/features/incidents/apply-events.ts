@@ -167,7 +167,7 @@ function createIncident(event: ClusterEvent, others: readonly Incident[], contex
     affected: [],
     timeline: [],
   }
-  // Whoever has acknowledged an outage of the cluster is not alerted again for a node that is still booting after it.
+  // A person who acknowledged a cluster outage is not alerted again for a node that is still booting after it.
   return inheritAcknowledgement(incident, event, others, context.now)
 }
 

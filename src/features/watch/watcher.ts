@@ -40,7 +40,7 @@ const leaseMs = 10_000
 const leaseRetryMs = leaseMs / 3
 /** The rate limit for polls, however many webhooks wake the watcher. */
 const minPollIntervalMs = 1_000
-/** A restart or a takeover delays a poll by less than this, and is not worth telling people. */
+/** A restart or a takeover delays a poll by less than this, and is not worth a message. */
 const unwatchedAfterMs = 3 * 60_000
 
 /** What this process caches from Redis for as long as it holds the same lease. */

@@ -1,6 +1,6 @@
 /**
  * Shows an incident in the chat: a card in each channel of its cluster, and a reply in the card's thread for each thing
- * that happened. Whoever has stored a change of an incident calls this next.
+ * that happened. Call this after storing a change of an incident.
  *
  * It is idempotent. The outbox posts a message once for each key and edits it from then on, and keys depend only on
  * incident, channel and line. If two processes race, the outbox keeps the message with the higher `order`.
