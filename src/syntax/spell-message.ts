@@ -104,9 +104,14 @@ class Speller {
   /** A bare word looks like prose, so only the refusal's code tells that a line begins with a command or a key. */
   #spellSentence(says: string, code: string): string {
     const spelled = this.#spellText(says)
-    if (codesWithCommand.includes(code)) return spelled.replace(/^[a-z]+(?= )/gm, (word) => this.#spellLine(word))
+    if (codesWithCommand.includes(code)) return spelled.replace(/^[a-z]+(?= )/gm, (word) => this.#spellWord(word))
     if (codesWithKey.includes(code)) return spelled.replace(/^[a-z]+(?=: )/gm, (key) => spellKey(key, this.#language))
     return spelled
+  }
+
+  /** Spells a command of one word. A longer one is Spanish already, and its first word could be taken for a shortcut. */
+  #spellWord(word: string): string {
+    return this.#catalogue.get(word)?.path === word ? this.#spellLine(word) : word
   }
 
   #spellAction(action: Action): Action {

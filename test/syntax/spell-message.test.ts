@@ -3,6 +3,7 @@ import { loadCatalogue, strings } from '../../src/app/runtime.ts'
 import { UserError } from '../../src/core/errors.ts'
 import type { Message } from '../../src/core/message.ts'
 import { toMessageError, withCommands } from '../../src/syntax/error-message.ts'
+import { spellLine } from '../../src/syntax/spell-line.ts'
 import { spellMessage } from '../../src/syntax/spell-message.ts'
 
 const catalogue = await loadCatalogue()
@@ -59,6 +60,14 @@ describe('a card for a Spanish reader', () => {
           expect(spell({ text: `\`${line}\`` }).text, code).toBe(`\`${line}\``)
         }
       }
+    }
+  })
+
+  test.each(['unknown-argument', 'left-over', 'not-allowed'])('%s names every command as it is typed', (code) => {
+    for (const { path } of catalogue.entries) {
+      const refusal = UserError.unchecked(code, { command: path })
+      const error = toMessageError(strings.es, undefined, refusal)
+      expect.soft(spell({ error }).error?.says).toBe(error.says.replace(path, spellLine(path, 'es', catalogue)))
     }
   })
 
