@@ -3,6 +3,7 @@
  *
  * Node 20 has no such cache for its own loaders. So the bundle is CommonJS, and this file stands in for `require` between
  * its files. src/tooling/bundle.mjs writes the caches when it builds the bundle; nothing is written at run time.
+ * They serve only the start: V8 rejects them once `runUntilSignal` has changed its flags.
  */
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -27,7 +28,13 @@ export function loadBundled(file: string): unknown {
   const folder = dirname(file)
   const requirePackage = createRequire(file)
   const require = (name: string) => (/^\..*\.cjs$/.test(name) ? loadBundled(join(folder, name)) : requirePackage(name))
-  compile(file).runInThisContext()(module.exports, Object.assign(require, requirePackage), module, file, folder)
+  try {
+    compile(file).runInThisContext()(module.exports, Object.assign(require, requirePackage), module, file, folder)
+  } catch (error) {
+    // The next import would otherwise get half of the exports instead of this error.
+    modules.delete(file)
+    throw error
+  }
   return module.exports
 }
 

@@ -26,7 +26,7 @@ export async function installPackages() {
   if (packagesAreInstalled()) return
   console.error('Installing packages (npm) …')
   const isFreshClone = !existsSync(join(root, 'node_modules'))
-  if (isFreshClone && (await installWithAddresses()) === 'installed') return
+  if (isFreshClone && (await installWithAddresses().catch(() => 'failed')) === 'installed') return
 
   const { ok, output } = await runCleanInstall(root)
   if (!ok) throw new ToolingFault(`npm could not install the packages:\n${npmErrors(output)}`)

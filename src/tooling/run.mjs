@@ -46,7 +46,10 @@ async function main([name = '', ...args]) {
   const needs = name === 'lab' && env.REDIS_URL ? [] : command.needs
   if (needs.includes('redis')) refuseOldRedis()
   // npm starts first, so that its line is not printed into the question about sudo.
-  await Promise.all([installPackages(), ensurePrograms(needs)])
+  const installs = [installPackages(), ensurePrograms(needs)]
+  // Both end before either's error is thrown, so that it is the last thing printed.
+  await Promise.allSettled(installs)
+  await Promise.all(installs)
   // This comes second, because ntfy is kept in node_modules, which installing the packages empties.
   for (const program of command.optional ?? []) await tryToInstallProgram(program)
 
