@@ -31,7 +31,7 @@ function identifyCause({ id, kind, finding, readAtMs }: ListedFinding, { checked
     if (name !== 'day') return incidentalValues.has(name) ? '' : String(finding.values[name])
     return kind.en.saysOfMany ? '' : String(Math.floor(Number(finding.values.atSeconds) / daySeconds))
   })
-  return `${kind.id} ${filled}`
+  return `${kind.id} ${filled} ${finding.values.omittedDiskCount ?? 0}`
 }
 
 /** The groups keep the order of the findings. */
