@@ -72,7 +72,7 @@ export async function answerError(
   if (remark) message.text = remark
 
   const hinted = await withHintButtons(message, { conversation: attempt, read, strings, own }, services)
-  // Somebody who lacks a role gets a button to ask for it.
+  // Somebody who lacks a role gets a button that asks its holders to run the line.
   const answer: Answer = await withAskButton(hinted, error, attempt, services)
   if (buttons.length > 0) answer.message.actions = [...buttons, ...(answer.message.actions ?? [])].sort(formsLast)
   // A person's own mistake is shown to them alone. An outage or a bug concerns the whole channel.

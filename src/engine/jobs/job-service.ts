@@ -257,7 +257,7 @@ export class JobService implements Jobs {
 
     // The request is stored before `hasBegun` is read, so that a job that starts in this moment finds it.
     await runs.askToCancel(id, by)
-    // `cancelled` in the audit trail forbids all further changes, but a drill must still switch its node back on.
+    // `cancelled` in the audit trail allows only stopping and tidying up, but a drill must still switch its node back on.
     if (await runs.hasBegun(id)) await audit({ kind: 'asked', line: `job cancel ${id}`, ...about })
     else await audit({ kind: 'cancelled', ...about })
   }

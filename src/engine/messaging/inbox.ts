@@ -31,7 +31,7 @@ type JobData = { sealed: string }
 
 const queueName = 'inbox'
 export const eventLifetimeMs = 24 * 3600_000
-/** BullMQ deduplicates only against jobs that it still has, so ended ones are kept for as long as their event is valid. */
+/** BullMQ deduplicates only against jobs that it still has, so the latest ended ones are kept while their event is valid. */
 const retention = { age: eventLifetimeMs / 1000, count: 20_000 }
 /** The dispatcher answers errors itself, and throws only if it cannot, as without Redis. The retries span half a minute. */
 const retries = { attempts: 8, backoff: { type: 'exponential', delay: 250 } }

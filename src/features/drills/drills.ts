@@ -1,4 +1,4 @@
-/** The data of a drill, from its kind of fault to its report, and the services that its commands and its worker get. */
+/** The services that a drill's commands and its worker get. */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import type { TaskFacts } from '../../core/evidence/guest-condition.ts'
 import type { Identity } from '../../core/roles.ts'

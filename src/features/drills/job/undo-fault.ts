@@ -3,7 +3,8 @@
  *
  * A node that is still shutting down ignores a request to power on, so callers retry until it is back. That is harmless
  * with a BMC or Wake-on-LAN, whose requests are idempotent. A webhook may press the power button instead, and a second
- * press would switch the node off again. So a webhook is called at most once, and only when the node must be off.
+ * press would switch the node off again. So a webhook is called once, and only when the node must be off.
+ * `WebhookSwitch` describes the one exception, after a crash.
  *
  * There is an entry point for each situation:
  * - `undoFault`: the node is down, as planned (restore.ts).

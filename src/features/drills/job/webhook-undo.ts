@@ -1,4 +1,4 @@
-/** Calls the webhook that powers on the node of a drill: at most once for each job, and only when the node must be off. */
+/** Calls the webhook that powers on the node of a drill: once for each job, and only when the node must be off. */
 import { PowerDeviceError } from '../../../cluster/nodes/power-device.ts'
 import { offAfterMs, type PowerOnAttempt, WebhookSwitch } from '../../../cluster/nodes/webhook-switch.ts'
 import { UserError } from '../../../core/errors.ts'
