@@ -235,6 +235,7 @@ export const drillEn = {
   },
   picture: {
     axis: 'seconds since the start of the drill',
+    storageStates: { online: 'active', offline: 'inactive' },
     legend: {
       up: 'running',
       leaving: 'shutting down',
@@ -520,6 +521,7 @@ export const drillEs = defineTranslation(drillEn, {
   },
   picture: {
     axis: 'segundos desde el inicio del simulacro',
+    storageStates: { online: 'activo', offline: 'inactivo' },
     legend: {
       up: 'en ejecución',
       leaving: 'apagándose',

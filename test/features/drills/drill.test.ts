@@ -289,6 +289,17 @@ test('a report in both languages, as Markdown, and as what a picture of it shows
   ])
 })
 
+test.each([
+  ['en', {}, ['pve1 offline', 'pve1 online']],
+  ['es', {}, ['pve1 fuera de línea', 'pve1 en línea']],
+  ['en', { kind: 'storage', storage: 'nas' }, ['nas @ pve1 inactive', 'nas @ pve1 active']],
+  ['es', { kind: 'storage', storage: 'nas' }, ['nas @ pve1 inactivo', 'nas @ pve1 activo']],
+] as const)("the marks of a timeline are in the reader's language: %s %j", (language, fault, labels) => {
+  const { marks } = drillBands({ ...report, ...fault }, strings[language])
+
+  expect(marks.map(({ label }) => label)).toEqual(labels)
+})
+
 test('a plan says which configuration cannot be read, and does not guess at onboot', () => {
   const unread = guest('vm:7', { running: false, startBlockers: [{ code: 'ha-start-unknown', values: {} }] })
   const blind = facts({ model: site({ scheduler: 'unknown', guests: [guest('vm:100'), unread] }) })

@@ -66,12 +66,13 @@ export function drillBands(report: DrillReport, strings: Strings): Bands {
     rows.push(isHanging ? buildHangingRow(guest, faultTimes) : buildGuestRow(guest, toMs, endMs))
   }
 
-  const labels = storage === undefined ? { lost: 'offline', back: 'online' } : { lost: 'inactive', back: 'active' }
+  const { axis, legend, storageStates } = strings.ha.drill.picture
+  const { offline, online } = storage === undefined ? strings.nodeStates : storageStates
   const marks: Bands['marks'] = []
-  if (lostAt !== undefined) marks.push({ at: lostMs, label: `${target} ${labels.lost}` })
-  if (backAt !== undefined) marks.push({ at: backMs, label: `${target} ${labels.back}` })
+  if (lostAt !== undefined) marks.push({ at: lostMs, label: `${target} ${offline}` })
+  if (backAt !== undefined) marks.push({ at: backMs, label: `${target} ${online}` })
 
-  return { title: reportHeading('timeline', report, strings), ...strings.ha.drill.picture, to: endMs, rows, marks }
+  return { title: reportHeading('timeline', report, strings), axis, legend, to: endMs, rows, marks }
 }
 
 /** Each state lasts from one time to the next. Empty spans are left out. */
