@@ -1,5 +1,5 @@
 /**
- * `node src/tooling/run.mjs lab|test|bench|proof|pictures|release|build [arguments]`: installs and builds what is missing, then runs the command with its
+ * `node src/tooling/run.mjs lab|test|bench|proof|acceptance|pictures|release|build [arguments]`: installs and builds what is missing, then runs the command with its
  * arguments and exits with its code. Plain JavaScript without dependencies, since it runs before packages are installed.
  */
 
@@ -26,6 +26,7 @@ const commands = {
   },
   bench: { needs: ['redis'], run: ['dist/test/bench/run.js'] },
   proof: { needs: ['redis'], run: ['dist/test/proof/run.js'] },
+  acceptance: { needs: ['redis'], run: ['dist/test/acceptance/run.js'] },
   pictures: { needs: ['redis', 'chromium'], run: ['dist/test/pictures/run.js'] },
   build: { needs: [], run: undefined },
 }
@@ -54,7 +55,7 @@ async function main([name = '', ...args]) {
   for (const program of command.optional ?? []) await tryToInstallProgram(program)
 
   await build()
-  if (name === 'bench' || args.includes('--bundle')) await ensureBundle()
+  if (name === 'bench' || name === 'acceptance' || args.includes('--bundle')) await ensureBundle()
   unlinkTemporaryClone(env)
   if (name === 'lab' && args.includes('--watch')) {
     await removeBundle()
