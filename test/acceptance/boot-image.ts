@@ -11,8 +11,9 @@ const sectorBytes = 2048
 const sectors = { volume: 16, bootRecord: 17, terminator: 18, rootFolder: 19, bootCatalog: 20, program: 21, end: 22 }
 
 /** x86 in real mode. QEMU's BIOS puts the ACPI registers at port 0x600. */
+const enablePowerButton = 'ba0206 b80001 ef' // out 0x602, 0x100
+
 const obeyPowerButton = [
-  'ba0206 b80001 ef', // Enable the button: out 0x602, 0x100
   'fb f4', // Sleep until the timer ticks: sti, hlt
   'ba0006 ed', // Read the events: in ax, 0x600
   'f6c401 74f6', // Sleep again unless it was pressed: test ah, 1; jz -10
@@ -33,7 +34,7 @@ export function createBootImage(): Buffer {
   Buffer.concat([describeRootFolder('.'), describeRootFolder('..')]).copy(sector('rootFolder'))
   writeBootCatalog(sector('bootCatalog'))
 
-  const program = [...print('Quorum acceptance test'), ...obeyPowerButton]
+  const program = [enablePowerButton, ...print('Quorum acceptance test'), ...obeyPowerButton]
   sector('program').write(program.join('').replaceAll(' ', ''), 'hex')
   return image
 }

@@ -2,92 +2,48 @@
  * Removes what carries a mark (marks.ts), without Quorum, which may be what has failed. An answer of Proxmox proves no
  * removal, so the cluster is read again, and whatever is still there is returned.
  */
-import { hasMark, isOwnGuest } from './marks.ts'
-import { listActiveStorages } from './survey.ts'
+import { type Findings, findLeftovers, type Leftover, type Search } from './leftovers.ts'
+import { isOwnGuest } from './marks.ts'
 import { waitFor } from './verdict.ts'
 import { type Guest, pathOfGuest, type Witness } from './witness.ts'
-
-export interface Leftover {
-  kind: 'group' | 'vm' | 'image' | 'disk' | 'offlineNode'
-  name: string
-  /** Absent for what the suite only reports, because it cannot be sure that it is its own. */
-  remove?(): Promise<void>
-}
 
 /** HA may start or move a VM once more after it was told to let go. */
 const maxRounds = 3
 
 export async function cleanCluster(
   witness: Witness,
-  mark: string,
+  search: Search,
   onError: (error: unknown) => void,
-): Promise<Leftover[]> {
-  // A disk has no mark, so it is known only while its VM exists.
+): Promise<Findings> {
+  // A disk has no mark, so it is known as the suite's only from its VM.
   const disks = new Set<string>()
 
+  async function remove(leftover: Leftover): Promise<void> {
+    if (leftover.kind === 'vm') await removeVm(witness, leftover.vm, search.mark, disks)
+    if (leftover.kind === 'group') await removeGroup(witness, leftover.name)
+    if (leftover.kind === 'image') await witness.change('DELETE', leftover.path)
+  }
+
   for (let round = 0; ; round++) {
-    await waitForOwnTasks(witness, mark).catch(onError)
-    const leftovers = await findLeftovers(witness, mark, disks)
-    if (round === maxRounds || leftovers.every(({ remove }) => !remove)) return leftovers
-
-    for (const { remove } of leftovers) await remove?.().catch(onError)
-  }
-}
-
-/** In an order in which Proxmox can remove them. @param disks gets the disks of the VMs that are removed */
-export async function findLeftovers(witness: Witness, mark: string, disks = new Set<string>()): Promise<Leftover[]> {
-  const leftovers: Leftover[] = []
-
-  // A linked clone must go before its template.
-  const vms = (await witness.listVms()).sort((a, b) => Number(a.template ?? 0) - Number(b.template ?? 0))
-  for (const vm of vms) {
-    const leftover: Leftover = { kind: 'vm', name: `${vm.vmid} (${vm.name})` }
-    if (isOwnGuest(vm, mark)) leftover.remove = () => removeVm(witness, vm, mark, disks)
-    if (hasMark(vm.name ?? '', mark)) leftovers.push(leftover)
-  }
-
-  for (const { name } of await witness.listHaGroups()) {
-    if (hasMark(name, mark)) leftovers.push({ kind: 'group', name, remove: () => removeGroup(witness, name) })
-  }
-
-  for (const { volid, vmid, path } of await listAllVolumes(witness)) {
-    const isOwnImage = hasMark(volid.split(':iso/')[1] ?? '', mark)
-    const isOrphan = disks.has(volid) && vms.every((vm) => vm.vmid !== Number(vmid))
-    if (isOwnImage) leftovers.push({ kind: 'image', name: volid, remove: () => witness.change('DELETE', path) })
-    if (isOrphan) leftovers.push({ kind: 'disk', name: volid })
-  }
-
-  for (const name of (await witness.readMembers()).offline) leftovers.push({ kind: 'offlineNode', name })
-  return leftovers
-}
-
-/** A shared storage is listed once. */
-async function listAllVolumes(witness: Witness) {
-  const listedShared = new Set<string>()
-  return witness.askOnlineNodes(async (node) => {
-    const volumes = []
-    for (const { storage, content, shared } of await listActiveStorages(witness, node)) {
-      if (!/iso|images/.test(content) || listedShared.has(storage)) continue
-      if (shared) listedShared.add(storage)
-
-      for (const volume of await witness.listVolumes(node, storage)) {
-        volumes.push({
-          ...volume,
-          path: `/nodes/${node}/storage/${storage}/content/${encodeURIComponent(volume.volid)}`,
-        })
-      }
+    await waitForOwnTasks(witness, search.mark).catch(onError)
+    const { marked, unmarked } = await findLeftovers(witness, search)
+    if (marked.length === 0 || round === maxRounds) {
+      const ownDisks = unmarked.filter(({ name }) => disks.has(name))
+      return { marked: [...marked, ...ownDisks], unmarked: unmarked.filter((other) => !ownDisks.includes(other)) }
     }
-    return volumes
-  })
+
+    for (const leftover of marked) await remove(leftover).catch(onError)
+  }
 }
 
 /** A VM or an image that is still being made has no name yet, so its task is recognized by the token's user. */
-async function waitForOwnTasks(witness: Witness, mark: string): Promise<void> {
+export async function waitForOwnTasks(witness: Witness, mark: string): Promise<void> {
   const userOf = (id: string) => id.split('!')[0]
 
   await waitFor('the running tasks', async () => {
     const vmids = (await witness.listVms()).filter((vm) => isOwnGuest(vm, mark)).map(({ vmid }) => String(vmid))
-    return (await witness.listRunningTasks()).every(({ type, id, user }) => {
+    const tasks = await witness.askOnlineNodes((node) => witness.listRunningTasksOn(node))
+    return tasks.every(({ type, id, user }) => {
       const isMaking = ['qmcreate', 'imgcopy'].includes(type) && userOf(user) === userOf(witness.site.tokens.act.id)
       // An open console is a task too, and ends only with its VM.
       return !isMaking && (!vmids.includes(id) || type === 'vncproxy')
@@ -102,9 +58,10 @@ async function removeGroup(witness: Witness, name: string): Promise<void> {
 }
 
 /** It sends no `purge`, which would also edit the user's backup jobs. */
-async function removeVm(witness: Witness, { vmid }: Guest, mark: string, disks: Set<string>): Promise<void> {
-  // Time has passed since the list was read: the VM may have moved, or its VMID may be somebody else's by now.
-  const findVm = async () => (await witness.listVms()).find((vm) => vm.vmid === vmid && isOwnGuest(vm, mark))
+async function removeVm(witness: Witness, { vmid, node }: Guest, mark: string, disks: Set<string>): Promise<void> {
+  // Time has passed since the list was read: the VMID may be somebody else's by now. A VM that has moved waits for the next round.
+  const findVm = async () =>
+    (await witness.listGuestsOn(node, 'qemu')).find((vm) => vm.vmid === vmid && isOwnGuest(vm, mark))
 
   const sid = `vm:${vmid}`
   if ((await witness.listHaResources()).some((resource) => resource.sid === sid) && (await findVm())) {
@@ -119,6 +76,9 @@ async function removeVm(witness: Witness, { vmid }: Guest, mark: string, disks: 
   const path = pathOfGuest(vm)
   const { scsi0 = '' } = await witness.get<{ scsi0?: string }>(`${path}/config`)
   disks.add(scsi0.split(',')[0]!)
+  // This throws while the storage is down. Proxmox would then delete the VM and only warn that its disk stays.
+  if (scsi0) await witness.listVolumes(node, scsi0.split(':')[0]!)
+
   if (vm.status !== 'stopped') await witness.change('POST', `${path}/status/stop`)
   await witness.change('DELETE', path)
 }

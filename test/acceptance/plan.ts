@@ -6,9 +6,10 @@ import type { Site } from './site.ts'
 import { listForeignGuests } from './steps/drill.ts'
 import { clusterName } from './steps/join.ts'
 import { clusterStep, drillStep, guestSteps, listJoinSteps, listLacks, type Step } from './story.ts'
-import { type Survey, surveyCluster } from './survey.ts'
+import { listUsedStorages, type Survey, surveyCluster } from './survey.ts'
 import type { Terminal } from './terminal.ts'
 import { describeLacks } from './texts.ts'
+import { StepFailure } from './verdict.ts'
 import { Witness } from './witness.ts'
 
 export interface Wishes {
@@ -25,6 +26,15 @@ export interface Plan {
   steps: Step[]
   join: Join | undefined
   drillNode: string | undefined
+}
+
+/** Proxmox silently leaves out the guests that a token may not see. A node would then look empty, and a cluster clean. */
+export async function requireFullView(site: Site, { translate }: Terminal): Promise<void> {
+  const privileges = await new Witness(site).readPrivileges('/vms', site.tokens.read).catch((error) => {
+    if (!(error instanceof StepFailure)) throw error
+    throw new CliError(`${error.detail.trim()}\n${translate('unreadable')}`)
+  })
+  if (!privileges['VM.Audit']) throw new CliError(translate('partlyBlind', { token: site.tokens.read.id }))
 }
 
 export async function planRun(site: Site, wishes: Wishes, terminal: Terminal): Promise<Plan> {
@@ -70,7 +80,7 @@ export function describePlan(
   { site, mark, survey, steps, join, drillNode }: Plan,
   { translate, words }: Terminal,
 ): string {
-  const { version, nodes, isoStorage, diskStorage } = survey
+  const { version, nodes, bridge, hasCeph } = survey
   const lines = [translate('plan', { version, nodes: nodes.join(', '), endpoint: site.endpoints[0]! })]
 
   for (const [index, step] of steps.entries()) {
@@ -79,8 +89,8 @@ export function describePlan(
     lines.push(`${String(index + 1).padStart(4)}. ${words.steps[step.name]}${skip}`)
   }
 
-  const storages = [...new Set([isoStorage, diskStorage].flatMap((row) => row?.storage ?? []))].join(', ')
-  lines.push('', translate('makes', { mark, storages }))
+  const storages = listUsedStorages(survey).join(', ')
+  lines.push('', translate('makes', { mark, storages, bridge }))
 
   const willRun = (name: Step['name']) =>
     steps.some((step) => step.name === name && listLacks(step, survey).length === 0)
@@ -89,6 +99,7 @@ export function describePlan(
   if (willRun('group')) lines.push(translate('armsWatchdogs'))
   if (drillNode && willRun('drill')) {
     lines.push(translate(site.findPowerDevice(drillNode) ? 'drillsWithDevice' : 'drillsByHand', { node: drillNode }))
+    if (hasCeph) lines.push(translate('setsNoout'))
   }
   return lines.join('\n')
 }

@@ -5,10 +5,11 @@ import { Admin } from './admin.ts'
 import type { CallShapes } from './call-shapes.ts'
 import { cleanCluster } from './clean.ts'
 import { startInstallation } from './installation.ts'
+import type { Search } from './leftovers.ts'
 import type { Plan } from './plan.ts'
 import type { Stage } from './steps/stage.ts'
 import { listLacks, type Step } from './story.ts'
-import { surveyCluster } from './survey.ts'
+import { listUsedStorages, surveyAfterJoin } from './survey.ts'
 import type { Terminal } from './terminal.ts'
 import { describeLacks, describeLeftovers, type StepName, texts, type Verdict, type Words } from './texts.ts'
 import { StepFailure } from './verdict.ts'
@@ -60,7 +61,8 @@ export async function play(plan: Plan, setting: Setting): Promise<Played> {
   } finally {
     await stop()
     terminal.print(terminal.words.steps.clean)
-    results.push(await measure('clean', terminal, () => requireClean(witness, mark, terminal)))
+    const search = { mark, storages: listUsedStorages(plan.survey) }
+    results.push(await measure('clean', terminal, () => requireClean(witness, search, terminal)))
     writeFileSync(join(ownFolder, 'quorum.log'), readLog())
   }
   return { results, shapes }
@@ -79,8 +81,7 @@ async function takeStep(step: Step, earlier: StepResult[], cast: Cast, terminal:
   return measure(step.name, terminal, async (note) => {
     // Ctrl-C also ends a short command such as `quorum secret set`, which is no failure of the step.
     await step.play({ ...plan.survey, ...cast, note }).finally(() => signal.throwIfAborted())
-    // Only now does it show whether the new node has the shared storage.
-    if (step.name === 'join') plan.survey = await surveyCluster(witness, plan.survey.nodes, plan.drillNode)
+    if (step.name === 'join') plan.survey = await surveyAfterJoin(witness, plan.survey)
   })
 }
 
@@ -96,8 +97,10 @@ function explainSkip(step: Step, earlier: StepResult[], { plan, signal }: Cast, 
   return missed && `${words.says.buildsOn} ${words.steps[missed.name]}.`
 }
 
-export async function requireClean(witness: Witness, mark: string, terminal: Terminal): Promise<void> {
-  const leftovers = await cleanCluster(witness, mark, terminal.printError)
+export async function requireClean(witness: Witness, search: Search, terminal: Terminal): Promise<void> {
+  const { marked: leftovers, unmarked } = await cleanCluster(witness, search, terminal.printError)
+  if (unmarked.length > 0)
+    terminal.print(`${terminal.words.says.unmarked}\n${describeLeftovers(unmarked, terminal.words)}`)
   if (leftovers.length === 0) return
 
   const kinds = leftovers.map(({ kind }) => texts.en.leftovers[kind]).join(', ')

@@ -12,17 +12,17 @@ import { Command, Option } from 'commander'
 import { languageOption } from '../../src/app/cli/terminal-language.ts'
 import { CliError } from '../../src/app/cli-error.ts'
 import type { Language } from '../../src/core/language.ts'
-import { findLeftovers } from './clean.ts'
+import { waitForOwnTasks } from './clean.ts'
+import { findLeftovers } from './leftovers.ts'
 import { anyMark } from './marks.ts'
 import { unpackQuorum } from './packed.ts'
-import { describePlan, type Plan, planRun, type Wishes } from './plan.ts'
+import { describePlan, type Plan, planRun, requireFullView, type Wishes } from './plan.ts'
 import { type Played, play, requireClean, type Setting } from './play.ts'
 import { decideOutcome, type Outcome, type Reference, writeReport } from './report.ts'
 import { playSimulated, replay } from './simulated.ts'
-import { readSite, type Site } from './site.ts'
+import { readSite } from './site.ts'
 import { openTerminal } from './terminal.ts'
 import { describeLeftovers } from './texts.ts'
-import { StepFailure } from './verdict.ts'
 import { Witness } from './witness.ts'
 
 interface Flags extends Wishes {
@@ -65,20 +65,13 @@ async function main(typedFolder: string | undefined): Promise<Outcome> {
   // npm runs this in the clone's root, wherever the person is.
   const folder = resolve(process.env.INIT_CWD ?? '.', typedFolder)
   const site = readSite({ ...flags, folder }, process.env, terminal)
-  await requireConnection(site)
+  await requireFullView(site, terminal)
   if (flags.clean) return cleanEarlierRuns(new Witness(site))
 
   const plan = await planRun(site, flags, terminal)
   print(describePlan(plan, terminal))
   if (!flags.yes) await terminal.confirm(translate('start'), '--yes')
   return withPackedQuorum((setting) => testCluster(plan, setting))
-}
-
-async function requireConnection(site: Site): Promise<void> {
-  await new Witness(site).readVersion().catch((error) => {
-    if (!(error instanceof StepFailure)) throw error
-    throw new CliError(`${error.detail.trim()}\n${translate('unreadable')}`)
-  })
 }
 
 async function testSimulator(setting: Setting): Promise<Outcome> {
@@ -106,11 +99,16 @@ function report(plan: Plan, played: Played, reference: Reference): Outcome {
 }
 
 async function cleanEarlierRuns(witness: Witness): Promise<Outcome> {
-  const leftovers = await findLeftovers(witness, anyMark)
-  if (leftovers.length > 0) {
-    print(`${translate('found')}\n${describeLeftovers(leftovers, terminal.words)}`)
+  const search = { mark: anyMark }
+  await waitForOwnTasks(witness, anyMark).catch(terminal.printError)
+  const { marked, unmarked } = await findLeftovers(witness, search)
+
+  if (marked.length > 0) {
+    print(`${translate('found')}\n${describeLeftovers(marked, terminal.words)}`)
     if (!flags.yes) await terminal.confirm(translate('remove'), '--yes')
-    await requireClean(witness, anyMark, terminal)
+    await requireClean(witness, search, terminal)
+  } else if (unmarked.length > 0) {
+    print(`${translate('unmarked')}\n${describeLeftovers(unmarked, terminal.words)}`)
   }
   print(translate('isClean'))
   return 'passed'

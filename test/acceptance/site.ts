@@ -40,6 +40,8 @@ export function readSite(source: Source, shell: NodeJS.ProcessEnv, { translate }
 
   const { endpoints, tls, runsQuorumOn } = cluster
   const { read, act } = cluster.tokens
+  const findDevice = (wanted: string) =>
+    Object.entries(power).find(([key]) => key.toLowerCase() === wanted.toLowerCase())?.[1]
   return {
     endpoints,
     tls,
@@ -53,6 +55,7 @@ export function readSite(source: Source, shell: NodeJS.ProcessEnv, { translate }
     commonPassword: shell.PVE_ROOT_PASSWORD,
     // With several clusters, a host or a device that names none may be another cluster's.
     hosts: hosts.filter((host) => isAlone || host.cluster === cluster.name),
-    findPowerDevice: (node: string) => power[`${cluster.name}/${node}`] ?? (isAlone ? power[node] : undefined),
+    findPowerDevice: (node: string) =>
+      findDevice(`${cluster.name}/${node}`) ?? (isAlone ? findDevice(node) : undefined),
   }
 }

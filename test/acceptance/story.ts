@@ -37,7 +37,7 @@ export const guestSteps: Step[] = [
 export const drillStep: Step = {
   name: 'drill',
   after: 'groupChange',
-  needs: ['Sys.PowerMgmt', 'failoverPolicy'],
+  needs: ['Sys.PowerMgmt', 'Sys.Modify', 'failoverPolicy'],
   play: runDrill,
 }
 

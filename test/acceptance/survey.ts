@@ -20,13 +20,15 @@ export interface Survey {
   away: string
   isoStorage: StorageRow | undefined
   diskStorage: StorageRow | undefined
+  bridge: string
+  hasCeph: boolean
   shutdownPolicy: string
   lacks: ReadonlySet<Need>
 }
 
 /** The privileges that the steps and the clean-up need, by where Proxmox checks them. */
 const privileges = {
-  root: ['Sys.Console'],
+  root: ['Sys.Console', 'Sys.Modify'],
   away: ['Sys.PowerMgmt'],
   bridges: ['SDN.Use'],
   isoStorage: ['Datastore.AllocateTemplate', 'Datastore.Allocate'],
@@ -75,7 +77,10 @@ export async function surveyCluster(witness: Witness, joining: string[], drillNo
   const home = nodes.find((node) => node !== drillNode) ?? nodes[0]!
   const away = drillNode ?? nodes[1] ?? home
 
-  const storages = await listStorages(witness, online.includes(home) ? home : online[0]!)
+  const askedNode = online.includes(home) ? home : online[0]!
+  const bridge = await chooseBridge(witness, askedNode)
+  const hasCeph = (await witness.readNoout()) !== 'no-answer'
+  const storages = await listStorages(witness, askedNode)
   const isoStorage = chooseStorage(storages, 'iso')
   const diskStorage = chooseStorage(storages, 'images')
   const version = await witness.readVersion()
@@ -85,13 +90,14 @@ export async function surveyCluster(witness: Witness, joining: string[], drillNo
   const lacks = await findMissingPrivileges(witness, {
     root: '/',
     away: `/nodes/${away}`,
-    bridges: '/sdn/zones/localnetwork/vmbr0',
+    bridges: `/sdn/zones/localnetwork/${bridge}`,
     isoStorage: `/storage/${isoStorage?.storage ?? tag}`,
     diskStorage: `/storage/${diskStorage?.storage ?? tag}`,
     vms: '/vms',
   })
   // That privilege came with Proxmox VE 8.
   if (version.startsWith('7.')) lacks.delete('SDN.Use')
+  if (!hasCeph) lacks.delete('Sys.Modify')
   if (!isoStorage) lacks.add('isoStorage')
   if (!diskStorage) lacks.add('diskStorage')
   if (!diskStorage?.shared) lacks.add('sharedStorage')
@@ -99,10 +105,32 @@ export async function surveyCluster(witness: Witness, joining: string[], drillNo
   if (nodes.length < 3 && !(await hasQdevice(witness))) lacks.add('thirdVote')
   if (shutdownPolicy === 'freeze') lacks.add('failoverPolicy')
 
-  return { version, nodes, home, away, isoStorage, diskStorage, shutdownPolicy, lacks }
+  return { version, nodes, home, away, isoStorage, diskStorage, bridge, hasCeph, shutdownPolicy, lacks }
 }
 
-export async function listActiveStorages(witness: Witness, node: string): Promise<StorageRow[]> {
+/** Only a join shows whether the new node has the shared storage. The person has agreed to the plan, so steps can only drop out of it. */
+export async function surveyAfterJoin(witness: Witness, survey: Survey): Promise<Survey> {
+  const storages = await listStorages(witness, (await witness.readMembers()).online[0]!)
+  const recheck = (row: StorageRow | undefined) =>
+    row && { ...row, shared: storages.find(({ storage }) => storage === row.storage)?.shared ?? 0 }
+
+  const diskStorage = recheck(survey.diskStorage)
+  const lacks = new Set(survey.lacks)
+  if (!diskStorage?.shared) lacks.add('sharedStorage')
+  return { ...survey, isoStorage: recheck(survey.isoStorage), diskStorage, lacks }
+}
+
+/** Proxmox lists only the bridges that the token may see. */
+async function chooseBridge(witness: Witness, node: string): Promise<string> {
+  const bridges = await witness.get<{ iface: string }[]>(
+    `/nodes/${node}/network?type=any_bridge`,
+    witness.site.tokens.act,
+  )
+  const names = bridges.map(({ iface }) => iface).sort()
+  return names.find((name) => name.startsWith('vmbr')) ?? names[0] ?? 'vmbr0'
+}
+
+async function listActiveStorages(witness: Witness, node: string): Promise<StorageRow[]> {
   return (await witness.get<StorageRow[]>(`/nodes/${node}/storage?enabled=1`)).filter(({ active }) => active)
 }
 
@@ -125,12 +153,9 @@ function chooseStorage(storages: StorageRow[], content: keyof typeof neededBytes
 async function findMissingPrivileges(witness: Witness, paths: Record<Place, string>): Promise<Set<Need>> {
   const missing = new Set<Need>()
   for (const [place, path] of Object.entries(paths)) {
-    const granted = await witness.get<Record<string, object>>(
-      `/access/permissions?path=${path}`,
-      witness.site.tokens.act,
-    )
+    const granted = await witness.readPrivileges(path, witness.site.tokens.act)
     for (const privilege of privileges[place as Place]) {
-      if (!Object.hasOwn(granted[path] ?? {}, privilege)) missing.add(privilege)
+      if (!Object.hasOwn(granted, privilege)) missing.add(privilege)
     }
   }
   return missing
@@ -138,3 +163,7 @@ async function findMissingPrivileges(witness: Witness, paths: Record<Place, stri
 
 const hasQdevice = async (witness: Witness): Promise<boolean> =>
   (await witness.get<{ State?: string }>('/cluster/config/qdevice')).State === 'Connected'
+
+export const listUsedStorages = ({ isoStorage, diskStorage }: Survey): string[] => [
+  ...new Set([isoStorage, diskStorage].flatMap((row) => row?.storage ?? [])),
+]

@@ -23,16 +23,24 @@ export const texts = defineTexts({
     needs: {
       isoStorage: 'a storage for ISO images',
       diskStorage: 'a storage for disks with 10 GiB free',
-      sharedStorage: 'shared storage with 10 GiB free',
+      sharedStorage: 'shared storage on every node with 10 GiB free',
       secondNode: 'a second node',
       thirdVote: 'a third vote',
       failoverPolicy: 'an HA shutdown policy other than freeze',
     },
-    leftovers: { group: 'HA group', vm: 'VM', image: 'ISO image', disk: 'disk', offlineNode: 'offline node' },
+    leftovers: {
+      group: 'HA group',
+      vm: 'VM',
+      image: 'ISO image',
+      disk: 'disk',
+      offlineNode: 'offline node',
+      unread: 'unreadable node or storage',
+      flag: 'Ceph flag',
+    },
     says: {
       plan: 'The test will do this on Proxmox VE {version} at {endpoint} ({nodes}):',
       makes:
-        'It makes up to 8 VMs of 160 MiB with disks of 1 GiB, on: {storages}. Their names begin with {mark}. It removes all that at the end, also after Ctrl-C.',
+        'It makes up to 8 VMs of 160 MiB with disks of 1 GiB, on {storages} and the bridge {bridge}. Their names begin with {mark}. It removes all that at the end, also after Ctrl-C.',
       createsCluster: 'The new cluster is named "{name}", and stays.',
       joins: 'These hosts join the cluster for good: {hosts}.',
       armsWatchdogs:
@@ -41,6 +49,9 @@ export const texts = defineTexts({
         '{node} WILL BE SHUT DOWN, and its power device starts it again. Your own Quorum will alert you if it is running.',
       drillsByHand:
         '{node} WILL BE SHUT DOWN, and you must power it on when asked. Your own Quorum will alert you if it is running.',
+      setsNoout: "The drill sets Ceph's flag noout until the node is back.",
+      unmarked: 'This has no mark, so it was left alone. Check whether it is yours or from a crashed test:',
+      partlyBlind: 'The token {token} cannot see every guest. Give it the role PVEAuditor on /.',
       start: 'Start the test?',
       yes: 'Yes',
       declined: 'Nothing was changed.',
@@ -51,14 +62,14 @@ export const texts = defineTexts({
         'The test is done with your cluster. It now takes the same steps on the simulator, to compare the answers.',
       powerOn: '>>> Please power on {node} now. The test goes on when it is back. <<<',
       interrupting:
-        'Stopping and cleaning up. A drill first restores its node. Press Ctrl-C again to leave everything as it is.',
+        'Stopping and cleaning up. A join first finishes, and a drill restores its node. Press Ctrl-C again to leave everything as it is.',
       wasInterrupted: 'The run was interrupted.',
       lacks: 'Missing:',
       buildsOn: 'It needs the step:',
       kept: "Quorum's log and the chat are in {folder}. Unlike the report, they have your names and addresses.",
       found: 'Runs of the test have left this. A run that is still going on would lose it too.',
       remove: 'Remove it?',
-      isClean: 'Nothing of the test is left on the cluster.',
+      isClean: 'Nothing with the mark of the test is left on the cluster.',
       cleanAgain:
         'Power on any node that is off, and run the command with only the folder and --clean. Remove in Proxmox what still stays.',
       needsFolder: 'That option needs the folder of quorum setup: npm run acceptance -- FOLDER',
@@ -100,7 +111,7 @@ export const texts = defineTexts({
     needs: {
       isoStorage: 'un almacenamiento para imágenes ISO',
       diskStorage: 'un almacenamiento para discos con 10 GiB libres',
-      sharedStorage: 'almacenamiento compartido con 10 GiB libres',
+      sharedStorage: 'almacenamiento compartido en todos los nodos con 10 GiB libres',
       secondNode: 'un segundo nodo',
       thirdVote: 'un tercer voto',
       failoverPolicy: 'una política de apagado de HA que no sea freeze',
@@ -111,11 +122,13 @@ export const texts = defineTexts({
       image: 'imagen ISO',
       disk: 'disco',
       offlineNode: 'nodo fuera de línea',
+      unread: 'nodo o almacenamiento sin leer',
+      flag: 'marca de Ceph',
     },
     says: {
       plan: 'La prueba hará esto en Proxmox VE {version}, en {endpoint} ({nodes}):',
       makes:
-        'Crea hasta 8 VMs de 160 MiB con discos de 1 GiB, en: {storages}. Sus nombres empiezan con {mark}. Al final elimina todo eso, también después de Ctrl-C.',
+        'Crea hasta 8 VMs de 160 MiB con discos de 1 GiB, en {storages} y el puente {bridge}. Sus nombres empiezan con {mark}. Al final elimina todo eso, también después de Ctrl-C.',
       createsCluster: 'El clúster nuevo se llama «{name}» y se conserva.',
       joins: 'Estos equipos se unen al clúster de forma permanente: {hosts}.',
       armsWatchdogs:
@@ -124,6 +137,9 @@ export const texts = defineTexts({
         '{node} SE APAGARÁ, y su dispositivo de energía lo enciende de nuevo. Si tu propio Quorum está en marcha, te enviará una alerta.',
       drillsByHand:
         '{node} SE APAGARÁ, y debes encenderlo cuando se te pida. Si tu propio Quorum está en marcha, te enviará una alerta.',
+      setsNoout: 'El simulacro activa la marca noout de Ceph hasta que el nodo vuelva.',
+      unmarked: 'Esto no tiene marca, así que no se tocó. Revisa si es tuyo o de una prueba que se cayó:',
+      partlyBlind: 'El token {token} no ve todos los guests. Dale el rol PVEAuditor en /.',
       start: '¿Iniciar la prueba?',
       yes: 'Sí',
       declined: 'No se cambió nada.',
@@ -134,14 +150,14 @@ export const texts = defineTexts({
         'La prueba ya terminó con tu clúster. Ahora repite los pasos en el simulador para comparar las respuestas.',
       powerOn: '>>> Enciende {node} ahora. La prueba continúa cuando vuelva. <<<',
       interrupting:
-        'Deteniendo y limpiando. Un simulacro primero restaura su nodo. Presiona Ctrl-C otra vez para dejar todo como está.',
+        'Deteniendo y limpiando. Una unión primero termina, y un simulacro restaura su nodo. Presiona Ctrl-C otra vez para dejar todo como está.',
       wasInterrupted: 'La prueba se interrumpió.',
       lacks: 'Falta:',
       buildsOn: 'Necesita el paso:',
       kept: 'El registro de Quorum y el chat están en {folder}. A diferencia del informe, contienen tus nombres y direcciones.',
       found: 'Esto quedó de otras ejecuciones de la prueba. Si una sigue en curso, también lo perdería.',
       remove: '¿Eliminarlo?',
-      isClean: 'No queda nada de la prueba en el clúster.',
+      isClean: 'No queda nada con la marca de la prueba en el clúster.',
       cleanAgain:
         'Enciende los nodos apagados y ejecuta el comando solo con la carpeta y --clean. Elimina en Proxmox lo que aún quede.',
       needsFolder: 'Esa opción necesita la carpeta de quorum setup: npm run acceptance -- CARPETA',

@@ -21,6 +21,13 @@ export interface Guest {
   maxmem?: number
 }
 
+export interface Volume {
+  volid: string
+  content: string
+  size: number
+  vmid?: number
+}
+
 export interface Task {
   type: string
   id: string
@@ -129,12 +136,12 @@ export class Witness {
     return this.askOnlineNodes((node) => this.listGuestsOn(node, 'qemu'))
   }
 
-  listRunningTasks(): Promise<Task[]> {
-    return this.askOnlineNodes((node) => this.get<Task[]>(`/nodes/${node}/tasks?source=active`))
+  listRunningTasksOn(node: string): Promise<Task[]> {
+    return this.get(`/nodes/${node}/tasks?source=active`)
   }
 
   /** An auditor gets no disks of guests, so this takes the acting token. */
-  listVolumes(node: string, storage: string): Promise<{ volid: string; vmid?: number }[]> {
+  listVolumes(node: string, storage: string): Promise<Volume[]> {
     return this.get(`/nodes/${node}/storage/${storage}/content`, this.site.tokens.act)
   }
 
@@ -160,6 +167,20 @@ export class Witness {
   async readHaServices(): Promise<Record<string, { state: string; node: string }>> {
     type Status = { manager_status?: { service_status?: Record<string, { state: string; node: string }> } }
     return (await this.get<Status>('/cluster/ha/status/manager_status')).manager_status?.service_status ?? {}
+  }
+
+  /** A drill sets this flag of Ceph for a while. Without Ceph, the read fails. */
+  async readNoout(): Promise<'set' | 'unset' | 'no-answer'> {
+    const [flags] = await Promise.allSettled([this.get<{ name: string; value: number }[]>('/cluster/ceph/flags')])
+    if (flags.status === 'rejected') return 'no-answer'
+    return flags.value.some(({ name, value }) => name === 'noout' && value) ? 'set' : 'unset'
+  }
+
+  /** Each has the value 1 if it also holds below the path. */
+  async readPrivileges(path: string, token: Token): Promise<Record<string, number>> {
+    return (
+      (await this.get<Record<string, Record<string, number>>>(`/access/permissions?path=${path}`, token))[path] ?? {}
+    )
   }
 
   async askOnlineNodes<T>(ask: (node: string) => Promise<T[]>): Promise<T[]> {

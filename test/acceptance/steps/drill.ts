@@ -24,6 +24,7 @@ export async function listForeignGuests(witness: Witness, node: string, mark: st
 export async function runDrill(stage: Stage): Promise<void> {
   const { first, witness, home, away } = stage
   await witness.learnMembers()
+  const noout = await witness.readNoout()
 
   const ended = new AbortController()
   const watching = watchCluster(stage, ended.signal)
@@ -35,6 +36,7 @@ export async function runDrill(stage: Stage): Promise<void> {
     'the node went offline': seen.has('node-offline'),
     'the VM ran on another node meanwhile': seen.has('vm-elsewhere'),
     'the node is back': (await witness.readMembers()).online.includes(away),
+    "Ceph's noout is as before": (await witness.readNoout()) === noout,
     'the VM is back on it': runsOn(vm, away),
   }
   judge(card, facts, { 'the VM': vm?.name, 'the node that took it over': home })

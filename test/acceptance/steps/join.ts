@@ -43,5 +43,12 @@ async function carryOutAsRoot({ first, enterSecret }: Stage, line: string, passw
       await enterSecret(handle, password)
     }
   }
-  return first.finish(id, { onLook: enterPasswords })
+
+  try {
+    return await first.finish(id, { onLook: enterPasswords })
+  } catch (error) {
+    // Half a join can cost the quorum. Quorum drops a join that it has not sent, and follows any other to its end.
+    await first.uninterrupted().cancel(id)
+    throw error
+  }
 }

@@ -1,6 +1,6 @@
 /** The steps on the running VM from the ISO image: two cancels, a migration and a shutdown. */
 import { hasButton, hasEnded } from '../admin.ts'
-import { claimsSuccess, judge, requireFacts, saysCancelled } from '../verdict.ts'
+import { claimsSuccess, judge, requireFacts, StepFailure, saysCancelled } from '../verdict.ts'
 import { ejectLocalImage, readVm, runsOn, type Stage } from './stage.ts'
 
 const nameVm = ({ mark }: Stage): string => `${mark}-iso`
@@ -41,30 +41,44 @@ export async function migrate(stage: Stage): Promise<void> {
   judge(card, facts, { 'the new node': vm?.node })
 }
 
-/** A small VM migrates in seconds, so the cancel may come too late. The card must say which has happened. */
+/** A small VM migrates in seconds, so a cancel may come too late. The last tries therefore do not wait for Proxmox's task. */
+const cancelMoments = ['during the task', 'during the task', 'at once', 'at once', 'at once'] as const
+
 export async function cancelMigration(stage: Stage): Promise<void> {
+  for (const [lateCount, moment] of cancelMoments.entries()) {
+    if ((await tryToCancel(stage, moment)) === 'too-late') continue
+    return stage.note(`Cancelled ${moment}, in try ${lateCount + 1}.`)
+  }
+  throw new StepFailure(`None of ${cancelMoments.length} cancels stopped its migration.`)
+}
+
+/** Either way, the card must say what has happened. */
+async function tryToCancel(stage: Stage, moment: (typeof cancelMoments)[number]): Promise<'stopped' | 'too-late'> {
   const { first, witness, home, away } = stage
   const name = nameVm(stage)
-  const vmid = String((await readVm(stage, name))?.vmid)
+  const before = await readVm(stage, name)
+  const [source, target] = before?.node === home ? [home, away] : [away, home]
   const isMigrating = async () =>
-    (await witness.listRunningTasks()).some(({ type, id }) => type === 'qmigrate' && id === vmid)
+    (await witness.listRunningTasksOn(source)).some(
+      ({ type, id }) => type === 'qmigrate' && Number(id) === before?.vmid,
+    )
 
-  const migrating = await first.type(`vm migrate ${name} ${home}`)
-  await first.watch(migrating, isMigrating)
+  const migrating = await first.type(`vm migrate ${name} ${target}`)
+  if (moment === 'during the task') await first.watch(migrating, isMigrating)
   const card = await first.cancel(migrating)
 
   const vm = await readVm(stage, name)
-  const isAtRest = { 'the task has ended': !(await isMigrating()), 'the VM is unlocked': !vm?.lock }
-  if (vm?.node === home) {
-    stage.note('The cancel came too late.')
-    return judge(card, { ...isAtRest, 'the VM runs': runsOn(vm, home) }, { 'the new node': home })
+  const atRest = { 'the task has ended': !(await isMigrating()), 'the VM is unlocked': !vm?.lock }
+  if (vm?.node === target) {
+    judge(card, { ...atRest, 'the VM runs': runsOn(vm, target) }, { 'the new node': target })
+    return 'too-late'
   }
 
-  stage.note('The cancel came in time.')
   requireFacts(
-    { ...isAtRest, 'the VM runs where it was': runsOn(vm, away), 'the card says cancelled': saysCancelled(card) },
+    { ...atRest, 'the VM runs where it was': runsOn(vm, source), 'the card says cancelled': saysCancelled(card) },
     card,
   )
+  return 'stopped'
 }
 
 /** Only the program on the image answers the power button, so this proves the boot, and that the VM survived its migration. */

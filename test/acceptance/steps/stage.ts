@@ -43,7 +43,7 @@ export interface NewVm {
 }
 
 export function writeCreateLine(stage: Stage, { name, node, memoryMib, status, template }: NewVm): string {
-  const fromIso = `iso:${stage.mark}.iso disk:${stage.diskStorage?.storage}:1G`
+  const fromIso = `iso:${stage.mark}.iso disk:${stage.diskStorage?.storage}:1G bridge:${stage.bridge}`
   const source = template ? `template:${template}` : fromIso
   return `vm create ${name} node:${node} ${source} memory:${memoryMib}M tags:${tag} start:${status === 'running'}`
 }

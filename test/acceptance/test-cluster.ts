@@ -1,0 +1,43 @@
+/** For the suite's own tests: a simulated cluster that somebody already uses, and the folder that `quorum setup` writes for it. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { addGuest } from '../../src/simulator/odd/add-guest.ts'
+import type { SimOptions } from '../../src/simulator/sim.ts'
+import { clusterState } from '../proof/cluster-state.ts'
+import { startTestSim } from '../simulator/test-sim.ts'
+import { tag } from './marks.ts'
+import { setUpQuorum } from './simulated.ts'
+
+/** None is on pve2. Two resemble the suite's: a clone of its template has the tag, and another has a similar name. */
+const usersGuests: Parameters<typeof addGuest>[1][] = [
+  { vmid: 100, name: 'payroll', node: 'pve1', state: 'ha', keys: { scsi0: 'Storage:vm-100-disk-0' } },
+  { vmid: 102, name: 'my-copy', node: 'pve1', state: 'running', keys: { tags: tag } },
+  { vmid: 103, name: `${tag}-notes`, node: 'pve1', state: 'stopped', keys: { tags: tag } },
+  { vmid: 104, name: 'intranet', node: 'pve3', state: 'stopped', keys: { rootfs: 'local-lvm:vm-104-disk-0' } },
+]
+
+export async function openTestCluster(onEnd: (close: () => Promise<void>) => void, options: SimOptions = {}) {
+  const sim = await startTestSim({ port: 0, speed: 10, transport: 'tls', ...options })
+  const folder = mkdtempSync(join(tmpdir(), 'quorum-site-'))
+  onEnd(async () => {
+    await sim.close()
+    rmSync(folder, { recursive: true })
+  })
+
+  const isBare = options.scenario === 'empty'
+  if (!isBare) for (const guest of usersGuests) addGuest(sim.cluster, guest)
+  const shell = { cli: resolve('dist/src/cli.js'), cwd: folder, variables: {} }
+  await setUpQuorum(shell, sim, isBare ? sim.endpoints.slice(0, 1) : sim.endpoints)
+
+  const { config } = sim.cluster.nodes[0]!
+  return {
+    sim,
+    folder,
+    config,
+    readState: () => clusterState(sim.cluster),
+    withhold(...privileges: string[]): void {
+      for (const privilege of privileges) config.access.roles.get('Quorum')!.delete(privilege)
+    },
+  }
+}
