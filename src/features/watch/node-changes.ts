@@ -26,8 +26,8 @@ export interface ServiceChange {
 const fencedAfterMs = 35_000
 /** After so long without a snapshot, the guest may have been recovered or migrated: nobody can tell which. */
 const maxExplainableGapMs = 55_000
-/** A guest can leave and return within two rounds of the HA manager. */
-const roundTripMs = 20_000
+/** A guest that HA fails back at once may be listed on the other node for only one round of the manager. */
+const roundTripMs = 10_000
 
 const migrationStates = new Set(['migrate', 'relocate', 'request_start_balance'])
 const settledStates = new Set(['started', 'request_stop', 'stopped'])
@@ -76,7 +76,7 @@ function hasMigrationFailed({ sid, old, now: current, before, snapshot }: Servic
   if (before.tasks.busy?.includes(vmid)) return false
 
   const wasMigrating = isMigrating(old.state) && old.state !== 'request_start_balance'
-  const isTooSoonForRoundTrip = snapshot.gapMs <= roundTripMs
+  const isTooSoonForRoundTrip = Math.max(snapshot.gapMs, snapshot.simulatedGapMs ?? 0) <= roundTripMs
   return wasMigrating && settledStates.has(current.state) && isTooSoonForRoundTrip
 }
 

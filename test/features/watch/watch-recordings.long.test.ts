@@ -77,8 +77,11 @@ async function replay({ name, frames }: { name: string; frames: Frame[] }): Prom
   for (const [i, frame] of frames.entries()) {
     cluster.show(frame)
     const next = frames[i + 1]?.t ?? frame.t + 4
+    // Only a watcher that polls until a move ends can tell a failure from a failback.
+    const isMoving = frame.ha?.some(({ crm_state }) => crm_state === 'migrate' || crm_state === 'relocate')
     // Who takes over looks at once, so that nothing goes unwatched for long.
-    const times = i % 5 === 4 || i === frames.length - 1 ? [frame.t, Math.max(frame.t, next - 2)] : [frame.t]
+    const times =
+      isMoving || i % 5 === 4 || i === frames.length - 1 ? [frame.t, Math.max(frame.t, next - 2)] : [frame.t]
     for (const [nth, t] of times.entries()) {
       clock.t = t
       if (nth > 0) {

@@ -325,6 +325,17 @@ describe('tasks', () => {
     expect([...poll({ tasks, stoppedBackups: ['100'] }), ...poll({ tasks })]).toMatchObject([{ guest: 'vm:101' }])
   })
 
+  test.each([
+    [{ gapMs: 2000 }, ['guest.move-failed']],
+    [{ gapMs: 10_000 }, ['guest.move-failed']],
+    [{ gapMs: 12_000 }, []],
+    [{ gapMs: 2000, simulatedGapMs: 12_000 }, []],
+  ])('a move that ends on its first node has failed, unless a failback fits between the polls: %o', (gap, expected) => {
+    const { poll } = watch()
+    poll(withGuest('relocate', 'pve2', 'pve3'), 3)
+    expect(kinds(poll({ ...withGuest('started', 'pve2'), ...gap }))).toEqual(expected)
+  })
+
   test('a migration is not stuck while a task works on it; its failure is reported', () => {
     const { poll } = watch()
     poll({}, 3)
