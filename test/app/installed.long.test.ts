@@ -69,11 +69,15 @@ test.each(versions)('installed from its package, `quorum check` reports the faul
 )
 
 // This installs the last commit, without changes that are not committed.
-test.runIf(isWholeRun)('installed from a git URL, it reports them to an auditor', async () => {
-  const installed = join(prefix, 'from-git')
-  await install(installed, `git+${pathToFileURL(checkout)}`)
-  for (const pve of versions) await expectPlantedFaults(installed, pve, 'auditor')
-})
+test.runIf(isWholeRun)(
+  'installed from a git URL, it reports them to an auditor, and its lab creates a VM',
+  async () => {
+    const installed = join(prefix, 'from-git')
+    await install(installed, `git+${pathToFileURL(checkout)}`)
+    for (const pve of versions) await expectPlantedFaults(installed, pve, 'auditor')
+    await createVmInLab(installed, openOrdinaryAccount())
+  },
+)
 
 test.each(['slack', 'discord'] as const)(
   'installed from its package and set up by the guide for %s, Quorum passes its doctor, creates a VM and reports a node failure',
@@ -117,6 +121,19 @@ function openOrdinaryAccount() {
   return { cwd: home, env, ...nobody }
 }
 
+async function createVmInLab(installed: string, account: ReturnType<typeof openOrdinaryAccount>) {
+  const lab = spawn(join(installed, 'bin/quorum'), ['lab', '--port', '0', '--speed', '20'], {
+    ...account,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  const exit = once(lab, 'exit')
+  onTestFinished(async () => void (lab.kill() && (await exit)))
+
+  const chat = new Chat(/http:\S+/.exec(await lineWith(lab, 'Open'))![0])
+  await chat.say('admin', 'vm create name:web1 iso:debian-12.iso')
+  await chat.card(({ title, state }) => state === 'ok' && title.includes('(web1) created'), 'the new VM')
+}
+
 const writeOldServer = (path: string) =>
   writeFileSync(path, '#!/bin/sh\necho "Redis server v=6.0.16 sha=00000000:0"\n', { mode: 0o755 })
 
@@ -144,16 +161,7 @@ test.each(["the system's server", ...condaServers])(
     // Valkey is taken in place of a Redis that is too old.
     if (program === 'valkey-server') writeOldServer(join(account.cwd, 'redis-server'))
 
-    const lab = spawn(join(prefix, 'bin/quorum'), ['lab', '--port', '0', '--speed', '20'], {
-      ...account,
-      stdio: ['ignore', 'pipe', 'inherit'],
-    })
-    const exit = once(lab, 'exit')
-    onTestFinished(async () => void (lab.kill() && (await exit)))
-
-    const chat = new Chat(/http:\S+/.exec(await lineWith(lab, 'Open'))![0])
-    await chat.say('admin', 'vm create name:web1 iso:debian-12.iso')
-    await chat.card(({ title, state }) => state === 'ok' && title.includes('(web1) created'), 'the new VM')
+    await createVmInLab(prefix, account)
     expect(readFileSync(join(account.cwd, '.quorum/lab/redis/redis.log'), 'utf8')).toContain(`version=${version}`)
   },
 )
