@@ -140,6 +140,8 @@ export interface SimNode {
   lacksCertificate?: boolean
   /** Makes it slow to restart its services: for this long after a join or a restart of pveproxy, its API is away. */
   slowRestartSeconds?: number
+  /** Makes pveproxy's old workers outlast its join, as in Proxmox. They take every other forwarded call, and no member trusts them. */
+  oldProxyWorkers?: { calls: number; until?: number }
   /** False until pvestatd has run once: figures are absent and the status is `unknown`. */
   reporting: boolean
   /** While pvestatd hangs: what it sent last. */

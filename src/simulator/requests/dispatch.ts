@@ -126,8 +126,14 @@ async function findTargetNode(
   const node = clusterNodes(sim, entry).find((member) => member.name === name)
   if (!node) throw await notAMemberFault(sim, entry, name)
   if (!canReach(entry, node) || lacksProxy(node)) throw await unreachableFault(sim, entry, node)
-  if (node.lacksCertificate) throw untrustedFault()
+  if (node.lacksCertificate || reachesOldWorker(sim, node)) throw untrustedFault()
   return node
+}
+
+function reachesOldWorker({ clock }: SimCluster, { oldProxyWorkers }: SimNode): boolean {
+  if (oldProxyWorkers?.until === undefined || clock.now() >= oldProxyWorkers.until) return false
+  oldProxyWorkers.calls += 1
+  return oldProxyWorkers.calls % 2 === 0
 }
 
 /** A name in /etc/hosts that is no member leads to a host whose certificate is not trusted. */

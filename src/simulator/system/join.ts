@@ -34,6 +34,8 @@ const STEP_SECONDS = {
   /** Until the other nodes see the new member. */
   quorum: 7,
   certificate: 1.5,
+  /** After a reload, PVE/Daemon.pm runs the old workers beside the new ones for this long. */
+  oldWorkers: 5,
 }
 
 export const LINK_NUMBERS = [0, 1, 2, 3, 4, 5, 6, 7] as const
@@ -273,6 +275,7 @@ async function replaceConfig(sim: SimCluster, node: SimNode, member: SimNode, ta
   task.log('generated new node certificate, restart pveproxy and pvedaemon services')
   task.log(`successfully added node '${node.name}' to cluster.`)
   emit(sim, { kind: 'certificate', node })
+  if (node.oldProxyWorkers) node.oldProxyWorkers.until = sim.clock.now() + STEP_SECONDS.oldWorkers
   interruptApi(sim, node)
 }
 

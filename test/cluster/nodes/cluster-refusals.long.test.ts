@@ -257,6 +257,19 @@ describe('a join', () => {
     await expect(harness.proxmox.nodeVersion('pve2', { avoid: ['pve2'] })).resolves.toBeDefined()
   })
 
+  test('a join ends only after the workers with the old certificate, though the new ones answer earlier', async () => {
+    const { harness, host, run } = await openSite()
+    onTestFinished(() => harness.close())
+    const { clock, listeners } = harness.sim.cluster
+    host('pve2').oldProxyWorkers = { calls: 0 }
+    // The client waits a real second before it repeats a call, which a fast clock would make the whole overlap.
+    listeners.add(({ kind }) => kind === 'certificate' && clock.setSpeed(0.1))
+
+    await run('pve2')
+
+    expect(host('pve2').oldProxyWorkers?.until).toBeLessThan(clock.now())
+  })
+
   test('a restart of pveproxy that never ends is named as the cause', async () => {
     const { harness, host, join } = await openSite()
     onTestFinished(() => harness.close())

@@ -25,6 +25,8 @@ const voteTimeoutMs = 180_000
 const pollIntervalMs = 1000
 /** How long a task may take to be listed, and a certificate to be shown by an API that answers. */
 const appearTimeoutMs = 60_000
+/** A join reloads pveproxy, whose old workers then run beside the new ones for 5 s (PVE/Daemon.pm). */
+const oldWorkersMs = 6000
 
 /**
  * Waits until another member sees the vote of the node. The node itself cannot be asked, since the join replaces its tokens.
@@ -133,7 +135,13 @@ export async function waitUntilComplete(
   await pollUntil(checkComplete, { intervalMs: pollIntervalMs, timeoutMs: bootLimitMs })
 
   const { fingerprint, answers, shown } = node
-  if (fingerprint === undefined || !answers || shown || wasMember) return node
+  if (fingerprint === undefined || !answers || wasMember) return node
+
+  // An old worker shows the former certificate, so the next command would fail on it with 596. No read can prove that
+  // they are gone, since each may reach a new one by chance.
+  if (type === 'clusterjoin')
+    await pollUntil(async () => undefined, { intervalMs: pollIntervalMs, timeoutMs: oldWorkersMs })
+  if (shown) return node
 
   const checkShown = async (): Promise<'shown' | undefined> =>
     (await root.shows(payload.host, fingerprint)) ? 'shown' : undefined
