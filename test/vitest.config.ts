@@ -24,6 +24,7 @@ const long = 'test/**/*.long.test.ts'
 /** Without times of an earlier run, vitest starts the largest files first. These are small, and must not start late. */
 const earlyFiles = [
   // These take longest, and would be left to run alone at the end.
+  '/acceptance/acceptance.long.test.ts',
   '/commands/examples.test.ts',
   '/cluster/storage/lun.test.ts',
   '/proof/proof.long.test.ts',
