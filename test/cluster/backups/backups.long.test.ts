@@ -68,7 +68,7 @@ describe.concurrent('a VMID that is used again', () => {
     const first = await channel.done(line)
     await channel.done('vm delete twin')
     const second = await channel.done(line)
-    expect(first.actions?.[0]?.id).toBe('run.vm.start.501')
+    expect(first.actions?.find(({ label }) => label === 'Start')?.id).toBe('run.vm.start.501')
     expect((await channel.press(first, 'Start')).error?.code).toBe('another-guest')
     expect(guest('twin').process).toBeUndefined()
     expect((await channel.press(second, 'Start')).state).toBe('ok')
