@@ -81,7 +81,7 @@ describe('what cannot run says so in one sentence', () => {
     const { code, out, err } = await run(...args)
     expect({ code, out }).toEqual({ code: 1, out: '' })
     expect(err).toBe(
-      `Unknown command "${args[0] ?? ''}": use one of lab, test, test:long, bench, proof, pictures, build, release.\n`,
+      `Unknown command "${args[0] ?? ''}": use one of lab, test, test:long, bench, proof, acceptance, pictures, build, release.\n`,
     )
   })
 })
