@@ -43,7 +43,7 @@ services:
       start_period: 30s
 
   # As many as wanted: `docker compose up -d --scale worker=2`.
-  # To let it create clusters, change the command to `worker --root` and add root.env to its files.
+  # To give it root's stored password, change the command to `worker --root` and add root.env to its files.
   worker:
     <<: *quorum
     command: worker
