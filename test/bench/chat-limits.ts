@@ -44,7 +44,7 @@ async function createVmInSlack(slack: SlackStandIn, name: string, time: TimeStep
   await time('submission', async () => (await slack.submit({ user: 'luis', values: { name, disk: '1G' } })).ack)
 
   const target = await cardWith(slack, 'ops', `(${name}) created`)
-  await time('click', async () => (await slack.click({ user: 'luis', target, actionId: 'run.' })).ack)
+  await time('click', async () => (await slack.click({ user: 'luis', target, actionId: 'run.vm.start' })).ack)
   await time('command', async () => (await slack.slash('/pve', 'status', luis)).ack)
 }
 
