@@ -54,6 +54,17 @@ test('a host joins only with its fingerprint, and two votes get no HA', async ()
   expect(describePlan(await planJoin(sim.fingerprints[1]!), terminal)).toMatch(/HA group.*skipped.*a third vote/)
 })
 
+test('a QDevice is the third vote only while it casts it', async () => {
+  const { sim, folder } = await openTestCluster(onTestFinished, { scenario: 'pair' })
+  const lacksThirdVote = async () => (await planFor(folder, {})).survey.lacks.has('thirdVote')
+  expect(await lacksThirdVote()).toBe(false)
+
+  const withoutVote = new Reply({ State: 'Connected', 'Last poll call': '2026-12-31T17:04:41' })
+  sim.cluster.intercept = async ({ path }, carryOut) => (path.endsWith('/qdevice') ? withoutVote : carryOut())
+
+  expect(await lacksThirdVote()).toBe(true)
+})
+
 test('a run removes only its own guests, and --clean those of every run, but none without the tag', async () => {
   const witness = new Witness(readSite(used, {}, terminal))
   const clean = async (mark: string) =>

@@ -4,6 +4,7 @@
  */
 import { CliError } from '../../src/app/cli-error.ts'
 import { readTlsTrust } from '../../src/app/clusters.ts'
+import { toHexDigits } from '../../src/app/wizard/trust.ts'
 import { inspectCertificate, readCertificate } from '../../src/proxmox/http/certificate.ts'
 import { endpointOrigin } from '../../src/proxmox/http/endpoints.ts'
 import type { Site } from './site.ts'
@@ -43,7 +44,7 @@ export async function prepareJoin(site: Site, members: string[], flags: HostFlag
     if (!name) throw new CliError(translate('namelessHost', { endpoint }))
     if (members.includes(name)) continue
 
-    const isGiven = flags.fingerprint?.some((given) => toDigits(given) === toDigits(fingerprint))
+    const isGiven = flags.fingerprint?.some((given) => toHexDigits(given) === toHexDigits(fingerprint))
     const isVouchedFor = isGiven || (listed && (await readTrustedFingerprint(listed)) === fingerprint)
     if (!isVouchedFor) await terminal.confirm(translate('sameFingerprint', { endpoint, fingerprint }), '--fingerprint')
 
@@ -58,8 +59,6 @@ export async function prepareJoin(site: Site, members: string[], flags: HostFlag
   if (hosts.length === 0) throw new CliError(translate('nothingToJoin'))
   return { hosts, memberPassword: site.rootPassword ?? (await askPassword(members.join(', '))) }
 }
-
-const toDigits = (fingerprint: string): string => fingerprint.replaceAll(':', '').toUpperCase()
 
 async function readTrustedFingerprint(host: Site['hosts'][number]): Promise<string | undefined> {
   const inspection = await inspectCertificate(host.endpoint, readTlsTrust(host), connectTimeoutMs)

@@ -97,12 +97,13 @@ export async function surveyCluster(witness: Witness, joining: string[], drillNo
   })
   // That privilege came with Proxmox VE 8.
   if (version.startsWith('7.')) lacks.delete('SDN.Use')
+  // A drill needs it only to set Ceph's noout.
   if (!hasCeph) lacks.delete('Sys.Modify')
   if (!isoStorage) lacks.add('isoStorage')
   if (!diskStorage) lacks.add('diskStorage')
   if (!diskStorage?.shared) lacks.add('sharedStorage')
   if (nodes.length < 2) lacks.add('secondNode')
-  if (nodes.length < 3 && !(await hasQdevice(witness))) lacks.add('thirdVote')
+  if (nodes.length < 3 && !(await hasQdeviceVote(witness))) lacks.add('thirdVote')
   if (shutdownPolicy === 'freeze') lacks.add('failoverPolicy')
 
   return { version, nodes, home, away, isoStorage, diskStorage, bridge, hasCeph, shutdownPolicy, lacks }
@@ -161,8 +162,11 @@ async function findMissingPrivileges(witness: Witness, paths: Record<Place, stri
   return missing
 }
 
-const hasQdevice = async (witness: Witness): Promise<boolean> =>
-  (await witness.get<{ State?: string }>('/cluster/config/qdevice')).State === 'Connected'
+/** `State` is `Connected` also on a node that lacks the vote. This is one node's view; Quorum checks both before a drill. */
+async function hasQdeviceVote(witness: Witness): Promise<boolean> {
+  const status = await witness.get<Record<string, string>>('/cluster/config/qdevice')
+  return status['Last poll call']?.includes('(cast vote)') ?? false
+}
 
 export const listUsedStorages = ({ isoStorage, diskStorage }: Survey): string[] => [
   ...new Set([isoStorage, diskStorage].flatMap((row) => row?.storage ?? [])),

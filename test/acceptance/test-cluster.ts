@@ -26,7 +26,7 @@ export async function openTestCluster(onEnd: (close: () => Promise<void>) => voi
   })
 
   const isBare = options.scenario === 'empty'
-  if (!isBare) for (const guest of usersGuests) addGuest(sim.cluster, guest)
+  if (!options.scenario) for (const guest of usersGuests) addGuest(sim.cluster, guest)
   const shell = { cli: resolve('dist/src/cli.js'), cwd: folder, variables: {} }
   await setUpQuorum(shell, sim, isBare ? sim.endpoints.slice(0, 1) : sim.endpoints)
 

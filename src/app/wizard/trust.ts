@@ -83,7 +83,7 @@ export async function chooseTrust(
 }
 
 /** Also reads the line of openssl, `sha256 Fingerprint=AB:CD:…`. */
-const toHexDigits = (fingerprint: string): string => fingerprint.replace(/^.*=|[\s:]/g, '').toUpperCase()
+export const toHexDigits = (fingerprint: string): string => fingerprint.replace(/^.*=|[\s:]/g, '').toUpperCase()
 
 function readConfiguredTrust({ configured }: Pick<ClusterNodes, 'configured'>): TlsTrust {
   if (!configured || (configured.tls.ca && !existsSync(configured.tls.ca))) return systemAuthorities

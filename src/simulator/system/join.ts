@@ -34,7 +34,7 @@ const STEP_SECONDS = {
   /** Until the other nodes see the new member. */
   quorum: 7,
   certificate: 1.5,
-  /** After a reload, PVE/Daemon.pm runs the old workers beside the new ones for this long. */
+  /** After a reload, PVE/Daemon.pm keeps the old workers for this long once the new ones run. */
   oldWorkers: 5,
 }
 

@@ -25,7 +25,7 @@ const voteTimeoutMs = 180_000
 const pollIntervalMs = 1000
 /** How long a task may take to be listed, and a certificate to be shown by an API that answers. */
 const appearTimeoutMs = 60_000
-/** A join reloads pveproxy, whose old workers then run beside the new ones for 5 s (PVE/Daemon.pm). */
+/** A join reloads pveproxy, whose old workers keep running for 5 s after the new ones start (PVE/Daemon.pm). */
 const oldWorkersMs = 6000
 
 /**
