@@ -3,7 +3,7 @@
  *
  * Node 20 has no such cache for its own loaders. So the bundle is CommonJS, and this file stands in for `require` between
  * its files. src/tooling/bundle.mjs writes the caches when it builds the bundle; nothing is written at run time.
- * They serve only the start: V8 rejects them once `runUntilSignal` has changed its flags.
+ * They serve only the start: V8 rejects them once `limitGarbage` has changed its flags.
  */
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'

@@ -71,7 +71,7 @@ export class StudentLab {
   }
 
   static async start(host: Host, files: StudentFiles, record: StudentRecord): Promise<StudentLab> {
-    // The tight limit of `runUntilSignal` would make a class collect its whole heap every few seconds.
+    // The tight limit of `limitGarbage` would make a class collect its whole heap every few seconds.
     setFlagsFromString('--heap-growing-percent=100')
 
     const lab = new StudentLab(host, files, record)

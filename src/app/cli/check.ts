@@ -6,6 +6,7 @@ import type { Command } from 'commander'
 import { exitCodes } from '../check/result.ts'
 import { type CheckFlags, runCheck } from '../check/run-check.ts'
 import { addAccessOptions } from './access-options.ts'
+import { limitGarbage } from './limit-garbage.ts'
 
 const help = `
 Exit codes: ${exitCodes.sound} sound, ${exitCodes.findings} findings, ${exitCodes.failed} could not check,
@@ -19,6 +20,7 @@ export function configure(command: Command): void {
     // Commander ends with 1 after a mistyped option, which here means findings.
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : exitCodes.failed))
     .action(async (address: string | undefined, flags: CheckFlags & { node?: string }) => {
+      limitGarbage()
       process.exitCode = await runCheck(address ?? flags.node ?? findAddressAfterFingerprint(flags), flags)
     })
 }
