@@ -396,7 +396,7 @@ export const haErrorsEn = {
     hint: 'ha prefer {rule} {order}   # the highest priority is preferred',
   },
   'ha-bad-name': {
-    says: '"{given}" is not a valid rule name: it needs a letter first, then one or more letters, digits, - or _.',
+    says: '"{given}" is not a valid name for an HA group or rule: it needs a letter first, then one or more letters, digits, - or _.',
     hint: 'ha rules',
   },
   'ha-name-taken': { says: 'Another kind of rule is already called {rule}.', hint: 'ha rules' },
@@ -518,7 +518,7 @@ export const haErrorsEs = translateErrors(haErrorsEn, {
     hint: 'ha prefer {rule} {order}   # se prefiere la prioridad más alta',
   },
   'ha-bad-name':
-    '«{given}» no es un nombre de regla válido: primero una letra, luego una o más letras, dígitos, - o _.',
+    '«{given}» no sirve como nombre de un grupo o una regla de HA: primero una letra, luego una o más letras, dígitos, - o _.',
   'ha-name-taken': 'Ya hay una regla de otro tipo llamada {rule}.',
   'ha-is-disarmed': 'HA está desarmada y no mueve nada.',
   'ha-still-queued': 'El gestor de HA todavía no tomó {name}.',
