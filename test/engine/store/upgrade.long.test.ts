@@ -111,12 +111,23 @@ test.each(['format-1', 'format-2', 'format-3', ...recordedVersions])(
     const quorum = await upgradeFrom(`${format}-queue`)
     onTestFinished(quorum.close)
     for (const [channel, line] of Object.entries(queuedLines)) {
-      const { message } = await quorum.chat.card(
-        ({ state }, { threadId }) => !threadId && !['queued', 'running'].includes(state),
-        line,
-        channel,
-      )
-      expect.soft(message.state, JSON.stringify(message)).toMatch(/^(ok|warning)$/)
+      const waitForPause = (seenSeq = 0) =>
+        quorum.chat.card(
+          ({ state }, { threadId, seq }) => !threadId && seq > seenSeq && !['queued', 'running'].includes(state),
+          line,
+          channel,
+        )
+
+      let card = await waitForPause()
+      // A line that was typed ahead asks only when its turn comes. A job that was confirmed must not ask again.
+      const wasTypedAhead = quorum.storedKeys.includes(`quorum:pending:${card.id}`)
+      while (wasTypedAhead && card.message.state === 'waiting') {
+        if (card.message.actions?.some(({ id }) => id === 'approve'))
+          await quorum.chat.click('second', card.id, 'approve')
+        else await quorum.chat.click('admin', card.id, 'confirm')
+        card = await waitForPause(card.seq)
+      }
+      expect.soft(card.message.state, JSON.stringify(card.message)).toMatch(/^(ok|warning)$/)
     }
   },
 )

@@ -81,6 +81,7 @@ export async function upgradeFrom(
     chat,
     redis,
     recordCrypto,
+    storedKeys: keys.map((stored) => stored.key),
     /** The answer to a command, as JSON. */
     async ask(line: string): Promise<string> {
       return JSON.stringify(await chat.answerTo('admin', line, `question${questionCount++}`))
