@@ -33,7 +33,7 @@ const mainQuestions = /^(?:status|down|why|impact|ha status)\b/
 
 const readErrors = [fail('injected failure'), forbidden('/, Sys.Audit')]
 const doubtWords =
-  /unknown|unreadable|(?:cannot|could not|may not|not) (?:be )?(?:read|checked|see)|not (?:answer|deliver)|nodes that answer|no usable answer|token lacks|injected failure|Permission check failed/i
+  /unknown|unreadable|(?:cannot|could not|may not|not) (?:be )?(?:read|checked|compared|see)|not (?:answer|deliver)|nodes that answer|no usable answer|token lacks|injected failure|Permission check failed/i
 
 /** Lines and reads after whose failure a plan makes another choice, and says truly what it will do. */
 const otherTruePlans = [
@@ -41,6 +41,8 @@ const otherTruePlans = [
   /^ct create .*\/content$/,
   // It takes a node whose bridges it could read.
   /^(?:vm migrate|node drain) .*any_bridge$/,
+  // Only a node's own answer shows that it is cut off. Wake-on-LAN does nothing to one that is on.
+  /^node wake .* \/cluster\/status$/,
 ]
 
 /** A made-up state is judged only in answers, not in plans. */
