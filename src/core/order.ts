@@ -99,7 +99,7 @@ export interface PendingOrder extends Approved {
   waitsFor?: readonly string[]
   /** Those of them that were being cancelled already when it was typed. It runs however they end. */
   outlives?: readonly string[]
-  /** Its wait is over and its plan is being carried out, so only its job can still be cancelled. */
+  /** Its plan is being carried out, so only its job can still be cancelled. */
   hasBegun?: true
 
   /** Hash of the plan that people see on the card; a form has none. */

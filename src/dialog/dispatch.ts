@@ -267,8 +267,9 @@ async function findClickHandler(click: Click, locale: Locale, services: Dispatch
     const handler = await offerClicks(click, locale, services)
     if (handler) return handler
   }
-  // A queued order has just become a job, so "Cancel" must reach that job.
-  if (pending.hasBegun && (await services.jobs.ofCard(onOriginal.card))) return jobClicks(onOriginal, locale, services)
+  // The order has just become a job, so "Cancel" must reach that job.
+  const jobHandler = pending.hasBegun && (await jobClicks(onOriginal, locale, services))
+  if (jobHandler) return jobHandler
 
   const take = () => decide(onOriginal, pending, locale.language, services)
   return { line: pending.order.line, isRepeatable: true, take }

@@ -4,7 +4,15 @@
  */
 import { CardStage } from '../core/cards/outbox.ts'
 import type { ChangePlan, RunPlan } from '../core/command.ts'
-import { jobIdOf, noNode, type Order, type OrderedJob, settlePlacement } from '../core/order.ts'
+import {
+  type Decision,
+  jobIdOf,
+  noNode,
+  type Order,
+  type OrderedJob,
+  type PendingOrder,
+  settlePlacement,
+} from '../core/order.ts'
 import { hasRootOnlyCall, isForRoot } from '../core/permissions.ts'
 import { pinDay } from '../core/values/pin-day.ts'
 import { hashEssentials, planHash } from './agreed-plan.ts'
@@ -41,6 +49,36 @@ export async function carryOutPlan(
     await showChange(order, outcome, CardStage.decided, services)
     if (image) await showOnCard({ ...addressed, card: `${card}-private` }, message, CardStage.decided, services)
   })
+}
+
+/**
+ * Does the work of a waiting order and removes the order, unless another click was faster.
+ *
+ * A click on Confirm first reads the cluster, which can take seconds, and Cancel can arrive meanwhile. Both replace the
+ * same version of the order, so only one succeeds. A card that says "Nothing was done" thus never gets a job.
+ */
+export async function withClaim(
+  pending: PendingOrder,
+  { pendingOrders, explain }: DispatchServices,
+  work: (claimed: PendingOrder) => Promise<void>,
+  decision?: Decision,
+): Promise<void> {
+  const claimed: PendingOrder = { ...pending, hasBegun: true, version: pending.version + 1 }
+  if (!(await pendingOrders.save(claimed))) return
+
+  try {
+    await work(claimed)
+  } catch (error) {
+    // Without Redis the job may have been queued, and the same event is delivered again.
+    if (explain(error)?.code === 'redis-gone') throw error
+
+    // A question stays open, so people must be able to cancel it. A wait ends with its error.
+    if (pending.kind !== 'wait') await pendingOrders.save({ ...pending, version: claimed.version + 1 })
+    throw error
+  }
+
+  // The order is removed last, so that a crash does not lose it. If a question has replaced it, this does nothing.
+  await pendingOrders.remove(claimed, decision)
 }
 
 async function queueJob(job: OrderedJob, order: Order, plan: RunPlan, services: DispatchServices): Promise<void> {

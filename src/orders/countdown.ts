@@ -42,5 +42,6 @@ export async function isOutdatedCountdown(
   if (!countdown) return false
 
   const pending = await pendingOrders.find(card)
-  return pending?.version !== countdown.version
+  // After a crash, an order that has begun must still be finished.
+  return pending?.version !== countdown.version && !pending?.hasBegun
 }

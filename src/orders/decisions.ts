@@ -31,7 +31,7 @@ import {
   openApproval,
   possibleApprovers,
 } from './approvals.ts'
-import { carryOutPlan } from './carry-out.ts'
+import { carryOutPlan, withClaim } from './carry-out.ts'
 import { checkDecider, validApprovals } from './deciders.ts'
 import { findDependencies } from './dependencies.ts'
 import type { Click, DispatchServices } from './events.ts'
@@ -112,15 +112,13 @@ async function submitForm(click: Click, pending: PendingOrder, services: Dispatc
   try {
     refuseAll(argumentFaults(filled, services.catalogue.commandAt(filled.path)))
     const planned = await planOrWait({ ...filled, formLine: formatFormLine(filled) }, services, pending)
-    if (planned !== 'waits') await followPlan(planned, services, pending)
+    if (planned === 'waits') return
+
+    await withClaim(pending, services, (claimed) => followPlan(planned, services, claimed), toDecision(click, services))
   } catch (error) {
     if (error instanceof UserError) await showFormRefusal(error, click, pending, services)
     throw error
   }
-
-  // The form is removed last, so that a click that is delivered again after a crash finds it. If a confirmation
-  // has replaced it by now, this does nothing.
-  await services.pendingOrders.remove(pending, toDecision(click, services))
 }
 
 async function confirmOrApprove(click: Click, asked: PendingOrder, services: DispatchServices): Promise<void> {
@@ -153,18 +151,23 @@ async function agreeOrWait(click: Click, asked: PendingOrder, services: Dispatch
     await agree(click, asked, services)
   } catch (error) {
     const isExpected = error instanceof UserError || services.explain(error) !== undefined
-    if (!isExpected || !(await isStillAsked(asked, services))) throw error
+    const question = isExpected ? await findStillAsked(asked, services) : undefined
+    if (!question) throw error
 
     const dependencies = before.length > 0 ? before : await findEarlierWork()
     if (dependencies.length === 0) throw error
-    await deferOrder(dependencies, asked.order, services, asked)
+    await deferOrder(dependencies, asked.order, services, question)
   }
 }
 
 /** This click, or an earlier delivery of it, may have replaced the question or begun to queue its job. */
-async function isStillAsked({ order, version }: PendingOrder, services: DispatchServices): Promise<boolean> {
+async function findStillAsked(
+  { order, kind, plan }: PendingOrder,
+  services: DispatchServices,
+): Promise<PendingOrder | undefined> {
   const [stored, card] = await Promise.all([services.pendingOrders.find(order.card), services.outbox.find(order.card)])
-  return stored?.version === version && card?.message.state === 'waiting'
+  const isSameQuestion = stored?.kind === kind && stored.plan === plan && !stored.hasBegun
+  return isSameQuestion && card?.message.state === 'waiting' ? stored : undefined
 }
 
 /** Plans once more: people decide about the plan on the card, and only that one is carried out. */
@@ -198,8 +201,7 @@ async function endCountdown(pending: PendingOrder, plan: ChangePlan, services: D
   // The configuration may have changed with a restart.
   if (approvalsNeeded(order, plan, services) > 0) return askToConfirm(order, plan, services, { after: pending })
 
-  await carryOutPlan(order, plan, services)
-  await services.pendingOrders.remove(pending)
+  await withClaim(pending, services, () => carryOutPlan(order, plan, services))
 }
 
 async function confirm(
@@ -303,20 +305,21 @@ async function carryOut(
   agreement: Agreement = { approvedBy: [] },
 ): Promise<void> {
   const { order } = pending
-  // A job gets this entry when it is queued, with its id.
-  if (plan.kind === 'act')
-    await auditOrder('ordered', order, services, { changePlan: plan, approvals: agreement.approvedBy })
-  await carryOutPlan(order, plan, services, agreement)
+  const work = async (): Promise<void> => {
+    // A job gets this entry when it is queued, with its id.
+    if (plan.kind === 'act')
+      await auditOrder('ordered', order, services, { changePlan: plan, approvals: agreement.approvedBy })
+    await carryOutPlan(order, plan, services, agreement)
 
-  const who = agreement.approvedBy.map((identity) => services.access.nameOf(identity)).join(', ')
-  await closeCopies(pending, services, (strings) => ({
-    title: titleForReaders(plan, order, strings, services),
-    state: 'info',
-    text: interpolate(strings.common.approvedBy, { who }),
-  }))
+    const who = agreement.approvedBy.map((identity) => services.access.nameOf(identity)).join(', ')
+    await closeCopies(pending, services, (strings) => ({
+      title: titleForReaders(plan, order, strings, services),
+      state: 'info',
+      text: interpolate(strings.common.approvedBy, { who }),
+    }))
+  }
 
-  // The order is removed last. A click that is delivered again after a crash finds it and queues the same job id, which is one job.
-  await services.pendingOrders.remove(pending, toDecision(click, services))
+  await withClaim(pending, services, work, toDecision(click, services))
 }
 
 /** Shows how it ended, on the requester's card and in the other channels. */

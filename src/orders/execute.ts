@@ -19,7 +19,7 @@ import { roleToRequest } from '../core/roles.ts'
 import { convertArguments, listMissingArguments } from '../syntax/parse.ts'
 import { isAgreedPlan } from './agreed-plan.ts'
 import { approvalsNeeded, askToApproveOffer, askToConfirm, needsTypedName } from './approvals.ts'
-import { carryOutPlan } from './carry-out.ts'
+import { carryOutPlan, withClaim } from './carry-out.ts'
 import { findDependencies } from './dependencies.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { showForm } from './form.ts'
@@ -165,7 +165,6 @@ async function withSeenGuests(order: Order, plan: ChangePlan, services: Dispatch
  */
 export async function resumeOrder(pending: PendingOrder, services: DispatchServices): Promise<void> {
   const { order } = pending
-  const { pendingOrders } = services
   // If the earlier work has failed or taken too long, `judgeWaitEnd` drops the order and says so on its card.
   if ((await judgeWaitEnd(pending, services)) === 'dropped') return
 
@@ -174,13 +173,7 @@ export async function resumeOrder(pending: PendingOrder, services: DispatchServi
   const planned = await planOrWait(order, services, pending)
   if (planned === 'waits') return
 
-  // The save is a compare-and-set. It fails if the order was cancelled while it was planned, and blocks a later cancel.
-  const begun: PendingOrder = { ...pending, hasBegun: true, version: pending.version + 1 }
-  if (!(await pendingOrders.save(begun))) return
-
-  await followPlan(planned, services, begun)
-  // The order is removed last, so that a crash does not lose it. If it now waits for a confirmation, this does nothing.
-  await pendingOrders.remove(begun)
+  await withClaim(pending, services, (claimed) => followPlan(planned, services, claimed))
 }
 
 /**
