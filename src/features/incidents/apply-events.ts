@@ -10,7 +10,7 @@
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isWorse, type Severities, withSeverity } from '../watch/severity.ts'
-import { addGuests, guestsStillDown, markDown, type ObservedGuest, updateGuest } from './affected.ts'
+import { addGuests, guestsStillDown, markDown, markRunning, type ObservedGuest, updateGuest } from './affected.ts'
 import { alertAgain, inheritAcknowledgement, mustAlert, reopen } from './alerts.ts'
 import { correctDowntime, markLost } from './cut-off.ts'
 import { getIncidentSubject, isHarmless, matchEndedProblems, toProblem } from './effects.ts'
@@ -204,10 +204,17 @@ function addProblem(
 /** If pve1 fails at 10:00 and quorum is lost at 10:02, pve1's guests have been down since 10:00 in both incidents. */
 function continueDowntimes(incident: Incident, all: readonly Incident[]): Incident {
   const others = all.filter(({ id, state }) => id !== incident.id && state !== 'resolved')
-  const downSince = new Map(others.flatMap(guestsStillDown).map((down) => [down.guest, down.downSince]))
-  const affected = incident.affected.map((entry) =>
-    entry.state === 'down' ? { ...entry, downSince: downSince.get(entry.guest) ?? entry.downSince } : entry,
-  )
+  const downElsewhere = new Map(others.flatMap(guestsStillDown).map((down) => [down.guest, down]))
+  const affected = incident.affected.map((entry) => {
+    const other = downElsewhere.get(entry.guest)
+    if (entry.state !== 'down' || other?.downSince === undefined) return entry
+
+    const continued = { ...entry, downSince: other.downSince }
+    if (other.cutOff !== 'ended' || other.cutOffSince === undefined) return continued
+
+    // It has run on a node that was cut off, so a downtime from before that is a separate one.
+    return { ...continued, downSeconds: markRunning(entry, Date.parse(other.cutOffSince), incident).downSeconds }
+  })
   return { ...incident, affected }
 }
 

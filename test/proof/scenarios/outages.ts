@@ -12,9 +12,10 @@ export const outages: Scenario = {
   name: 'outages',
   what: 'Nodes lose power or network at random',
   // In 14 and 668, a node resets itself and votes again before a reading has missed it.
+  // In 862, a guest runs on a node that is cut off, between two downtimes.
   cases: async ({ short }) =>
     short
-      ? ['seeds 1 to 9', 'seeds 14 to 14', 'seeds 668 to 668']
+      ? ['seeds 1 to 9', 'seeds 14 to 14', 'seeds 668 to 668', 'seeds 862 to 862']
       : Array.from({ length: 20 }, (_, i) => `seeds ${i * 50 + 1} to ${i * 50 + 50}`),
   async run(name) {
     const [first = 0, last = 0] = name.match(/\d+/g)!.map(Number)
