@@ -41,8 +41,6 @@ const otherTruePlans = [
   /^ct create .*\/content$/,
   // It takes a node whose bridges it could read.
   /^(?:vm migrate|node drain) .*any_bridge$/,
-  // Only a node's own answer shows that it is cut off. Wake-on-LAN does nothing to one that is on.
-  /^node wake .* \/cluster\/status$/,
 ]
 
 /** A made-up state is judged only in answers, not in plans. */

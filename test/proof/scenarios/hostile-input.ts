@@ -22,8 +22,7 @@ import { openServices } from '../services.ts'
 const roles: Record<string, Role> = { 'web:admin': 'admin', 'web:operator': 'operator', 'web:viewer': 'viewer' }
 const identities = [...Object.keys(roles), 'web:stranger']
 /** Processor time, which grows less on a busy machine than the time does. It includes that of the simulator and the garbage collector. */
-const maxBlockMs = 1000
-const sampleIntervalMs = 10
+const maxCpuMs = 1000
 const redrawAfterMs = 30_000
 /** More often than V8 would collect. Otherwise one input pays for the garbage of hundreds, which costs more than a chart. */
 const inputsPerCollection = 200
@@ -119,31 +118,15 @@ export const hostileInput: Scenario = {
     for (let i = 0; i < points; i++) {
       if (i % inputsPerCollection === 0) collectGarbage()
       await keepChartThread()
-      const blockMs = await measureLongestBlock(() =>
-        sendOne(i).catch((error) => faults.push(`not answered: ${error.stack}`)),
-      )
-      if (blockMs > maxBlockMs) faults.push(`it blocked the process for ${Math.round(blockMs)} ms`)
+      const start = process.cpuUsage()
+      await sendOne(i).catch((error) => faults.push(`not answered: ${error.stack}`))
+      if (process.cpuUsage(start).user > maxCpuMs * 1000) faults.push('it blocked the process')
       if (faults.length > 0) failures.push(`${JSON.stringify(input!).slice(0, 300)}: ${faults.splice(0).join('; ')}`)
       delete installation.sim.cluster.intercept
     }
     await close()
     return { points, failures }
   },
-}
-
-/** The most processor time in which no timer could run. The many requests of a health report cost much, but block nobody. */
-async function measureLongestBlock(work: () => Promise<unknown>): Promise<number> {
-  let longestMs = 0
-  let lastUsage = process.cpuUsage()
-  const sample = (): void => {
-    longestMs = Math.max(longestMs, process.cpuUsage(lastUsage).user / 1000)
-    lastUsage = process.cpuUsage()
-  }
-
-  const timer = setInterval(sample, sampleIntervalMs)
-  await work().finally(() => clearInterval(timer))
-  sample()
-  return longestMs
 }
 
 function collectGarbage(): void {
