@@ -11,6 +11,7 @@
 import { hasQuorum, listAbsentNodes } from '../core/evidence/node-liveness.ts'
 import { observe } from '../core/observed.ts'
 import type { Client } from './calls/api.ts'
+import { isGatewayStatus, PveError } from './errors/errors.ts'
 import { askAgainIfSlow } from './http/ask-again.ts'
 import type { CallOptions } from './http/call-options.ts'
 import type { Endpoints } from './http/endpoints.ts'
@@ -99,16 +100,22 @@ export function nodeReads(
     if (absentNodes.length === 0) return []
 
     const ownOrigins = absentNodes.flatMap((node) => endpoints.findOwnOrigin(node) ?? [])
-    const requests = [...new Set([...ownOrigins, ...endpoints.unidentified])].map((only) => {
+    const answers = [...new Set([...ownOrigins, ...endpoints.unidentified])].map(async (only) => {
       // A node that is off takes the whole time limit.
       const request: RequestOptions = { only, wait: endpoints.isSilent(only) ? 'glance' : wait }
       if (signal) request.signal = signal
-      return clusterStatus(request)
+      try {
+        const status = await clusterStatus(request)
+        return hasQuorum(status) ? [] : status.members.filter(({ local }) => local).map(({ name }) => name)
+      } catch (error) {
+        // A node that refuses the read has power too, and a webhook that toggles it would switch the node off.
+        const hasAnswered = error instanceof PveError && !isGatewayStatus(error.status)
+        return hasAnswered ? absentNodes.filter((node) => endpoints.findOwnOrigin(node) === only) : []
+      }
     })
 
-    const minorities = (await collectAnswers(requests)).filter((status) => !hasQuorum(status))
-    const members = minorities.flatMap((status) => status.members)
-    return absentNodes.filter((node) => members.some(({ name, local }) => local && name === node))
+    const answeringNodes = (await Promise.all(answers)).flat()
+    return absentNodes.filter((node) => answeringNodes.includes(node))
   }
 
   return {
@@ -135,7 +142,10 @@ export function nodeReads(
      * monitored while that node is offline. Fails like any other call if no endpoint answers.
      */
     reachableNodes,
-    /** Those of these nodes, which the cluster calls offline, that answer at their own address without quorum. It never fails. */
+    /**
+     * Those of these nodes, which the cluster calls offline, that answer at their own address: without quorum, or with an error.
+     * It never fails.
+     */
     cutOffNodes,
   }
 }

@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
+import { PveFault } from '../../src/simulator/base/fault.ts'
 import { cutNetwork, cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { visibleText } from '../card-text.ts'
 import { CommandHarness } from './fixtures/harness.ts'
@@ -55,4 +56,24 @@ test('"what is down" names the nodes and guests, and calls unknown what cannot b
   expect(why.text).toBe('mail is down or unreachable: its state is unknown.')
   expect(visibleText(why)).toContain('check its network cable')
   expect((await harness.say('why mail', 'viewer')).title).toBe('VM 101 (mail): state unknown')
+})
+
+test.each([
+  [403, 'is on, but cut off'],
+  [500, 'is on, but cut off'],
+  [502, 'Power on node pve2'],
+])('only a gateway can answer for a node that is off: after %i, node wake says "%s"', async (status, expected) => {
+  const harness = await CommandHarness.open()
+  onTestFinished(() => harness.close())
+  const { cluster } = harness.sim
+  await harness.proxmox.learnNodes()
+  cluster.clock.setSpeed(0)
+  cutNetwork(cluster, cluster.nodes[1]!)
+  await cluster.clock.advance(20)
+  cluster.intercept = async ({ path }, carryOut) => {
+    if (path === '/cluster/status') throw new PveFault(status, 'refused')
+    return carryOut()
+  }
+
+  expect(visibleText(await harness.say('node wake pve2 --explain', 'admin'))).toContain(expected)
 })
