@@ -129,14 +129,18 @@ export class StopReasons {
     const bulkTasks = [...this.#clusterWide, ...nodeTasks.filter(({ type }) => nodeWideTasks.test(type))]
     if (bulkTasks.some((task) => getEndMs(task) >= stop.notBeforeMs)) return 'explained'
 
-    const backups = nodeTasks.filter(({ type, id }) => type === 'vzdump' && (id === '' || id === vmid))
+    // A guest that was moved right after its backup is first listed as stopped on the other node.
+    const nodes = [stop.node, stop.formerNode ?? stop.node]
+    const backups = nodes
+      .flatMap((node) => this.#byNode.get(node) ?? [])
+      .filter(({ type, id }) => type === 'vzdump' && (id === '' || id === vmid))
     const isStartedByTask = guestTasks.some((task) => hasStartedGuest(task, guestTasks, stop))
     const mayBeBackupProcess = guestType === 'vm' && !isStartedByTask
     if (mayBeBackupProcess && backups.some((backup) => hasStartedProcess(backup, stop))) return 'explained'
     // A backup releases its lock before it cleans up and starts the guest again.
     if (backups.some(({ id, endtime }) => id === vmid && endtime === undefined)) return 'pending'
 
-    const lists = [stop.node, stop.formerNode ?? stop.node].map((node) => this.#listedByNode.get(node) ?? [])
+    const lists = nodes.map((node) => this.#listedByNode.get(node) ?? [])
     const shortLists = lists.filter((listedTasks) => mayHaveDroppedTasks(listedTasks, stop))
     if (shortLists.flat().some(({ followsGap }) => followsGap)) return 'pending'
 

@@ -70,7 +70,10 @@ class Cluster {
       resources: {
         guests: this.guest ? [this.guest] : [],
         storages: [],
-        nodes: [{ name: 'pve2', status: this.nodeStatus, uptime }],
+        nodes: [
+          { name: 'pve1', status: 'online', uptime },
+          { name: 'pve2', status: this.nodeStatus, uptime },
+        ],
       },
       tasks: this.tasks,
     }
@@ -249,6 +252,16 @@ describe('a backup job', () => {
     cluster.list({ status: 'prelaunch', uptime: 1 }).pass(120)
     cluster.tasks = []
     expect(cluster.list(stopped).pass(120)).toEqual([])
+  })
+
+  test.each([
+    ['was off', stopped, []],
+    ['ran', running, ['guest.died']],
+  ])('counts also after the VM that %s has moved to another node', (_, before, events) => {
+    const cluster = new Cluster(before).runningTask('vzdump', '100')
+    cluster.list(running).pass(120)
+    cluster.endTasks().task('qmigrate')
+    expect(cluster.list({ ...stopped, node: 'pve1' }).pass(120)).toEqual(events)
   })
 
   test('does not hide the death of a VM that a person started while it ran', () => {
