@@ -26,6 +26,7 @@ test.for([
   'ha disarm mode:ignore; ha remove ha1; vm migrate ha1 pve2; vm stop ha1',
   'ha unrule ha-rule; ha together ha1 ha2; ha migrate ha1 pve3; ha migrate ha2 pve1',
   'vm create new1 node:pve3; node network pve3 vmbr1 type:bridge ports:eno2; ha migrate ha1 pve3',
+  'node drain pve1 local:true; node shutdown pve2',
   'vm set app1 cores:2; vm disk detach app1 scsi0',
 ])('typed ahead, these end as they do one by one: %s', async (lines) => {
   expect(await play('typed ahead', lines)).toEqual([])

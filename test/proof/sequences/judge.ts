@@ -8,6 +8,12 @@ import type { Trial } from './trial.ts'
 
 const listGuests = ({ nodes }: SimCluster): GuestConfig[] => [...nodes[0]!.config.guests.values()]
 
+/** Proxmox answers for a guest only through its own node. */
+function listReadableGuests(cluster: SimCluster): GuestConfig[] {
+  const isOn = (node: string): boolean => cluster.nodes.some(({ name, power }) => name === node && power === 'on')
+  return listGuests(cluster).filter(({ template, node }) => !template && isOn(node))
+}
+
 /** The examples' cluster leaves these free, and Quorum may give any of them to a new guest. */
 const newVmid = /(?<!\d|\d\.)10[2-9](?!\d)/g
 
@@ -65,8 +71,7 @@ function judgeStatus(card: Message, cluster: SimCluster): string[] {
 const runningAtFirst = [100, 110, 111, 112]
 
 function judgeDown(card: Message, cluster: SimCluster): string[] {
-  const isOn = (node: string): boolean => cluster.nodes.some(({ name, power }) => name === node && power === 'on')
-  const guests = listGuests(cluster).filter(({ template, node }) => !template && isOn(node))
+  const guests = listReadableGuests(cluster)
   const headings: Record<string, string> = { stopped: 'Stopped on request', paused: 'Paused' }
 
   return guests.flatMap((guest) => {
@@ -87,9 +92,12 @@ function judgeHealth(card: Message, cluster: SimCluster): string[] {
     .filter(([, vmid, name]) => !guests.some((guest) => guest.vmid === Number(vmid) && currentName(guest) === name))
     .map(([title]) => `names ${title}, which does not exist`)
 
-  const hasUnusedDisk = guests.some(
-    ({ keys, template }) => !template && Object.keys(keys).some((key) => key.startsWith('unused')),
-  )
+  const readable = listReadableGuests(cluster)
+  const guestCount = guests.filter(({ template }) => !template).length
+  const coverage = `checked now for ${readable.length} of ${guestCount} guests`
+  if (readable.length < guestCount && !card.text?.includes(coverage)) faults.push(`does not say "${coverage}"`)
+
+  const hasUnusedDisk = readable.some(({ keys }) => Object.keys(keys).some((key) => key.startsWith('unused')))
   if (hasUnusedDisk !== text.includes('unused disk')) faults.push('is wrong about unused disks')
   if (/\blocked\b/.test(text) && guests.every(({ lock }) => !lock)) faults.push('reports a lock')
   if (/\bfailed\b/.test(text)) faults.push('reports a failure')
