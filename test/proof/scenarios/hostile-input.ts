@@ -130,6 +130,9 @@ export const hostileInput: Scenario = {
 }
 
 function collectGarbage(): void {
+  // By default, V8 sometimes collects again after a hundred inputs, and each collection discards code that was warmed up.
+  setFlagsFromString('--heap-growing-percent=300')
+  setFlagsFromString('--no-flush-bytecode')
   setFlagsFromString('--expose-gc')
   runInNewContext('gc()')
 }
