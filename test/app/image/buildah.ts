@@ -69,6 +69,12 @@ export class Buildah {
       'npm_config_prefer_offline=true',
       `npm_config_registry=${registry}`,
     ]
+    // A company's registry or proxy has its own certificate authority, which the image must trust as this machine does.
+    const authorities = process.env.NODE_EXTRA_CA_CERTS
+    if (authorities) {
+      await this.#run('copy', '--chmod=644', container, await realpath(authorities), '/authorities.pem')
+      variables.push('NODE_EXTRA_CA_CERTS=/authorities.pem')
+    }
     await this.#run('config', ...variables.map((variable) => `--env=${variable}`), container)
     await this.#run('run', container, '--', 'ln', '-s', '/npm/bin/npm-cli.js', '/bin/npm')
     await this.#run('run', '--user=1000:1000', container, '--', 'npm', '--version')
@@ -95,7 +101,7 @@ export class Buildah {
     return root
   }
 
-  /** Packages come from npm's cache on this machine, which the installation of the checkout has filled. */
+  /** Packages come from npm's cache on this machine, and from its registry if the cache lacks them or their metadata. */
   async build(checkout: string, setup: ContainerSetup): Promise<Launcher> {
     const cacheVolume = `--volume=${await run('npm', ['config', 'get', 'cache'])}:/npm-cache`
     await this.#run('build', '--pull-never', `--build-arg=BASE=${baseImage}`, cacheVolume, `--tag=${image}`, checkout)
