@@ -8,8 +8,8 @@ import { Workload } from '../workload.ts'
 
 const run = promisify(execFile)
 
-/** The commit of 0.4.0, since a clone need not have tags. Update it after a release. */
-const lastRelease = '7c357c3c'
+/** The commit of 0.5.0, since a clone need not have tags. Update it after a release. */
+const lastRelease = '20640770'
 
 /** The last release knows every kind of job, so an older one shows that a job waits for a worker that knows it. */
 const olderRelease = 'd245b1b'
