@@ -368,6 +368,7 @@ describe('what is made of them', () => {
         ],
         strict: false,
         disabled: false,
+        unknownKeys: [],
         errors: {},
         digest: '20066ba8530eefd49aca6717c08694823c4d11e9',
       },

@@ -153,7 +153,7 @@ export function findNamedGuests(snapshot: Pick<HaSnapshot, 'guests'>, text: stri
 /** What a person confirms with a plan about HA: if any of it has changed since, they are asked again. */
 export const getConfirmedHaState = ({ managed, rules, groups }: HaSnapshot) => ({
   managed: managed.map(({ digest, ...resource }) => resource),
-  rules: (rules ?? []).map(({ digest, ...rule }) => rule),
+  rules: (rules ?? []).map(({ digest, unknownKeys, ...rule }) => rule),
   groups: (groups ?? []).map(({ digest, ...group }) => group),
 })
 

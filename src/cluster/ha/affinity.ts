@@ -3,19 +3,24 @@
  *
  * A node affinity ranks nodes for some guests. With `pve1:2,pve2:1`, HA prefers pve1, then pve2, and then any other
  * node unless the rule is strict. Proxmox VE 9 stores that as a rule; older versions store a group, which each guest
- * names. A resource affinity, which only version 9 has, keeps guests on one node or on different ones.
+ * names. A rule can also avoid its nodes, and then ranks all the others equally. A resource affinity, which only
+ * version 9 has, keeps guests on one node or on different ones.
  */
 import type { HaGroup, HaResource, HaRule, RankedNode } from '../../proxmox/port.ts'
 
 /** A node affinity rule, or a group before PVE 9. */
 export interface NodeAffinity {
   name: string
-  /** The highest priority first. */
+  /** The nodes as the rule lists them, the highest priority first. Use `priorityOf` to learn what that means for a node. */
   nodes: RankedNode[]
-  /** HA uses no other node, even if all of these are offline. */
+  /** The rule means all nodes except the listed ones. */
+  avoidsNodes: boolean
+  /** HA uses no other node than those that the rule means, even if all of them are offline. */
   strict: boolean
   sids: string[]
   disabled: boolean
+  /** Keys of the rule that Quorum does not know. If there are any, it cannot tell what HA does with the guests. */
+  unknownKeys: string[]
 }
 
 /** A resource affinity rule: guests that must be on one node, or on different ones. */
@@ -24,6 +29,7 @@ export interface ResourceAffinity {
   kind: 'together' | 'apart'
   sids: string[]
   disabled: boolean
+  unknownKeys: string[]
 }
 
 export interface Affinities {
@@ -31,7 +37,7 @@ export interface Affinities {
   resourceAffinities: ResourceAffinity[]
 }
 
-type Rule = Pick<HaRule, 'rule' | 'type' | 'resources' | 'nodes' | 'strict' | 'affinity' | 'disabled'>
+type Rule = Omit<HaRule, 'errors'>
 type Group = Pick<HaGroup, 'group' | 'nodes' | 'restricted'>
 
 /** The HA configuration as far as affinities depend on it. */
@@ -52,17 +58,28 @@ export function toAffinities({ rules = [], groups = [], managed }: HaConfigurati
   }
 }
 
-function convertNodeRule({ rule, nodes, strict, resources, disabled }: Rule): NodeAffinity {
-  return { name: rule, nodes: sortByPriority(nodes), strict, sids: resources.toSorted(), disabled }
+function convertNodeRule({ rule, nodes, affinity, strict, resources, disabled, unknownKeys }: Rule): NodeAffinity {
+  const avoidsNodes = affinity === 'negative'
+  const sids = resources.toSorted()
+  return { name: rule, nodes: sortByPriority(nodes), avoidsNodes, strict, sids, disabled, unknownKeys }
 }
 
 function convertGroup({ group, nodes, restricted }: Group, managed: HaConfiguration['managed']): NodeAffinity {
   const sids = managed.filter((resource) => resource.group === group).map(({ sid }) => sid)
-  return { name: group, nodes: sortByPriority(nodes), strict: restricted, sids: sids.sort(), disabled: false }
+  return {
+    name: group,
+    nodes: sortByPriority(nodes),
+    avoidsNodes: false,
+    strict: restricted,
+    sids: sids.sort(),
+    disabled: false,
+    unknownKeys: [],
+  }
 }
 
-function convertResourceRule({ rule, affinity, resources, disabled }: Rule): ResourceAffinity {
-  return { name: rule, kind: affinity === 'negative' ? 'apart' : 'together', sids: resources.toSorted(), disabled }
+function convertResourceRule({ rule, affinity, resources, disabled, unknownKeys }: Rule): ResourceAffinity {
+  const kind = affinity === 'negative' ? 'apart' : 'together'
+  return { name: rule, kind, sids: resources.toSorted(), disabled, unknownKeys }
 }
 
 /** Sorts nodes by falling priority, then by name. */
@@ -118,11 +135,27 @@ export const listResourceAffinities = (
 ): ResourceAffinity[] =>
   resourceAffinities.filter((rule) => rule.kind === kind && !rule.disabled && rule.sids.includes(sid))
 
+/** Returns the node affinity that HA applies to a guest: its own, or that of a guest that it must be together with. */
+export function findAppliedAffinity(affinities: Affinities, sid: string): NodeAffinity | undefined {
+  const [affinity] = listCompanions(affinities, sid).flatMap((member) => findNodeAffinity(affinities, member) ?? [])
+  return findNodeAffinity(affinities, sid) ?? affinity
+}
+
+/** The priority of the nodes that a rule does not mean. HA uses them last, and never if the rule is strict. */
+export const lastResortPriority = -1
+
+/** Returns the priority that a node affinity gives to a node. */
+export function priorityOf({ nodes, avoidsNodes }: NodeAffinity, node: string): number {
+  const listed = nodes.find((ranked) => ranked.node === node)
+  if (avoidsNodes) return listed ? lastResortPriority : 0
+  return listed?.priority ?? lastResortPriority
+}
+
 /** The nodes that a strict node affinity allows; without one, all. */
 export function allowedNodes(affinities: Affinities, sid: string, nodes: readonly string[]): string[] {
-  const affinity = findNodeAffinity(affinities, sid)
+  const affinity = findAppliedAffinity(affinities, sid)
   if (!affinity?.strict) return [...nodes]
-  return nodes.filter((node) => affinity.nodes.some((ranked) => ranked.node === node))
+  return nodes.filter((node) => priorityOf(affinity, node) !== lastResortPriority)
 }
 
 /** Returns a function that tells the nodes on which HA may run a guest. */
@@ -132,12 +165,14 @@ export function allowedNodesIn(snapshot: HaConfiguration & { nodes: readonly { n
   return (sid: string): string[] => allowedNodes(affinities, sid, names)
 }
 
-/** The online nodes with the highest priority for a guest. Without a preference for any of them: all, or none if it is strict. */
+/** Returns the allowed online nodes that have the highest priority for a guest. */
 export function preferredNodes(affinities: Affinities, sid: string, online: readonly string[]): string[] {
-  const affinity = findNodeAffinity(affinities, sid)
-  const available = (affinity?.nodes ?? []).filter(({ node }) => online.includes(node))
-  if (available.length === 0) return affinity?.strict ? [] : [...online]
-  return available.filter(({ priority }) => priority === available[0]!.priority).map(({ node }) => node)
+  const affinity = findAppliedAffinity(affinities, sid)
+  if (!affinity) return [...online]
+
+  const allowed = allowedNodes(affinities, sid, online)
+  const highestPriority = Math.max(...allowed.map((node) => priorityOf(affinity, node)))
+  return allowed.filter((node) => priorityOf(affinity, node) === highestPriority)
 }
 
 /** All guests that must be on the same node as this one, itself included. Rules with a common guest are combined. */
@@ -181,8 +216,9 @@ export function effectsOfMove(
       for (const otherSid of sidsOnTarget) effects.blocking.push({ sid: otherSid, rule: rule.name })
     }
 
-    const isAllowed = allowedNodes(affinities, movedSid, [target]).length > 0
-    if (!isAllowed) effects.barred.push({ sid: movedSid, rule: findNodeAffinity(affinities, movedSid)!.name })
+    const affinity = findNodeAffinity(affinities, movedSid)
+    const isBarred = affinity?.strict && priorityOf(affinity, target) === lastResortPriority
+    if (isBarred) effects.barred.push({ sid: movedSid, rule: affinity.name })
   }
 
   return effects

@@ -138,12 +138,20 @@ function replaceAffinity(affinities: Affinities, { id, to }: RuleChange | GroupC
   if (!to) return { nodeAffinities, resourceAffinities }
 
   if ('kind' in to && to.kind !== 'prefer') {
-    resourceAffinities.push({ name: id, kind: to.kind, sids: to.sids, disabled: false })
+    resourceAffinities.push({ name: id, kind: to.kind, sids: to.sids, disabled: false, unknownKeys: [] })
   } else {
     // The settings of a group do not list its guests, so it keeps the ones that it had.
     const previousSids = affinities.nodeAffinities.find(({ name }) => name === id)?.sids ?? []
     const sids = 'sids' in to ? to.sids : previousSids
-    nodeAffinities.push({ name: id, nodes: to.nodes, strict: to.strict, sids, disabled: false })
+    nodeAffinities.push({
+      name: id,
+      nodes: to.nodes,
+      avoidsNodes: false,
+      strict: to.strict,
+      sids,
+      disabled: false,
+      unknownKeys: [],
+    })
   }
 
   return { nodeAffinities, resourceAffinities }

@@ -52,25 +52,38 @@ export const HaResourcesReply = z.array(
 /** An affinity rule, which exists since 9.0. */
 export type HaRule = z.output<typeof HaRulesReply>[number]
 
+const ruleShape = {
+  rule: z.string(),
+  type: z.enum(['node-affinity', 'resource-affinity']),
+  resources: ListText.transform((sids) => [...new Set(sids)].sort()),
+  /** Only a node affinity rule has nodes. */
+  nodes: RankedNodes,
+  /** With a strict node affinity rule, HA uses no other node. */
+  strict: Flag,
+  /**
+   * A resource affinity rule keeps its guests together (`positive`) or apart (`negative`). A `negative` node affinity
+   * rule, which exists since 9.2.6, keeps its guests away from its nodes.
+   */
+  affinity: z.enum(['positive', 'negative']).optional(),
+  disable: Flag,
+  comment: Text.optional(),
+  /** Parameter → why the HA manager ignores the rule. Proxmox sends one text or a list. */
+  errors: z.record(z.string(), z.union([Text.transform((text) => [text]), z.array(Text)])).default({}),
+  digest: z.string().optional(),
+  /** The keys of the row that are not listed here. A later version may use them to change what the rule means. */
+  unknownKeys: z.array(z.string()),
+}
+
+/** Adds `unknownKeys` to a row. `order` is only the rule's position in the file. */
+function addUnknownKeys(row: object): object {
+  const unknownKeys = Object.keys(row).filter((key) => key !== 'order' && !Object.hasOwn(ruleShape, key))
+  return { ...row, unknownKeys: unknownKeys.sort() }
+}
+
 export const HaRulesReply = rowsOf(
   ['node-affinity', 'resource-affinity'],
   z
-    .object({
-      rule: z.string(),
-      type: z.enum(['node-affinity', 'resource-affinity']),
-      resources: ListText.transform((sids) => [...new Set(sids)].sort()),
-      /** Only a node affinity rule has nodes. */
-      nodes: RankedNodes,
-      /** With a strict node affinity rule, HA uses no other node. */
-      strict: Flag,
-      /** A resource affinity rule keeps its guests together (`positive`) or apart (`negative`). */
-      affinity: z.enum(['positive', 'negative']).optional(),
-      disable: Flag,
-      comment: Text.optional(),
-      /** Parameter → why the HA manager ignores the rule. Proxmox sends one text or a list. */
-      errors: z.record(z.string(), z.union([Text.transform((text) => [text]), z.array(Text)])).default({}),
-      digest: z.string().optional(),
-    })
+    .preprocess(addUnknownKeys, z.object(ruleShape))
     .transform(({ disable, ...row }) => omitUndefined({ ...row, disabled: disable })),
 )
 

@@ -27,6 +27,8 @@ const nodeAffinity = (name: string, order: string, sids: string[], more: Partial
   strict: false,
   sids,
   disabled: false,
+  avoidsNodes: false,
+  unknownKeys: [],
   ...more,
 })
 const resourceAffinity = (name: string, kind: ResourceAffinity['kind'], ...sids: string[]): ResourceAffinity => ({
@@ -34,6 +36,7 @@ const resourceAffinity = (name: string, kind: ResourceAffinity['kind'], ...sids:
   kind,
   sids,
   disabled: false,
+  unknownKeys: [],
 })
 const world = (nodeAffinities: NodeAffinity[], resourceAffinities: ResourceAffinity[] = []): Affinities => ({
   nodeAffinities,
@@ -213,6 +216,7 @@ describe('changes', () => {
     nodes: [],
     strict: false,
     affinity: 'positive' as const,
+    unknownKeys: [],
   }
   const home = {
     rule: 'home',
@@ -220,6 +224,7 @@ describe('changes', () => {
     resources: ['vm:1'],
     nodes: parseNodes('pve1:2 pve2:1')!,
     strict: false,
+    unknownKeys: [],
   }
 
   test('rules with too few guests left are deleted', () =>

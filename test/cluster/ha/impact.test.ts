@@ -143,6 +143,8 @@ const grupoHA = {
   strict: false,
   sids: ['vm:100'],
   disabled: false,
+  avoidsNodes: false,
+  unknownKeys: [],
 }
 const site = (more: Partial<ClusterModel> = {}): ClusterModel => ({
   nodes,
@@ -217,7 +219,9 @@ test.each<[string, Partial<ClusterModel>, LossKind, Partial<Prediction>]>([
     {
       affinities: {
         nodeAffinities: [],
-        resourceAffinities: [{ name: 'b', kind: 'apart', sids: ['vm:100', 'vm:101', 'vm:102'], disabled: false }],
+        resourceAffinities: [
+          { name: 'b', kind: 'apart', sids: ['vm:100', 'vm:101', 'vm:102'], disabled: false, unknownKeys: [] },
+        ],
       },
       managed: [under('vm:100'), under('vm:101', { node: 'pve2' }), under('vm:102', { node: 'pve3' })],
     },

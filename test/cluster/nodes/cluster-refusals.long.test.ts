@@ -336,6 +336,7 @@ describe('a node cannot be removed', () => {
                 strict: false,
                 nodes: [{ node: 'pve3', priority: 1 }],
                 disabled: false,
+                unknownKeys: [],
                 errors: {},
               },
             ],

@@ -60,6 +60,7 @@ const rule = (name: string, sids: string[]) => ({
   nodes: [],
   strict: false,
   disabled: false,
+  unknownKeys: [],
 })
 const site = {
   rules: [rule('grupoHA', ['vm:100', 'vm:101']), rule('web', ['vm:102'])],
