@@ -2,6 +2,7 @@
 
 import { splitList } from '../base/properties.ts'
 import { sha1Hex } from '../base/random.ts'
+import type { ConfigKeys } from '../model/guests.ts'
 import type { HaConfig } from '../model/ha.ts'
 
 const digestOf = (sections: Iterable<unknown>) => {
@@ -37,4 +38,16 @@ export function parseNodes(value: unknown): Map<string, number> {
       return [node, Number(priority ?? 0)] as const
     }),
   )
+}
+
+/**
+ * Returns the nodes that a node affinity rule prefers, with their priorities. A negative rule lists the nodes to avoid,
+ * so it prefers all other nodes of the cluster equally.
+ */
+export function findPreferredNodes(keys: ConfigKeys, clusterNodes: string[]): Map<string, number> {
+  const listedNodes = parseNodes(keys.nodes)
+  if (keys.affinity !== 'negative') return listedNodes
+
+  const otherNodes = clusterNodes.filter((node) => !listedNodes.has(node))
+  return new Map(otherNodes.map((node) => [node, 0]))
 }

@@ -8,7 +8,7 @@
 
 import { splitList } from '../base/properties.ts'
 import type { HaRule } from '../model/ha.ts'
-import { isOn, parseNodes } from './config.ts'
+import { findPreferredNodes, isOn, parseNodes } from './config.ts'
 
 interface NodeRule {
   rule: string
@@ -22,17 +22,21 @@ interface ResourceRule {
   isPositive: boolean
 }
 
-/** The faults of each rule, by its name. Disabled rules have none. */
-type RuleFaults = Map<string, string[]>
+/** The faults of each rule: by its name, and then by the key that is at fault. Disabled rules have none. */
+type RuleFaults = Map<string, Record<string, string[]>>
 
-type AddFault = (rule: string, text: string) => void
+type AddFault = (rule: string, text: string, key?: 'resources' | 'nodes') => void
 
-/** `nodeCount` is the number of nodes in the cluster, online or not. */
-export function ruleFaults(rules: Iterable<HaRule>, nodeCount: number): RuleFaults {
+/** `clusterNodes` are all nodes of the cluster, online or not. */
+export function ruleFaults(rules: Iterable<HaRule>, clusterNodes: string[]): RuleFaults {
   const enabled = [...rules].filter(({ keys }) => !isOn(keys.disable))
   const nodeRules = enabled
     .filter(({ type }) => type === 'node-affinity')
-    .map(({ rule, keys }) => ({ rule, resources: new Set(splitList(keys.resources)), nodes: parseNodes(keys.nodes) }))
+    .map(({ rule, keys }) => ({
+      rule,
+      resources: new Set(splitList(keys.resources)),
+      nodes: findPreferredNodes(keys, clusterNodes),
+    }))
   const resourceRules = enabled
     .filter(({ type }) => type === 'resource-affinity')
     .map(({ rule, keys }) => ({
@@ -42,14 +46,20 @@ export function ruleFaults(rules: Iterable<HaRule>, nodeCount: number): RuleFaul
     }))
 
   const faults: RuleFaults = new Map()
-  const addFault: AddFault = (rule, text) => void faults.set(rule, [...(faults.get(rule) ?? []), text])
+  const addFault: AddFault = (rule, text, key = 'resources') => {
+    const textsByKey = faults.get(rule) ?? {}
+    textsByKey[key] = [...(textsByKey[key] ?? []), text]
+    faults.set(rule, textsByKey)
+  }
 
   findResourcesInTwoNodeRules(nodeRules, addFault)
+  findInvalidAvoidedNodes(enabled, clusterNodes, addFault)
   for (const { rule, resources } of resourceRules) {
     if (resources.size < 2) addFault(rule, 'rule is ineffective as there are less than two resources')
   }
   for (const { rule, resources, isPositive } of resourceRules) {
-    if (!isPositive && resources.size > nodeCount) addFault(rule, 'rule defines more resources than available nodes')
+    const needsMoreNodes = !isPositive && resources.size > clusterNodes.length
+    if (needsMoreNodes) addFault(rule, 'rule defines more resources than available nodes')
   }
   findOppositeRules(resourceRules, addFault)
   findPriorities(resourceRules, nodeRules, addFault)
@@ -72,11 +82,27 @@ function findResourcesInTwoNodeRules(nodeRules: NodeRule[], addFault: AddFault) 
   }
 }
 
+function findInvalidAvoidedNodes(rules: HaRule[], clusterNodes: string[], addFault: AddFault) {
+  for (const { rule, type, keys } of rules) {
+    if (type !== 'node-affinity' || keys.affinity !== 'negative') continue
+
+    const avoidedNodes = parseNodes(keys.nodes)
+    if (avoidedNodes.size >= clusterNodes.length) {
+      addFault(rule, 'negative node affinity rule must not specify all cluster nodes', 'nodes')
+    }
+    const hasPriorities = [...avoidedNodes.values()].some((priority) => priority !== 0)
+    if (hasPriorities) addFault(rule, 'negative node affinity rule must not specify node priorities', 'nodes')
+  }
+}
+
+/** Positive rules that share a guest count as one: with A and B together, and B and C together, A cannot avoid C. */
 function findOppositeRules(resourceRules: ResourceRule[], addFault: AddFault) {
-  for (const positive of resourceRules.filter(({ isPositive }) => isPositive)) {
+  for (const group of groupOverlappingRules(resourceRules.filter(({ isPositive }) => isPositive))) {
+    const keptTogether = new Set(group.flatMap(({ resources }) => [...resources]))
     for (const negative of resourceRules.filter(({ isPositive }) => !isPositive)) {
-      if (intersect(positive.resources, negative.resources).length < 2) continue
-      addFault(positive.rule, 'rule shares two or more resources with a negative resource affinity rule')
+      if (intersect(keptTogether, negative.resources).length < 2) continue
+      for (const { rule } of group)
+        addFault(rule, 'rule shares two or more resources with a negative resource affinity rule')
       addFault(negative.rule, 'rule shares two or more resources with a positive resource affinity rule')
     }
   }

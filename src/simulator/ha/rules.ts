@@ -1,8 +1,8 @@
 /**
  * Node and resource affinity: rules.cfg, or before 9.0 groups.cfg, which is read as such rules.
  *
- * A node affinity gives a guest's preferred nodes with priorities; if it is strict, no other node is allowed. A
- * resource affinity keeps guests together (positive) or apart (negative).
+ * A node affinity gives a guest's preferred nodes with priorities, or the nodes to avoid if it is negative. If it is
+ * strict, only the preferred nodes are allowed. A resource affinity keeps guests together (positive) or apart (negative).
  *
  * Rules imply further ones. If A must be with B, and B apart from C, then A is apart from C too, and A shares the node
  * affinity of B.
@@ -11,7 +11,7 @@
 import { splitList } from '../base/properties.ts'
 import type { ConfigKeys } from '../model/guests.ts'
 import type { HaConfig, HaRule } from '../model/ha.ts'
-import { isOn, parseNodes } from './config.ts'
+import { findPreferredNodes, isOn, parseNodes } from './config.ts'
 import { groupOverlappingRules, ruleFaults } from './feasibility.ts'
 
 export interface NodeAffinity {
@@ -34,7 +34,8 @@ interface ResourceAffinity {
 
 /** Without the rules that contradict others. Adds what the remaining ones imply. */
 export function readRules(config: HaConfig): Rules {
-  const faults = ruleFaults(config.rules.values(), Object.keys(config.manager.node_status).length)
+  const clusterNodes = Object.keys(config.manager.node_status)
+  const faults = ruleFaults(config.rules.values(), clusterNodes)
   const rules = [...config.rules.values()].filter(({ rule, keys }) => !isOn(keys.disable) && !faults.has(rule))
 
   const affinities = new Map<string, NodeAffinity>()
@@ -42,7 +43,7 @@ export function readRules(config: HaConfig): Rules {
   for (const { type, keys } of rules) {
     if (type !== 'node-affinity') continue
     for (const sid of splitList(keys.resources)) {
-      affinities.set(sid, { nodes: parseNodes(keys.nodes), strict: isOn(keys.strict) })
+      affinities.set(sid, { nodes: findPreferredNodes(keys, clusterNodes), strict: isOn(keys.strict) })
     }
   }
 

@@ -230,7 +230,7 @@ describe('what a rule may hold depends on its type', () => {
   const facts = factsOf('POST /cluster/ha/rules')
   test.each([
     [{ type: 'node-affinity', resources: 'vm:100' }, { 'oneOf[node-affinity].nodes': MISSING }],
-    [{ type: 'node-affinity', resources: 'vm:100', nodes: 'pve1', affinity: 'positive' }, { affinity: UNKNOWN }],
+    [{ type: 'resource-affinity', resources: 'vm:100', affinity: 'positive', nodes: 'pve1' }, { nodes: UNKNOWN }],
     [{ type: 'resource-affinity', resources: 'vm:100', affinity: 'negative', strict: '1' }, { strict: UNKNOWN }],
   ])('%j', (given, errors) => {
     expect(verifyParams(facts, { rule: 'near', ...given }, 'form')).toEqual({ ok: false, errors })

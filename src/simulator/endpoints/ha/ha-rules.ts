@@ -2,9 +2,10 @@
  * `/cluster/ha/rules`: the node and resource affinity rules of Proxmox VE 9. Recorded in test/recordings/ha.jsonl.gz
  * and err.jsonl.gz.
  *
- * A node affinity rule says on which nodes high availability (HA) prefers to run some guests. A resource affinity rule
- * keeps guests together or apart. A rule that contradicts the others is refused when it is saved. One that becomes
- * contradictory later stays in the list with `errors`, and HA ignores it.
+ * A node affinity rule says on which nodes high availability (HA) prefers to run some guests, or with `affinity:
+ * negative` which nodes they avoid. A resource affinity rule keeps guests together or apart. A rule that contradicts
+ * the others is refused when it is saved. One that becomes contradictory later stays in the list with `errors`, and HA
+ * ignores it.
  */
 
 import { fail, PveFault } from '../../base/fault.ts'
@@ -31,6 +32,7 @@ const OPTIONS: Record<HaRule['type'], Options> = {
   'node-affinity': {
     resources: 'required',
     nodes: 'required',
+    affinity: 'optional',
     strict: 'optional',
     disable: 'optional',
     comment: 'optional',
@@ -40,7 +42,7 @@ const OPTIONS: Record<HaRule['type'], Options> = {
 
 /** Proxmox counts the nodes in the manager's status, so none before there is a master. */
 const findRuleFaults = ({ config }: Context, rules: Iterable<HaRule>) =>
-  ruleFaults(rules, Object.keys(config.ha.manager.node_status).length)
+  ruleFaults(rules, Object.keys(config.ha.manager.node_status))
 
 function list(ctx: Context) {
   const type = ctx.optStr('type')
@@ -56,10 +58,14 @@ function allRules(ctx: Context): Record<string, Json | undefined>[] {
   const faultsByRule = findRuleFaults(ctx, rules.values())
   const digest = rulesDigest(ctx.config)
 
-  return [...rules.values()].map(({ rule, type, order, keys }) => {
-    const faults = faultsByRule.get(rule)
-    return { ...keys, rule, type, order, digest, errors: faults && { resources: faults } }
-  })
+  return [...rules.values()].map(({ rule, type, order, keys }) => ({
+    ...keys,
+    rule,
+    type,
+    order,
+    digest,
+    errors: faultsByRule.get(rule),
+  }))
 }
 
 function read(ctx: Context): Json {
@@ -118,7 +124,10 @@ function saveRule(ctx: Context, rule: HaRule) {
 
   const otherRules = [...rules.values()].filter((other) => other.rule !== rule.rule)
   const faults = findRuleFaults(ctx, [...otherRules, rule]).get(rule.rule)
-  if (faults) throw new PveFault(400, `Rule '${rule.rule}' is invalid.`, { errors: { resources: faults.join(', ') } })
+  if (faults) {
+    const errors = Object.fromEntries(Object.entries(faults).map(([key, texts]) => [key, texts.join(', ')]))
+    throw new PveFault(400, `Rule '${rule.rule}' is invalid.`, { errors })
+  }
 
   rules.set(rule.rule, { ...rule, keys: normalizeLists(rule.keys) })
 }
