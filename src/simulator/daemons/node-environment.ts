@@ -17,6 +17,7 @@ import { shutdownWorker, startWorker, stopWorker } from '../endpoints/qemu/qemu-
 import type { GuestAction, HaEnvironment, HaSettings, ShutdownPolicy } from '../ha/environment.ts'
 import type { Locks } from '../ha/locks.ts'
 import type { Watchdog } from '../ha/watchdog.ts'
+import { formatSid } from '../model/guests.ts'
 import {
   clusterNodes,
   emit,
@@ -96,6 +97,7 @@ export function createNodeEnvironment({ sim, node, locks, watchdog, power }: Nod
       if (guest) moveGuest(sim, getVisibleConfig(node), guest, target)
     },
     unlock: (sid) => void delete findGuest(sid)?.lock,
+    runningGuests: () => (runsPve9({ sim, node }) ? findRunningGuests(sim, node) : new Map()),
     isRunning(sid) {
       const process = node.processes.get(parseVmid(sid))
       const isOnlyBackedUp = process?.qmpstatus === 'prelaunch' && findGuest(sid)?.lock === 'backup'
@@ -109,6 +111,17 @@ export function createNodeEnvironment({ sim, node, locks, watchdog, power }: Nod
       return Buffer.from(hash, 'hex').toString('base64').slice(0, 22)
     },
   }
+}
+
+/** Returns the node of each running guest by its sid. As in Proxmox, a paused VM does not count. */
+function findRunningGuests(sim: SimCluster, node: SimNode): Map<string, string> {
+  const nodesByName = new Map(clusterNodes(sim, node).map((member) => [member.name, member]))
+  const running = new Map<string, string>()
+  for (const guest of getVisibleConfig(node).guests.values()) {
+    const process = nodesByName.get(guest.node)?.processes.get(guest.vmid)
+    if (process?.qmpstatus === 'running') running.set(formatSid(guest), guest.node)
+  }
+  return running
 }
 
 function readSettings({ options, guests }: ReturnType<typeof getVisibleConfig>): HaSettings {

@@ -20,7 +20,7 @@ export interface HaSettings {
   rebalanceOnStart: boolean
   /** How many requests an LRM works on at a time, if that is set. */
   maxWorkers?: number
-  /** The schedulers `static` and `dynamic` compare nodes by this load. Without it, `basic` counts their services. */
+  /** The schedulers `static` and `dynamic` compare nodes by this load. Without it, `basic` counts their guests. */
   loadOf?: (node: string) => number
 }
 
@@ -59,6 +59,11 @@ export interface HaEnvironment {
   steal(sid: string, target: string): void
   unlock(sid: string): void
 
+  /**
+   * Returns the node of each running guest of the cluster, by sid, so that guests outside HA count as load. The map is
+   * empty for managers before 5.1.2, which count only their own services.
+   */
+  runningGuests(): Map<string, string>
   /** Whether a guest's process runs on this node. */
   isRunning(sid: string): boolean
   /** Resolves with whether the action succeeded. */

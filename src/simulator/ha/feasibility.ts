@@ -148,12 +148,17 @@ function findTooFewNodes(resourceRules: ResourceRule[], nodeRules: NodeRule[], a
   }
 }
 
-/** Groups of rules that are connected by resources which they have in common. */
+/**
+ * Groups the rules that have resources in common. Like Proxmox, it takes the rules in the order of their first
+ * resource, and adds each to the first group that it overlaps. So a rule that bridges two groups does not unite them.
+ */
 export function groupOverlappingRules<Rule extends { resources: Set<string> }>(rules: Rule[]): Rule[][] {
-  let groups: Rule[][] = []
-  for (const rule of rules) {
-    const overlapping = groups.filter((group) => group.some((other) => overlaps(other, rule)))
-    groups = [...groups.filter((group) => !overlapping.includes(group)), [...overlapping.flat(), rule]]
+  const firstSid = ({ resources }: Rule) => [...resources].sort()[0] ?? ''
+  const groups: Rule[][] = []
+  for (const rule of rules.toSorted((a, b) => firstSid(a).localeCompare(firstSid(b)))) {
+    const group = groups.find((members) => members.some((other) => overlaps(other, rule)))
+    if (group) group.push(rule)
+    else groups.push([rule])
   }
   return groups
 }

@@ -5,7 +5,7 @@
  * strict, only the preferred nodes are allowed. A resource affinity keeps guests together (positive) or apart (negative).
  *
  * Rules imply further ones. If A must be with B, and B apart from C, then A is apart from C too, and A shares the node
- * affinity of B.
+ * affinity of B. Proxmox takes only this one step: if C must be with D, nothing keeps A and D apart.
  */
 
 import { splitList } from '../base/properties.ts'
@@ -50,16 +50,20 @@ export function readRules(config: HaConfig): Rules {
   const positive = groupOverlappingRules(resourceRules(rules, 'positive')).map(mergeRules)
   const negative = resourceRules(rules, 'negative')
   for (const { resources } of positive) shareAffinity(affinities, resources)
+  const apart = [...negative, ...positive.flatMap((rule) => findImpliedSeparations(rule, negative))]
 
-  const together = (sid: string) => findPartners(positive, sid)
   return {
     affinity: (sid) => affinities.get(sid),
-    together,
-    apart(sid) {
-      const avoided = [sid, ...together(sid)].flatMap((member) => findPartners(negative, member))
-      return [...new Set(avoided.flatMap((other) => [other, ...together(other)]))].sort()
-    },
+    together: (sid) => findPartners(positive, sid),
+    apart: (sid) => findPartners(apart, sid),
   }
+}
+
+/** Returns a pair for each service of a positive rule and each service that any of them must be apart from. */
+function findImpliedSeparations({ resources }: ResourceAffinity, negative: ResourceAffinity[]): ResourceAffinity[] {
+  const companions = [...resources]
+  const avoided = companions.flatMap((sid) => findPartners(negative, sid))
+  return companions.flatMap((sid) => avoided.map((other) => ({ resources: new Set([sid, other]) })))
 }
 
 function addGroup(affinities: Map<string, NodeAffinity>, config: HaConfig, group: string, keys: ConfigKeys) {

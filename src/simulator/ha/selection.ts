@@ -1,114 +1,111 @@
 /**
- * Selects the node for a service: by its rules, then by the number of services on each node.
+ * Selects the node for a service, which is a guest under high availability (HA): by its rules, then by the nodes' load.
  *
- * A service is a guest under high availability. Nodes with a guest that it must avoid are dropped, and of the rest,
- * those with the highest priority remain. Guests that it must stay with narrow these to one. The service stays where it
- * is if that is among them, and otherwise goes to the least used one.
+ * The candidates are the online nodes with the highest priority. Those with a guest that the service must avoid are
+ * dropped, and guests that it must stay with narrow the rest to one. The service stays where it is if that is among
+ * them, and otherwise goes to the least used one.
  *
- * For example, with `pve1:2,pve2:1` a guest on pve2 moves as soon as pve1 is online, unless its `failback` is off.
+ * For example, with `pve1:2,pve2:1` a guest on pve2 moves as soon as pve1 is online, unless its `failback` is off. If
+ * its start fails on pve1, HA has no node for it: a lower priority is only used while all higher ones are offline.
  */
 import type { HaService } from '../model/ha.ts'
 import type { NodeAffinity, Rules } from './rules.ts'
 
 export type Services = Record<string, HaService>
 
-/** The nodes that run a service; while it moves, the source and the target. */
-function occupiedNodes({ state, node, target }: HaService): string[] {
-  if (state === 'stopped' || state === 'request_start') return []
-  if (state === 'migrate' || state === 'relocate') return target === undefined ? [node] : [node, target]
-  if (state === 'request_start_balance') return target === undefined ? [node] : [target]
-  return [node]
-}
+/**
+ * Why HA looks for a node. With `stay` it moves the service only if it has to, with `least-used` the present node has
+ * no advantage, and with `try-next` it skips the nodes on which the start has failed.
+ */
+export type Preference = 'stay' | 'least-used' | 'try-next'
 
-function countServices(services: Services, nodes: string[]): Map<string, number> {
-  const counts = new Map(nodes.map((node) => [node, 0]))
-  for (const service of Object.values(services)) {
-    for (const node of occupiedNodes(service)) if (counts.has(node)) counts.set(node, (counts.get(node) ?? 0) + 1)
-  }
-  return counts
-}
-
-/** The allowed online nodes in groups of descending priority. If the rule is not strict, the last group has the other nodes. */
-function nodesByPriority(affinity: NodeAffinity | undefined, online: string[]): string[][] {
-  if (!affinity) return [online]
-  const listedNodes = online.filter((node) => affinity.nodes.has(node))
-  if (listedNodes.length === 0) return affinity.strict ? [] : [online]
-
-  const priority = (node: string) => affinity.nodes.get(node) ?? 0
-  const priorities = [...new Set(listedNodes.map(priority))].sort((a, b) => b - a)
-  const groups = priorities.map((level) => listedNodes.filter((node) => priority(node) === level))
-
-  const others = online.filter((node) => !affinity.nodes.has(node))
-  return affinity.strict || others.length === 0 ? groups : [...groups, others]
-}
-
-/** How many of these services each online node will run when all moves are finished. */
-function countPlanned(sids: string[], services: Services, online: string[]): Map<string, number> {
-  const counts = new Map<string, number>()
-  for (const sid of sids) {
-    const node = services[sid]?.target ?? services[sid]?.node
-    if (node !== undefined && online.includes(node)) counts.set(node, (counts.get(node) ?? 0) + 1)
-  }
-  return counts
-}
-
-const nodesAndTargets = (sids: string[], services: Services) =>
-  new Set(sids.flatMap((sid) => (services[sid] ? [services[sid].node, services[sid].target] : [])))
-
-export interface NodeSelection {
-  sid: string
+export interface Placement {
   services: Services
   rules: Rules
-  /** Sorted. */
+  /** The nodes that can take services, sorted. A node in maintenance is not among them. */
   online: string[]
-  /** Move back when a node with a higher priority is online again. */
+  /** Returns the load of each online node. It is called only if there are nodes to compare. */
+  measureLoad(): Map<string, number>
+}
+
+interface Choice {
+  sid: string
+  service: HaService
+  preference: Preference
+  /** Whether the service moves back when a node with a higher priority is online again. */
   failback: boolean
-  /** Do not select one of `tried`. */
-  tryNext?: boolean
-  tried?: string[]
-  /** The node on which it was before the maintenance of that node. */
-  before?: string | undefined
-  /** Select the node with the fewest services even if the current one is allowed. */
-  rebalance?: boolean
-  /** Default: the number of services on the node. */
-  loadOf?: ((node: string) => number) | undefined
 }
 
-/** The node on which the service should run, if any is allowed. */
-export function selectNode(choice: NodeSelection): string | undefined {
-  const { sid, services, rules, online, before } = choice
-  const current = services[sid]?.node ?? ''
-  const prefersCurrent = !choice.tryNext && !choice.rebalance
+/** The priority of the nodes that a rule does not list, if the rule is not strict. */
+const UNLISTED_PRIORITY = -1
 
-  const forbiddenNodes = nodesAndTargets(rules.apart(sid), services)
-  const groups = nodesByPriority(rules.affinity(sid), online).map((nodes) =>
-    nodes.filter((node) => !forbiddenNodes.has(node)),
-  )
+/** Returns the node on which the service should run, or undefined if there is none. */
+export function selectNode(placement: Placement, { sid, service, preference, failback }: Choice): string | undefined {
+  const { services, rules, online } = placement
+  const priorities = findAllowedNodes(rules.affinity(sid), online)
+  const findNodesOf = (other: string) => findOccupiedNodes(services[other]).filter((node) => online.includes(node))
+  const forbiddenNodes = rules.apart(sid).flatMap(findNodesOf)
+  // A companion that moves counts only on its target, or the service would follow it back to the source.
+  const companionNodes = rules.together(sid).flatMap((other) => findNodesOf(other).slice(-1))
 
-  const ignoresPriorities = prefersCurrent && !choice.failback
-  if (ignoresPriorities && withCompanions(choice, groups.flat()).includes(current)) return current
+  // Without failback a service neither returns to a better node nor follows its companions.
+  const mustSeparate = forbiddenNodes.includes(service.node) && !companionNodes.includes(service.node)
+  const mayStay = priorities.has(service.node) && !mustSeparate
+  if (preference === 'stay' && !failback && mayStay) return service.node
 
-  const bestNodes = withCompanions(choice, groups.find((nodes) => nodes.length > 0) ?? [])
-  if (!prefersCurrent) return leastUsed(choice, bestNodes)
-  if (before !== undefined && bestNodes.includes(before)) return before
-  return bestNodes.includes(current) ? current : leastUsed(choice, bestNodes)
+  const topPriority = Math.max(...priorities.values())
+  const triedNodes = preference === 'try-next' ? (service.failed_nodes ?? []) : []
+  const usableNodes = online
+    .filter((node) => priorities.get(node) === topPriority)
+    .filter((node) => !triedNodes.includes(node) && !forbiddenNodes.includes(node))
+  const candidates = narrowToCompanions(usableNodes, companionNodes)
+
+  const fallback = service.maintenance_node
+  if (fallback !== undefined && candidates.includes(fallback)) return fallback
+  if (preference === 'stay' && candidates.includes(service.node)) return service.node
+  if (candidates.length < 2) return candidates[0]
+
+  const load = placement.measureLoad()
+  return candidates.toSorted((a, b) => (load.get(a) ?? 0) - (load.get(b) ?? 0))[0]
 }
 
-/** The node where most services are that a rule keeps together with this one; all nodes if there is none. */
-function withCompanions(choice: NodeSelection, nodes: string[]): string[] {
-  const untriedNodes = nodes.filter((node) => !choice.tried?.includes(node))
-  const preferred = majority(countPlanned(choice.rules.together(choice.sid), choice.services, untriedNodes))
-  return preferred === undefined ? nodes : [preferred]
+/**
+ * Counts the guests on each node, which is the load for the scheduler `basic`. `runningGuests` has the node of each
+ * running guest by its sid, and adds those that are outside HA.
+ */
+export function countGuests(services: Services, runningGuests: Map<string, string>): Map<string, number> {
+  const usedNodes = Object.values(services).flatMap(findOccupiedNodes)
+  for (const [sid, node] of runningGuests) if (!services[sid]) usedNodes.push(node)
+
+  const counts = new Map<string, number>()
+  for (const node of usedNodes) counts.set(node, (counts.get(node) ?? 0) + 1)
+  return counts
 }
 
-/** The node with the highest count; the first by name if there are several. */
-const majority = (counts: Map<string, number>) =>
-  [...counts].sort(([nodeA, countA], [nodeB, countB]) => countB - countA || (nodeA < nodeB ? -1 : 1))[0]?.[0]
+/**
+ * Returns the nodes on which a service counts, both as load and for the rules of other services: while it moves, its
+ * source and then its target. A stopped service counts nowhere. One that HA has just recovered does count until the
+ * node confirms that it is stopped, because its state is `request_stop`.
+ */
+function findOccupiedNodes(service: HaService | undefined): string[] {
+  if (!service) return []
 
-function leastUsed(choice: NodeSelection, nodes: string[]): string | undefined {
-  const counts = countServices(choice.services, choice.online)
-  const { loadOf = (node) => counts.get(node) ?? 0 } = choice
-  const byLoad = [...nodes].sort((a, b) => loadOf(a) - loadOf(b) || (a < b ? -1 : 1))
-  if (!choice.tryNext) return byLoad[0]
-  return byLoad.find((node) => !choice.tried?.includes(node))
+  const { state, node, target } = service
+  if (state === 'stopped' || state === 'request_start') return []
+  if (target === undefined) return [node]
+  return state === 'request_start_balance' ? [target] : [node, target]
+}
+
+/** Returns the priority of each online node on which the service may run. */
+function findAllowedNodes(affinity: NodeAffinity | undefined, online: string[]): Map<string, number> {
+  const allowedNodes = affinity?.strict ? online.filter((node) => affinity.nodes.has(node)) : online
+  return new Map(allowedNodes.map((node) => [node, affinity?.nodes.get(node) ?? UNLISTED_PRIORITY]))
+}
+
+/** Keeps only the node with the most companions, the first by name in a tie. Keeps all nodes if none has a companion. */
+function narrowToCompanions(nodes: string[], companionNodes: string[]): string[] {
+  const countCompanions = (node: string) => companionNodes.filter((other) => other === node).length
+  const sharedNodes = nodes.filter((node) => companionNodes.includes(node))
+  if (sharedNodes.length === 0) return nodes
+  return sharedNodes.toSorted((a, b) => countCompanions(b) - countCompanions(a)).slice(0, 1)
 }

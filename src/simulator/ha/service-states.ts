@@ -15,7 +15,7 @@ import type { HaConfig, HaResource, HaService } from '../model/ha.ts'
 import { type HaEnvironment, type HaSettings, RESULT } from './environment.ts'
 import type { NodeStatus } from './node-status.ts'
 import type { Rules } from './rules.ts'
-import { type NodeSelection, type Services, selectNode } from './selection.ts'
+import { countGuests, type Preference, type Services, selectNode } from './selection.ts'
 
 export interface Round {
   env: HaEnvironment
@@ -56,18 +56,17 @@ const findExitCode = (round: Round, service: HaService) => round.results.get(ser
 const resume = (round: Round, sid: string, resource: HaResource | undefined, extra: Partial<HaService> = {}) =>
   enterState(round, sid, requestedState(resource) === 'started' ? 'started' : 'request_stop', extra)
 
-function findNode(round: Round, sid: string, resource: HaResource | undefined, choice: Partial<NodeSelection> = {}) {
+function findNode(round: Round, sid: string, service: HaService, preference: Preference): string | undefined {
   const { services, rules } = round
-  const { loadOf } = round.settings
-  return selectNode({
-    sid,
-    services,
-    rules,
-    loadOf,
-    online: round.nodes.online(),
-    failback: failsBack(round, resource),
-    ...choice,
-  })
+  const online = round.nodes.online()
+  const failback = failsBack(round, round.config.resources.get(sid))
+  const placement = { services, rules, online, measureLoad: () => measureLoad(round) }
+  return selectNode(placement, { sid, service, preference, failback })
+}
+
+function measureLoad({ env, nodes, services, settings: { loadOf } }: Round): Map<string, number> {
+  if (!loadOf) return countGuests(services, env.runningGuests())
+  return new Map(nodes.online().map((node) => [node, loadOf(node)]))
 }
 
 function failsBack({ config }: Round, resource: HaResource | undefined) {
@@ -131,9 +130,9 @@ function enterError(round: Round, sid: string, text: string) {
   enterState(round, sid, 'error')
 }
 
-const requestStart: Transition = (round, sid, service, resource) => {
+const requestStart: Transition = (round, sid, service) => {
   if (round.settings.rebalanceOnStart && round.nodes.isOnline(service.node)) {
-    const target = findNode(round, sid, resource, { rebalance: true })
+    const target = findNode(round, sid, service, 'least-used')
     if (target !== undefined && target !== service.node)
       return enterState(round, sid, 'request_start_balance', { target })
   }
@@ -165,6 +164,7 @@ const stopped: Transition = (round, sid, service, resource) => {
 
 const started: Transition = (round, sid, service, resource) => {
   if (waitForOfflineNode(round, sid, service)) return
+  if (round.nodes.state(service.node) === 'maintenance') service.maintenance_node = service.node
   if (requestedState(resource) !== 'started') return enterState(round, sid, 'request_stop')
   if (executeMove(round, sid, service) || executeStop(round, sid, service)) return
 
@@ -172,9 +172,12 @@ const started: Transition = (round, sid, service, resource) => {
   const outcome = result === undefined ? 'pending' : recordStartResult(round, sid, service, resource, result)
   if (outcome === 'error') return
 
-  const target = chooseOtherNode(round, sid, service, resource, outcome)
-  if (target !== undefined) return moveTo(round, sid, target, outcome)
+  const target = findNode(round, sid, service, outcome === 'try-other-node' ? 'try-next' : 'stay')
+  if (target !== undefined && target !== service.node) return moveTo(round, sid, service, target)
   if (fenceIfNodeLost(round, sid, service)) return
+
+  const hasMaintenanceEnded = service.maintenance_node === service.node && round.nodes.isOnline(service.node)
+  if (hasMaintenanceEnded) delete service.maintenance_node
 
   if (outcome === 'try-other-node') {
     round.env.log('warning', `service '${sid}': all nodes tried, retry start on current node`)
@@ -202,6 +205,7 @@ function recordStartResult(
     return 'error'
   }
 
+  delete service.running
   service.failed_nodes = [...(service.failed_nodes ?? []), service.node]
   const maxRelocations = Number(resource?.keys.max_relocate ?? 1)
   if (service.failed_nodes.length <= maxRelocations) return 'try-other-node'
@@ -210,33 +214,14 @@ function recordStartResult(
   return 'error'
 }
 
-/** The node to which a started service should move, if any. Remembers a node that it leaves because of maintenance. */
-function chooseOtherNode(
-  round: Round,
-  sid: string,
-  service: HaService,
-  resource: HaResource | undefined,
-  outcome: StartOutcome,
-) {
-  const { nodes } = round
-  if (nodes.state(service.node) === 'maintenance') service.maintenance_node ??= service.node
-  const maintenanceNode = service.maintenance_node
-
-  const retry = outcome === 'try-other-node' ? { tryNext: true, tried: service.failed_nodes ?? [] } : {}
-  const target = findNode(round, sid, resource, { ...retry, before: maintenanceNode })
-
-  const nextNode = target ?? service.node
-  if (nextNode === maintenanceNode && nodes.isOnline(nextNode)) delete service.maintenance_node
-  return target === service.node ? undefined : target
-}
-
-function moveTo(round: Round, sid: string, target: string, outcome: StartOutcome) {
-  const verb = outcome === 'try-other-node' ? 'relocate' : 'migrate'
-  round.env.log('info', `${verb} service '${sid}' to node '${target}'`)
+function moveTo(round: Round, sid: string, service: HaService, target: string) {
+  // HA remembers a node in maintenance only for the move away from it. Any later move ends the plan to return there.
+  if (service.maintenance_node !== service.node) delete service.maintenance_node
 
   // Containers cannot be migrated live, so they are relocated.
-  const isContainer = round.env.guest(sid)?.type === 'lxc'
-  enterState(round, sid, isContainer ? 'relocate' : verb, { target })
+  const verb = round.env.guest(sid)?.type === 'lxc' ? 'relocate' : 'migrate'
+  round.env.log('info', `${verb} service '${sid}' to node '${target}'`)
+  enterState(round, sid, verb, { target })
 }
 
 /** Locks of tasks that ended with the node. */
@@ -255,7 +240,7 @@ const STALE_LOCKS = new Set([
 const recovery: Transition = (round, sid, service, resource) => {
   if (requestedState(resource) === 'disabled') return enterState(round, sid, 'stopped')
   const { env } = round
-  const target = findNode(round, sid, resource, { rebalance: true, before: service.maintenance_node })
+  const target = findNode(round, sid, service, 'least-used')
 
   if (target === undefined) {
     env.log('err', `recovering service '${sid}' from fenced node '${service.node}' failed, no recovery node found`)
@@ -265,8 +250,6 @@ const recovery: Transition = (round, sid, service, resource) => {
   env.log('info', `recover service '${sid}' from fenced node '${service.node}' to node '${target}'`)
   if (STALE_LOCKS.has(env.guest(sid)?.lock ?? '')) env.unlock(sid)
   if (target !== service.node) env.steal(sid, target)
-
-  if (service.maintenance_node === target) delete service.maintenance_node
   resume(round, sid, resource, { node: target })
 }
 

@@ -29,6 +29,8 @@ export interface WorldGuest {
   node: string
   running: boolean
   lock?: string
+  /** The nodes on which every start of the guest fails. */
+  brokenOn?: string[]
 }
 
 export interface Command {
@@ -42,6 +44,8 @@ export interface Start {
   config: HaConfig
   guests: Map<string, WorldGuest>
   shutdownPolicy: ShutdownPolicy
+  /** A node that reboots stays off until a command powers it on. */
+  hasSlowBoot?: true
 }
 
 export class World {
@@ -51,6 +55,8 @@ export class World {
   private readonly guests: Map<string, WorldGuest>
   private readonly locks = createLocks()
   private readonly policy: ShutdownPolicy
+  private readonly hasSlowBoot: boolean
+  private nextRoundAt = 0
   /** How often an agent's action has failed so far. */
   private readonly failures = new Map<string, number>()
   private uids = 0
@@ -59,12 +65,18 @@ export class World {
     this.config = start.config
     this.guests = start.guests
     this.policy = start.shutdownPolicy
+    this.hasSlowBoot = start.hasSlowBoot ?? false
     this.nodes = [...start.nodes].map(([name, on]) => ({ name, on, connected: true, watchdog: new Map(), left: false }))
   }
 
-  /** Plays until `end`; `looked` is called after each turn. */
-  async play(commands: Command[], end: number, looked: () => void) {
-    for (let start = 0; start <= end; start += ROUND) {
+  isOn(name: string): boolean {
+    return this.nodes.some((node) => node.name === name && node.on)
+  }
+
+  /** Plays until `end`, from where the last call stopped; `looked` is called after each turn. */
+  async play(commands: Command[], end: number, looked: () => void = () => {}) {
+    for (; this.nextRoundAt <= end; this.nextRoundAt += ROUND) {
+      const start = this.nextRoundAt
       this.now = start
       for (const { words } of commands.filter(({ t }) => t >= start && t < start + ROUND)) {
         this.obey(words)
@@ -105,7 +117,7 @@ export class World {
   private finishShutdown(node: WorldNode) {
     const { goesDown } = node
     this.powerOff(node)
-    if (goesDown === 'reboot') this.powerOn(node)
+    if (goesDown === 'reboot' && !this.hasSlowBoot) this.powerOn(node)
   }
 
   private isOver(node: WorldNode) {
@@ -131,7 +143,7 @@ export class World {
     for (const guest of this.guests.values()) if (guest.node === node.name) guest.running = false
   }
 
-  private obey([what = '', name = '', ...rest]: string[]) {
+  obey([what = '', name = '', ...rest]: string[]) {
     const node = this.nodes.find((one) => one.name === name)
     if (what === 'service') return this.service(name, rest)
     if (!node) throw new Error(`no node ${name}`)
@@ -213,6 +225,8 @@ export class World {
       },
       steal: (sid, target) => void Object.assign(here(sid) ?? {}, { node: target, running: false }),
       unlock: (sid) => void delete here(sid)?.lock,
+      runningGuests: () =>
+        new Map([...this.guests].filter(([, guest]) => guest.running).map(([sid, guest]) => [sid, guest.node])),
       isRunning: (sid) => here(sid)?.node === node.name && here(sid)?.running === true,
       act: async (sid, action) => this.act(sid, action),
       notify: () => {},
@@ -224,6 +238,7 @@ export class World {
   private act(sid: string, action: GuestAction): boolean {
     const guest = this.guests.get(sid)
     if (!guest || guest.lock !== undefined || this.fails(sid, action)) return false
+    if (action.do === 'start' && guest.brokenOn?.includes(guest.node)) return false
     if (action.do === 'migrate') guest.node = action.target
     guest.running = action.do === 'start'
     return true

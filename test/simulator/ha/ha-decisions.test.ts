@@ -1,7 +1,9 @@
+/** The simulator's HA manager against the decisions of Proxmox's own. */
 import { expect, test } from 'vitest'
 import { readHaRecords } from '../../fixtures/ha-records.ts'
+import { replayRecord } from './replay-record.ts'
 
-test('each record has an id of its own', () => {
-  const ids = readHaRecords().map(({ id }) => id)
-  expect(new Set(ids).size).toBe(ids.length)
+test.each(readHaRecords())('$id ends as it did in Proxmox', async (record) => {
+  const { before, after, back, hangs, reset } = record
+  expect(await replayRecord(record)).toEqual({ before, after, back, hangs, reset })
 })
