@@ -33,7 +33,7 @@ interface Recorded {
 }
 
 const folder = new URL('../recordings/', import.meta.url).pathname
-const recordings = ['', 'daily', 'storage', 'signals']
+const recordings = ['', 'daily', 'storage', 'signals', 'version-8']
   .map((name) => join(folder, name))
   .flatMap((from) =>
     readdirSync(from)

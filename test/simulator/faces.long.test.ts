@@ -44,10 +44,11 @@ describe.each(['8.4', '7.2'] as const)('Proxmox VE %s', (version) => {
     expect(counts.absent).toBeGreaterThanOrEqual(7)
   })
 
-  test('it says who it is, and what is wrong with a login', async () => {
+  test('it says who it is, and refuses a wrong login in the words of its release', async () => {
     expect(await get('/version')).toMatchObject({ release: version })
     const wrong = await call(lab, 'GET', '/version', {}, 'token quorum@pve!nobody')
-    expect(wrong).toMatchObject({ status: 401, reason: "no such token 'nobody' for user 'quorum@pve'", text: '' })
+    const reason = version === '7.2' ? "no such token 'nobody' for user 'quorum@pve'" : 'Authentication failed!'
+    expect(wrong).toMatchObject({ status: 401, reason, text: '' })
   })
 
   test('groups are made, used, changed and deleted', async () => {

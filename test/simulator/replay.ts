@@ -191,6 +191,7 @@ export class Player {
   private credentials({ auth, node }: Recording, { ticketOffset = 0 }: Override): Record<string, string> {
     if (auth === 'none') return {}
     const { config } = this.node(node)
+    if (auth === 'bad token') return { authorization: `PVEAPIToken=${this.tokenValue('root@pam!nobody', node)}` }
     if (auth.startsWith('token ')) return { authorization: `PVEAPIToken=${this.tokenValue(auth.slice(6), node)}` }
     const now = this.sim.cluster.clock.now() + ticketOffset
     const ticket = { cookie: `PVEAuthCookie=${encodeURIComponent(makeTicket(config, 'root@pam', now))}` }

@@ -7,7 +7,7 @@
  */
 import { fail, PveFault } from '../base/fault.ts'
 import { sha1Hex } from '../base/random.ts'
-import { type Corosync, type CorosyncNode, clusterNodes, nodeByName, seesOnline } from '../model/model.ts'
+import { type Corosync, type CorosyncNode, clusterNodes, isPve9, nodeByName, type SimCluster, seesOnline } from '../model/model.ts'
 import { describeQdevice, getConfigVersion } from '../model/qdevice.ts'
 import type { Context, Routes } from '../requests/router.ts'
 import {
@@ -24,7 +24,7 @@ export const routes: Routes = {
   'GET /cluster/config/apiversion': () => '1',
   'GET /cluster/config/qdevice': qdevice,
   'GET /cluster/config/nodes': nodes,
-  'GET /cluster/config/totem': ({ config }) => (config.corosync ? totem(config.corosync) : null),
+  'GET /cluster/config/totem': ({ config, sim }) => (config.corosync ? totem(sim, config.corosync) : null),
   'GET /cluster/config/join': joinInformation,
   'POST /cluster/config': create,
   'POST /cluster/config/join': join,
@@ -75,14 +75,14 @@ function add(ctx: Context) {
   return { corosync_authkey: '', corosync_conf: '', warnings: [] }
 }
 
-const totem = (corosync: Corosync) => ({
+const totem = (sim: SimCluster, corosync: Corosync) => ({
   version: '2',
   secauth: 'on',
   cluster_name: corosync.name,
   config_version: String(getConfigVersion(corosync)),
   ip_version: 'ipv4-6',
   link_mode: 'passive',
-  token_coefficient: '125',
+  token_coefficient: isPve9(sim) ? '125' : undefined,
   interface: Object.fromEntries(
     listLinkNumbers(corosync.nodes[0]).map((number) => [number, { linknumber: String(number) }]),
   ),
@@ -100,7 +100,7 @@ function joinInformation(ctx: Context) {
   return {
     config_digest: sha1Hex(JSON.stringify(corosync)),
     preferred_node: preferred,
-    totem: totem(corosync),
+    totem: totem(ctx.sim, corosync),
     nodelist: ctx.sim.random.shuffle(corosync.nodes).map((entry) => ({
       ...showNode(entry),
       pve_addr: nodeByName(ctx.sim, entry.name)?.ip ?? entry.ring0,

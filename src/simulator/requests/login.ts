@@ -11,7 +11,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { PveFault } from '../base/fault.ts'
 import type { User } from '../model/access.ts'
-import { type ClusterConfig, getVisibleConfig, isPve9, type NodeContext, type SimNode } from '../model/model.ts'
+import { type ClusterConfig, getVisibleConfig, type NodeContext, type SimNode } from '../model/model.ts'
 import { type Auth, isValid } from './permissions.ts'
 
 const TICKET_LIFETIME_SECONDS = 7200
@@ -89,8 +89,8 @@ export function authenticate({ sim, node }: NodeContext, method: string, credent
   const config = getVisibleConfig(node)
   const now = sim.clock.now()
 
-  // Since 9.1.5 the text does not say what is wrong with the login.
-  const refuse = (text: string) => unauthorised(isPve9(sim) ? 'Authentication failed!' : text)
+  // Since 9.1.5, and in late releases of 8.4, the text does not say what is wrong with the login.
+  const refuse = (text: string) => unauthorised(sim.pve.version === '7.2' ? text : 'Authentication failed!')
   if (node.restarting) throw unauthorised('Authentication failed!')
 
   const token = tokenFrom(credentials.authorization)

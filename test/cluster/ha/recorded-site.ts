@@ -3,6 +3,7 @@
 import type { GuestConfig } from '../../../src/simulator/model/guests.ts'
 import type { ClusterConfig, SimCluster, SimNode } from '../../../src/simulator/model/model.ts'
 import type { HostIdentity, ScenarioSetup } from '../../../src/simulator/scenarios.ts'
+import type { SchemaVersion } from '../../../src/simulator/schema/load.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
 import { formCluster, makeHost, writeHostsFiles } from '../../../src/simulator/system/hosts.ts'
 import { parseUpid } from '../../../src/simulator/system/tasks.ts'
@@ -73,11 +74,11 @@ function recordedHost(sim: SimCluster, name: string, ip: string, identity: HostI
 /** Runs sixty times faster than real, so that Proxmox's three seconds before a 401 cost a test nothing. */
 export async function startRecordedSim(
   members: Members,
-  { ha = 'stopped', speed = 60 }: { ha?: 'stopped' | 'running'; speed?: number } = {},
+  { ha = 'stopped', speed = 60, pve = '9.2' }: { ha?: 'stopped' | 'running'; speed?: number; pve?: SchemaVersion } = {},
 ): Promise<RunningSim> {
   const scenario = site(members)
   if (ha === 'running') delete scenario.ha
-  return startSim({ scenario, port: 0, seed: 7, speed })
+  return startSim({ scenario, port: 0, seed: 7, speed, pve })
 }
 
 /** The storage made in the recordings' first minutes. */

@@ -1,5 +1,5 @@
 /**
- * Replays the recordings of `storage/`, `signals/` and `qdevice/`, which are single calls and no complete story.
+ * Replays the recordings of `storage/`, `signals/`, `qdevice/` and `version-8/`, which are single calls and no complete story.
  *
  * The calls that led to them were not kept. So a scene brings a simulated cluster into the same situation, through its
  * API where it can, and then plays the recordings by name. The clock moves only while something waits.
@@ -13,7 +13,7 @@ import { applyTasks, recordedTasks, SECRET } from '../../cluster/ha/recorded-sit
 import { dataOf, Player, type Recording, type Rules, readRecordings } from '../replay.ts'
 import { compareRrdData, compareTask, isUpid, taskOf } from '../story.ts'
 
-export const singleCalls: Recording[] = ['storage', 'signals', 'qdevice']
+export const singleCalls: Recording[] = ['storage', 'signals', 'qdevice', 'version-8']
   .flatMap((folder) =>
     readdirSync(new URL(`../../recordings/${folder}`, import.meta.url)).map((file) => `${folder}/${file}`),
   )
@@ -71,7 +71,8 @@ export class Scene {
 
   async play(name: string, rules: Rules = {}): Promise<void> {
     for (const recording of findRecordings(name)) {
-      const differences = recording.path.endsWith('/rrddata')
+      const hasRows = recording.path.endsWith('/rrddata') && recording.status === 200
+      const differences = hasRows
         ? await compareRrdData(this.player, recording)
         : await this.player.play(recording, { rules })
       this.differences.set(recording, differences)

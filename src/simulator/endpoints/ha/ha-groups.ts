@@ -7,6 +7,7 @@
  */
 import { fail } from '../../base/fault.ts'
 import { groupsDigest } from '../../ha/config.ts'
+import type { ConfigKeys } from '../../model/guests.ts'
 import { type Context, checkDigest, checkQuorum, type Routes, requireEntry } from '../../requests/router.ts'
 import { hasOnlyRules } from './ha-resources.ts'
 import { type Options, readKeys, updatedKeys, withHaLock } from './ha-sections.ts'
@@ -47,7 +48,7 @@ function create(ctx: Context) {
   const group = ctx.str('group')
   return withHaLock(ctx, 'create ha group failed: ', () => {
     if (groups.has(group)) throw fail(`ha group ID '${group}' already defined`)
-    groups.set(group, readKeys(ctx, OPTIONS))
+    groups.set(group, withoutEmptyComment(readKeys(ctx, OPTIONS)))
   })
 }
 
@@ -56,8 +57,15 @@ function update(ctx: Context) {
   const group = ctx.str('group')
   return withHaLock(ctx, 'update ha group failed: ', () => {
     checkDigest(ctx, groupsDigest(ctx.config))
-    groups.set(group, updatedKeys(ctx, requireEntry(groups, group, `no such ha group '${group}'`), OPTIONS))
+    const oldKeys = requireEntry(groups, group, `no such ha group '${group}'`)
+    groups.set(group, withoutEmptyComment(updatedKeys(ctx, oldKeys, OPTIONS)))
   })
+}
+
+/** Proxmox does not write an empty comment to groups.cfg, so setting one removes the old comment. */
+function withoutEmptyComment(keys: ConfigKeys): ConfigKeys {
+  const { comment, ...otherKeys } = keys
+  return comment === '' ? otherKeys : keys
 }
 
 function remove(ctx: Context) {

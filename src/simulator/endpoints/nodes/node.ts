@@ -3,7 +3,7 @@
 import { badParams, fail } from '../../base/fault.ts'
 import { sha1Hex } from '../../base/random.ts'
 import { utcOffset } from '../../logs/local-time.ts'
-import { nodeByName, type SimNode } from '../../model/model.ts'
+import { isPve9, nodeByName, type SimNode } from '../../model/model.ts'
 import { managerVersion, runningKernel } from '../../model/packages.ts'
 import { measureNode, nodeFigures, noise } from '../../model/stats.ts'
 import type { Context, Routes } from '../../requests/router.ts'
@@ -50,6 +50,7 @@ function status({ sim, node, now }: Context) {
   const load = measureNode(node)
   const { cpu, mem, maxmem, disk, maxdisk, uptime } = nodeFigures(sim, node, now, load)
   const release = runningKernel(sim, node)
+  const sinceVersion9 = <Value>(value: Value): Value | undefined => (isPve9(sim) ? value : undefined)
 
   return {
     uptime,
@@ -57,13 +58,13 @@ function status({ sim, node, now }: Context) {
     wait: load.iowait(now) + noise(`${node.name}w`, now) * 0.002,
     idle: 0,
     loadavg: loadAverages(node, cpu, now),
-    memory: { total: maxmem, used: mem, free: Math.round((maxmem - mem) * 0.92), available: maxmem - mem },
+    memory: { total: maxmem, used: mem, free: Math.round((maxmem - mem) * 0.92), available: sinceVersion9(maxmem - mem) },
     swap: { total: 0, used: 0, free: 0 },
     ksm: { shared: 0 },
     rootfs: { total: maxdisk, used: disk, avail: maxdisk - disk, free: maxdisk - disk },
     cpuinfo: {
       model: cpuModel,
-      vendor: cpuVendor,
+      vendor: sinceVersion9(cpuVendor),
       mhz,
       flags: cpuFlags,
       cores,
@@ -71,7 +72,7 @@ function status({ sim, node, now }: Context) {
       sockets,
       user_hz: 100,
       hvm: /\b(svm|vmx)\b/.test(cpuFlags) ? '1' : '',
-      family: cpuVendor === 'AuthenticAMD' ? '25' : '6',
+      family: sinceVersion9(cpuVendor === 'AuthenticAMD' ? '25' : '6'),
     },
     'boot-info': { mode: 'legacy-bios' },
     kversion: `Linux ${release} ${BUILD}`,

@@ -3,8 +3,8 @@
  * storage use of that time, and repeats the present value of everything else.
  *
  * Proxmox keeps its statistics in round-robin databases (RRD), with one resolution for each time frame. For example,
- * `timeframe=hour` gives 60 rows of one minute each. The resolutions changed with Proxmox VE 9, and both sets are
- * imitated.
+ * `timeframe=hour` gives rows of one minute each. The resolutions and the names of the files changed with Proxmox VE 9,
+ * and both sets are imitated.
  */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
@@ -46,7 +46,7 @@ const TIMEFRAMES: Timeframes = {
 
 /** As in `PVE::RRD` of Proxmox VE 8. */
 const OLD_TIMEFRAMES: Timeframes = {
-  hour: [60, 60],
+  hour: [60, 70],
   day: [1800, 70],
   week: [10_800, 70],
   month: [43_200, 70],
@@ -64,6 +64,13 @@ function buildHistory(ctx: Context, since: number, figuresOf: (to: number, from:
   // Proxmox drops the newest row if it is empty.
   if (lastTime < since && isPve9(ctx.sim)) times.pop()
   return times.map((time) => (time >= since ? { time, ...figuresOf(time, time - stepSeconds) } : { time }))
+}
+
+/** Builds the error for a node or guest that has no database. */
+function reportMissingFile({ sim }: Context, kind: 'node' | 'vm', id: string | number): Error {
+  const folder = isPve9(sim) ? `pve-${kind}-9.0` : `pve2-${kind}`
+  const source = isPve9(sim) ? '' : 'rrdcached@unix:/var/run/rrdcached.sock: rrd_fetch_r failed: '
+  return fail(`RRD error: ${source}opening '/var/lib/rrdcached/db/${folder}/${id}': No such file or directory`)
 }
 
 /** A minute has this many updates of pvestatd. Longer steps get no more samples than that. */
@@ -97,7 +104,7 @@ function nodeHistory(ctx: Context): Json {
   const { sim } = ctx
   const name = ctx.str('node')
   const node = nodeByName(sim, name)
-  if (!node) throw fail(`RRD error: opening '/var/lib/rrdcached/db/pve-node-9.0/${name}': No such file or directory`)
+  if (!node) throw reportMissingFile(ctx, 'node', name)
 
   const load = measureNode(node)
   const { maxcpu, maxmem, disk, maxdisk } = nodeFigures(sim, node, ctx.now, load)
@@ -129,7 +136,7 @@ function nodeHistory(ctx: Context): Json {
 function guestHistory(ctx: Context): Json {
   const { sim } = ctx
   const guest = ctx.config.guests.get(ctx.vmid)
-  if (!guest) throw fail(`RRD error: opening '/var/lib/rrdcached/db/pve-vm-9.0/${ctx.vmid}': No such file or directory`)
+  if (!guest) throw reportMissingFile(ctx, 'vm', ctx.vmid)
 
   const { maxcpu, maxmem, maxdisk } = guestFigures(sim, ctx.node, guest)
   const sizes = { maxcpu, maxmem, maxdisk, disk: 0 }

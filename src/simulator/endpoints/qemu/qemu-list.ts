@@ -28,7 +28,10 @@ function list(ctx: Context): Json {
     .filter(({ type, vmid }) => type === 'qemu' && ctx.can(`/vms/${vmid}`, 'VM.Audit'))
     .map((guest) => {
       const row = showVm(ctx, guest, pressure)
-      return ctx.flag('full') ? { ...row, ...askQemu(ctx, guest) } : row
+      if (ctx.flag('full')) return { ...row, ...askQemu(ctx, guest) }
+
+      // Proxmox VE 8.4 reports the disk counters only when it asks QEMU, which the plain list does not.
+      return ctx.sim.pve.version === '8.4' ? { ...row, diskread: undefined, diskwrite: undefined } : row
     })
 }
 

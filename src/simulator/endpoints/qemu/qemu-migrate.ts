@@ -37,7 +37,8 @@ function preconditions(ctx: Context): Json {
     local_resources: localDevices(guest),
   }
 
-  if (isPve9(ctx.sim) || !isRunning) {
+  const isPve7 = ctx.sim.pve.version === '7.2'
+  if (!isPve7 || !isRunning) {
     const allowedNodes: string[] = []
     const obstaclesByNode: Record<string, Json> = {}
     for (const node of otherNodes(ctx)) {
@@ -47,14 +48,14 @@ function preconditions(ctx: Context): Json {
       }
       const isAllowed = Object.values(obstacles).every((obstacle) => obstacle === undefined)
       if (isAllowed) allowedNodes.push(node)
-      // Proxmox VE 9 also lists the allowed nodes here, each with an empty object.
-      if (!isAllowed || isPve9(ctx.sim)) obstaclesByNode[node] = obstacles
+      // Proxmox VE 8.4 and 9 also list the allowed nodes here, each with an empty object.
+      if (!isAllowed || !isPve7) obstaclesByNode[node] = obstacles
     }
     answer.allowed_nodes = allowedNodes
     answer.not_allowed_nodes = obstaclesByNode
   }
 
-  if (ctx.sim.pve.version !== '7.2') {
+  if (!isPve7) {
     answer['mapped-resources'] = listMappedDevices(guest).map(({ key }) => key)
     answer['mapped-resource-info'] = {}
   }
