@@ -7,7 +7,7 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import type { Message } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { readApplyFacts } from '../../src/features/blueprints/cluster-facts.ts'
-import { exportBlueprint } from '../../src/features/blueprints/export.ts'
+import { exportBlueprint, omittedKinds } from '../../src/features/blueprints/export.ts'
 
 export default defineCommand({
   aliases: { es: ['exportar'] },
@@ -30,6 +30,12 @@ export default defineCommand({
         unread: 'VMs whose node does not answer: {names}',
         disks: 'VMs without a disk or with several: {names}',
         ha: 'HA resource affinity rules: {names}',
+        nodeRule: 'HA node affinity rules that avoid nodes, are disabled or have unknown settings: {names}',
+        strict: 'the setting strict of these HA rules, so the blueprint allows their guests on any node: {names}',
+        restricted:
+          'the setting restricted of these HA groups, so the blueprint allows their guests on any node: {names}',
+        failback: 'the disabled failback of these guests: {names}',
+        nofailback: 'the setting nofailback of these HA groups: {names}',
       },
     },
     es: {
@@ -46,6 +52,14 @@ export default defineCommand({
         unread: 'VM cuyo nodo no responde: {names}',
         disks: 'VM sin disco o con varios: {names}',
         ha: 'reglas de afinidad de recursos de HA: {names}',
+        nodeRule:
+          'reglas de afinidad de nodos de HA que evitan nodos, están desactivadas o tienen ajustes desconocidos: {names}',
+        strict:
+          'el ajuste strict de estas reglas de HA, así que el plano permite sus guests en cualquier nodo: {names}',
+        restricted:
+          'el ajuste restricted de estos grupos de HA, así que el plano permite sus guests en cualquier nodo: {names}',
+        failback: 'el failback desactivado de estos guests: {names}',
+        nofailback: 'el ajuste nofailback de estos grupos de HA: {names}',
       },
     },
   },
@@ -65,8 +79,7 @@ export default defineCommand({
       ...exportedAs('blueprint.yaml', yamlLines),
     }
 
-    const kinds = ['link', 'container', 'template', 'storage', 'disks', 'ha', 'unread'] as const
-    const omittedLines = kinds
+    const omittedLines = omittedKinds
       .filter((kind) => omitted[kind].length > 0)
       .map((kind) => translate(kind, { names: omitted[kind].join(', ') }))
     if (omittedLines.length > 0) card.fields = [{ name: translate('omitted'), value: omittedLines.join('\n') }]

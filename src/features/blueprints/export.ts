@@ -1,14 +1,15 @@
 /**
  * Describes an existing cluster as a blueprint, the YAML file from which Quorum can build such a cluster again.
  *
- * A blueprint expresses less than Proxmox does: it has no containers, no templates, no VMs with several disks, and only
- * two links of Corosync (the cluster protocol). Such things are returned by name in `omitted`, so that nobody takes the
- * file for a complete copy. Settings of a VM beyond those in `exportGuest` are not exported, and are not listed there.
+ * A blueprint expresses less than Proxmox does: it has no containers, no templates, no VMs with several disks, only two
+ * links of Corosync (the cluster protocol), and of HA's rules only the preferred nodes. Such things are returned by name
+ * in `omitted`, so that nobody takes the file for a complete copy. Settings of a VM beyond those in `exportGuest` are
+ * not exported, and are not listed there.
  */
 import { parseConfig } from '../../cluster/guests/config/parse.ts'
 import type { Preset } from '../../cluster/guests/create/presets.ts'
 import { type HaSnapshot, vmidOfSid } from '../../cluster/guests/ha-state.ts'
-import { findNodeAffinity, toAffinities } from '../../cluster/ha/affinity.ts'
+import { findNodeAffinity, type NodeAffinity, toAffinities } from '../../cluster/ha/affinity.ts'
 import { networkOf } from '../../cluster/hosts/ipv4.ts'
 import { isDriversIso } from '../../cluster/storage/iso.ts'
 import { sharingSupport } from '../../cluster/storage/storage-features.ts'
@@ -20,14 +21,30 @@ import type { Blueprint } from './schema.ts'
 const GiB = 1024 ** 3
 const haStates = ['started', 'stopped', 'disabled', 'ignored'] as const
 
+/** The kinds of things that a blueprint cannot describe, in the order in which a card lists them. */
+export const omittedKinds = [
+  'link',
+  'container',
+  'template',
+  'storage',
+  'disks',
+  'ha',
+  'nodeRule',
+  'strict',
+  'restricted',
+  'failback',
+  'nofailback',
+  'unread',
+] as const
+
 /** What a blueprint cannot describe: the names, by kind. */
-type Omitted = Record<'link' | 'container' | 'template' | 'storage' | 'disks' | 'ha' | 'unread', string[]>
+type Omitted = Record<(typeof omittedKinds)[number], string[]>
 
 type GuestExport = { vm: Blueprint['guests'][number] } | { omittedAs: keyof Omitted }
 
 /** Describes an existing cluster as a blueprint. Settings that are undefined are left out when it is written as YAML. */
 export function exportBlueprint(facts: ApplyFacts): { blueprint: Blueprint; omitted: Omitted } {
-  const omitted: Omitted = { link: [], container: [], template: [], storage: [], disks: [], ha: [], unread: [] }
+  const omitted = Object.fromEntries(omittedKinds.map((kind) => [kind, [] as string[]])) as Omitted
   const blueprint: Blueprint = {
     storage: [],
     downloads: [],
@@ -111,18 +128,33 @@ function guessPreset(ostype: string | undefined, diskKey: string): Preset | unde
   return diskKey.startsWith('sata') ? 'thesis' : 'windows-10'
 }
 
+/** Returns whether a blueprint's `prefer` ranks the nodes as this rule does. */
+const isPreference = ({ disabled, avoidsNodes, unknownKeys }: NodeAffinity): boolean =>
+  !disabled && !avoidsNodes && unknownKeys.length === 0
+
 function exportHa(ha: HaSnapshot, omitted: Omitted): Blueprint['ha'] {
   const affinities = toAffinities(ha)
   omitted.ha.push(...affinities.resourceAffinities.map(({ name }) => name))
 
+  const preferences = affinities.nodeAffinities.filter(isPreference)
+  omitted.nodeRule.push(...affinities.nodeAffinities.filter((rule) => !isPreference(rule)).map(({ name }) => name))
+
   const prefer: Blueprint['ha']['prefer'] = {}
-  for (const { name, nodes, disabled } of affinities.nodeAffinities) {
-    if (!disabled) prefer[name] = Object.fromEntries(nodes.map(({ node, priority }) => [node, priority]))
+  for (const { name, nodes, strict } of preferences) {
+    prefer[name] = Object.fromEntries(nodes.map(({ node, priority }) => [node, priority]))
+    if (strict) omitted[ha.rules ? 'strict' : 'restricted'].push(name)
+  }
+
+  for (const { group, nofailback } of ha.groups ?? []) {
+    if (nofailback) omitted.nofailback.push(group)
+  }
+  for (const { sid, failback } of ha.managed) {
+    if (!failback) omitted.failback.push(sid)
   }
 
   const guests = ha.managed.map(({ sid, state, maxRestart, maxRelocate }) => ({
     guest: vmidOfSid(sid),
-    prefer: findNodeAffinity(affinities, sid)?.name,
+    prefer: findNodeAffinity({ ...affinities, nodeAffinities: preferences }, sid)?.name,
     maxRestart,
     maxRelocate,
     state: haStates.find((known) => known === state) ?? 'started',

@@ -6,7 +6,8 @@
  * also name preferred nodes, such as `{ pve1: 2, pve2: 1 }`. Proxmox VE 9 stores those as a node affinity rule that
  * lists its guests; older versions have a group, to which each guest refers. The same blueprint works with both.
  *
- * Unlike storages and VMs, existing HA settings are changed to match the blueprint.
+ * Unlike storages and VMs, existing HA settings are changed to match the blueprint. The exception is a rule whose
+ * meaning a blueprint cannot express, such as one that avoids its nodes.
  */
 
 import { sidOf } from '../../cluster/guests/ha-state.ts'
@@ -107,6 +108,12 @@ function planRule(
 ): ApplyStep | undefined {
   const id = findStoredName(current.ha, name)
   const existing = current.ha.rules?.find(({ rule }) => rule === id)
+  if (existing?.type === 'node-affinity' && existing.affinity === 'negative')
+    return impossible(title, 'rule-avoids', {})
+  if (existing && existing.unknownKeys.length > 0) {
+    return impossible(title, 'rule-unknown', { keys: existing.unknownKeys.join(', ') })
+  }
+
   const before = existing ? ruleSettings(existing) : null
   if (before && before.kind !== 'prefer') return compareSettings(title, [['kind', before.kind, 'prefer']])
 
