@@ -68,7 +68,7 @@ export const updateTexts = defineTexts({
         hint: 'quorum',
       },
       'update-loses-quorum': {
-        says: 'The cluster would lose quorum without {node}. It needs another node or a QDevice that votes on every node first.',
+        says: 'The cluster would lose quorum without {node}. It needs another node first or, with an even number of nodes, a QDevice that votes on each.',
         hint: 'quorum',
       },
       'update-ha-guest': { says: 'Guest {guest} is in the HA state {state}.', hint: 'why {guest}' },
@@ -179,7 +179,7 @@ export const updateTexts = defineTexts({
         hint: 'quorum',
       },
       'update-loses-quorum': {
-        says: 'El clúster perdería el quórum sin {node}. Primero necesita otro nodo o un QDevice que vote en cada nodo.',
+        says: 'El clúster perdería el quórum sin {node}. Primero necesita otro nodo o, con un número par de nodos, un QDevice que vote en cada uno.',
         hint: 'quorum',
       },
       'update-ha-guest': { says: 'El guest {guest} está en el estado de HA {state}.', hint: 'why {guest}' },
