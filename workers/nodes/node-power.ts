@@ -254,7 +254,9 @@ export default defineWorker({
     })
 
     await expectWhileRunning(bootLimitMs)
-    return { verified: known(back), ...back, ...(await releaseNoout(context, nooutOwner)) }
+    const ceph = await releaseNoout(context, nooutOwner)
+    // The plan's fields, such as the votes without this node, describe the time while it was down.
+    return { verified: known(back), ...back, ...ceph, summary: { fields: ceph.fields } }
   },
   cleanUp: cleanUpNoout,
   async hasActed({ payload, job, proxmox }) {
