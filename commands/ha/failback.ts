@@ -9,7 +9,7 @@
  * forbid the move. workers/ha/ha-failback.ts migrates the others one at a time.
  */
 import { z } from 'zod'
-import { refuseWithoutQuorum, sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
+import { type HaSnapshot, refuseWithoutQuorum, sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { type FailbackReason, type LeftGuest, planFailback } from '../../src/cluster/ha/failback-plan.ts'
 import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
 import { describeMove, describeStay, kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
@@ -52,6 +52,10 @@ const text = defineTexts({
       byItself: 'HA moves it back to {node} by itself',
       bounces: 'HA would move it straight back, because it prefers other nodes to {node}. See: ha rules',
       forbidden: 'a strict affinity rule does not allow {node}. See: ha rules',
+      groupBounces:
+        'HA would move it straight back, because its HA group prefers other nodes to {node}. See: ha groups',
+      groupForbidden: 'its HA group is restricted and does not allow {node}. See: ha groups',
+      cpu: 'its CPU type is host, and {node} lacks features of its present CPU',
       apart: 'an affinity rule keeps it apart from {others}, which is on {node}',
       together: 'an affinity rule keeps it together with {others}, which does not return to {node}',
       localDisk: 'it has a disk on local storage. To copy that too: vm migrate {guest} {node} local:true',
@@ -90,6 +94,10 @@ const text = defineTexts({
       byItself: 'HA lo regresa a {node} por su cuenta',
       bounces: 'HA lo devolvería enseguida, porque prefiere otros nodos antes que {node}. Mira: ha rules',
       forbidden: 'una regla de afinidad estricta no permite {node}. Mira: ha rules',
+      groupBounces:
+        'HA lo devolvería enseguida, porque su grupo de HA prefiere otros nodos antes que {node}. Mira: ha groups',
+      groupForbidden: 'su grupo de HA es restringido (restricted) y no permite {node}. Mira: ha groups',
+      cpu: 'su tipo de CPU es host, y a {node} le faltan funciones de su CPU actual',
       apart: 'una regla de afinidad lo mantiene separado de {others}, que está en {node}',
       together: 'una regla de afinidad lo mantiene junto a {others}, que no regresa a {node}',
       localDisk: 'tiene un disco en almacenamiento local. Para copiarlo también: vm migrate {guest} {node} local:true',
@@ -164,7 +172,7 @@ export default defineCommand({
     refuseWithoutQuorum(facts.snapshot.ha, cluster)
 
     const { moves, left } = planFailback(facts, awayGuests, drainedNodes)
-    const leftFields = left.map((guest) => describeLeftGuest(context, guest))
+    const leftFields = left.map((guest) => describeLeftGuest(context, guest, facts.snapshot.ha))
     if (moves.length === 0) {
       const card = { title: translate('noneMovable'), fields: mergeIfMany(leftFields) }
       return answer(pointToUndrain(context, card, relevantDrains))
@@ -211,16 +219,25 @@ function pointToUndrain({ translate }: Context, card: Answer, drainedNodes: read
 /** These guests are not where the incident left them, or will not remain there, so "stays" would be wrong. */
 const reasonsWithoutStay: readonly FailbackReason[] = ['deleted', 'replaced', 'byItself']
 
-function describeLeftGuest({ translate, services, caller }: Context, guest: LeftGuest): Field {
+function describeLeftGuest({ translate, services, caller }: Context, guest: LeftGuest, ha: HaSnapshot): Field {
   const strings = services.strings[caller.language]
   const { sid, name, home } = guest
   if ('stay' in guest) return describeStay(guest.stay, home, strings)
 
   const values = { node: home, guest: vmidOfSid(sid) }
   const why =
-    'others' in guest ? translate(guest.reason, { ...values, others: guest.others }) : translate(guest.reason, values)
+    'others' in guest
+      ? translate(guest.reason, { ...values, others: guest.others })
+      : translate(chooseText(guest.reason, ha), values)
   const value = reasonsWithoutStay.includes(guest.reason) ? why : interpolate(strings.hosts.moves.stays, { why })
   return { name: `${name} (${sid})`, value }
+}
+
+/** Before Proxmox VE 9 a cluster has groups in place of rules. */
+function chooseText<Reason extends FailbackReason>(reason: Reason, { rules }: HaSnapshot) {
+  if (rules) return reason
+  if (reason === 'bounces') return 'groupBounces'
+  return reason === 'forbidden' ? 'groupForbidden' : reason
 }
 
 const maxSingleFields = 12

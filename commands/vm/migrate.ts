@@ -26,6 +26,7 @@ import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { readPlacementAhead } from '../../src/cluster/guests/prediction.ts'
 import { modelGuest } from '../../src/cluster/ha/cluster-model.ts'
 import { planDrain } from '../../src/cluster/ha/drain.ts'
+import { haMoveErrors } from '../../src/cluster/ha/ha-move-command.ts'
 import {
   findObstacles,
   formatMigrationCommand,
@@ -67,6 +68,7 @@ const text = defineTexts({
       tight: 'Node {node} has only {free} of free memory, and the guest may use {memory}.',
     },
     errors: {
+      ...haMoveErrors.en,
       'migrate-local-disk': {
         says: 'Disk {key} is on the local storage {storage}: it has to be copied, which takes longer.',
         hint: 'vm migrate {vmid} {node} local:true',
@@ -158,6 +160,7 @@ const text = defineTexts({
       tight: 'El nodo {node} solo tiene {free} de memoria libre, y el guest puede usar {memory}.',
     },
     errors: {
+      ...haMoveErrors.es,
       'migrate-local-disk': {
         says: 'El disco {key} está en el almacenamiento local {storage}: hay que copiarlo, y eso tarda más.',
         hint: 'vm migrate {vmid} {node} local:true',

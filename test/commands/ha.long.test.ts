@@ -82,7 +82,9 @@ describe('a session', () => {
     expect(warningsOf(await harness.say('ha migrate web pve2 --explain')).join()).toContain('fails it back')
     const { outcome } = await done(harness, 'ha migrate web pve2')
     expect(outcome?.values).toMatchObject({ node: 'pve1' })
-    expect(outcome?.warnings).toEqual([expect.stringMatching(/^failedBack .*"target":"pve2".*"node":"pve1"/)])
+    expect(outcome?.warnings).toEqual([
+      expect.stringMatching(/^web was migrated to pve2, and HA failed it back to pve1/),
+    ])
     await done(harness, 'ha set web failback:false')
     const moved = await done(harness, 'ha migrate web pve2')
     expect(fieldOf(moved, 'Node')).toBe('pve1 → pve2')

@@ -9,8 +9,9 @@
  * starts over.
  */
 import { z } from 'zod'
-import { kindOfSid, titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
+import { kindOfSid, readHa, titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
+import { explainMoveBack, predictMoveBack } from '../../src/cluster/ha/move-back.ts'
 import { readHaPlace } from '../../src/cluster/ha/place.ts'
 import { hasFailed } from '../../src/core/evidence/task-exit.ts'
 import { bestEffort, known } from '../../src/core/observed.ts'
@@ -34,7 +35,7 @@ export default defineWorker({
     target: z.string(),
     /** Guests that HA moves with it. */
     along: z.array(z.string()).default([]),
-    /** Its affinity rule prefers another node, so that HA migrates it away from the target at once. */
+    /** HA may migrate it away from the target at once, because of its affinity rule or group. */
     failsBack: z.boolean().optional(),
   }),
   permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Console'] }],
@@ -50,8 +51,7 @@ export default defineWorker({
       strings: {
         wasOn: 'Before',
         along: 'Migrated with it',
-        failedBack:
-          '{name} was migrated to {target}, and HA failed it back to {node}, which its affinity rule prefers. To keep it on {target}: ha set {guest} failback:false',
+        movedOn: '{name} was migrated to {target}, and HA moved it on to {node}. See: why {guest}',
         left: '{name} is on {node} ({state})',
       },
       errors: {
@@ -77,8 +77,7 @@ export default defineWorker({
       strings: {
         wasOn: 'Antes',
         along: 'Migraron también',
-        failedBack:
-          '{name} se migró a {target} y HA la devolvió a {node} (failback), el nodo que prefiere su regla de afinidad. Para dejarla en {target}: ha set {guest} failback:false',
+        movedOn: '{name} se migró a {target} y HA lo movió después a {node}. Mira: why {guest}',
         left: '{name} está en {node} ({state})',
       },
       errors: {
@@ -111,6 +110,7 @@ export default defineWorker({
     strings,
     expectChanges,
     userError,
+    signal,
   }) {
     const { sid, name, how, from, target, along, failsBack } = payload
     const guest = vmidOfSid(sid)
@@ -173,7 +173,12 @@ export default defineWorker({
       // HA reports `started` for every guest that has a process, even if it does not work.
       const startedGuests = end.state === 'started' ? [{ name, vmid: guest }] : []
       const warnings = await warnUnlessWorking({ proxmox, job, pollUntil, strings }, startedGuests)
-      if (node !== target) warnings.push(translate('failedBack', { ...values, node }))
+      if (node !== target) {
+        const snapshot = await bestEffort(readHa(proxmox, signal), 'it only adds the reason')
+        const moveBack = snapshot && predictMoveBack(snapshot, [sid, ...along], target)
+        if (moveBack) warnings.push(explainMoveBack(moveBack, { name, node }, job.language))
+        else warnings.push(translate('movedOn', { ...values, node }))
+      }
 
       return {
         verified: known(end),

@@ -35,6 +35,7 @@ export type FailbackReason =
   | 'byItself'
   | 'bounces'
   | 'forbidden'
+  | 'cpu'
   | 'apart'
   | 'together'
   | 'localDisk'
@@ -97,6 +98,7 @@ function findReasonToSkip(
 function explainStay({ affinities }: ClusterModel, guest: AwayGuest, stay: StayingGuest | undefined): LeftGuest {
   if (!stay) return { ...guest, reason: 'byItself' }
   if (stay.why === 'local-disk') return { ...guest, reason: 'localDisk' }
+  if (stay.why === 'cpu') return { ...guest, reason: 'cpu' }
   if (stay.why !== 'prefers-other') return { ...guest, stay }
 
   const isAllowed = allowedNodes(affinities, guest.sid, [guest.home]).length > 0
@@ -118,13 +120,16 @@ function applyResourceRules({ affinities, managed }: ClusterModel, possibleMoves
     if (node !== undefined) places[sid] = node
   }
 
+  // HA does not take along a guest that it ignores.
+  const ignoredSids = new Set(managed.filter(({ wanted }) => wanted === 'ignored').map(({ sid }) => sid))
+
   const failback: Failback = { moves: [], left: [] }
   for (const move of possibleMoves) {
     const { sid, name, target: home } = move
     const { blocking, along } = effectsOfMove(affinities, sid, home, places)
     const isReturningToo = (other: string): boolean =>
       places[other] === home || possibleMoves.some((candidate) => candidate.sid === other && candidate.target === home)
-    const staying = along.filter((other) => !isReturningToo(other))
+    const staying = along.filter((other) => !isReturningToo(other) && !ignoredSids.has(other))
 
     if (move.ha && blocking.length > 0) {
       failback.left.push({ sid, name, home, reason: 'apart', others: blocking.map((other) => other.sid).join(', ') })

@@ -4,7 +4,8 @@
  *
  * Proxmox only queues the request, and the manager later drops one that it cannot fulfil without telling the caller. So
  * the plan checks beforehand what would stop the move: the guest's HA state, the target node, the affinity rules, and
- * disks or devices that cannot follow. It also warns if HA would move the guest straight back ("failback").
+ * disks or devices that cannot follow. It also warns if HA would move the guest straight back ("failback"), and asks
+ * for confirmation if that second migration has an obstacle, because HA checks for none.
  *
  * Planning only reads. The worker `ha-move` sends the request.
  */
@@ -18,12 +19,12 @@ import {
   planJob,
   type RunPlan,
 } from '../../core/command.ts'
-import { UserError } from '../../core/errors.ts'
+import { createErrorFactory, UserError } from '../../core/errors.ts'
 import { findNode } from '../../core/guests/find.ts'
-import { type Bilingual, defineTexts, interpolate } from '../../core/language.ts'
+import { type Bilingual, defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { readPermissions } from '../../core/permissions.ts'
 import type { Template } from '../../core/placeholders.ts'
-import type { ProxmoxPort, Strings } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import {
@@ -35,9 +36,12 @@ import {
   sidOf,
   vmidOfSid,
 } from '../guests/ha-state.ts'
-import { judgeIntake, receivingNodes } from '../guests/receiving-nodes.ts'
-import { effectsOfMove, findNodeAffinity, type MoveEffects, preferredNodes, toAffinities } from './affinity.ts'
-import { findObstacles, readMigrationFacts } from './migration.ts'
+import { judgeIntake } from '../guests/receiving-nodes.ts'
+import { type Affinities, effectsOfMove, type MoveEffects } from './affinity.ts'
+import { type ModelGuest, modelGuest } from './cluster-model.ts'
+import { toEffectiveAffinities } from './due-moves.ts'
+import { findObstacles, type MigrationFacts, readMigrationFacts } from './migration.ts'
+import { type MoveBack, predictMoveBack, warnOfMoveBack } from './move-back.ts'
 
 interface MovePayload {
   sid: string
@@ -47,7 +51,7 @@ interface MovePayload {
   target: string
   /** Guests that HA moves with it, because a rule keeps them together. */
   along: string[]
-  /** HA will fail it back from the target, because its affinity rule prefers another node. */
+  /** HA may move it on from the target at once, so the job waits to see that. */
   failsBack?: true
 }
 
@@ -89,12 +93,16 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
     permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
     args: z.object({ guest: arg.guest(), node: arg.node() }),
     positionals: ['guest', 'node'],
-    text: { en: addSharedText(text.en, sharedText.en), es: addSharedText(text.es, sharedText.es) },
+    text: {
+      en: addSharedText(text.en, sharedText.en, haMoveErrors.en),
+      es: addSharedText(text.es, sharedText.es, haMoveErrors.es),
+    },
     phrases,
     examples,
 
     async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
       const strings = services.strings[caller.language]
+      const wording = { strings, language: caller.language }
       const snapshot = await readHa(proxmox, signal)
       refuseWithoutQuorum(snapshot, cluster)
 
@@ -103,14 +111,21 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
       const node = findNode(snapshot.nodes, args.node, cluster).name
       const { sourceNode } = checkManagerAccepts(snapshot, guest, node)
 
-      const effects = effectsOfMove(toAffinities(snapshot), sid, node, mapGuestsToNodes(snapshot))
-      refuseByRules(effects, { name, guest: vmid, node })
+      const affinities = toEffectiveAffinities(snapshot, [])
+      const effects = effectsOfMove(affinities, sid, node, mapGuestsToNodes(snapshot))
+      refuseByRules(snapshot, effects, { name, guest: vmid, node })
 
-      const { along } = effects
-      const failback = predictFailback(snapshot, guest, node)
+      const along = listMovedCompanions(snapshot, effects, node)
+      const movedSids = [sid, ...along]
       const payload: MovePayload = { sid, name, how, from: sourceNode, target: node, along }
-      if (failback) payload.failsBack = true
-      await refuseObstacles(proxmox, payload, strings, signal)
+      const facts = await readMigrationFacts(proxmox, (candidate) => movedSids.includes(sidOf(candidate)), signal)
+      refuseObstacles(facts, payload, wording)
+
+      const unknownRules = listUnknownRules(affinities, movedSids)
+      const moveBack = unknownRules.length === 0 ? predictMoveBack(snapshot, movedSids, node) : undefined
+      const movesBackAtOnce = moveBack?.when === 'at-once'
+      const hindrances = movesBackAtOnce ? findHindrancesOfMoveBack(facts, movedSids, moveBack, wording) : []
+      if (movesBackAtOnce || unknownRules.length > 0) payload.failsBack = true
 
       const fields = [{ name: strings.labels.node, value: `${sourceNode} → ${node}` }]
       if (along.length > 0) fields.push({ name: translate('along'), value: along.join(', ') })
@@ -119,7 +134,10 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
       const vmWarning = text[caller.language].vm
       if (sid.startsWith('ct:')) warnings.push(translate('ct', { node }))
       else if (vmWarning) warnings.push(interpolate(vmWarning, { node }))
-      if (failback) warnings.push(translate('failsBack', { ...failback, node, vmid }))
+      if (moveBack) warnings.push(warnOfMoveBack(moveBack, caller.language))
+      for (const hindrance of hindrances) warnings.push(translate('moveBackHindered', hindrance))
+      for (const { name: rule, unknownKeys } of unknownRules)
+        warnings.push(translate('unknownRule', { rule, keys: unknownKeys.join(', '), node }))
 
       const click =
         how === 'migrate' ? interpolate(strings.ha.clicks.move, { guest: vmid, node }) : strings.ha.clicks.noClicks
@@ -131,7 +149,7 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
         warnings,
         explain: { shell: [`ha-manager ${how} ${sid} ${node}`], clicks: [click] },
       }
-      if (stopsRunningGuest(snapshot, payload)) plan.risk = 'endangers'
+      if (stopsRunningGuest(snapshot, payload) || hindrances.length > 0) plan.risk = 'endangers'
 
       return planJob(worker.job(payload), plan)
     },
@@ -159,43 +177,77 @@ function checkManagerAccepts(snapshot: HaSnapshot, guest: ManagedGuest, node: st
   return { sourceNode: entry.node }
 }
 
-/** Finds the rule by which HA would move the guest away from the target again, and the nodes that this rule prefers. */
-function predictFailback(
-  snapshot: HaSnapshot,
-  { sid, resource }: ManagedGuest,
+/** HA does not move a companion that it ignores, or one that is on the target already. */
+function listMovedCompanions(snapshot: HaSnapshot, { along }: MoveEffects, target: string): string[] {
+  const nodeBySid = mapGuestsToNodes(snapshot)
+  const isIgnored = (sid: string) => snapshot.managed.some((other) => other.sid === sid && other.state === 'ignored')
+  return along.filter((sid) => nodeBySid[sid] !== target && !isIgnored(sid))
+}
+
+/** Returns the rules of these guests that have keys which Quorum does not know. */
+function listUnknownRules({ nodeAffinities, resourceAffinities }: Affinities, sids: readonly string[]) {
+  const rules = [...nodeAffinities, ...resourceAffinities].filter(({ disabled }) => !disabled)
+  return rules.filter((rule) => rule.unknownKeys.length > 0 && rule.sids.some((sid) => sids.includes(sid)))
+}
+
+interface Wording {
+  strings: Strings
+  language: Language
+}
+
+/** The values of a text that says why a guest cannot migrate to a node. */
+type Hindrance = {
+  name: string
+  guest: number
+  key: string
+  node: string
+  why: string
+}
+
+/** Returns the first obstacle that is certain. HA copies local disks without being asked. */
+function findHindrance(
+  facts: MigrationFacts,
+  guest: ModelGuest,
   target: string,
-): { rule: string; preferred: string } | undefined {
-  const affinities = toAffinities(snapshot)
-  const rule = findNodeAffinity(affinities, sid)?.name
-  if (rule === undefined) return undefined
+  wording: Wording,
+): Hindrance | undefined {
+  const obstacle = findObstacles(facts, guest, target, { isAllowed: true }).find(({ why }) => why !== 'unknown')
+  if (!obstacle) return undefined
 
-  const group = snapshot.groups?.find((candidate) => candidate.group === rule)
-  const hasFailback = resource.failback && !group?.nofailback
-  const preferred = preferredNodes(affinities, sid, receivingNodes(snapshot))
-  if (!hasFailback || preferred.includes(target)) return undefined
-
-  return { rule, preferred: preferred.join(', ') }
+  const values = { name: guest.name, guest: vmidOfSid(guest.sid), key: obstacle.key, node: target }
+  const text =
+    obstacle.why === 'cpu' ? sharedText[wording.language].lacksCpu : wording.strings.hosts.stays[obstacle.why]
+  return { ...values, why: interpolate(text, values) }
 }
 
 /** @throws UserError `ha-cannot-move` if the guest, or one that moves with it, cannot get to the target or start there */
-async function refuseObstacles(
-  proxmox: ProxmoxPort,
-  { sid, along, how, target }: MovePayload,
-  strings: Strings,
-  signal: AbortSignal,
-): Promise<void> {
-  const movedSids = [sid, ...along]
-  const facts = await readMigrationFacts(proxmox, (guest) => movedSids.includes(sidOf(guest)), signal)
-  const movedGuests = facts.model.guests.filter((guest) => movedSids.includes(guest.sid))
+function refuseObstacles(facts: MigrationFacts, { sid, along, how, target }: MovePayload, wording: Wording): void {
+  const movedGuests = facts.model.guests.filter((guest) => guest.sid === sid || along.includes(guest.sid))
 
   for (const guest of movedGuests) {
     const duringMove = { ...guest, running: guest.running && how === 'migrate' }
-    const obstacle = findObstacles(facts, duringMove, target, { isAllowed: true }).find(({ why }) => why !== 'unknown')
-    if (!obstacle) continue
-
-    const values = { name: guest.name, guest: vmidOfSid(guest.sid), key: obstacle.key, node: target }
-    throw new UserError('ha-cannot-move', { ...values, why: interpolate(strings.hosts.stays[obstacle.why], values) })
+    const hindrance = findHindrance(facts, duringMove, target, wording)
+    if (hindrance) throw new UserError('ha-cannot-move', hindrance)
   }
+}
+
+/**
+ * Returns for each running guest what hinders HA's own migration after the move. That migration is live even after a
+ * relocation, and starts from the CPU of the node that the user has asked for.
+ */
+function findHindrancesOfMoveBack(
+  facts: MigrationFacts,
+  sids: readonly string[],
+  { from, targets }: MoveBack,
+  wording: Wording,
+): Hindrance[] {
+  const { snapshot } = facts
+  const guests = snapshot.ha.guests.filter((guest) => sids.includes(sidOf(guest)))
+  const arrivedGuests = guests.map((guest) => modelGuest({ ...guest, node: from }, snapshot))
+
+  return arrivedGuests
+    .filter(({ running }) => running)
+    .flatMap((guest) => targets.flatMap((target) => findHindrance(facts, guest, target, wording) ?? []).slice(0, 1))
 }
 
 /** HA stops a running guest to relocate it, and to migrate a container. */
@@ -212,8 +264,15 @@ function mapGuestsToNodes({ entries, manager }: HaSnapshot): Record<string, stri
 }
 
 /** @throws UserError if an affinity rule keeps the guest, or one that moves with it, away from the node */
-function refuseByRules(effects: MoveEffects, values: { name: string; guest: number; node: string }): void {
+function refuseByRules(
+  { groups = [] }: HaSnapshot,
+  effects: MoveEffects,
+  values: { name: string; guest: number; node: string },
+): void {
   const [barred] = effects.barred
+  if (barred && groups.some(({ group }) => group === barred.rule)) {
+    throw moveError('ha-group-restricted', { ...values, group: barred.rule }).withCode('ha-not-allowed')
+  }
   if (barred) throw new UserError('ha-not-allowed', { ...values, sid: barred.sid, rule: barred.rule })
 
   const [blocking] = effects.blocking
@@ -221,25 +280,51 @@ function refuseByRules(effects: MoveEffects, values: { name: string; guest: numb
 }
 
 /** The type leaves out `vm`, because `translate` takes only the texts that both commands have. */
-function addSharedText({ summary, ...strings }: Omit<MoveText, 'vm'>, shared: typeof sharedText.en) {
-  return { summary, args: shared.args, strings: { ...shared.strings, ...strings } }
+function addSharedText(
+  { summary, ...strings }: Omit<MoveText, 'vm'>,
+  shared: typeof sharedText.en,
+  errors: typeof haMoveErrors.en,
+) {
+  return { summary, args: shared.args, strings: { ...shared.strings, ...strings }, errors }
 }
+
+/** `vm migrate` includes these too, because it leaves the plan for an HA guest to `ha migrate`. */
+export const haMoveErrors = defineTexts({
+  en: {
+    'ha-group-restricted': {
+      says: 'HA group {group} is restricted and does not allow {name} on {node}.',
+      hint: 'ha groups',
+    },
+  },
+  es: {
+    'ha-group-restricted': {
+      says: 'El grupo de HA {group} es restringido (restricted) y no permite {name} en {node}.',
+      hint: 'ha groups',
+    },
+  },
+})
+
+const moveError = createErrorFactory(haMoveErrors.en)
 
 const sharedText = defineTexts({
   en: {
     args: { guest: 'Name or VMID', node: 'The node to move it to' },
+    lacksCpu: 'its CPU type is host, and {node} lacks features of the CPU that it comes from',
     strings: {
       along: 'Moves with it',
-      failsBack:
-        'Affinity rule {rule} prefers {preferred}: HA fails it back there at once. To keep it on {node}: ha set {vmid} failback:false',
+      moveBackHindered: 'When HA then migrates {name} to {node}, that can fail or crash it: {why}',
+      unknownRule:
+        'Affinity rule {rule} has settings that Quorum does not know ({keys}), so it is unknown whether HA leaves the guest on {node}.',
     },
   },
   es: {
     args: { guest: 'Nombre o VMID', node: 'El nodo de destino' },
+    lacksCpu: 'su tipo de CPU es host, y a {node} le faltan funciones de la CPU de origen',
     strings: {
       along: 'Se mueve también',
-      failsBack:
-        'La regla de afinidad {rule} prefiere {preferred}: HA devuelve el guest ahí enseguida (failback). Para dejarlo en {node}: ha set {vmid} failback:false',
+      moveBackHindered: 'Cuando HA migre después {name} a {node}, la migración puede fallar o tumbar el guest: {why}',
+      unknownRule:
+        'La regla de afinidad {rule} tiene ajustes que Quorum no conoce ({keys}), así que no se sabe si HA deja el guest en {node}.',
     },
   },
 })

@@ -7,7 +7,15 @@
  */
 import { fail, PveFault } from '../base/fault.ts'
 import { sha1Hex } from '../base/random.ts'
-import { type Corosync, type CorosyncNode, clusterNodes, isPve9, nodeByName, type SimCluster, seesOnline } from '../model/model.ts'
+import {
+  type Corosync,
+  type CorosyncNode,
+  clusterNodes,
+  isPve9,
+  nodeByName,
+  type SimCluster,
+  seesOnline,
+} from '../model/model.ts'
 import { describeQdevice, getConfigVersion } from '../model/qdevice.ts'
 import type { Context, Routes } from '../requests/router.ts'
 import {

@@ -58,7 +58,12 @@ function status({ sim, node, now }: Context) {
     wait: load.iowait(now) + noise(`${node.name}w`, now) * 0.002,
     idle: 0,
     loadavg: loadAverages(node, cpu, now),
-    memory: { total: maxmem, used: mem, free: Math.round((maxmem - mem) * 0.92), available: sinceVersion9(maxmem - mem) },
+    memory: {
+      total: maxmem,
+      used: mem,
+      free: Math.round((maxmem - mem) * 0.92),
+      available: sinceVersion9(maxmem - mem),
+    },
     swap: { total: 0, used: 0, free: 0 },
     ksm: { shared: 0 },
     rootfs: { total: maxdisk, used: disk, avail: maxdisk - disk, free: maxdisk - disk },

@@ -1,0 +1,128 @@
+/**
+ * Predicts and describes what high availability (HA) does right after a move that a user has asked for.
+ *
+ * HA carries out a move to a node that the guest's rule or group ranks lower. If failback is enabled, it then migrates
+ * the guest again, to a node that is ranked higher. `ha migrate` and `ha relocate` warn of that in their plan, and
+ * their worker explains it on the finished card.
+ */
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
+import { type HaSnapshot, sidOf, vmidOfSid } from '../guests/ha-state.ts'
+import { findAppliedAffinity, type NodeAffinity } from './affinity.ts'
+import { findDueMoves, isStartedState, toEffectiveAffinities } from './due-moves.ts'
+
+export interface MoveBack {
+  /** The node that the user has asked for. */
+  from: string
+  /** HA chooses one of these nodes. */
+  targets: string[]
+  cause: 'group' | 'rule' | 'avoidingRule'
+  /** The name of the group or rule. */
+  rule: string
+  /** The guests whose failback causes it. Those that must be together with them follow. */
+  sids: string[]
+  /** HA moves only guests that it keeps running. */
+  when: 'at-once' | 'once-started'
+}
+
+/** Returns the migration that HA makes by itself once these guests, which move together, have arrived on `node`. */
+export function predictMoveBack(
+  snapshot: HaSnapshot,
+  movedSids: readonly string[],
+  node: string,
+): MoveBack | undefined {
+  const sids = new Set(movedSids)
+  const arrived: HaSnapshot = {
+    ...snapshot,
+    guests: snapshot.guests.map((guest) => (sids.has(sidOf(guest)) ? { ...guest, node } : guest)),
+    entries: snapshot.entries.map((entry) => (sids.has(entry.sid ?? '') ? { ...entry, node } : entry)),
+    managed: snapshot.managed.map((resource) =>
+      sids.has(resource.sid) ? { ...resource, state: 'started' } : resource,
+    ),
+  }
+  const dueMoves = findDueMoves(arrived, sids, [])
+  const [firstMove] = dueMoves
+  if (!firstMove) return undefined
+
+  const affinity = findAppliedAffinity(toEffectiveAffinities(snapshot, []), firstMove.sid)
+  if (!affinity) return undefined
+
+  const dueSids = dueMoves.map(({ sid }) => sid)
+  const isAnyStarted = snapshot.managed.some(({ sid, state }) => dueSids.includes(sid) && isStartedState(state))
+  return {
+    from: node,
+    targets: firstMove.targets,
+    cause: findCause(snapshot, affinity),
+    rule: affinity.name,
+    sids: dueSids,
+    when: isAnyStarted ? 'at-once' : 'once-started',
+  }
+}
+
+function findCause({ groups = [] }: HaSnapshot, { name, avoidsNodes }: NodeAffinity): MoveBack['cause'] {
+  if (groups.some(({ group }) => group === name)) return 'group'
+  return avoidsNodes ? 'avoidingRule' : 'rule'
+}
+
+/** Builds the plan's warning. */
+export function warnOfMoveBack(moveBack: MoveBack, language: Language): string {
+  const { from: node, targets, cause, rule, when } = moveBack
+  const text = when === 'at-once' ? texts[language].planned[cause] : texts[language].onceStarted[cause]
+  return `${interpolate(text, { rule, node, preferred: targets.join(', ') })} ${adviseToKeep(moveBack, language)}`
+}
+
+/** Builds the finished card's warning, for a guest that HA has already moved on to `node`. */
+export function explainMoveBack(moveBack: MoveBack, guest: { name: string; node: string }, language: Language): string {
+  const explanation = interpolate(texts[language].done[moveBack.cause], { ...guest, target: moveBack.from })
+  return `${explanation} ${adviseToKeep(moveBack, language)}`
+}
+
+/** Failback is a setting of the group before Proxmox VE 9, and of each guest since. */
+function adviseToKeep({ from: node, cause, rule, sids }: MoveBack, language: Language): string {
+  const { keep, keepGroup } = texts[language]
+  if (cause === 'group') return interpolate(keepGroup, { node, group: rule })
+
+  const commands = sids.map((sid) => `ha set ${vmidOfSid(sid)} failback:false`)
+  const quotedCommands = commands.map((command) => `\`${command}\``)
+  return interpolate(keep, { node, commands: commands.length === 1 ? commands[0]! : quotedCommands.join(', ') })
+}
+
+const texts = defineTexts({
+  en: {
+    planned: {
+      group: 'HA group {rule} prefers {preferred}: HA fails it back there at once.',
+      rule: 'Affinity rule {rule} prefers {preferred}: HA fails it back there at once.',
+      avoidingRule: 'Affinity rule {rule} avoids {node}: HA moves it away again at once.',
+    },
+    onceStarted: {
+      group: 'HA group {rule} prefers {preferred}: HA fails it back there once it is started.',
+      rule: 'Affinity rule {rule} prefers {preferred}: HA fails it back there once it is started.',
+      avoidingRule: 'Affinity rule {rule} avoids {node}: HA moves it away again once it is started.',
+    },
+    done: {
+      group: '{name} was migrated to {target}, and HA failed it back to {node}, which its HA group prefers.',
+      rule: '{name} was migrated to {target}, and HA failed it back to {node}, which its affinity rule prefers.',
+      avoidingRule: '{name} was migrated to {target}, which its affinity rule avoids, so HA moved it to {node}.',
+    },
+    keep: 'To keep it on {node}: {commands}',
+    keepGroup: 'To keep it on {node}, disable failback for the whole group: ha group set {group} nofailback:true',
+  },
+  es: {
+    planned: {
+      group: 'El grupo de HA {rule} prefiere {preferred}: HA devuelve el guest ahí enseguida (failback).',
+      rule: 'La regla de afinidad {rule} prefiere {preferred}: HA devuelve el guest ahí enseguida (failback).',
+      avoidingRule: 'La regla de afinidad {rule} evita {node}: HA saca el guest de ahí enseguida.',
+    },
+    onceStarted: {
+      group: 'El grupo de HA {rule} prefiere {preferred}: HA devuelve el guest ahí cuando se inicie (failback).',
+      rule: 'La regla de afinidad {rule} prefiere {preferred}: HA devuelve el guest ahí cuando se inicie (failback).',
+      avoidingRule: 'La regla de afinidad {rule} evita {node}: HA saca el guest de ahí cuando se inicie.',
+    },
+    done: {
+      group: '{name} se migró a {target} y HA lo devolvió a {node} (failback), el nodo que prefiere su grupo de HA.',
+      rule: '{name} se migró a {target} y HA lo devolvió a {node} (failback), el nodo que prefiere su regla de afinidad.',
+      avoidingRule: '{name} se migró a {target}, que su regla de afinidad evita, así que HA lo movió a {node}.',
+    },
+    keep: 'Para dejarlo en {node}: {commands}',
+    keepGroup: 'Para dejarlo en {node}, desactiva el failback de todo el grupo: ha group set {group} nofailback:true',
+  },
+})
