@@ -111,7 +111,8 @@ export default defineCommand({
 
     const warnings = [translate('forGood', { node })]
     if (replicationJobs.length > 0) warnings.push(translate('replication', { jobs: replicationJobs.join(', ') }))
-    if (failbacks.length > 0) warnings.push(translate('drain', { node, ids: joinIds(failbacks) }))
+    const enabled = failbacks.filter(({ keptFor }) => keptFor === undefined)
+    if (enabled.length > 0) warnings.push(translate('drain', { node, ids: joinIds(enabled) }))
     if (schedules.length > 0) warnings.push(translate('schedules', { ids: joinIds(schedules) }))
     if (votes === 2) warnings.push(translate('two'))
     if (storages.length > 0) warnings.push(translate('storages', { node, storages: storages.join(', ') }))
@@ -127,7 +128,7 @@ export default defineCommand({
       explain: {
         shell: [
           ...replicationJobs.map((id) => `pvesr delete ${id} --force`),
-          ...failbacks.map((place) => failbackLine(place, { isOn: true })),
+          ...enabled.map((place) => failbackLine(place, { isOn: true })),
           `pvecm delnode ${node}   # ${witnesses[0]}`,
         ],
         clicks: [translate('noClicks')],

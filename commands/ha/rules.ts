@@ -7,10 +7,12 @@
  */
 import { z } from 'zod'
 import { readHa, sidOf } from '../../src/cluster/guests/ha-state.ts'
-import { formatRankedNodes, type NodeAffinity, suggestRanking, toAffinities } from '../../src/cluster/ha/affinity.ts'
+import { suggestRanking, toAffinities } from '../../src/cluster/ha/affinity.ts'
 import { describeConflict, findConflicts } from '../../src/cluster/ha/conflicts.ts'
+import { describeNodeEffect, warnOfUnknownKeys } from '../../src/cluster/ha/rule-meaning.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { hasSecondNode } from '../../src/core/evidence/second-node.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 
@@ -28,8 +30,6 @@ export default defineCommand({
         title: 'HA rules of {cluster}: {count}',
         none: 'There are none. To create one: ha prefer NAME {order}',
         does: 'Effect',
-        prefers: 'prefers {nodes}',
-        strictly: 'only on {nodes}',
         draft: 'draft without guests. To add one: ha add GUEST prefer:{rule}',
         disabled: 'disabled',
         ignored: 'Proxmox ignores rule {rule}: {raw}',
@@ -42,8 +42,6 @@ export default defineCommand({
         title: 'Reglas de HA de {cluster}: {count}',
         none: 'No hay ninguna. Para crear una: ha prefer NAME {order}',
         does: 'Efecto',
-        prefers: 'prefiere {nodes}',
-        strictly: 'solo en {nodes}',
         draft: 'borrador sin guests. Para agregar uno: ha add GUEST prefer:{rule}',
         disabled: 'desactivada',
         ignored: 'Proxmox ignora la regla {rule}: {raw}',
@@ -63,14 +61,13 @@ export default defineCommand({
     const affinities = toAffinities(snapshot)
     const nodes = snapshot.nodes.map(({ name }) => name)
     const managed = snapshot.managed.map(({ sid }) => sid)
-    const conflicts = findConflicts(affinities, { nodes, managed, mayBeEmpty: snapshot.groups !== undefined })
+    const hasNativeGroups = snapshot.groups !== undefined
+    const conflicts = findConflicts(affinities, { nodes, managed, mayBeEmpty: hasNativeGroups, hasNativeGroups })
     const ignored = (snapshot.rules ?? []).filter(({ errors: ruleErrors }) => Object.keys(ruleErrors).length > 0)
 
-    const describeNodes = ({ nodes, strict }: Pick<NodeAffinity, 'nodes' | 'strict'>) =>
-      translate(strict ? 'strictly' : 'prefers', { nodes: formatRankedNodes(nodes, ' ') })
     const { nodeAffinities, resourceAffinities } = affinities
     const rules = [
-      ...nodeAffinities.map((rule) => ({ ...rule, effect: describeNodes(rule) })),
+      ...nodeAffinities.map((rule) => ({ ...rule, effect: describeNodeEffect(rule, strings) })),
       ...resourceAffinities.map((rule) => ({ ...rule, effect: ha.labels[rule.kind] })),
     ]
 
@@ -83,15 +80,18 @@ export default defineCommand({
       }
     }
 
+    const describeEffect = ({ effect, disabled, unknownKeys }: (typeof rules)[number]): string => {
+      const notes: string[] = []
+      if (disabled) notes.push(translate('disabled'))
+      if (unknownKeys.length > 0) notes.push(interpolate(ha.effects.unknownKeys, { keys: unknownKeys.join(', ') }))
+      return notes.length > 0 ? `${effect} (${notes.join('; ')})` : effect
+    }
+
     const rows = [
-      ...rules.map(({ name, effect, disabled, sids }) => [
-        name,
-        disabled ? `${effect} (${translate('disabled')})` : effect,
-        guestsCell(sids),
-      ]),
+      ...rules.map((rule) => [rule.name, describeEffect(rule), guestsCell(rule.sids)]),
       ...drafts
         .filter((draft) => !rules.some(({ name }) => name === draft.name))
-        .map((draft) => [draft.name, describeNodes(draft), translate('draft', { rule: draft.name })]),
+        .map((draft) => [draft.name, describeNodeEffect(draft, strings), translate('draft', { rule: draft.name })]),
     ]
 
     const warnings = [
@@ -101,15 +101,26 @@ export default defineCommand({
       ...conflicts.map((conflict) => describeConflict(conflict, strings)),
     ]
 
+    const fields = [
+      ...warnings.map((value) => ({ name: common.warning, value })),
+      ...warnOfUnknownKeys(snapshot.rules ?? [], strings),
+    ]
+
     const card: Answer = {
       title: translate('title', { cluster, count: rows.length }),
-      state: warnings.length > 0 ? 'warning' : 'info',
-      fields: warnings.map((value) => ({ name: common.warning, value })),
+      state: fields.length > 0 ? 'warning' : 'info',
+      fields,
     }
 
     if (rows.length === 0 && !hasSecondNode(nodes)) return answer({ ...card, text: ha.onlyNode })
     if (rows.length === 0)
       return answer({ ...card, text: translate('none', { order: suggestRanking(snapshot.nodes) }) })
-    return answer({ ...card, table: tableOf([ha.labels.rule, translate('does'), labels.guests], rows) })
+
+    const otherColumns = [translate('does'), labels.guests]
+    card.table = tableOf([ha.labels.rule, ...otherColumns], rows)
+    // Programs find a column by its heading, so only people see the word of older versions.
+    if (hasNativeGroups)
+      card.abridged = { fields, table: { ...card.table, columns: [ha.labels.group, ...otherColumns] } }
+    return answer(card)
   },
 })

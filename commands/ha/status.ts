@@ -21,8 +21,10 @@ import {
   vmidOfSid,
 } from '../../src/cluster/guests/ha-state.ts'
 import { withLiveStatus } from '../../src/cluster/guests/troubles.ts'
-import { findNodeAffinity, toAffinities } from '../../src/cluster/ha/affinity.ts'
+import { findNodeAffinity, type NodeAffinity, toAffinities } from '../../src/cluster/ha/affinity.ts'
 import { type HaFault, listGuestsWithGap, listHaFaults } from '../../src/cluster/ha/describe-protection.ts'
+import { describeDrainHolds } from '../../src/cluster/ha/drain-holds.ts'
+import { describeNodeEffect, warnOfUnknownKeys } from '../../src/cluster/ha/rule-meaning.ts'
 import { readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
@@ -196,12 +198,15 @@ export default defineCommand({
         describeFencing(status, texts),
         describeNodes(status, texts),
         ...status.faults.map(({ text }): Field => ({ name: strings.common.warning, value: text, tone: 'warning' })),
+        ...warnOfUnknownKeys(snapshot.rules ?? [], strings),
+        ...describeDrainHolds(snapshot, strings),
         asDetail({ name: strings.ha.labels.policy, value: shutdownPolicy }),
       ],
     }
 
     if (status.haGuests.length > 0) {
       card.table = tabulateGuests(status, texts)
+      if (snapshot.groups) card.abridged = { fields: card.fields ?? [], table: withGroupHeading(card.table, strings) }
     } else if (!hasSecondNode(snapshot.nodes)) {
       card.text = strings.ha.onlyNode
       // Programs still get the fields, which tell a person nothing here.
@@ -405,13 +410,24 @@ function tabulateGuests(status: HaStatus, texts: Texts): Table {
       node,
       state,
       translateState(ha.wanted, requestState),
-      findNodeAffinity(affinities, sid)?.name ?? '',
+      describeAffinity(findNodeAffinity(affinities, sid), texts.strings),
     ]
   })
 
   const guestColumn = texts.translate('guest')
   const columns = [guestColumn, labels.node, labels.status, ha.labels.wanted, ha.labels.prefers]
   return tableOf(columns, rows, [guestColumn, labels.status])
+}
+
+/** The name of a rule suggests that it prefers some nodes, so people are told if it avoids them. */
+function describeAffinity(affinity: NodeAffinity | undefined, strings: Strings): string | Cell {
+  if (!affinity?.avoidsNodes) return affinity?.name ?? ''
+  return { text: affinity.name, short: `${affinity.name} (${describeNodeEffect(affinity, strings)})` }
+}
+
+/** Before Proxmox VE 9 people see the heading "Group". Programs find a column by its heading, so they keep the other. */
+function withGroupHeading(table: Table, { ha: { labels } }: Strings): Table {
+  return { ...table, columns: table.columns.map((heading) => (heading === labels.prefers ? labels.group : heading)) }
 }
 
 function describeGuestState(

@@ -23,6 +23,7 @@ import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { wholeNode } from '../../src/core/work/subjects.ts'
+import type { Version } from '../../src/proxmox/port.ts'
 import nodeDrain from '../../workers/nodes/node-drain.ts'
 
 export default defineCommand({
@@ -110,7 +111,10 @@ export default defineCommand({
   async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
     const strings = services.strings[caller.language]
     readPlacementAhead(proxmox, signal)
-    const { nodes } = await readResources(proxmox, signal)
+    const [{ nodes }, { version }] = await Promise.all([
+      readResources(proxmox, signal),
+      proxmox.capabilities({ signal }),
+    ])
     const drainedNodes = (await services.drains.list(cluster)).map((drain) => drain.node)
     const node = findNode(nodes, args.node, cluster).name
 
@@ -144,7 +148,8 @@ export default defineCommand({
     if (failbacks.length > 0)
       fields.push({ name: translate('failbacks'), value: translate('failbacksAre', { ids, node }) })
     fields.push({ name: translate('afterwards'), value: translate('afterwardsIs', { node }) })
-    fields.push({ name: translate('maintenance'), value: translate('maintenanceIs', { node }) })
+    if (hasMaintenanceMode(version))
+      fields.push({ name: translate('maintenance'), value: translate('maintenanceIs', { node }) })
 
     const warnings: string[] = []
     if (ha.groups !== undefined && failbacks.length > 0) warnings.push(translate('groups', { ids }))
@@ -166,6 +171,9 @@ export default defineCommand({
     })
   },
 })
+
+/** `ha-manager crm-command node-maintenance` came with pve-ha-manager 3.6, in Proxmox VE 7.4. */
+const hasMaintenanceMode = ({ major, minor }: Version): boolean => major > 7 || (major === 7 && minor >= 4)
 
 /** Templates do not run, so a drain leaves them on their node. */
 function listTemplates({ guests }: HaSnapshot, node: string): StayingGuest[] {

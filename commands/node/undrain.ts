@@ -11,11 +11,16 @@ import { getConfirmedHaState, refuseWithoutQuorum, sidOf } from '../../src/clust
 import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
 import { findUnreplacedGuests, planReturn } from '../../src/cluster/ha/drain-return.ts'
 import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
-import { failbackLine, findDisabledFailbacks } from '../../src/cluster/nodes/maintenance/failback.ts'
+import {
+  failbackLine,
+  findDisabledFailbacks,
+  planFailbackRelease,
+} from '../../src/cluster/nodes/maintenance/failback.ts'
 import { describeMove, describeStay, kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { noNode } from '../../src/core/order.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -40,6 +45,9 @@ export default defineCommand({
         titleRemoved: 'End the drain of the removed node {node}',
         failbacks: 'Failback enabled for',
         byHa: '{ids}. HA migrates back the guests that prefer this node.',
+        kept: 'Failback stays disabled for {ids}, or HA would migrate guests there. To end that drain too: node undrain {node}',
+        groupClick:
+          'Under Datacenter → HA → Groups edit {id}: clear "nofailback", and remove the note from the comment',
         migrateClick: 'Select {name} in the tree on the left, click "Migrate", and choose {node}',
         click: 'Under Datacenter → HA edit {id}: select "Failback", and remove the note from the comment',
       },
@@ -62,6 +70,8 @@ export default defineCommand({
         titleRemoved: 'Terminar el vaciado del nodo quitado {node}',
         failbacks: 'Failback activado para',
         byHa: '{ids}. HA trae de vuelta los guests que prefieren este nodo.',
+        kept: 'El failback sigue desactivado para {ids}, o HA migraría guests allí. Para terminar también ese vaciado: node undrain {node}',
+        groupClick: 'En Datacenter → HA → Groups edita {id}: desmarca «nofailback» y quita la nota del comentario',
         migrateClick: 'Selecciona {name} en el árbol de la izquierda, haz clic en «Migrate» y elige {node}',
         click: 'En Datacenter → HA edita {id}: marca «Failback» y quita la nota del comentario',
       },
@@ -106,10 +116,10 @@ export default defineCommand({
     // A node that was removed outside Quorum leaves its notes in HA, and no guest can return to it.
     const name = drain?.node ?? args.node
     const isMember = snapshot.nodes.some((member) => member.name.toLowerCase() === name.toLowerCase())
-    const isRemoved = !isMember && (drain !== undefined || findDisabledFailbacks(snapshot, name).failbacks.length > 0)
+    const isRemoved = !isMember && (drain !== undefined || findDisabledFailbacks(snapshot, name).length > 0)
 
     const node = isRemoved ? name : findNode(snapshot.nodes, args.node, cluster).name
-    const { failbacks, failbackSids } = findDisabledFailbacks(snapshot, node)
+    const { failbacks, failbackSids } = planFailbackRelease(snapshot, node, drains)
     if (!drain && failbacks.length === 0) throw userError('not-drained', { node, ...wordForNodes(snapshot.nodes) })
 
     // The job forgets which guests belong here, so it must not run while none of them can return.
@@ -117,13 +127,19 @@ export default defineCommand({
     if (stays.some(({ why }) => why === 'maintenance')) throw userError('undrain-in-maintenance', { node })
     if (stays.some(({ why }) => why === 'not-ready')) throw new UserError('ha-node-not-ready', { node })
 
-    const ids = failbacks.map(({ id }) => id)
+    const enabled = failbacks.filter(({ keptFor }) => keptFor === undefined)
+    const ids = enabled.map(({ id }) => id)
     const fields = [
       ...moves.map((move) => describeMove(move, strings)),
       ...stays.map((stay) => describeStay(stay, node, strings)),
     ]
     const failbackText = isRemoved ? ids.join(', ') : translate('byHa', { ids: ids.join(', ') })
     if (ids.length > 0) fields.push({ name: translate('failbacks'), value: failbackText })
+    for (const other of new Set(failbacks.flatMap(({ keptFor }) => keptFor ?? []))) {
+      const keptIds = failbacks.filter(({ keptFor }) => keptFor === other).map(({ id }) => id)
+      const name = interpolate(strings.ha.drains.label, { node: other })
+      fields.push({ name, value: translate('kept', { ids: keptIds.join(', '), node: other }) })
+    }
 
     const restartsGuest = moves.some((move) => kindOfMove(move) === 'restarts')
     return planJob(nodeUndrain.job({ node, failbacks, moves }), {
@@ -132,9 +148,9 @@ export default defineCommand({
       risk: restartsGuest ? 'endangers' : 'changes',
       fields,
       explain: {
-        shell: [...failbacks.map((place) => failbackLine(place, { isOn: true })), ...moves.map(moveLine)],
+        shell: [...enabled.map((place) => failbackLine(place, { isOn: true })), ...moves.map(moveLine)],
         clicks: [
-          ...ids.map((id) => translate('click', { id })),
+          ...enabled.map(({ what, id }) => translate(what === 'group' ? 'groupClick' : 'click', { id })),
           ...moves.map(({ name }) => translate('migrateClick', { name, node })),
         ],
       },

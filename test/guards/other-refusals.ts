@@ -56,7 +56,8 @@ const rights = codes(`
 
 /** These keep guests available, or placed as people want them. Nothing is lost without them. */
 const availability = codes(`
-  booted-since comment-gone device-test-failed ha-cannot-move ha-changed-meanwhile ha-error-first ha-in-maintenance
+  booted-since comment-gone device-test-failed ha-avoids-nodes ha-unknown-keys
+  ha-cannot-move ha-changed-meanwhile ha-error-first ha-in-maintenance
   ha-is-blocked ha-is-busy ha-is-disarmed ha-is-ignored ha-node-not-ready ha-not-allowed ha-still-queued nothing-moves
   on-battery only-closed-node rescue-closed-target too-early undrain-in-maintenance update-ha-policy
   update-repositories update-storage-missing validate-closed

@@ -10,9 +10,8 @@
  */
 
 import { z } from 'zod'
-import { removeDrainMark } from '../../src/cluster/ha/drain.ts'
 import { logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
-import { isFailbackDisabledByDrain, readFailback, setFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
+import { isMarkedByDrain, releaseFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
 import { membershipChanges, membershipTimeoutMs } from '../../src/core/expected.ts'
 import { bestEffort, known } from '../../src/core/observed.ts'
@@ -112,11 +111,8 @@ export default defineWorker({
 
       for (const [i, place] of failbacks.entries()) {
         const { what, id } = place
-        const isDone = async (): Promise<boolean> => !(await isFailbackDisabledByDrain(proxmox, place, node))
-        const send = async (): Promise<void> => {
-          const comment = removeDrainMark((await readFailback(proxmox, place)).comment, node)
-          if (comment !== undefined) await setFailback(member, place, { isOn: true, comment })
-        }
+        const isDone = async (): Promise<boolean> => !(await isMarkedByDrain(proxmox, place, node))
+        const send = (): Promise<void> => releaseFailback(member, place, node)
         await applyOnce('failback', { call: `PUT /cluster/ha/${what}s/${id}`, id, isDone, send }, i + 1)
       }
 

@@ -6,18 +6,17 @@
  * job first disables failback for such guests, and leaves a note in the HA comment by which `node undrain` finds them.
  * It also stores which guests were on the node.
  *
- * After a crash, failback settings that have the note are left alone, and a migration that has begun is awaited.
+ * After a crash, failback settings that are off already are left alone, and a migration that has begun is awaited.
  * Repeating the step `mark` replaces the stored guests instead of listing them twice.
  */
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
-import { addDrainMark } from '../../src/cluster/ha/drain.ts'
 import { moveSchema } from '../../src/cluster/ha/planned-move.ts'
 import {
   failbackPlace,
-  isFailbackDisabledByDrain,
-  readFailback,
-  setFailback,
+  holdFailback,
+  isFailbackHeld,
+  isMarkedByDrain,
 } from '../../src/cluster/nodes/maintenance/failback.ts'
 import {
   listRestarts,
@@ -97,11 +96,8 @@ export default defineWorker({
       const disable = {
         call: `PUT /cluster/ha/${failback.what}s/${failback.id}`,
         id: failback.id,
-        isDone: () => isFailbackDisabledByDrain(proxmox, failback, node),
-        async send() {
-          const { comment } = await readFailback(proxmox, failback)
-          await setFailback(proxmox, failback, { isOn: false, comment: addDrainMark(comment, node) })
-        },
+        isDone: () => isFailbackHeld(proxmox, failback, node),
+        send: () => holdFailback(proxmox, failback, node),
       }
       await applyOnce('failbacks', disable, i + 1)
     }
@@ -127,9 +123,7 @@ export default defineWorker({
     })
   },
   async leftovers({ payload: { node, failbacks }, proxmox, translate, strings, results }) {
-    const areDrained = await Promise.all(
-      failbacks.map((failback) => isFailbackDisabledByDrain(proxmox, failback, node)),
-    )
+    const areDrained = await Promise.all(failbacks.map((failback) => isMarkedByDrain(proxmox, failback, node)))
     const lines = failbacks.filter((_, i) => areDrained[i]).map(({ id }) => translate('failbackLeft', { id, node }))
     return results.has('mark') ? [interpolate(strings.hosts.drained, { node }), ...lines] : lines
   },

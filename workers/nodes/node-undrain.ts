@@ -10,13 +10,12 @@
  */
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
-import { removeDrainMark } from '../../src/cluster/ha/drain.ts'
 import { moveSchema } from '../../src/cluster/ha/planned-move.ts'
 import {
   failbackPlace,
-  isFailbackDisabledByDrain,
-  readFailback,
-  setFailback,
+  isFailbackReleased,
+  isMarkedByDrain,
+  releaseFailback,
 } from '../../src/cluster/nodes/maintenance/failback.ts'
 import {
   listRestarts,
@@ -99,14 +98,10 @@ export default defineWorker({
       const enable = {
         call: `PUT /cluster/ha/${what}s/${id}`,
         id,
-        async isDone() {
-          const { comment, isOn } = await readFailback(proxmox, failback)
-          return isOn && removeDrainMark(comment, node) === undefined
-        },
+        isDone: () => isFailbackReleased(proxmox, failback, node),
         async send() {
-          const comment = removeDrainMark((await readFailback(proxmox, failback)).comment, node)
-          if (comment === undefined) throw userError('comment-gone', { id })
-          await setFailback(proxmox, failback, { isOn: true, comment })
+          if (!(await isMarkedByDrain(proxmox, failback, node))) throw userError('comment-gone', { id })
+          await releaseFailback(proxmox, failback, node)
         },
       }
       await applyOnce('restore', enable, i + 1)
@@ -132,7 +127,7 @@ export default defineWorker({
         )
       warnings.push(...(await warnOfMovedGuests(context, returned)))
       for (const failback of failbacks) {
-        if (!(await readFailback(proxmox, failback)).isOn) warnings.push(translate('left', { id: failback.id }))
+        if (!(await isFailbackReleased(proxmox, failback, node))) warnings.push(translate('left', { id: failback.id }))
       }
 
       return {
@@ -144,9 +139,7 @@ export default defineWorker({
     })
   },
   async leftovers({ payload: { node, failbacks }, proxmox, translate }) {
-    const areDrained = await Promise.all(
-      failbacks.map((failback) => isFailbackDisabledByDrain(proxmox, failback, node)),
-    )
+    const areDrained = await Promise.all(failbacks.map((failback) => isMarkedByDrain(proxmox, failback, node)))
     return failbacks.filter((_, i) => areDrained[i]).map(({ id }) => translate('left', { id }))
   },
 })

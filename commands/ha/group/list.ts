@@ -1,13 +1,16 @@
 import { z } from 'zod'
-import { formatRankedNodes } from '../../../src/cluster/ha/affinity.ts'
-import { type GroupFacts, nameGuests, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
+import { type DrainHold, describeDrainHolds, listDrainHolds } from '../../../src/cluster/ha/drain-holds.ts'
+import { describeGroupNodes, type GroupFacts, nameGuests, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import type { NodeGroup } from '../../../src/cluster/ha/groups.ts'
+import { warnOfUnknownKeys } from '../../../src/cluster/ha/rule-meaning.ts'
 import { rowButtons } from '../../../src/core/cards/row-buttons.ts'
 import { type Answer, answer, defineCommand } from '../../../src/core/command.ts'
 import { hasSecondNode } from '../../../src/core/evidence/second-node.ts'
+import { interpolate } from '../../../src/core/language.ts'
 import { formButton } from '../../../src/core/message.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { isRoleAtLeast } from '../../../src/core/roles.ts'
+import { type Cell, tableOf } from '../../../src/core/table.ts'
 
 /** Slack and Discord show ten buttons. A form can show a group's nodes only if its button names the group. */
 const maxGroupButtons = 8
@@ -30,7 +33,6 @@ export default defineCommand({
         addTo: 'Add a guest to {name}',
         add: 'Add a guest to HA',
         create: 'New group',
-        group: 'Group',
         inactive: 'Proxmox does not apply {group}: its rule is disabled or has a conflict. See: ha rules',
       },
     },
@@ -44,7 +46,6 @@ export default defineCommand({
         addTo: 'Agregar un guest a {name}',
         add: 'Agregar un guest a HA',
         create: 'Nuevo grupo',
-        group: 'Grupo',
         inactive: 'Proxmox no aplica {group}: su regla está desactivada o tiene un conflicto. Mira: ha rules',
       },
     },
@@ -73,30 +74,44 @@ export default defineCommand({
       return answer({ ...card, text: translate('none', { nodes: snapshot.nodes.map(({ name }) => name).join(',') }) })
     }
 
-    const inactiveRules = (snapshot.rules ?? []).filter(
-      ({ type, disabled, errors }) => type === 'node-affinity' && (disabled || Object.keys(errors).length > 0),
-    )
-
-    return answer({
-      ...card,
-      state: inactiveRules.length > 0 ? 'warning' : 'info',
-      fields: inactiveRules.map(({ rule }) => ({
+    const nodeRules = (snapshot.rules ?? []).filter(({ type }) => type === 'node-affinity')
+    const inactiveRules = nodeRules.filter(({ disabled, errors }) => disabled || Object.keys(errors).length > 0)
+    const warnings = [
+      ...inactiveRules.map(({ rule }) => ({
         name: strings.common.warning,
         value: translate('inactive', { group: rule }),
       })),
-      table: {
-        columns: [translate('group'), strings.ha.labels.nodes, 'restricted', 'nofailback', strings.ha.labels.guests],
-        rows: groups.map((group) => [
-          group.name,
-          formatRankedNodes(group.nodes, ' '),
-          group.strict ? strings.common.yes : strings.common.no,
-          describeNofailback(facts, group),
-          nameGuests(snapshot, group.sids) || strings.common.none,
-        ]),
-      },
+      ...warnOfUnknownKeys(nodeRules, strings),
+    ]
+
+    const { labels } = strings.ha
+    const holds = listDrainHolds(snapshot)
+    const rows = groups.map((group) => [
+      group.name,
+      describeGroupNodes(group, strings),
+      group.strict ? strings.common.yes : strings.common.no,
+      buildNofailbackCell(facts, group, holds),
+      nameGuests(snapshot, group.sids) || strings.common.none,
+    ])
+
+    return answer({
+      ...card,
+      state: warnings.length > 0 ? 'warning' : 'info',
+      fields: [...warnings, ...describeDrainHolds(snapshot, strings)],
+      table: tableOf([labels.group, labels.nodes, 'restricted', 'nofailback', labels.guests], rows),
     })
   },
 })
+
+/** Programs read the setting as Proxmox has it. People also see which drain has made it. */
+function buildNofailbackCell(facts: GroupFacts, group: NodeGroup, holds: readonly DrainHold[]): string | Cell {
+  const setting = describeNofailback(facts, group)
+  const ids = new Set([group.name, ...group.sids])
+  const nodes = new Set(holds.filter(({ id }) => ids.has(id)).map(({ node }) => node))
+  if (nodes.size === 0) return setting
+
+  return { text: setting, short: interpolate(facts.strings.ha.drains.cell, { setting, nodes: [...nodes].join(', ') }) }
+}
 
 /** On Proxmox VE 9 each guest has its own setting. Where they differ, those without failback are named. */
 function describeNofailback({ snapshot, strings }: GroupFacts, { sids, nofailback }: NodeGroup): string {

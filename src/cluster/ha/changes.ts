@@ -31,12 +31,34 @@ const RuleSettings = z.object({
   sids: z.array(z.string()),
   nodes: rankedNodes,
   strict: z.boolean(),
+  /** The node affinity means all nodes except `nodes`. Absent otherwise, as in the jobs of earlier releases. */
+  avoidsNodes: z.literal(true).optional(),
+  /** The keys of the rule that Quorum does not know. Absent if there are none. */
+  unknownKeys: z.array(z.string()).optional(),
 })
 export type RuleSettings = z.infer<typeof RuleSettings>
 
-/** Settings of an HA group, before PVE 9. */
-export const GroupSettings = z.object({ nodes: rankedNodes, strict: z.boolean(), nofailback: z.boolean() })
+/** Settings of an HA group before PVE 9, or of the draft that stands in for a rule without guests. */
+export const GroupSettings = z.object({
+  nodes: rankedNodes,
+  strict: z.boolean(),
+  nofailback: z.boolean(),
+  /** Only a draft can have this. */
+  avoidsNodes: RuleSettings.shape.avoidsNodes,
+})
 export type GroupSettings = z.infer<typeof GroupSettings>
+
+/** Removes the marks of drains from the comment of a rule or group, because the owner has chosen its failback. */
+const endsHolds = z
+  .object({
+    /** The drained nodes. */
+    nodes: z.array(z.string()),
+    /** What the owner has chosen. */
+    failback: z.boolean(),
+    /** The comment without the marks. */
+    comment: z.string(),
+  })
+  .optional()
 
 function defineChange<Section extends string, Settings extends z.ZodType>(section: Section, settings: Settings) {
   return z.object({
@@ -52,8 +74,8 @@ function defineChange<Section extends string, Settings extends z.ZodType>(sectio
 
 export const HaChange = z.discriminatedUnion('what', [
   defineChange('resource', ResourceSettings),
-  defineChange('rule', RuleSettings),
-  defineChange('group', GroupSettings),
+  defineChange('rule', RuleSettings).extend({ endsHolds }),
+  defineChange('group', GroupSettings).extend({ endsHolds }),
 ])
 export type HaChange = z.infer<typeof HaChange>
 
@@ -73,11 +95,17 @@ export function toResourceSettings(resource: Omit<HaResource, 'sid'>, hasRules: 
 }
 
 export function ruleSettings(rule: Omit<HaRule, 'disabled' | 'errors'>): RuleSettings {
-  const { type, affinity, resources, nodes, strict } = rule
+  const { type, affinity, resources, nodes, strict, unknownKeys } = rule
   const sids = resources.toSorted()
+  const isNegative = affinity === 'negative'
 
-  if (type === 'node-affinity') return { kind: 'prefer', sids, nodes: sortByPriority(nodes), strict }
-  return { kind: affinity === 'negative' ? 'apart' : 'together', sids, nodes: [], strict: false }
+  const settings: RuleSettings =
+    type === 'node-affinity'
+      ? { kind: 'prefer', sids, nodes: sortByPriority(nodes), strict }
+      : { kind: isNegative ? 'apart' : 'together', sids, nodes: [], strict: false }
+  if (type === 'node-affinity' && isNegative) settings.avoidsNodes = true
+  if (unknownKeys.length > 0) settings.unknownKeys = unknownKeys
+  return settings
 }
 
 export const groupSettings = ({ nodes, restricted, nofailback }: HaGroup): GroupSettings => ({
@@ -98,7 +126,7 @@ function sortKeys(_key: string, value: unknown): unknown {
 
 /** Leaves out changes after which everything is as before. */
 export const withoutUnchanged = (changes: readonly HaChange[]): HaChange[] =>
-  changes.filter(({ was, to }) => !areEqual(was, to))
+  changes.filter((change) => !areEqual(change.was, change.to) || 'endsHolds' in change)
 
 /** Computes the managed guests and the rules as they will be after these changes, to check them before anything is sent. */
 export function applyChanges(
@@ -137,8 +165,9 @@ function replaceAffinity(affinities: Affinities, { id, to }: RuleChange | GroupC
   const resourceAffinities = affinities.resourceAffinities.filter(({ name }) => name !== id)
   if (!to) return { nodeAffinities, resourceAffinities }
 
+  const unknownKeys = 'kind' in to ? (to.unknownKeys ?? []) : []
   if ('kind' in to && to.kind !== 'prefer') {
-    resourceAffinities.push({ name: id, kind: to.kind, sids: to.sids, disabled: false, unknownKeys: [] })
+    resourceAffinities.push({ name: id, kind: to.kind, sids: to.sids, disabled: false, unknownKeys })
   } else {
     // The settings of a group do not list its guests, so it keeps the ones that it had.
     const previousSids = affinities.nodeAffinities.find(({ name }) => name === id)?.sids ?? []
@@ -146,11 +175,11 @@ function replaceAffinity(affinities: Affinities, { id, to }: RuleChange | GroupC
     nodeAffinities.push({
       name: id,
       nodes: to.nodes,
-      avoidsNodes: false,
+      avoidsNodes: to.avoidsNodes ?? false,
       strict: to.strict,
       sids,
       disabled: false,
-      unknownKeys: [],
+      unknownKeys,
     })
   }
 

@@ -3,6 +3,8 @@ import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { HaChange } from './changes.ts'
 import { describeChanges } from './describe-changes.ts'
+import { hasDrainMark } from './drain.ts'
+import { findEndedHolds } from './drain-holds.ts'
 
 /** Each step repeats its values, because the steps are also shown without the plan. */
 export const listClicks = (changes: readonly HaChange[], strings: Strings): string[] => [
@@ -11,14 +13,25 @@ export const listClicks = (changes: readonly HaChange[], strings: Strings): stri
 ]
 
 function describeClick(change: HaChange, strings: Strings): string {
-  const settings = describeChanges([change], strings).map(
-    ({ name, value }) => `${name.replace(`${change.id}: `, '')} ${value}`,
-  )
   const { clicks } = strings.ha
   const action = classifyChange(change)
-  const values = { id: change.id, settings: settings.join('; ') }
+  const values = { id: change.id, settings: listSettings(change, strings).join('; ') }
   if (change.what === 'rule') return interpolate(clicks.rule[action], { ...values, list: nameRuleList(change) })
   return interpolate(clicks[change.what][action], values)
+}
+
+function listSettings(change: HaChange, strings: Strings): string[] {
+  const { clicks } = strings.ha
+  const settings = describeChanges([change], strings)
+    .filter(({ isForPrograms }) => !isForPrograms)
+    .map(({ name, value }) => `${name.replace(`${change.id}: `, '')} ${value}`)
+
+  if (change.what === 'rule' && !change.was && change.to?.avoidsNodes) settings.unshift(clicks.avoidNodes)
+
+  const gainsMark = change.what === 'resource' && !hasDrainMark(change.was?.comment) && hasDrainMark(change.to?.comment)
+  if (gainsMark) settings.push(`${strings.ha.labels.comment} ${change.to?.comment}`)
+  if (findEndedHolds(change)) settings.push(clicks.removeDrainMark)
+  return settings
 }
 
 function classifyChange({ was, to }: HaChange): 'add' | 'edit' | 'remove' {

@@ -15,9 +15,12 @@ import { vmidOfSid } from '../guests/ha-state.ts'
 import {
   type Affinities,
   allowedNodes,
+  formatRankedNodes,
+  lastResortPriority,
   listCompanions,
   listResourceAffinities,
   type NodeAffinity,
+  priorityOf,
   type ResourceAffinity,
 } from './affinity.ts'
 
@@ -26,6 +29,7 @@ export interface Conflict {
   code:
     | 'ha-no-nodes'
     | 'ha-unknown-node'
+    | 'ha-avoids-all'
     | 'ha-no-guests'
     | 'ha-not-managed'
     | 'ha-needs-two'
@@ -46,6 +50,8 @@ interface RuleContext {
   managed: readonly string[]
   /** Groups may be empty; rules may not. */
   mayBeEmpty: boolean
+  /** The cluster has HA groups and no rules yet, so texts say "group". */
+  hasNativeGroups?: boolean
 }
 
 /** Finds rules that Proxmox would refuse, or accept and then ignore. Disabled rules are only checked for themselves. */
@@ -65,7 +71,7 @@ export function findConflicts(affinities: Affinities, context: RuleContext): Con
     ...resourceAffinities.flatMap((rule) => checkResourceAffinity(rule, context)),
     ...checkOneNodeAffinityPerGuest(enabled),
     ...apartRules.flatMap((rule) => checkEnoughNodes(rule, enabled, context)),
-    ...togetherRules.flatMap((rule) => checkCommonNode(rule, enabled)),
+    ...togetherRules.flatMap((rule) => checkCommonNode(rule, enabled, context)),
     ...apartRules.flatMap((rule) => checkNotAlsoTogether(rule, enabled)),
     ...enabled.resourceAffinities.flatMap((rule) => checkSinglePriority(rule, enabled)),
   ]
@@ -78,7 +84,7 @@ export function conflictsWith(conflicts: readonly Conflict[], ruleName: string):
 
 /** `createConflict` has checked the values against the text. */
 export const describeConflict = ({ code, values }: Conflict, { errors }: Strings): string =>
-  interpolateUnchecked(errors[code].says, values)
+  interpolateUnchecked(errors[(values.textCode as Conflict['code'] | undefined) ?? code].says, values)
 
 type ValueName<Code extends Conflict['code']> = Exclude<Placeholders<Strings['errors'][Code]['says' | 'hint']>, 'rule'>
 
@@ -95,12 +101,28 @@ function checkNodeAffinity(rule: NodeAffinity, context: RuleContext): Conflict[]
   if (rule.nodes.length === 0) conflicts.push(createConflict('ha-no-nodes', rule.name, {}))
   if (rule.sids.length === 0 && !context.mayBeEmpty) conflicts.push(createConflict('ha-no-guests', rule.name, {}))
 
-  for (const { node } of rule.nodes) {
-    if (context.nodes.includes(node)) continue
-    conflicts.push(createConflict('ha-unknown-node', rule.name, { node, nodes: context.nodes.join(', ') }))
-  }
+  const avoidsAllNodes = rule.avoidsNodes && context.nodes.every((node) => !meansNode(rule, node))
+  if (avoidsAllNodes) conflicts.push(createConflict('ha-avoids-all', rule.name, {}))
 
-  return [...conflicts, ...checkGuestsAreManaged(rule, context)]
+  return [...conflicts, ...checkNodesExist(rule, context), ...checkGuestsAreManaged(rule, context)]
+}
+
+const meansNode = (rule: NodeAffinity, node: string): boolean => priorityOf(rule, node) !== lastResortPriority
+
+/** The suggested line drops only the unknown nodes. It keeps the priorities of the others, and the strictness. */
+function checkNodesExist(rule: NodeAffinity, context: RuleContext): Conflict[] {
+  const knownNodes = rule.nodes.filter(({ node }) => context.nodes.includes(node))
+  const unknownNodes = rule.nodes.filter((ranked) => !knownNodes.includes(ranked))
+
+  const order = knownNodes.length > 0 ? formatRankedNodes(knownNodes, ' ') : 'NODES'
+  const repair = rule.strict ? `${order} strict:true` : order
+
+  return unknownNodes.map(({ node }) => {
+    const conflict = createConflict('ha-unknown-node', rule.name, { node, nodes: context.nodes.join(', '), repair })
+    if (rule.avoidsNodes) conflict.values.textCode = 'ha-avoids-unknown-node'
+    else if (context.hasNativeGroups) conflict.values.textCode = 'ha-group-unknown-node'
+    return conflict
+  })
 }
 
 function checkResourceAffinity(rule: ResourceAffinity, context: RuleContext): Conflict[] {
@@ -168,15 +190,12 @@ function checkEnoughNodes({ name, sids }: ResourceAffinity, enabled: Affinities,
 }
 
 /** Guests that must be together need a node that all of their node affinities contain. */
-function checkCommonNode({ name, sids }: ResourceAffinity, enabled: Affinities): Conflict[] {
+function checkCommonNode({ name, sids }: ResourceAffinity, enabled: Affinities, { nodes }: RuleContext): Conflict[] {
   const members = listCompanions(enabled, sids[0] ?? '')
   const memberRules = enabled.nodeAffinities.filter((rule) => rule.sids.some((sid) => members.includes(sid)))
 
-  const [firstNodes, ...otherNodeLists] = memberRules.map(({ nodes }) => nodes.map(({ node }) => node))
-  if (!firstNodes) return []
-
-  const hasCommonNode = firstNodes.some((node) => otherNodeLists.every((nodes) => nodes.includes(node)))
-  if (hasCommonNode) return []
+  const hasCommonNode = nodes.some((node) => memberRules.every((rule) => meansNode(rule, node)))
+  if (memberRules.length === 0 || hasCommonNode) return []
 
   const ruleNames = memberRules.map((rule) => rule.name)
   return [createConflict('ha-no-common-node', name, { preferences: ruleNames.join(', '), other: ruleNames.at(-1)! })]

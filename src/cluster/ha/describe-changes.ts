@@ -4,11 +4,13 @@
  * run.
  */
 import { interpolate } from '../../core/language.ts'
-import type { Field } from '../../core/message.ts'
+import { type Field, forPrograms } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { quoteForShell } from '../../core/shell.ts'
 import { formatRankedNodes } from './affinity.ts'
 import type { GroupChange, HaChange, ResourceChange, ResourceSettings, RuleChange } from './changes.ts'
+import type { SavedDraft } from './drafts.ts'
+import { setDrainMarks } from './drain-holds.ts'
 
 /** Gives the name of the guest with this HA id. Any other id stays as it is. */
 export type NameOf = (id: string) => string
@@ -16,41 +18,59 @@ export type NameOf = (id: string) => string
 /** What Proxmox gives to a new section. */
 const defaultResource: ResourceSettings = { state: 'started', maxRestart: 1, maxRelocate: 1, failback: true }
 
+/** Whose words a card uses: those of affinity rules (Proxmox VE 9), or those of HA groups (earlier versions). */
+type Vocabulary = 'rules' | 'groups'
+
 /**
  * Lists each changed setting as `before → after`, or with only the new value if its section is new. Defaults, and the
  * settings of what is deleted, are details.
  */
 export function describeChanges(changes: readonly HaChange[], strings: Strings, nameOf: NameOf = (id) => id): Field[] {
-  const { labels } = strings.ha
-  const defaults = { ...describeResourceSettings(defaultResource, strings), [labels.strict]: strings.common.no }
-  const fields: Field[] = []
-
-  for (const change of changes) {
-    const oldValues = describeSettings(change.was, strings)
-    const newValues = describeSettings(change.to, strings)
-    const shortValues = wordForPeople(change, strings, nameOf)
+  return changes.flatMap((change) => {
     // If only one guest changes, the title of the plan already names it.
-    const needsId = changes.length > 1 || change.what !== 'resource'
+    const prefix = changes.length > 1 || change.what !== 'resource' ? `${change.id}: ` : ''
+    const describeIn = (vocabulary: Vocabulary): Field[] =>
+      describeChange(change, vocabulary, strings, nameOf).map((field) => ({ ...field, name: prefix + field.name }))
 
-    for (const label of Object.keys({ ...oldValues, ...newValues })) {
-      if (oldValues[label] === newValues[label]) continue
+    // Earlier releases used the words of rules for groups too. Programs find a field by its name, so they keep those.
+    const released = describeIn('rules')
+    const shown = change.what === 'rule' ? released : describeIn('groups')
+    const isAmong = (fields: Field[], { name }: Field): boolean => fields.some((field) => field.name === name)
+    return [...shown, ...released.filter((field) => !isAmong(shown, field)).map(forPrograms)]
+  })
+}
 
-      const oldValue = oldValues[label] ?? strings.common.none
-      const newValue = newValues[label] ?? strings.common.none
-      const field: Field = {
-        name: needsId ? `${change.id}: ${label}` : label,
-        value: change.was ? `${oldValue} → ${newValue}` : newValue,
-      }
+/** Lists the settings of a group that Proxmox VE 9 will store as a rule once it has a guest. */
+export function describeDraft({ name, ...settings }: SavedDraft, strings: Strings): Field[] {
+  const fields = describeChange({ what: 'group', id: name, was: null, to: settings }, 'rules', strings, (id) => id)
+  return fields.map((field) => ({ ...field, name: `${name}: ${field.name}` }))
+}
 
-      const short = shortValues[label]
-      if (short && short !== field.value) field.short = short
-      const isDefault = !change.was && newValue === defaults[label]
-      if (isDefault || (!change.to && label !== labels.guests)) field.weight = 'detail'
-      fields.push(field)
-    }
+function describeChange(change: HaChange, vocabulary: Vocabulary, strings: Strings, nameOf: NameOf): Field[] {
+  const { labels } = strings.ha
+  const { no, none } = strings.common
+  const defaults: Record<string, string> = {
+    ...describeSettings(defaultResource, vocabulary, strings),
+    [labels.strict]: no,
+    restricted: no,
   }
 
-  return fields
+  const oldValues = describeSettings(change.was, vocabulary, strings)
+  const newValues = describeSettings(change.to, vocabulary, strings)
+  const shortValues = wordForPeople(change, strings, nameOf)
+  const changedLabels = Object.keys({ ...oldValues, ...newValues }).filter((key) => oldValues[key] !== newValues[key])
+
+  return changedLabels.map((label) => {
+    const oldValue = oldValues[label] ?? none
+    const newValue = newValues[label] ?? none
+    const field: Field = { name: label, value: change.was ? `${oldValue} → ${newValue}` : newValue }
+
+    const short = shortValues[label]
+    if (short && short !== field.value) field.short = short
+    const isDefault = !change.was && newValue === defaults[label]
+    if (isDefault || (!change.to && label !== labels.guests)) field.weight = 'detail'
+    return field
+  })
 }
 
 /** Returns what people see in place of some values, by label. */
@@ -87,26 +107,31 @@ function describeMembers(before: readonly string[], after: readonly string[], { 
 }
 
 /** Returns the displayed value of each setting by its label. */
-function describeSettings(settings: HaChange['to'], strings: Strings): Record<string, string> {
+function describeSettings(settings: HaChange['to'], vocabulary: Vocabulary, strings: Strings): Record<string, string> {
   if (!settings) return {}
-  if ('state' in settings) return describeResourceSettings(settings, strings)
+  if ('state' in settings) return describeResourceSettings(settings, vocabulary, strings)
 
   const { labels } = strings.ha
   const { yes, no } = strings.common
   const values: Record<string, string> = {}
 
   if (settings.nodes.length > 0) {
-    values[labels.nodes] = formatRankedNodes(settings.nodes, ' ')
-    values[labels.strict] = settings.strict ? yes : no
+    values[settings.avoidsNodes ? labels.avoidedNodes : labels.nodes] = formatRankedNodes(settings.nodes, ' ')
+    values[vocabulary === 'groups' ? 'restricted' : labels.strict] = settings.strict ? yes : no
   }
 
   if ('sids' in settings) values[labels.guests] = settings.sids.join(', ')
+  else if (vocabulary === 'groups') values.nofailback = settings.nofailback ? yes : no
   else values[labels.failback] = settings.nofailback ? no : yes
 
   return values
 }
 
-function describeResourceSettings(settings: ResourceSettings, { ha, common }: Strings): Record<string, string> {
+function describeResourceSettings(
+  settings: ResourceSettings,
+  vocabulary: Vocabulary,
+  { ha, common }: Strings,
+): Record<string, string> {
   const { state, maxRestart, maxRelocate, failback, group, comment } = settings
   const { labels } = ha
 
@@ -116,8 +141,11 @@ function describeResourceSettings(settings: ResourceSettings, { ha, common }: St
     [labels.relocate]: String(maxRelocate),
   }
   if (failback !== undefined) values[labels.failback] = failback ? common.yes : common.no
-  if (group !== undefined) values[labels.prefers] = group
-  if (comment !== undefined) values[labels.comment] = comment
+  if (group !== undefined) values[vocabulary === 'groups' ? labels.group : labels.prefers] = group
+
+  // The marks of drains are not the owner's text. `describeDrainEffects` says what their removal means.
+  const ownComment = setDrainMarks(comment, [])
+  if (ownComment !== '') values[labels.comment] = ownComment
   return values
 }
 
@@ -157,16 +185,17 @@ function writeResourceCommand({ id, was: before, to: after }: ResourceChange): s
   return parts.join(' ')
 }
 
-function writeGroupCommand({ id, was: before, to: after }: GroupChange): string {
+function writeGroupCommand({ id, was: before, to: after, endsHolds }: GroupChange): string {
   if (!after) return `ha-manager groupremove ${id}`
 
   const parts = ['ha-manager', before ? 'groupset' : 'groupadd', id, `--nodes ${formatRankedNodes(after.nodes)}`]
   if (after.strict || before?.strict) parts.push(`--restricted ${Number(after.strict)}`)
   if (after.nofailback || before?.nofailback) parts.push(`--nofailback ${Number(after.nofailback)}`)
+  if (endsHolds) parts.push(writeCommentOption(endsHolds.comment))
   return parts.join(' ')
 }
 
-function writeRuleCommand({ id, was: before, to: after }: RuleChange): string {
+function writeRuleCommand({ id, was: before, to: after, endsHolds }: RuleChange): string {
   if (!after) return `ha-manager rules remove ${id}`
 
   const type = after.kind === 'prefer' ? 'node-affinity' : 'resource-affinity'
@@ -174,10 +203,15 @@ function writeRuleCommand({ id, was: before, to: after }: RuleChange): string {
 
   if (after.kind === 'prefer') {
     parts.push(`--nodes ${formatRankedNodes(after.nodes)}`)
+    if (after.avoidsNodes) parts.push('--affinity negative')
     if (after.strict || before?.strict) parts.push(`--strict ${Number(after.strict)}`)
   } else {
     parts.push(`--affinity ${after.kind === 'apart' ? 'negative' : 'positive'}`)
   }
+  if (endsHolds) parts.push(writeCommentOption(endsHolds.comment))
 
   return parts.join(' ')
 }
+
+const writeCommentOption = (comment: string): string =>
+  comment === '' ? '--delete comment' : `--comment ${quoteForShell(comment)}`

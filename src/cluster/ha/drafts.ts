@@ -16,9 +16,14 @@ export interface GroupDraft {
   /** Highest priority first. */
   nodes: { node: string; priority: number }[]
   strict: boolean
+  /** The rule meant all nodes except `nodes`, and will again. */
+  avoidsNodes?: true | undefined
   /** Guests that join get their failback disabled. @default false */
   nofailback?: boolean
 }
+
+/** A draft as this release stores it. */
+export type SavedDraft = GroupDraft & { nofailback: boolean }
 
 export interface Drafts {
   /** Sorted by name. */

@@ -23,11 +23,12 @@ import {
   sidOf,
 } from '../guests/ha-state.ts'
 import { formatRankedNodes, parseNodes, sortByPriority } from './affinity.ts'
-import { type HaChange, withoutUnchanged } from './changes.ts'
+import { type HaChange, ruleSettings, withoutUnchanged } from './changes.ts'
 import { listClicks } from './clicks.ts'
 import { planChanges, refuseConflicts, summarizeChanges } from './config-plan.ts'
-import { describeChanges, shellCommand } from './describe-changes.ts'
-import type { GroupDraft } from './drafts.ts'
+import { describeDraft, shellCommand } from './describe-changes.ts'
+import type { SavedDraft } from './drafts.ts'
+import { describeDrainEffects, reconcileDrainHolds } from './drain-holds.ts'
 import {
   changeResource,
   draftsAfter,
@@ -40,6 +41,7 @@ import {
   toDraft,
 } from './groups.ts'
 import { checkNewMembers, chooseHaState, readNewMembers, withNewMembers } from './new-members.ts'
+import { avoidsNodesError, refuseLossOfMeaning } from './rule-meaning.ts'
 
 type Context = Omit<PlanContext<unknown, CommandStrings>, 'translate'>
 
@@ -50,7 +52,7 @@ interface ConfigWorker {
 
 interface ConfigPayload {
   changes: HaChange[]
-  savedDrafts?: Required<GroupDraft>[]
+  savedDrafts?: SavedDraft[]
   deletedDrafts?: string[]
   awaits?: { sid: string; name: string; state: 'started' }
   alsoAwaits?: { sid: string; name: string }[]
@@ -84,14 +86,17 @@ export async function planSavingGroup(
   currentGroup: NodeGroup,
   args: GroupArguments,
 ): Promise<Plan> {
-  const { snapshot, groups, cluster, strings } = facts
+  const { snapshot, groups, cluster, services, strings } = facts
   refuseWithoutQuorum(snapshot, cluster)
+  if (currentGroup.avoidsNodes && args.nodes !== undefined)
+    throw avoidsNodesError(currentGroup.name, currentGroup.nodes)
 
   const addedGuests = findNamedGuests(snapshot, args.guests ?? '', cluster)
   const group: NodeGroup = {
     name: currentGroup.name,
     nodes: args.nodes === undefined ? currentGroup.nodes : resolveNodes(facts, args.nodes),
     strict: args.restricted ?? currentGroup.strict,
+    avoidsNodes: currentGroup.avoidsNodes,
     nofailback: args.nofailback ?? currentGroup.nofailback,
     sids: [...new Set([...currentGroup.sids, ...addedGuests.map(sidOf)])].sort(),
   }
@@ -99,10 +104,11 @@ export async function planSavingGroup(
 
   const newMembers = await readNewMembers(facts, addedGuests)
   const computeChanges = (assumed: HaSnapshot): HaChange[] =>
-    assumed.rules ? computeRuleChanges({ snapshot: assumed, groups }, group, args) : saveAsNativeGroup(assumed, group)
+    (assumed.rules ? computeRuleChanges : computeNativeChanges)({ snapshot: assumed, groups }, group, args)
   const changes = withoutUnchanged(withNewMembers(snapshot, newMembers, computeChanges))
   const isUnchanged = changes.length === 0 && group.nofailback === currentGroup.nofailback
   if (isUnchanged) throw new UserError('ha-nothing-to-change', { what: group.name })
+  refuseLossOfMeaning(changes)
   refuseConflicts(snapshot, changes, group.name)
 
   const otherDrafts = draftsAfter(groups, changes).filter(({ name }) => name !== group.name)
@@ -124,6 +130,9 @@ export async function planSavingGroup(
   if (currentGroup.sids.length > 0) {
     plan.fields = [...(plan.fields ?? []), { name: strings.ha.labels.guests, value: nameGuests(snapshot, group.sids) }]
   }
+
+  const drains = await services.drains.list(cluster)
+  plan.fields = [...(plan.fields ?? []), ...describeDrainEffects(snapshot, changes, drains, strings)]
 
   return planJob(worker.job(payload), {
     title: interpolate(strings.ha.groups.save, { group: group.name }),
@@ -158,10 +167,21 @@ export function computeRuleChanges(
     else changes.unshift(change)
   }
 
-  return changes
+  return reconcileDrainHolds({ snapshot, groups }, changes, nofailback === undefined ? [] : group.sids)
 }
 
-function listWarnings({ strings }: GroupFacts, { nodes, strict, nofailback, sids }: NodeGroup): string[] {
+function computeNativeChanges(
+  facts: Pick<GroupFacts, 'snapshot' | 'groups'>,
+  group: NodeGroup,
+  { nofailback }: GroupArguments,
+): HaChange[] {
+  const changes = saveAsNativeGroup(facts.snapshot, group)
+  return reconcileDrainHolds(facts, changes, nofailback === undefined ? [] : [group.name])
+}
+
+function listWarnings({ strings }: GroupFacts, { nodes, strict, avoidsNodes, nofailback, sids }: NodeGroup): string[] {
+  if (avoidsNodes) return []
+
   const warnings: string[] = []
   if (sids.length > 0 && !nofailback) warnings.push(strings.ha.groups.failsBack)
   if (strict && nodes.length === 1) warnings.push(interpolate(strings.ha.groups.oneNode, { node: nodes[0]!.node }))
@@ -172,9 +192,8 @@ function planSavingDraft(facts: GroupFacts, group: NodeGroup): Plan {
   const { snapshot, services, cluster, strings } = facts
   const texts = strings.ha.groups
 
-  const { name, ...settings } = toDraft(group)
-  const values = { group: name, nodes: formatRankedNodes(group.nodes, ' ') }
-  const planFields = describeChanges([{ what: 'group', id: name, was: null, to: settings }], strings)
+  const values = { group: group.name, nodes: describeGroupNodes(group, strings) }
+  const planFields = describeDraft(toDraft(group), strings)
   const warnings = listWarnings(facts, group)
   const exampleChanges = saveAsRule(snapshot, { ...group, sids: ['vm:ID'] })
 
@@ -214,16 +233,14 @@ export function planDeletingGroup(worker: ConfigWorker, facts: GroupFacts, group
   return planJob(worker.job({ changes, deletedDrafts: [group.name] }), plan)
 }
 
-function deleteRule({ snapshot, groups }: GroupFacts, { name, nodes, strict, sids }: NodeGroup): HaChange[] {
+function deleteRule({ snapshot, groups }: GroupFacts, { name, sids }: NodeGroup): HaChange[] {
+  const rule = snapshot.rules!.find((candidate) => candidate.rule === name)!
   const members = snapshot.managed.filter(({ sid }) => sids.includes(sid))
   const failbackChanges = members.map((member) =>
     changeResource(snapshot, member.sid, { failback: failbackAfterJoining(member, groups, undefined) }),
   )
 
-  return [
-    { what: 'rule', id: name, was: { kind: 'prefer', sids, nodes, strict }, to: null },
-    ...withoutUnchanged(failbackChanges),
-  ]
+  return [{ what: 'rule', id: name, was: ruleSettings(rule), to: null }, ...withoutUnchanged(failbackChanges)]
 }
 
 /** Proxmox deletes a group only after all guests have left it. */
@@ -242,6 +259,12 @@ function planDeletingDraft({ services, cluster, strings }: GroupFacts, { name }:
       return { state: 'ok', title: interpolate(strings.ha.groups.deleted, { group: name }) }
     },
   })
+}
+
+/** Words the nodes that a group means: `pve1:2 pve2:1`, or `all except pve3`. */
+export function describeGroupNodes({ nodes, avoidsNodes }: NodeGroup, { ha }: Strings): string {
+  const list = formatRankedNodes(nodes, ' ')
+  return avoidsNodes ? interpolate(ha.groups.allExcept, { nodes: list }) : list
 }
 
 /** Lists guests like this: `web (vm:100), db (vm:101)`. */

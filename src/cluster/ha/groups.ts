@@ -15,9 +15,17 @@ import type { HaResource, RankedNode } from '../../proxmox/port.ts'
 import { type HaSnapshot, vmidOfSid } from '../guests/ha-state.ts'
 import { wordUnmanaged } from '../guests/site-advice.ts'
 import { sortByPriority, toAffinities } from './affinity.ts'
-import { groupSettings, type HaChange, type ResourceSettings, ruleSettings, toResourceSettings } from './changes.ts'
-import type { GroupDraft } from './drafts.ts'
+import {
+  groupSettings,
+  type HaChange,
+  type ResourceSettings,
+  type RuleSettings,
+  ruleSettings,
+  toResourceSettings,
+} from './changes.ts'
+import type { GroupDraft, SavedDraft } from './drafts.ts'
 import { hasDrainMark } from './drain.ts'
+import { leaveRules } from './rule-members.ts'
 
 /** An HA group on any version. On Proxmox VE 9 it is a node affinity rule, or a draft while it has no guests. */
 export interface NodeGroup {
@@ -25,6 +33,8 @@ export interface NodeGroup {
   nodes: RankedNode[]
   /** Called `restricted` in a group and `strict` in a rule. */
   strict: boolean
+  /** The group means all nodes except `nodes`. Only a rule can do that. */
+  avoidsNodes?: true | undefined
   /** On Proxmox VE 9 this is what joining guests get; each member can differ. */
   nofailback: boolean
   sids: string[]
@@ -51,19 +61,21 @@ function listRulesAndDrafts(snapshot: HaSnapshot, drafts: readonly GroupDraft[])
   const neverFailsBack = (sid: string): boolean =>
     snapshot.managed.some((resource) => resource.sid === sid && !resource.failback && !hasDrainMark(resource.comment))
 
-  const groupsWithGuests = toAffinities(snapshot).nodeAffinities.map(({ name, nodes, strict, sids }) => {
+  const groupsWithGuests = toAffinities(snapshot).nodeAffinities.map((affinity): NodeGroup => {
+    const { name, nodes, strict, sids } = affinity
     const draft = drafts.find((candidate) => candidate.name === name)
     const isHeldByDrain = hasDrainMark(snapshot.rules?.find(({ rule }) => rule === name)?.comment)
     const nofailback = draft?.nofailback ?? (!isHeldByDrain && sids.every(neverFailsBack))
-    return { name, nodes, strict, sids, nofailback, isHeldByDrain }
+    return { name, nodes, strict, avoidsNodes: affinity.avoidsNodes || undefined, sids, nofailback, isHeldByDrain }
   })
 
   const emptyGroups = drafts
     .filter(({ name }) => !snapshot.rules?.some(({ rule }) => rule === name))
-    .map(({ name, nodes, strict, nofailback = false }) => ({
+    .map(({ name, nodes, strict, avoidsNodes, nofailback = false }) => ({
       name,
       nodes: sortByPriority(nodes),
       strict,
+      avoidsNodes,
       nofailback,
       sids: [],
     }))
@@ -116,9 +128,10 @@ export function failbackAfterJoining(
 ): boolean {
   const currentGroup = groups.find(({ sids }) => sids.includes(resource.sid))
   const staysInGroup = currentGroup?.name === newGroup?.name
-  if (staysInGroup || hasDrainMark(resource.comment)) return resource.failback
-
+  if (staysInGroup) return resource.failback
   if (newGroup?.nofailback || newGroup?.isHeldByDrain) return false
+
+  if (hasDrainMark(resource.comment)) return resource.failback
   return currentGroup?.nofailback || currentGroup?.isHeldByDrain || resource.failback
 }
 
@@ -150,31 +163,25 @@ export function saveAsNativeGroup(
 }
 
 /** Proxmox VE 9: takes the guests out of other node affinity rules, since each may have only one, then saves the rule. */
-export function saveAsRule({ rules = [] }: HaSnapshot, { name, sids, nodes, strict }: NodeGroup): HaChange[] {
-  const departures = rules
-    .filter(({ type, rule }) => type === 'node-affinity' && rule !== name)
-    .filter(({ resources }) => resources.some((sid) => sids.includes(sid)))
-    .map((rule): HaChange => {
-      const settings = ruleSettings(rule)
-      const remainingSids = settings.sids.filter((sid) => !sids.includes(sid))
-      const newSettings = remainingSids.length > 0 ? { ...settings, sids: remainingSids } : null
-      return { what: 'rule', id: rule.rule, was: settings, to: newSettings }
-    })
+export function saveAsRule({ rules = [] }: HaSnapshot, group: NodeGroup): HaChange[] {
+  const { name, sids, nodes, strict, avoidsNodes } = group
+  const departures = leaveRules(rules, sids, ({ type, rule }) => type === 'node-affinity' && rule !== name)
 
   const existingRule = rules.find(({ rule }) => rule === name)
   const current = existingRule ? ruleSettings(existingRule) : null
-  return [...departures, { what: 'rule', id: name, was: current, to: { kind: 'prefer', sids, nodes, strict } }]
+  const settings: RuleSettings = { ...current, kind: 'prefer', sids, nodes, strict }
+  if (avoidsNodes) settings.avoidsNodes = true
+  return [...departures, { what: 'rule', id: name, was: current, to: settings }]
 }
 
-export const toDraft = ({ name, nodes, strict, nofailback }: NodeGroup): Required<GroupDraft> => ({
-  name,
-  nodes,
-  strict,
-  nofailback,
-})
+export function toDraft({ name, nodes, strict, avoidsNodes, nofailback }: SavedDraft): SavedDraft {
+  const draft: SavedDraft = { name, nodes, strict, nofailback }
+  if (avoidsNodes) draft.avoidsNodes = true
+  return draft
+}
 
 /** The drafts to store with these changes, so that a group outlives the rule that Proxmox VE 9 deletes with its last guest. */
-export function draftsAfter(groups: readonly NodeGroup[], changes: readonly HaChange[]): Required<GroupDraft>[] {
+export function draftsAfter(groups: readonly NodeGroup[], changes: readonly HaChange[]): SavedDraft[] {
   return changes.flatMap(({ what, id, was, to }) => {
     if (what !== 'rule') return []
 
@@ -182,6 +189,6 @@ export function draftsAfter(groups: readonly NodeGroup[], changes: readonly HaCh
     if (rule?.kind !== 'prefer') return []
 
     const nofailback = groups.some((group) => group.name === id && group.nofailback)
-    return [{ name: id, nodes: rule.nodes, strict: rule.strict, nofailback }]
+    return [toDraft({ ...rule, name: id, nofailback })]
   })
 }

@@ -69,6 +69,7 @@ function translateGroup(snapshot: HaSnapshot, groups: NodeGroup[], change: Group
   )
   if (!to || !isAsPlanned) return new UserError('ha-changed-meanwhile', { what: id })
 
-  const nofailback = to.nofailback === was?.nofailback ? undefined : to.nofailback
+  const isFailbackChosen = to.nofailback !== was?.nofailback || change.endsHolds !== undefined
+  const nofailback = isFailbackChosen ? to.nofailback : undefined
   return withoutUnchanged(computeRuleChanges({ snapshot, groups }, { ...group, ...to }, { nofailback }))
 }

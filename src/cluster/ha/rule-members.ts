@@ -4,14 +4,17 @@
  * second.
  */
 import { UserError } from '../../core/errors.ts'
-import type { HaRule, RankedNode } from '../../proxmox/port.ts'
-import { type HaChange, ruleSettings } from './changes.ts'
+import type { HaRule } from '../../proxmox/port.ts'
+import { type HaChange, type RuleSettings, ruleSettings } from './changes.ts'
+import type { GroupDraft } from './drafts.ts'
+import { refuseUnknownKeys } from './rule-meaning.ts'
 
 type Rule = Omit<HaRule, 'disabled' | 'errors'>
 
 /**
  * Computes the changes that remove guests from rules, by default from all. A rule with too few guests left is deleted, because
  * Proxmox would refuse it.
+ * @throws UserError `ha-unknown-keys`
  */
 export function leaveRules(
   rules: readonly Rule[],
@@ -21,6 +24,8 @@ export function leaveRules(
   const rulesToLeave = rules.filter((rule) => sids.some((sid) => rule.resources.includes(sid)) && shouldLeave(rule))
 
   return rulesToLeave.map((rule): HaChange => {
+    refuseUnknownKeys(rule.rule, rule.unknownKeys)
+
     const settings = ruleSettings(rule)
     const remainingSids = settings.sids.filter((member) => !sids.includes(member))
     const minGuestCount = settings.kind === 'prefer' ? 1 : 2
@@ -39,7 +44,7 @@ export function leaveRules(
  */
 export function joinNodeAffinity(
   { rules, groups = [] }: { rules?: readonly Rule[]; groups?: readonly { group: string }[] },
-  drafts: readonly { name: string; nodes: RankedNode[]; strict: boolean }[],
+  drafts: readonly GroupDraft[],
   sids: readonly string[],
   name: string | undefined,
 ): HaChange[] {
@@ -62,9 +67,7 @@ export function joinNodeAffinity(
   const draft = drafts.find((candidate) => candidate.name === name)
   if (!draft) throw new UserError('ha-no-rule', { rule: name })
 
-  const { nodes, strict } = draft
-  return [
-    ...departures,
-    { what: 'rule', id: name, was: null, to: { kind: 'prefer', sids: sids.toSorted(), nodes, strict } },
-  ]
+  const settings: RuleSettings = { kind: 'prefer', sids: sids.toSorted(), nodes: draft.nodes, strict: draft.strict }
+  if (draft.avoidsNodes) settings.avoidsNodes = true
+  return [...departures, { what: 'rule', id: name, was: null, to: settings }]
 }

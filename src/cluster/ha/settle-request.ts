@@ -31,7 +31,7 @@ function rankAbove({ nodes }: NamedGroup, preferred: string): string {
 
 /** The other nodes keep their priorities, and a new one gets the lowest of them. */
 function applyDifference({ nodes }: NamedGroup, changes: readonly string[]): string {
-  const priority = Math.min(...nodes.map((member) => member.priority))
+  const priority = nodes.length === 0 ? 0 : Math.min(...nodes.map((member) => member.priority))
   const kept = nodes.filter(({ node }) => !changes.includes(`-${node}`))
   const added = changes
     .filter((change) => change.startsWith('+') && !kept.some(({ node }) => change === `+${node}`))

@@ -68,15 +68,15 @@ export const haEn = {
     },
     freeze: {
       shutdown: 'guests stop and start when the node is back; no other node recovers them',
-      reboot: 'the same',
+      reboot: 'guests stop and start when the node is back',
     },
     failover: {
       shutdown: 'guests stop, then start on other nodes about a minute later',
-      reboot: 'the same, unless the node is back within that minute',
+      reboot: 'guests stop, then start on other nodes unless the node is back within about a minute',
     },
     migrate: {
       shutdown: 'VMs migrate live first, containers restart on other nodes; all fail back when the node is online',
-      reboot: 'the same',
+      reboot: 'VMs migrate live first, containers restart on other nodes; all return afterwards',
     },
   },
   /** The steps in the web interface of Proxmox. */
@@ -99,6 +99,8 @@ export const haEn = {
       remove: 'Click "Groups" below "HA", select {id} and click "Remove"',
     },
     options: 'Click "Options" below "Datacenter", then "HA Settings", "Edit", and choose {policy}',
+    avoidNodes: 'choose "Avoid Nodes"',
+    removeDrainMark: 'remove the note of the drain from the comment',
     noClicks: 'The web interface has no button for this',
   },
   warnings: {
@@ -108,8 +110,26 @@ export const haEn = {
     leaves: 'HA may migrate it to {target}, because {node} takes no guests now.',
     restarts: 'Containers do not migrate live: HA stops {guests}, then starts them on another node.',
     disarmed: 'HA is disarmed and does nothing with it until: ha arm',
+    unknownKeys:
+      'Rule {rule} has settings that Quorum does not know ({keys}), so its effect may differ from what is shown. Change it in Proxmox.',
+  },
+  /** What a node affinity does. */
+  effects: {
+    preferring: { loose: 'prefers {nodes}', strictly: 'only on {nodes}' },
+    avoiding: { loose: 'avoids {nodes}', strictly: 'never on {nodes}' },
+    unknownKeys: 'unknown settings: {keys}',
+  },
+  drains: {
+    label: 'Drain of {node}',
+    holdsGuests: 'It has disabled failback for {names}. To end the drain: node undrain {node}',
+    holdsGroups: 'It has set nofailback for {names}. To end the drain: node undrain {node}',
+    cell: '{setting} (drain of {nodes})',
+    takenOver: 'Failback was off only for this drain. It is now your setting, and stays off when the drain ends.',
+    refills:
+      '{node} is drained, but with this change HA can migrate guests there. To empty it again: `node drain {node}`. To end the drain: `node undrain {node}`',
   },
   groups: {
+    allExcept: 'all except {nodes}',
     gains: 'gains {names}',
     loses: 'loses {names}',
     save: 'Save HA group {group}',
@@ -132,6 +152,8 @@ export const haEn = {
     ha: 'HA',
     rule: 'Rule',
     prefers: 'Node affinity rule',
+    group: 'Group',
+    avoidedNodes: 'Avoided nodes',
     strict: 'Strict',
     together: 'keep together',
     apart: 'keep on different nodes',
@@ -202,16 +224,16 @@ export const haEs = defineTranslation(haEn, {
     },
     freeze: {
       shutdown: 'los guests se detienen y se inician cuando vuelve el nodo; ningún otro los recupera',
-      reboot: 'lo mismo',
+      reboot: 'los guests se detienen y se inician cuando vuelve el nodo',
     },
     failover: {
       shutdown: 'los guests se detienen y se inician en otros nodos cerca de un minuto después',
-      reboot: 'lo mismo, salvo que el nodo vuelva en ese minuto',
+      reboot: 'los guests se detienen y se inician en otros nodos, salvo que el nodo vuelva en cerca de un minuto',
     },
     migrate: {
       shutdown:
         'las VM migran antes en caliente y los contenedores se reinician en otros nodos; todos vuelven cuando el nodo está en línea',
-      reboot: 'lo mismo',
+      reboot: 'las VM migran antes en caliente y los contenedores se reinician en otros nodos; todos vuelven después',
     },
   },
   clicks: {
@@ -233,6 +255,8 @@ export const haEs = defineTranslation(haEn, {
       remove: 'Haz clic en «Groups» bajo «HA», selecciona {id} y haz clic en «Remove»',
     },
     options: 'Haz clic en «Options» bajo «Datacenter», luego en «HA Settings», «Edit», y elige {policy}',
+    avoidNodes: 'elige «Avoid Nodes»',
+    removeDrainMark: 'quita del comentario la nota del vaciado',
     noClicks: 'La interfaz web no tiene un botón para esto',
   },
   warnings: {
@@ -242,8 +266,26 @@ export const haEs = defineTranslation(haEn, {
     leaves: 'HA puede hacer la migración a {target}, porque {node} no recibe guests ahora.',
     restarts: 'Los contenedores no migran en caliente: HA detiene {guests} y luego los inicia en otro nodo.',
     disarmed: 'HA está desarmada y no hace nada hasta: ha arm',
+    unknownKeys:
+      'La regla {rule} tiene ajustes que Quorum no conoce ({keys}), así que su efecto puede ser distinto del que se muestra. Cámbiala en Proxmox.',
+  },
+  effects: {
+    preferring: { loose: 'prefiere {nodes}', strictly: 'solo en {nodes}' },
+    avoiding: { loose: 'evita {nodes}', strictly: 'nunca en {nodes}' },
+    unknownKeys: 'ajustes desconocidos: {keys}',
+  },
+  drains: {
+    label: 'Vaciado de {node}',
+    holdsGuests: 'Desactivó el failback de {names}. Para terminar el vaciado: node undrain {node}',
+    holdsGroups: 'Activó nofailback en {names}. Para terminar el vaciado: node undrain {node}',
+    cell: '{setting} (vaciado de {nodes})',
+    takenOver:
+      'El failback estaba desactivado solo por este vaciado. Ahora es un ajuste tuyo, y sigue desactivado cuando el vaciado termine.',
+    refills:
+      '{node} está vaciado, pero con este cambio HA puede migrar guests allí. Para vaciarlo otra vez: `node drain {node}`. Para terminar el vaciado: `node undrain {node}`',
   },
   groups: {
+    allExcept: 'todos menos {nodes}',
     gains: 'gana {names}',
     loses: 'pierde {names}',
     save: 'Guardar el grupo de HA {group}',
@@ -266,6 +308,8 @@ export const haEs = defineTranslation(haEn, {
     ha: 'HA',
     rule: 'Regla',
     prefers: 'Regla de afinidad de nodos',
+    group: 'Grupo',
+    avoidedNodes: 'Nodos evitados',
     strict: 'Estricta',
     together: 'mantener juntos',
     apart: 'mantener en nodos distintos',
@@ -291,7 +335,27 @@ export const haErrorsEn = {
   'ha-no-nodes': { says: 'Rule {rule} has no nodes.', hint: 'ha prefer {rule} pve1:3 pve2:2' },
   'ha-unknown-node': {
     says: 'Rule {rule} names {node}, but the cluster has only: {nodes}.',
-    hint: 'ha prefer {rule} {nodes}',
+    hint: 'ha prefer {rule} {repair}',
+  },
+  'ha-group-unknown-node': {
+    says: 'Group {rule} names {node}, but the cluster has only: {nodes}.',
+    hint: 'ha prefer {rule} {repair}',
+  },
+  'ha-avoids-unknown-node': {
+    says: 'Rule {rule} avoids {node}, but the cluster has only: {nodes}.',
+    hint: 'In Proxmox, remove {node} from the rule under Datacenter → HA → Affinity Rules.',
+  },
+  'ha-avoids-all': {
+    says: 'Rule {rule} avoids every node of the cluster.',
+    hint: 'In Proxmox, remove a node from the rule under Datacenter → HA → Affinity Rules.',
+  },
+  'ha-avoids-nodes': {
+    says: 'Rule {rule} lists nodes to avoid ({nodes}), but this command lists nodes to run on.',
+    hint: 'Change the avoided nodes in Proxmox, under Datacenter → HA → Affinity Rules. To replace the rule, first delete it: `ha unrule {rule}`',
+  },
+  'ha-unknown-keys': {
+    says: 'This would change rule {rule}, which has settings that Quorum does not know ({keys}).',
+    hint: 'Change the rule in Proxmox, under Datacenter → HA → Affinity Rules. To see it: `ha rules`',
   },
   'ha-no-guests': {
     says: 'Rule {rule} would have no guests, which Proxmox VE 9 does not accept.',
@@ -439,6 +503,23 @@ export const haErrorsEs = translateErrors(haErrorsEn, {
   },
   'ha-no-nodes': 'La regla {rule} no tiene nodos.',
   'ha-unknown-node': 'La regla {rule} nombra {node}, pero el clúster solo tiene: {nodes}.',
+  'ha-group-unknown-node': 'El grupo {rule} nombra {node}, pero el clúster solo tiene: {nodes}.',
+  'ha-avoids-unknown-node': {
+    says: 'La regla {rule} evita {node}, pero el clúster solo tiene: {nodes}.',
+    hint: 'En Proxmox, quita {node} de la regla en Datacenter → HA → Affinity Rules.',
+  },
+  'ha-avoids-all': {
+    says: 'La regla {rule} evita todos los nodos del clúster.',
+    hint: 'En Proxmox, quita un nodo de la regla en Datacenter → HA → Affinity Rules.',
+  },
+  'ha-avoids-nodes': {
+    says: 'La regla {rule} indica qué nodos evitar ({nodes}), pero este comando indica qué nodos usar.',
+    hint: 'Cambia los nodos evitados en Proxmox, en Datacenter → HA → Affinity Rules. Para reemplazar la regla, primero elimínala: `ha unrule {rule}`',
+  },
+  'ha-unknown-keys': {
+    says: 'Esto cambiaría la regla {rule}, que tiene ajustes que Quorum no conoce ({keys}).',
+    hint: 'Cambia la regla en Proxmox, en Datacenter → HA → Affinity Rules. Para verla: `ha rules`',
+  },
   'ha-no-guests': 'La regla {rule} quedaría sin guests, y Proxmox VE 9 no lo acepta.',
   'ha-not-managed': '{sid} no tiene HA, y las reglas son solo para guests con HA.',
   'ha-needs-two': 'La regla {rule} necesita al menos dos guests.',

@@ -18,12 +18,15 @@ import {
   type HaChange,
   type ResourceChange,
   type RuleChange,
+  type RuleSettings,
   ruleSettings,
   toResourceSettings,
 } from './changes.ts'
 import type { Drafts } from './drafts.ts'
+import { hasDrainMark } from './drain.ts'
 import { findStoredName } from './groups.ts'
 import { involvesGroup, translateToRules } from './migrated-changes.ts'
+import { refuseLossOfMeaning } from './rule-meaning.ts'
 
 interface Job {
   payload: { changes: readonly HaChange[] }
@@ -33,9 +36,10 @@ interface Job {
 }
 
 export async function isWritten(job: Job, change: HaChange): Promise<boolean> {
-  const { settings } = await readSection(job.proxmox, change)
+  const { settings, comment } = await readSection(job.proxmox, change)
   const remaining = await readTranslation(job, change)
-  if (remaining === 'not-needed') return areEqual(settings, change.to)
+  const isMarkLeft = 'endsHolds' in change && hasDrainMark(comment)
+  if (remaining === 'not-needed') return areEqual(settings, change.to) && !isMarkLeft
   return Array.isArray(remaining) && remaining.length === 0
 }
 
@@ -87,7 +91,7 @@ async function readTranslation(
 async function readSection(
   proxmox: ProxmoxWriterPort,
   { what, id, was, to }: HaChange,
-): Promise<{ settings: HaChange['to']; digest?: string | undefined }> {
+): Promise<{ settings: HaChange['to']; comment?: string | undefined; digest?: string | undefined }> {
   if (what === 'resource') {
     const isPlannedWithRules = (to ?? was)?.failback !== undefined
     const resource = (await proxmox.haResources()).find(({ sid }) => sid === id)
@@ -96,17 +100,18 @@ async function readSection(
 
   if (what === 'rule') {
     const rule = (await proxmox.haRules()).find((candidate) => candidate.rule === id)
-    return { settings: rule ? ruleSettings(rule) : null, digest: rule?.digest }
+    return { settings: rule ? ruleSettings(rule) : null, comment: rule?.comment, digest: rule?.digest }
   }
 
   const group = (await proxmox.haAffinities()).groups?.find((candidate) => candidate.group === id)
-  return { settings: group ? groupSettings(group) : null, digest: group?.digest }
+  return { settings: group ? groupSettings(group) : null, comment: group?.comment, digest: group?.digest }
 }
 
-/** @throws UserError `ha-changed-meanwhile` if the section has changed since the plan */
+/** @throws UserError `ha-changed-meanwhile` if the section has changed since the plan, and as `refuseLossOfMeaning` */
 async function writeSection(proxmox: ProxmoxWriterPort, change: HaChange): Promise<void> {
   const { settings, digest } = await readSection(proxmox, change)
   if (!areEqual(settings, change.was)) throw new UserError('ha-changed-meanwhile', { what: change.id })
+  refuseLossOfMeaning([change])
 
   if (change.what === 'resource') return writeResource(proxmox, change, digest)
   if (change.what === 'rule') return writeRule(proxmox, change, digest)
@@ -123,6 +128,8 @@ function writeResource(proxmox: ProxmoxWriterPort, change: ResourceChange, diges
 
   const optionalKeys = ['group', 'comment'] as const
   const deletedKeys = optionalKeys.filter((key) => before[key] !== undefined && after[key] === undefined)
+  // Proxmox lets a resource name a group that does not exist, but refuses an update that repeats that name.
+  if (group === before.group) params.group = undefined
   return proxmox.updateHaResource(id, { ...params, delete: deletedKeys.join(',') || undefined, digest })
 }
 
@@ -130,16 +137,25 @@ function writeRule(proxmox: ProxmoxWriterPort, change: RuleChange, digest: strin
   const { id, was: before, to: after } = change
   if (!after) return proxmox.deleteHaRule(id)
 
-  const resources = after.sids.join(',')
-  const affinity = after.kind === 'apart' ? 'negative' : 'positive'
-  const params =
-    after.kind === 'prefer'
-      ? { type: 'node-affinity', nodes: formatRankedNodes(after.nodes), strict: after.strict, resources }
-      : { type: 'resource-affinity', affinity, resources }
-
+  const params = toRuleParams(after)
   if (!before) return proxmox.createHaRule({ rule: id, ...params })
-  return proxmox.updateHaRule(id, { ...params, digest })
+  return proxmox.updateHaRule(id, { ...params, ...toCommentParams(change.endsHolds?.comment), digest })
 }
+
+function toRuleParams({ kind, sids, nodes, strict, avoidsNodes }: RuleSettings) {
+  const resources = sids.join(',')
+  if (kind !== 'prefer') {
+    return { type: 'resource-affinity', affinity: kind === 'apart' ? 'negative' : 'positive', resources }
+  }
+
+  // Versions that cannot avoid nodes refuse the key `affinity` in a node affinity rule, so `positive` is never sent.
+  const affinity = avoidsNodes ? 'negative' : undefined
+  return { type: 'node-affinity', nodes: formatRankedNodes(nodes), strict, affinity, resources }
+}
+
+/** Builds the parameters that set a comment. An empty text deletes the comment, and no text leaves it as it is. */
+export const toCommentParams = (comment: string | undefined): { delete: string } | { comment: string | undefined } =>
+  comment === '' ? { delete: 'comment' } : { comment }
 
 function writeGroup(proxmox: ProxmoxWriterPort, change: GroupChange, digest: string | undefined): Promise<void> {
   const { id, was: before, to: after } = change
@@ -147,5 +163,5 @@ function writeGroup(proxmox: ProxmoxWriterPort, change: GroupChange, digest: str
 
   const params = { nodes: formatRankedNodes(after.nodes), restricted: after.strict, nofailback: after.nofailback }
   if (!before) return proxmox.createHaGroup({ group: id, ...params })
-  return proxmox.updateHaGroup(id, { ...params, digest })
+  return proxmox.updateHaGroup(id, { ...params, ...toCommentParams(change.endsHolds?.comment), digest })
 }

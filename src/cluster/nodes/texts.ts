@@ -200,7 +200,7 @@ export const hostsEn = {
     passthrough: '{key} is a device of this node',
     snapshots: '{key} is on local storage and has snapshots, which cannot be copied. See: vm snapshots {guest}',
     cpu: 'its CPU type is host, and the other nodes lack features of this CPU',
-    rule: 'a strict affinity rule allows no other node',
+    rule: 'its HA group allows no other node. See: ha groups',
     error: 'it is in the HA state error',
     disarmed: 'HA is disarmed',
     'ha-unknown': 'its state in HA is unknown. See: ha status',
@@ -415,7 +415,7 @@ export const hostsEs = defineTranslation(hostsEn, {
     snapshots:
       '{key} está en almacenamiento local y tiene snapshots, que no se pueden copiar. Mira: vm snapshots {guest}',
     cpu: 'su tipo de CPU es host, y a los otros nodos les faltan funciones de esta CPU',
-    rule: 'una regla de afinidad estricta no permite otro nodo',
+    rule: 'su grupo de HA no permite otro nodo. Mira: ha groups',
     error: 'está en el estado de HA error',
     disarmed: 'HA está desactivada',
     'ha-unknown': 'su estado en HA es desconocido. Consulta: ha status',

@@ -90,7 +90,10 @@ const listHostsToJoin = (cluster: string, members: Inventory['nodes'], own: OwnN
     .filter((host) => (host.cluster ?? cluster) === cluster && !members.some(({ name }) => name === host.name))
     .map(({ name }) => name)
 
-/** From Proxmox VE 9 on a group is a node affinity rule, or a draft in Quorum while it has no guest. */
+/**
+ * Lists the HA groups. From Proxmox VE 9 on a group is a node affinity rule, or a draft in Quorum while it has no guest.
+ * A rule that avoids nodes is listed without any, so that no form or sentence takes them for its members.
+ */
 export async function listHaGroups(proxmox: ProxmoxPort, { drafts }: OwnNames): Promise<NamedGroup[]> {
   const options = { wait: 'urgent' } as const
   const { rules, groups = [] } = await proxmox.haAffinities(options)
@@ -105,8 +108,12 @@ export async function listHaGroups(proxmox: ProxmoxPort, { drafts }: OwnNames): 
   return [
     ...rules
       .filter(({ type }) => type === 'node-affinity')
-      .map(({ rule, nodes, resources }) => ({ name: rule, nodes, sids: resources })),
-    ...empty.map(({ name, nodes }) => ({ name, nodes, sids: [] })),
+      .map(({ rule, nodes, affinity, resources }) => ({
+        name: rule,
+        nodes: affinity === 'negative' ? [] : nodes,
+        sids: resources,
+      })),
+    ...empty.map(({ name, nodes, avoidsNodes }) => ({ name, nodes: avoidsNodes ? [] : nodes, sids: [] })),
   ]
 }
 

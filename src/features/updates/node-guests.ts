@@ -19,8 +19,8 @@ import type { MoveFromNode } from '../../cluster/ha/planned-move.ts'
 import { requireBoot } from '../../cluster/nodes/boot.ts'
 import {
   type FailbackPlace,
-  findDisabledFailbacks,
   findFailbacksToDisable,
+  planFailbackRelease,
 } from '../../cluster/nodes/maintenance/failback.ts'
 import { describeStay, moveTimeoutMs } from '../../cluster/nodes/maintenance/move-guests.ts'
 import { shortenList } from '../../core/cards/name-list.ts'
@@ -138,11 +138,12 @@ export async function planGuestReturn(
   { proxmox, drains, job, signal }: UpdateContext,
   node: string,
 ): Promise<ReturnPlan> {
-  const drain = (await drains.list(job.cluster)).find((candidate) => candidate.node === node)
+  const allDrains = await drains.list(job.cluster)
+  const drain = allDrains.find((candidate) => candidate.node === node)
   const sids = drain ? await findUnreplacedGuests(proxmox, drain.guests) : []
   const hasLeft = (guest: Guest): boolean => sids.includes(sidOf(guest))
   const facts = await readMigrationFacts(proxmox, hasLeft, signal)
-  const { failbacks, failbackSids } = findDisabledFailbacks(facts.snapshot.ha, node)
+  const { failbacks, failbackSids } = planFailbackRelease(facts.snapshot.ha, node, allDrains)
 
   const active = await readActiveGuests(proxmox, hasLeft)
   const guests = facts.model.guests.map((guest) => ({ ...guest, running: active.some(({ sid }) => sid === guest.sid) }))

@@ -71,7 +71,7 @@ export async function checkRemoval(
     .map(({ storage }) => storage)
 
   const [managed, affinities] = await Promise.all([proxmox.haResources(options), proxmox.haAffinities(options)])
-  const { failbacks } = findDisabledFailbacks({ managed, ...affinities }, node)
+  const failbacks = findDisabledFailbacks({ managed, ...affinities }, node)
 
   return { cluster, witnesses, votes: remainingVotes, storages, replicationJobs, failbacks }
 }

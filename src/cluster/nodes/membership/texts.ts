@@ -303,7 +303,7 @@ export const clusterErrorsEn = {
     hint: 'ceph -s   # remove its OSDs, monitor, manager and metadata server first',
   },
   'leave-qdevice': {
-    says: 'The cluster has a QDevice. Remove it before the node, and set it up again afterwards.',
+    says: 'The cluster has a QDevice. Remove it before the node. Set it up again only for an even number of nodes.',
     hint: 'pvecm qdevice remove',
   },
   'network-carries': {
@@ -538,7 +538,8 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
     says: '{node} todavía tiene servicios de Ceph.',
     hint: 'ceph -s   # quita antes sus OSD, monitor, manager y servidor de metadatos',
   },
-  'leave-qdevice': 'El clúster tiene un QDevice. Quítalo antes que el nodo y configúralo de nuevo después.',
+  'leave-qdevice':
+    'El clúster tiene un QDevice. Quítalo antes que el nodo. Configúralo de nuevo solo con un número par de nodos.',
   'network-carries': {
     says: '{iface} en {node} lleva la dirección de administración o de corosync ({carries}). Un error dejaría el nodo sin conexión, y Proxmox no puede revertirlo.',
     hint: '{line} console:true   # solo con alguien en la consola',

@@ -50,7 +50,8 @@ async function checkDevices(guest: Guest, facts: LessonFacts): Promise<GoalFindi
 function checkRestriction({ name }: Guest, group: NodeGroup | undefined): GoalFinding[] {
   if (!group?.strict) return []
 
-  const excluded = nodeNames.filter((node) => !group.nodes.some((member) => member.node === node))
+  const isListed = (node: string): boolean => group.nodes.some((member) => member.node === node)
+  const excluded = nodeNames.filter((node) => (group.avoidsNodes ? isListed(node) : !isListed(node)))
   if (excluded.length === 0) return []
   const values = { name, group: group.name, nodes: excluded.join(', ') }
   return [missing('strict', values, `ha group set ${group.name} restricted:false`)]
@@ -77,6 +78,8 @@ function checkPriorities(
 
   const ranked = group.nodes.toSorted((a, b) => b.priority - a.priority)
   const repair = `ha group set ${group.name} nodes:${nodes}`
+  // A rule that avoids nodes has no priorities, and no command can give it any.
+  if (group.avoidsNodes) return [missing('noOrder', { group: group.name }, `ha set ${name} group:none`)]
   if (prefers === any) {
     const priorityCount = new Set(ranked.map(({ priority }) => priority)).size
     return priorityCount === nodeNames.length ? [] : [missing('noOrder', { group: group.name }, repair)]
