@@ -17,6 +17,7 @@ import { readStartFacts } from '../../src/cluster/guests/start-facts.ts'
 import { type HaChange, type ResourceSettings, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
 import { checkNewGuest, nameWarnings, warnOfTooFewNodes } from '../../src/cluster/ha/check-new-guest.ts'
 import { moveWarnings, planChanges, refuseConflicts, summarizeChanges } from '../../src/cluster/ha/config-plan.ts'
+import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain-holds.ts'
 import { listTypedGuests, withoutRepeats } from '../../src/cluster/ha/further-guests.ts'
 import { type Join, planJoins } from '../../src/cluster/ha/group-joins.ts'
 import { draftsAfter, listGroups, type NodeGroup, readGroupArgument } from '../../src/cluster/ha/groups.ts'
@@ -172,11 +173,12 @@ export default defineCommand({
     const settings = buildSettings(snapshot, { ...args, group: rule, failback })
     const sids = guests.map(({ sid }) => sid)
     const title = guests.map(({ guest }) => guestTitle(guest)).join(', ')
-    const changes = withoutUnchanged([
+    const planned = [
       ...newGuests.map(({ sid }): HaChange => ({ what: 'resource', id: sid, was: null, to: settings })),
       ...joins.map(({ change }) => change),
       ...(rule === undefined ? [] : joinNodeAffinity(snapshot, drafts, sids, rule)),
-    ])
+    ]
+    const changes = withoutUnchanged(reconcileDrainHolds({ snapshot, groups }, planned, []))
     if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule ?? title })
     if (rule !== undefined) refuseConflicts(snapshot, changes, rule)
 
@@ -203,6 +205,7 @@ export default defineCommand({
 
     const plan = planChanges(snapshot, changes, strings, warnings)
     if (areSeveral) plan.fields = summarizeChanges(snapshot, changes, strings)
+    plan.fields.push(...describeDrainEffects(snapshot, changes, await services.drains.list(cluster), strings))
 
     const [first, ...further] = guests.map(({ guest, config }) => ({ node: guest.node, config: config.digest }))
     return planJob(haConfig.job(payload), {

@@ -27,10 +27,12 @@ import {
 import { listClicks } from '../../src/cluster/ha/clicks.ts'
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { shellCommand } from '../../src/cluster/ha/describe-changes.ts'
+import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain-holds.ts'
 import { draftsAfter, findStoredName, listGroups, requireResource } from '../../src/cluster/ha/groups.ts'
 import { defineCommand, planAction, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { anyNode } from '../../src/core/work/subjects.ts'
@@ -134,9 +136,9 @@ export default defineCommand({
 
     const sids = args.guests === undefined ? [] : findNamedGuests(snapshot, args.guests, cluster).map(sidOf)
     const request = { rule, nodes, strict, failback, sids }
-    const changes = withoutUnchanged(
-      snapshot.rules ? [computeRuleChange(snapshot, request)] : computeGroupChanges(snapshot, request),
-    )
+    const planned = snapshot.rules ? [computeRuleChange(snapshot, request)] : computeGroupChanges(snapshot, request)
+    const chosenIds = failback === undefined ? [] : [rule]
+    const changes = withoutUnchanged(reconcileDrainHolds({ snapshot, groups: [] }, planned, chosenIds))
     if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule })
 
     const isDraft = changes.some(({ what, to }) => what === 'rule' && to?.sids.length === 0)
@@ -163,10 +165,14 @@ export default defineCommand({
 
     const isEmptyGroup = !snapshot.rules && sids.length === 0 && snapshot.managed.every(({ group }) => group !== rule)
     const mayMoveGuests = !isEmptyGroup && failback !== false
+    const plan = planChanges(snapshot, changes, strings, mayMoveGuests ? [translate('moves')] : [])
+    plan.fields.push(...describeDrainEffects(snapshot, changes, await services.drains.list(cluster), strings))
+
+    const { save, saving } = strings.ha.groups
     return planJob(haConfig.job({ changes, savedDrafts }), {
-      title: translate('title', values),
-      running: translate('running', values),
-      ...planChanges(snapshot, changes, strings, mayMoveGuests ? [translate('moves')] : []),
+      title: snapshot.rules ? translate('title', values) : interpolate(save, { group: rule }),
+      running: snapshot.rules ? translate('running', values) : interpolate(saving, { group: rule }),
+      ...plan,
     })
   },
 })

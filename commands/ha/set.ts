@@ -18,8 +18,14 @@ import {
   refuseWithoutQuorum,
 } from '../../src/cluster/guests/ha-state.ts'
 import { formatRankedNodes } from '../../src/cluster/ha/affinity.ts'
-import { type ResourceSettings, toResourceSettings, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
+import {
+  type HaChange,
+  type ResourceSettings,
+  toResourceSettings,
+  withoutUnchanged,
+} from '../../src/cluster/ha/changes.ts'
 import { isInError, moveWarnings, planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
+import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain-holds.ts'
 import { isStartedState } from '../../src/cluster/ha/due-moves.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
@@ -150,7 +156,9 @@ export default defineCommand({
       newSettings.failback = args.failback ?? failbackAfterJoining(resource, groups, newGroup)
     }
 
-    const changes = withoutUnchanged([{ what: 'resource', id: sid, was: oldSettings, to: newSettings }, ...ruleChanges])
+    const chosenIds = args.failback === undefined ? [] : [sid]
+    const planned: HaChange[] = [{ what: 'resource', id: sid, was: oldSettings, to: newSettings }, ...ruleChanges]
+    const changes = withoutUnchanged(reconcileDrainHolds({ snapshot, groups }, planned, chosenIds))
     if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: name })
     if (rule !== undefined) refuseConflicts(snapshot, changes, rule)
 
@@ -166,10 +174,13 @@ export default defineCommand({
     if (hasError) warnings.push(translate('out', { vmid }))
     if (isDisarmed) warnings.push(strings.ha.warnings.disarmed)
 
+    const plan = planChanges(snapshot, changes, strings, warnings)
+    plan.fields.push(...describeDrainEffects(snapshot, changes, await services.drains.list(cluster), strings))
+
     return planJob(haConfig.job(payload), {
       title: translate('title', { guest: title }),
       running: translate('running', { guest: title }),
-      ...planChanges(snapshot, changes, strings, warnings),
+      ...plan,
     })
   },
 })

@@ -22,6 +22,7 @@ import { listClicks } from './clicks.ts'
 import { conflictsWith, findConflicts } from './conflicts.ts'
 import { describeChanges, type NameOf, shellCommand } from './describe-changes.ts'
 import { findDueMoves, listConcernedSids, toEffectiveAffinities } from './due-moves.ts'
+import { refuseLossOfMeaning } from './rule-meaning.ts'
 import { findFailbackTarget } from './selection.ts'
 
 type SharedPlan = Pick<RunPlan, 'node' | 'fields' | 'warnings' | 'explain' | 'state' | 'risk'>
@@ -29,6 +30,7 @@ type SharedPlan = Pick<RunPlan, 'node' | 'fields' | 'warnings' | 'explain' | 'st
 /**
  * Builds the part of a plan that all commands which change the HA configuration share. If HA would stop a running guest, people
  * have to confirm the plan, whichever command they typed.
+ * @throws UserError if a change would rewrite a rule without keeping its meaning
  */
 export function planChanges(
   snapshot: HaSnapshot,
@@ -36,6 +38,7 @@ export function planChanges(
   strings: Strings,
   warnings: readonly string[],
 ): SharedPlan {
+  refuseLossOfMeaning(changes)
   const downtimeWarnings = stopWarnings(snapshot, changes, strings)
 
   const plan: SharedPlan = {
@@ -118,10 +121,12 @@ export function refuseConflicts(
   rule: string,
   mayBeEmpty = !snapshot.rules,
 ): void {
+  refuseLossOfMeaning(changes)
   const { affinities, managed } = applyChanges(snapshot, changes)
   const nodes = snapshot.nodes.map(({ name }) => name)
 
-  const conflicts = conflictsWith(findConflicts(affinities, { nodes, managed, mayBeEmpty }), rule)
+  const hasNativeGroups = !snapshot.rules
+  const conflicts = conflictsWith(findConflicts(affinities, { nodes, managed, mayBeEmpty, hasNativeGroups }), rule)
   for (const { code, values } of conflicts)
     if (code === 'ha-not-managed') Object.assign(values, wordUnmanaged(snapshot))
   refuseFirst(conflicts)

@@ -65,8 +65,8 @@ const blocked = defineFindingKind({
 const pinned = defineFindingKind({
   id: 'ha-pinned',
   severity: 'notice',
-  en: { says: 'HA may run {guest} only on {node}.', advice: 'Add another node to its rule: `/pve ha rules`' },
-  es: { says: 'HA solo puede ejecutar {guest} en {node}.', advice: 'Agrega otro nodo a su regla: `/pve ha rules`' },
+  en: { says: 'HA may run {guest} only on {node}.', advice: 'Add another node to its group: `/pve ha groups`' },
+  es: { says: 'HA solo puede ejecutar {guest} en {node}.', advice: 'Agrega otro nodo a su grupo: `/pve ha groups`' },
 })
 const overfills = defineFindingKind({
   id: 'ha-overfills',
