@@ -15,6 +15,7 @@ import type { ClusterOptions, ClusterStatus, Guest, GuestConfig, Proxmox } from 
 import type { Voters } from '../hosts/quorum.ts'
 import { readVoters, readVotersOf } from '../hosts/voters.ts'
 import { findStorageFaults } from '../storage/lost-storages.ts'
+import { type CpuFeatures, readCpuFeatures } from './cpu-features.ts'
 import { readZfsCaches, type ZfsCaches } from './free-memory.ts'
 import { type HaSnapshot, readHa, readHaState, sidOf } from './ha-state.ts'
 import { listStoppedByBackup } from './lock-task.ts'
@@ -31,6 +32,8 @@ export interface PlacementFacts extends StartFacts {
   options?: ClusterOptions
   /** By VMID. A guest whose configuration cannot be read is missing. */
   configs: ReadonlyMap<number, GuestConfig>
+  /** Read only if one of `configs` needs it. */
+  cpuFeatures?: CpuFeatures
   /** The VMIDs of the guests that a backup has stopped and will start again. */
   stoppedByBackup?: readonly number[]
 }
@@ -85,7 +88,7 @@ async function readGuestNeeds(
   ha: HaSnapshot,
   needsConfig: (guest: Guest, isManaged: boolean) => boolean,
   { earlierRead, signal }: { earlierRead: Promise<unknown>; signal: AbortSignal },
-): Promise<StartFacts & Pick<PlacementFacts, 'configs'>> {
+): Promise<StartFacts & Pick<PlacementFacts, 'configs' | 'cpuFeatures'>> {
   readStartFactsAhead(proxmox, ha, signal)
 
   const managedSids = new Set(ha.managed.map(({ sid }) => sid))
@@ -96,11 +99,12 @@ async function readGuestNeeds(
     const config = await observe(proxmox.guestConfig(guest, { signal }))
     if (config.isKnown) configs.set(guest.vmid, config.value)
   })
-  return {
-    ...(await readStartFacts(proxmox, [...configs.values()], signal)),
-    configs,
-    storageFaults: findStorageFaults(ha),
-  }
+
+  const [startFacts, cpuFeatures] = await Promise.all([
+    readStartFacts(proxmox, [...configs.values()], signal),
+    readCpuFeatures(proxmox, ha.nodes, [...configs.values()], signal),
+  ])
+  return { ...startFacts, configs, cpuFeatures, storageFaults: findStorageFaults(ha) }
 }
 
 /** What is predicted for one guest, as `ha/prediction/impact.ts` computes it. */
@@ -118,6 +122,8 @@ interface Prediction {
   haObstacle?: HaObstacle
   tight?: true
   needsQdevice?: true
+  isByGroup?: true
+  failbackRisk?: keyof Strings['ha']['impact']['failbackRisks']
   replica?: keyof Strings['ha']['impact']['replicas']
 }
 
@@ -129,7 +135,7 @@ export const describeTarget = (
 
 /** What happens to the guest, and why. */
 export function describePrediction(prediction: Prediction, strings: Strings): [then: string, why: string] {
-  const { outcomes, tight, homeAgain, replicas, blocksShutdown } = strings.ha.impact
+  const { outcomes, tight, homeAgain, replicas, failbackRisks, blocksShutdown } = strings.ha.impact
   const to = describeTarget(prediction, strings) || (prediction.values.to ?? '')
   const values = { ...prediction.values, node: prediction.from, to, home: prediction.home ?? '' }
 
@@ -142,17 +148,19 @@ export function describePrediction(prediction: Prediction, strings: Strings): [t
   const reasons = [interpolateUnchecked(chooseReason(prediction, strings), values)]
   if (prediction.reason) reasons.push(describeUnread(prediction.reason, strings))
   if (prediction.replica) reasons.push(replicas[prediction.replica])
+  if (prediction.failbackRisk) reasons.push(interpolate(failbackRisks[prediction.failbackRisk], values))
 
   return [consequences.join('; '), reasons.join(' ')]
 }
 
-function chooseReason({ code, haObstacle, isOwnWithoutHa }: Prediction, strings: Strings): string {
+function chooseReason({ code, haObstacle, isOwnWithoutHa, isByGroup }: Prediction, strings: Strings): string {
   const { predictions, ownGuest, withoutHa } = strings.ha.impact
   const startsAtBoot = code === 'not-ha-boots'
+  const groupPredictions: Partial<Record<typeof code, string>> = isByGroup ? strings.ha.impact.groupPredictions : {}
 
   if (haObstacle === 'only-node') return startsAtBoot ? withoutHa.boots : withoutHa.staysOff
   if (isOwnWithoutHa) return ownGuest
-  if (!haObstacle) return predictions[code]
+  if (!haObstacle) return groupPredictions[code] ?? predictions[code]
   return startsAtBoot ? `${withoutHa[haObstacle]} ${withoutHa.boots}` : withoutHa[haObstacle]
 }
 

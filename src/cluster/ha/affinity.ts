@@ -115,30 +115,36 @@ export function parseNodes(text: string): RankedNode[] | undefined {
   return nodes.length === 0 ? undefined : sortByPriority(nodes)
 }
 
-/** One group often holds all guests of a cluster, and a prediction asks for each of them. The lists are never changed. */
-const memberSets = new WeakMap<readonly string[], ReadonlySet<string>>()
+/** A prediction asks for the rules of each of thousands of guests, so every list of rules is indexed once. */
+const rulesBySidCache = new WeakMap<object, ReadonlyMap<string, unknown[]>>()
 
-function hasMember({ sids }: NodeAffinity, sid: string): boolean {
-  const members = memberSets.get(sids) ?? new Set(sids)
-  memberSets.set(sids, members)
-  return members.has(sid)
+/** Returns the enabled rules of a list that contain the guest. The list must not be changed afterwards. */
+function listRulesOf<T extends NodeAffinity | ResourceAffinity>(rules: readonly T[], sid: string): readonly T[] {
+  if (!rulesBySidCache.has(rules)) {
+    const rulesBySid = new Map<string, T[]>()
+    for (const rule of rules.filter(({ disabled }) => !disabled)) {
+      for (const member of rule.sids) rulesBySid.set(member, [...(rulesBySid.get(member) ?? []), rule])
+    }
+    rulesBySidCache.set(rules, rulesBySid)
+  }
+  return (rulesBySidCache.get(rules)!.get(sid) ?? []) as T[]
 }
 
 export const findNodeAffinity = ({ nodeAffinities }: Affinities, sid: string): NodeAffinity | undefined =>
-  nodeAffinities.find((affinity) => !affinity.disabled && hasMember(affinity, sid))
+  listRulesOf(nodeAffinities, sid)[0]
 
 /** The enabled rules of one kind that contain the guest. */
 export const listResourceAffinities = (
   { resourceAffinities }: Affinities,
   kind: ResourceAffinity['kind'],
   sid: string,
-): ResourceAffinity[] =>
-  resourceAffinities.filter((rule) => rule.kind === kind && !rule.disabled && rule.sids.includes(sid))
+): ResourceAffinity[] => listRulesOf(resourceAffinities, sid).filter((rule) => rule.kind === kind)
 
 /** Returns the node affinity that HA applies to a guest: its own, or that of a guest that it must be together with. */
 export function findAppliedAffinity(affinities: Affinities, sid: string): NodeAffinity | undefined {
-  const [affinity] = listCompanions(affinities, sid).flatMap((member) => findNodeAffinity(affinities, member) ?? [])
-  return findNodeAffinity(affinities, sid) ?? affinity
+  const ownAffinity = findNodeAffinity(affinities, sid)
+  if (ownAffinity) return ownAffinity
+  return listCompanions(affinities, sid).flatMap((member) => findNodeAffinity(affinities, member) ?? [])[0]
 }
 
 /** The priority of the nodes that a rule does not mean. HA uses them last, and never if the rule is strict. */
@@ -186,6 +192,43 @@ export function listCompanions(affinities: Affinities, sid: string): string[] {
   }
 
   return [...members].sort()
+}
+
+/**
+ * Returns the guests from which HA keeps this one apart. Proxmox extends an apart rule by one step to the companions of
+ * either side: if A is together with B, and B apart from C, then A is apart from C too.
+ */
+export function listSeparatedSids(affinities: Affinities, sid: string): string[] {
+  if (listRulesOf(affinities.resourceAffinities, sid).length === 0) return []
+
+  const listApartFrom = (member: string): string[] =>
+    listResourceAffinities(affinities, 'apart', member).flatMap(({ sids }) => sids.filter((other) => other !== member))
+
+  const ofCompanions = listCompanions(affinities, sid).flatMap(listApartFrom)
+  const companionsOfOthers = listApartFrom(sid).flatMap((other) => listCompanions(affinities, other))
+  return [...new Set([...ofCompanions, ...companionsOfOthers])]
+}
+
+/** Returns these guests and all that together or apart rules link to them, directly or through other guests. */
+export function listLinkedSids({ resourceAffinities }: Affinities, sids: Iterable<string>): string[] {
+  const linkedSids = new Set(sids)
+
+  // The loop also visits the guests that are added while it runs.
+  for (const sid of linkedSids) {
+    for (const rule of listRulesOf(resourceAffinities, sid)) {
+      for (const other of rule.sids) linkedSids.add(other)
+    }
+  }
+  return [...linkedSids]
+}
+
+/** Finds a rule that can affect the guest and has a key that Quorum does not know. */
+export function findUnfamiliarRule(affinities: Affinities, sid: string): NodeAffinity | ResourceAffinity | undefined {
+  const rules = listLinkedSids(affinities, [sid]).flatMap((member) => [
+    ...listRulesOf(affinities.nodeAffinities, member),
+    ...listRulesOf(affinities.resourceAffinities, member),
+  ])
+  return rules.find(({ unknownKeys }) => unknownKeys.length > 0)
 }
 
 /** The consequences of moving one guest. */

@@ -16,14 +16,13 @@ import type { Strings } from '../../core/ports.ts'
 import { getConfirmedHaState, type HaSnapshot, refuseFirst, sidOf } from '../guests/ha-state.ts'
 import { receivingNodes } from '../guests/receiving-nodes.ts'
 import { wordUnmanaged } from '../guests/site-advice.ts'
-import { type Affinities, allowedNodes, preferredNodes, toAffinities } from './affinity.ts'
+import { allowedNodes, preferredNodes } from './affinity.ts'
 import { applyChanges, type HaChange } from './changes.ts'
 import { listClicks } from './clicks.ts'
 import { conflictsWith, findConflicts } from './conflicts.ts'
 import { describeChanges, type NameOf, shellCommand } from './describe-changes.ts'
 import { findDueMoves, listConcernedSids, toEffectiveAffinities } from './due-moves.ts'
 import { refuseLossOfMeaning } from './rule-meaning.ts'
-import { findFailbackTarget } from './selection.ts'
 
 type SharedPlan = Pick<RunPlan, 'node' | 'fields' | 'warnings' | 'explain' | 'state' | 'risk'>
 
@@ -161,17 +160,11 @@ const isStoppedState = (state: string | undefined): boolean => state === 'stoppe
 
 /** Finds the running containers that HA moves because of changed rules. Unlike VMs, they cannot migrate live. */
 function findRestartedContainers(snapshot: HaSnapshot, changes: readonly HaChange[]): string[] {
-  const currentAffinities = toAffinities(snapshot)
-  const { affinities: newAffinities, managed } = applyChanges(snapshot, changes)
+  const containers = snapshot.guests.filter(({ kind, status }) => kind === 'lxc' && status !== 'stopped')
+  const sids = new Set(containers.map(sidOf))
+  if (sids.size === 0) return []
 
-  const online = receivingNodes(snapshot)
-  const places = Object.fromEntries(snapshot.guests.map((guest) => [sidOf(guest), { node: guest.node, idle: false }]))
-  const wouldMove = (guest: HaSnapshot['guests'][number], affinities: Affinities): boolean =>
-    findFailbackTarget({ sid: sidOf(guest), affinities, places, online, at: guest.node }) !== undefined
-
-  const runningContainers = snapshot.guests.filter(({ kind, status }) => kind === 'lxc' && status !== 'stopped')
-  return runningContainers
-    .filter((container) => managed.includes(sidOf(container)))
-    .filter((container) => wouldMove(container, newAffinities) && !wouldMove(container, currentAffinities))
-    .map(sidOf)
+  const alreadyDue = new Set(findDueMoves(snapshot, sids, []).map(({ sid }) => sid))
+  const due = findDueMoves(snapshot, sids, changes).map(({ sid }) => sid)
+  return due.filter((sid) => !alreadyDue.has(sid))
 }

@@ -13,11 +13,12 @@ import { hasGap } from '../../core/evidence/ha-protection.ts'
 import type { Strings } from '../../core/ports.ts'
 import { freeMemoryOf } from '../guests/free-memory.ts'
 import { vmidOfSid } from '../guests/ha-state.ts'
-import { allowedNodes, preferredNodes } from './affinity.ts'
+import { allowedNodes, listSeparatedSids, preferredNodes } from './affinity.ts'
 import { type ClusterModel, type ManagedGuest, type ModelGuest, openNodesOf } from './cluster-model.ts'
 import { findObstacles, localDisksOf, type MigrationFacts } from './migration.ts'
 import { type Prediction, predictNodeLoss } from './prediction/impact.ts'
-import { chooseRecoveryNode, type Placement } from './selection.ts'
+import { indexModel } from './prediction/model-index.ts'
+import { NodeSelector } from './selection.ts'
 
 export interface Move {
   sid: string
@@ -72,7 +73,8 @@ export function planDrain(
 ): Drain {
   const { model } = facts
   // Each migration names its target, so the scheduler of the cluster has no say. `basic` spreads the guests evenly.
-  const { predictions } = predictNodeLoss({ ...model, scheduler: 'basic' }, { node, kind: 'migrate' })
+  const otherGuestLoad = model.otherGuestLoad === 'counted' ? 'counted' : 'ignored'
+  const { predictions } = predictNodeLoss({ ...model, scheduler: 'basic', otherGuestLoad }, { node, kind: 'migrate' })
 
   const receivers = openNodesOf(model).filter(({ name }) => name !== node && !avoid.includes(name))
   const freeMemory = new Map(receivers.map((receiver) => [receiver.name, freeMemoryOf(receiver)]))
@@ -87,7 +89,7 @@ export function planDrain(
     if (target === undefined) {
       drain.stays.push({ sid: guest.sid, name: guest.name, ...explainStay(context, guest, why) })
     } else {
-      drain.moves.push(planMove(context, guest, target, prediction))
+      drain.moves.push(planMove(context, guest, target))
       if (guest.running) freeMemory.set(target, freeMemory.get(target)! - guest.memory)
     }
   }
@@ -121,14 +123,21 @@ function chooseByHa(
   if (hasGap(protection, 'no-manager') || hasGap(protection, 'dead-lrm')) return { why: 'ha-down' }
 
   const { affinities } = model
-  const places: Record<string, Placement> = {}
-  for (const other of model.managed) {
-    if (other.node !== undefined) places[other.sid] = { node: other.node, idle: false }
+  const { managedBySid, haLoadByNode } = indexModel(model)
+  const listNodeOf = (otherSid: string): string[] => {
+    const otherNode = managedBySid.get(otherSid)?.node
+    return otherNode === undefined ? [] : [otherNode]
   }
 
-  const predictedTarget = candidates.find((candidate) => candidate === prediction?.to)
-  const target = predictedTarget ?? chooseRecoveryNode({ sid, affinities, places, online: candidates })
-  if (target !== undefined && candidates.includes(target)) return { target }
+  // HA drops a requested migration to the node of a guest that must be apart, even if that guest is stopped.
+  const separatedNodes = listSeparatedSids(affinities, sid).flatMap(listNodeOf)
+  const usableNodes = candidates.filter((candidate) => !separatedNodes.includes(candidate))
+  if (prediction?.to !== undefined && usableNodes.includes(prediction.to)) return { target: prediction.to }
+
+  // Unlike HA's own choice, a requested migration may go to a node with a lower priority.
+  const bestNodes = new NodeSelector(affinities, usableNodes, listNodeOf).findBestNodes(sid)
+  const [target] = bestNodes.toSorted((a, b) => (haLoadByNode.get(a) ?? 0) - (haLoadByNode.get(b) ?? 0))
+  if (target !== undefined) return { target }
 
   const isBarredByRule = candidates.length > 0 && allowedNodes(affinities, sid, candidates).length === 0
   return isBarredByRule ? { why: 'rule' } : {}
@@ -150,12 +159,7 @@ function findNodeWithMostFreeMemory(
   return lacksMemory ? undefined : target
 }
 
-function planMove(
-  { facts, node }: DrainContext,
-  { sid, name, running }: ModelGuest,
-  target: string,
-  prediction: Prediction | undefined,
-): Move {
+function planMove({ facts }: DrainContext, { sid, name, running }: ModelGuest, target: string): Move {
   const { model, snapshot } = facts
   const localDisks = localDisksOf(snapshot, vmidOfSid(sid)).length > 0
   const managed = findManagedGuest(model, sid)
@@ -163,7 +167,7 @@ function planMove(
 
   const openNodeNames = openNodesOf(model).map((openNode) => openNode.name)
   const isPreferredTarget = preferredNodes(model.affinities, sid, openNodeNames).includes(target)
-  const bounces = prediction?.home === node || (managed.failback && !isPreferredTarget)
+  const bounces = managed.failback && !isPreferredTarget
   return { sid, name, target, ha: true, running, localDisks, bounces }
 }
 

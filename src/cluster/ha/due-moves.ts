@@ -3,23 +3,18 @@
  *
  * A plan asks this of the configuration that it would make, and its job of the one that it has made.
  */
-import { disarmedState, type HaSnapshot, sidOf } from '../guests/ha-state.ts'
-import { receivingNodes } from '../guests/receiving-nodes.ts'
-import { type Affinities, findNodeAffinity, listCompanions } from './affinity.ts'
+import type { HaSnapshot } from '../guests/ha-state.ts'
+import { type Affinities, findAppliedAffinity, listCompanions } from './affinity.ts'
 import { applyChanges, type HaChange, type ResourceSettings } from './changes.ts'
-import { findBestNodes } from './selection.ts'
+import { type ClusterModel, type ManagedGuest, modelHa, openNodesOf } from './cluster-model.ts'
+import { type PredictedMove, predictMoves } from './prediction/settle.ts'
 
-export interface DueMove {
-  sid: string
-  from: string
-  /** The rules prefer these equally, and HA chooses one by its load at that moment. */
-  targets: string[]
+export { isStartedState } from './cluster-model.ts'
+
+export interface DueMove extends PredictedMove {
   /** The node affinity of the guest, or of one that it must be together with. */
   rule: string | undefined
 }
-
-/** HA moves only the guests that it keeps running. */
-export const isStartedState = (state: string): boolean => state === 'started' || state === 'enabled'
 
 /** Proxmox ignores a rule that has errors. */
 export function toEffectiveAffinities(snapshot: HaSnapshot, pending: readonly HaChange[]): Affinities {
@@ -37,16 +32,12 @@ export function listConcernedSids(affinities: Affinities, changes: readonly HaCh
   return new Set(changedSids.flatMap((sid) => listCompanions(affinities, sid)))
 }
 
-/** @param pending the changes that the snapshot does not show yet */
-export function findDueMoves(snapshot: HaSnapshot, sids: ReadonlySet<string>, pending: readonly HaChange[]): DueMove[] {
-  if (disarmedState(snapshot) !== undefined) return []
-
-  const online = receivingNodes(snapshot)
-  const entries = new Map(snapshot.entries.map((entry) => [entry.sid, entry]))
-  const places = Object.fromEntries(snapshot.guests.map((guest) => [sidOf(guest), { node: guest.node, idle: false }]))
-  const ranked = toEffectiveAffinities(snapshot, pending)
-  const unranked = withoutPreferences(ranked)
-
+/** Returns the model with the rules and HA guests that these changes make. No guest has moved yet. */
+export function applyChangesToModel(
+  model: ClusterModel,
+  snapshot: HaSnapshot,
+  pending: readonly HaChange[],
+): ClusterModel {
   const resources = new Map<string, ResourceSettings | null>(snapshot.managed.map((one) => [one.sid, one]))
   const groups = new Map<string, { nofailback: boolean } | null>(snapshot.groups?.map((one) => [one.group, one]))
   for (const change of pending) {
@@ -54,27 +45,28 @@ export function findDueMoves(snapshot: HaSnapshot, sids: ReadonlySet<string>, pe
     if (change.what === 'group') groups.set(change.id, change.to)
   }
 
-  return [...sids].flatMap((sid) => {
-    const resource = resources.get(sid)
-    const entry = entries.get(sid)
-    const from = entry?.node ?? places[sid]?.node ?? ''
-    if (!resource || !isStartedState(resource.state) || entry?.state === 'error' || !online.includes(from)) return []
+  const currentBySid = new Map(model.managed.map((guest) => [guest.sid, guest]))
+  const managed = [...resources].flatMap(([sid, resource]): ManagedGuest[] => {
+    if (!resource) return []
 
     // Before Proxmox VE 9 failback is a setting of the guest's group.
     const group = groups.get(resource.group ?? '')
-    const failsBack = group ? !group.nofailback : resource.failback !== false
-    const acceptedNodes = findBestNodes({ sid, affinities: failsBack ? ranked : unranked, places, online })
-    if (acceptedNodes.length === 0 || acceptedNodes.includes(from)) return []
-
-    const [affinity] = [sid, ...listCompanions(ranked, sid)].flatMap((member) => findNodeAffinity(ranked, member) ?? [])
-    return { sid, from, targets: findBestNodes({ sid, affinities: ranked, places, online }), rule: affinity?.name }
+    const failback = group ? !group.nofailback : resource.failback !== false
+    return [{ ...currentBySid.get(sid), sid, wanted: resource.state, maxRelocate: resource.maxRelocate, failback }]
   })
+  return { ...model, managed, affinities: toEffectiveAffinities(snapshot, pending) }
 }
 
-/** Without failback, HA leaves a guest on any node that the rules allow. */
-function withoutPreferences(affinities: Affinities): Affinities {
-  const nodeAffinities = affinities.nodeAffinities
-    .filter(({ strict }) => strict)
-    .map((affinity) => ({ ...affinity, nodes: affinity.nodes.map(({ node }) => ({ node, priority: 0 })) }))
-  return { ...affinities, nodeAffinities }
+/**
+ * Returns the migrations of these guests. The snapshot does not tell the scheduler, so each has all the targets that the
+ * rules prefer equally.
+ * @param pending the changes that the snapshot does not show yet
+ */
+export function findDueMoves(snapshot: HaSnapshot, sids: ReadonlySet<string>, pending: readonly HaChange[]): DueMove[] {
+  const model = applyChangesToModel(modelHa(snapshot), snapshot, pending)
+  const openNodes = openNodesOf(model).map(({ name }) => name)
+
+  return predictMoves(model, [...sids])
+    .filter(({ sid, from }) => sids.has(sid) && openNodes.includes(from))
+    .map((move) => ({ ...move, rule: findAppliedAffinity(model.affinities, move.sid)?.name }))
 }

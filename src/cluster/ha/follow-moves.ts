@@ -2,8 +2,7 @@
  * Follows the migrations with which HA (high availability) answers a change of its configuration.
  *
  * Proxmox starts no task for such a change. In its next round, the manager finds a running guest on a node that the rules no longer
- * prefer, and migrates it. So the rules tell which guests are due, and the status tells where they have gone. Of two guests that
- * must be apart both are due, though it may be that only one leaves.
+ * prefer, and migrates it. So the prediction tells which guests are due, and the status tells where they have gone.
  *
  * HA repeats a failed migration without end, so the first failure ends the wait for that guest.
  */

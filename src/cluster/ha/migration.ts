@@ -7,14 +7,14 @@
  *
  * After a crash, `migrateGuest` finds the task that it has started and waits for it, instead of starting a second one.
  */
-import { isUp } from '../../core/evidence/node-liveness.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { shellOptions } from '../../core/shell.ts'
 import type { TaskEnd } from '../../core/worker.ts'
 import type { Params } from '../../proxmox/http/params.ts'
-import type { Guest, GuestConfig, GuestRef, Proxmox } from '../../proxmox/port.ts'
+import type { Guest, GuestRef, Proxmox } from '../../proxmox/port.ts'
 import type { Disk } from '../guests/config/drives.ts'
 import { parseConfig } from '../guests/config/parse.ts'
+import { judgeCpuFit } from '../guests/cpu-features.ts'
 import { findStorageOnNode } from '../guests/create/choose-storage.ts'
 import { guestCliName } from '../guests/guest.ts'
 import { runTask, type WithSteps } from '../guests/guest-job.ts'
@@ -27,13 +27,9 @@ import { type ClusterModel, type ModelGuest, modelCluster } from './cluster-mode
 export interface MigrationFacts {
   snapshot: PlacementFacts
   model: ClusterModel
-  /** The CPU features of each node. Read only if a VM has the CPU type `host`. */
-  cpuFlags: ReadonlyMap<string, readonly string[]>
   /** The VMIDs of the guests that have both local disks and snapshots. */
   withSnapshots: ReadonlySet<number>
 }
-
-const hasHostCpu = (config: GuestConfig) => ['host', 'max'].includes(parseConfig(config).cpuType)
 
 /** Proxmox's own check of a migration is not used: it needs the privilege to migrate, and plans are made with the read token. */
 export async function readMigrationFacts(
@@ -43,21 +39,13 @@ export async function readMigrationFacts(
 ): Promise<MigrationFacts> {
   const snapshot = await readPlacementFacts(proxmox, isWanted, signal)
 
-  const cpuFlags = new Map<string, string[]>()
-  if ([...snapshot.configs.values()].some(hasHostCpu)) {
-    const online = snapshot.ha.nodes.filter(isUp)
-    await requestEach(online, async ({ name }) =>
-      cpuFlags.set(name, (await proxmox.hostStatus(name, { signal })).flags),
-    )
-  }
-
   const withSnapshots = new Set<number>()
   const withLocalDisks = snapshot.ha.guests.filter(({ vmid }) => localDisksOf(snapshot, vmid).length > 0)
   await requestEach(withLocalDisks, async (guest) => {
     if ((await proxmox.snapshots(guest, { signal })).length > 0) withSnapshots.add(guest.vmid)
   })
 
-  return { snapshot, model: modelCluster(snapshot), cpuFlags, withSnapshots }
+  return { snapshot, model: modelCluster(snapshot), withSnapshots }
 }
 
 /** The attached disks that a migration copies. Of a replicated one it copies only the changes, but needs `localDisks` too. */
@@ -96,7 +84,7 @@ const reasonByBlocker = {
  * @param copy whether disks on local storages may be copied, and to which storage. Default: the one of the same name
  */
 export function findObstacles(
-  { snapshot, cpuFlags, withSnapshots }: MigrationFacts,
+  { snapshot, withSnapshots }: MigrationFacts,
   guest: ModelGuest,
   target: string,
   copy: { isAllowed: boolean; storage?: string | undefined },
@@ -125,8 +113,8 @@ export function findObstacles(
     if (!obstacles.some((obstacle) => obstacle.key === key)) obstacles.push({ why: 'mapped-live', key, storage: '' })
   }
 
-  const lacksFeatures = cpuFlags.get(guest.node)?.some((flag) => cpuFlags.get(target)?.includes(flag) === false)
-  if (hasHostCpu(config) && lacksFeatures) obstacles.push({ why: 'cpu', key: 'cpu', storage: '' })
+  const cpuFit = guest.hasHostCpu ? judgeCpuFit(snapshot.cpuFeatures, guest.node, target) : 'fits'
+  if (cpuFit !== 'fits') obstacles.push({ why: cpuFit === 'unknown' ? 'unknown' : 'cpu', key: 'cpu', storage: '' })
   return obstacles
 
   function hasTargetStorage(storage: string): boolean {

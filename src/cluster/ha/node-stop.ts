@@ -20,6 +20,7 @@ import { probeStorages } from '../storage/storage-probes.ts'
 import { isCephType } from '../storage/storage-types.ts'
 import { type ClusterModel, modelCluster, votersOf } from './cluster-model.ts'
 import { type LossKind, type NodeImpact, type Prediction, predictNodeLoss } from './prediction/impact.ts'
+import { hasNoTarget } from './prediction/predict-guest.ts'
 import { predictQuorum } from './prediction/quorum-outcome.ts'
 
 /**
@@ -79,8 +80,7 @@ export function findQuorumObjections(node: string, voters: Voters): Objection[] 
 export const isUnsettled = ({ state = '' }: HaService): boolean =>
   ['error', 'freeze', 'fence', 'recovery'].includes(state)
 
-export const hasNoTarget = ({ code }: Prediction): boolean =>
-  ['strict', 'apart', 'no-node', 'in-maintenance'].includes(code)
+export { hasNoTarget }
 
 /** What it means if a node stops, and what speaks against it. */
 export interface NodeStop {

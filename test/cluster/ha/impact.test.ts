@@ -235,14 +235,24 @@ test.each<[string, Partial<ClusterModel>, LossKind, Partial<Prediction>]>([
     { outcome: 'down', code: 'local-disk' },
   ],
   [
-    'an ISO that one node lacks: tried there, then the next',
+    'an ISO that the preferred node lacks: HA tries no lower priority',
     { guests: [guest('vm:100', { startBlockers: [hindered('ha-cdrom', 'pve2')] })] },
+    'power',
+    { outcome: 'down', to: 'pve2', code: 'cdrom' },
+  ],
+  [
+    'an ISO that one of two equal nodes lacks: tried there, then the next',
+    {
+      affinities: { nodeAffinities: [], resourceAffinities: [] },
+      guests: [guest('vm:100', { startBlockers: [hindered('ha-cdrom', 'pve2')] })],
+    },
     'power',
     { outcome: 'moves', to: 'pve3', code: 'after-failed-start' },
   ],
   [
     'and no second try where none is allowed',
     {
+      affinities: { nodeAffinities: [], resourceAffinities: [] },
       guests: [guest('vm:100', { startBlockers: [hindered('ha-cdrom', 'pve2')] })],
       managed: [under('vm:100', { maxRelocate: 0 })],
     },

@@ -21,7 +21,7 @@ export interface CapacityFacts {
   storages: readonly StorageOnNode[]
   storageConfigs: readonly StorageConfig[]
   closed: ClosedNodes
-  /** What `impact` predicts with, but without the guests' configurations. */
+  /** What `impact` predicts with, but without the guests' configurations: each counts as able to start anywhere. */
   model: ClusterModel
   zfsCaches: ZfsCaches
 }
@@ -44,6 +44,7 @@ export async function readCapacityFacts(
   const snapshot = await readPlacementFacts(proxmox, () => false, signal)
   const { nodes, guests } = snapshot.ha
   const storages = markOfflineStorages(snapshot.ha.storages, nodes)
+  const model = modelCluster(snapshot)
 
   return {
     nodes,
@@ -51,7 +52,7 @@ export async function readCapacityFacts(
     storages,
     storageConfigs: snapshot.storages,
     closed: findClosedNodes(snapshot.ha, drainedNodes),
-    model: modelCluster(snapshot),
+    model: { ...model, guests: model.guests.map((guest) => ({ ...guest, startBlockers: [] })) },
     zfsCaches: snapshot.zfsCaches,
   }
 }

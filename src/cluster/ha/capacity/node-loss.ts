@@ -11,8 +11,9 @@ import { GiB } from '../../../core/values/args.ts'
 import type { Node, Resources } from '../../../proxmox/port.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { sidOf } from '../../guests/ha-state.ts'
-import { type ClusterModel, openNodesOf, votersOf } from '../cluster-model.ts'
-import { type Prediction, type PredictionCode, predictNodeLoss } from '../prediction/impact.ts'
+import { openNodesOf, votersOf } from '../cluster-model.ts'
+import { type Prediction, predictNodeLoss } from '../prediction/impact.ts'
+import { hasNoTarget } from '../prediction/predict-guest.ts'
 import { predictQuorum } from '../prediction/quorum-outcome.ts'
 import { type CapacityFacts, holdsMemory, listUnmeasuredNodes } from './facts.ts'
 import type { NewPlace, WantedGuests } from './new-guests.ts'
@@ -48,8 +49,6 @@ interface DisplacedGuest {
   leastCores: number
   prediction?: Prediction | undefined
 }
-
-const codesWithoutTarget: readonly (PredictionCode | undefined)[] = ['strict', 'apart', 'no-node', 'in-maintenance']
 
 /**
  * Guests under HA go where `impact` predicts them, and the others wherever there is room. Each counts with all of its memory.
@@ -152,7 +151,7 @@ function findLargestNode(facts: CapacityFacts, additions: Additions | undefined)
 }
 
 function listDisplaced(facts: CapacityFacts, node: string): DisplacedGuest[] {
-  const { predictions } = predictNodeLoss(assumeMovableGuests(facts.model, node), { node, kind: 'power' })
+  const { predictions } = predictNodeLoss(facts.model, { node, kind: 'power' })
   const predictionBySid = new Map(predictions.map((prediction) => [prediction.sid, prediction]))
 
   const displaced: DisplacedGuest[] = []
@@ -167,16 +166,9 @@ function listDisplaced(facts: CapacityFacts, node: string): DisplacedGuest[] {
   return displaced
 }
 
-/** Where a guest goes when the node is back does not matter here, and predicting that is slow with thousands of guests. */
-const assumeMovableGuests = (model: ClusterModel, node: string): ClusterModel => ({
-  ...model,
-  guests: model.guests.filter((guest) => guest.node === node).map((guest) => ({ ...guest, startBlockers: [] })),
-  managed: model.managed.map((resource) => ({ ...resource, failback: false })),
-})
-
 /** Adds the guests to the memory of the survivors, the largest guest first. */
 function distribute(displaced: readonly DisplacedGuest[], survivors: readonly Node[], node: string): NodeLoss {
-  const forbidden = displaced.filter(({ prediction }) => codesWithoutTarget.includes(prediction?.code))
+  const forbidden = displaced.filter(({ prediction }) => prediction && hasNoTarget(prediction))
   if (forbidden.length > 0) return { verdict: 'forbidden', node, names: forbidden.map(({ name }) => name) }
 
   // HA acts before any person does, and its `basic` scheduler does not look at memory.

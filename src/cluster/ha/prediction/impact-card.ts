@@ -178,7 +178,9 @@ export function rateSurvival({ impact, objections }: NodeStop, { own }: ImpactFa
 
   const isQuorumAtRisk = objections.includes('quorum-unknown')
   const isRecoveryUncertain = outcomes.includes('waits') || outcomes.includes('unknown')
-  const isRecoveryFlawed = predictions.some(({ tight, replica }) => tight || replica === 'stale')
+  const isRecoveryFlawed = predictions.some(
+    ({ tight, replica, failbackRisk }) => tight || replica === 'stale' || failbackRisk,
+  )
   return isQuorumAtRisk || isRecoveryUncertain || isRecoveryFlawed ? 'warning' : 'ok'
 }
 

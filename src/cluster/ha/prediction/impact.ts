@@ -4,15 +4,15 @@
  *
  * Proxmox's high availability (HA) restarts the guests that it manages on other nodes, provided that those keep quorum:
  * a majority of the votes. Its manager places the guests one after the other, and each adds load to its new node. So
- * three guests of pve1 may be predicted on pve2, pve3 and pve2. predict-guest.ts decides about each single guest.
+ * three guests of pve1 may be predicted on pve2, pve3 and pve2. predict-guests.ts makes that part of the prediction.
  */
 import type { Reason } from '../../../core/observed.ts'
 import type { HaObstacle } from '../../guests/site-advice.ts'
 import { computeQuorum, type Quorum, quorumWithout } from '../../hosts/quorum.ts'
-import { type ClusterModel, openNodesOf, votersOf } from '../cluster-model.ts'
-import { countActiveGuests } from '../selection.ts'
+import { type ClusterModel, votersOf } from '../cluster-model.ts'
 import { type OutlookGuest, type RecoveryTime, recoveryTime } from './forecast.ts'
-import { type NodeFailure, predictGuest } from './predict-guest.ts'
+import { indexModel } from './model-index.ts'
+import { predictGuests } from './predict-guests.ts'
 import { predictQuorum } from './quorum-outcome.ts'
 import type { impactEn } from './texts.ts'
 
@@ -46,10 +46,14 @@ export interface Prediction {
   outcome: PredictedOutcome
   /** The node on which it runs afterwards. */
   to?: string
-  /** Instead of `to` if the scheduler of HA decides by load: it is one of these. */
+  /** Instead of `to` if HA's choice depends on the load or on its version: it is one of these. */
   possibleTargets?: string[]
   /** The node to which HA moves it back later (failback). */
   home?: string
+  /** What can make the live migration to `home` fail. */
+  failbackRisk?: keyof typeof impactEn.failbackRisks
+  /** `values.rule` is a group, as before Proxmox VE 9. */
+  isByGroup?: true
   /** Quorum itself runs in it, and HA does not manage it. */
   isOwnWithoutHa?: true
   /** Why `ha add` would not protect this guest, which HA does not manage. */
@@ -97,7 +101,7 @@ export function predictNodeLoss(model: ClusterModel, loss: { node: string; kind:
   const voters = votersOf(model)
   const manager = model.nodes.find(({ name, online }) => name === model.master && online)?.name
   const isMaster = manager === node
-  const predictions = predictGuests(model, loss)
+  const predictions = predictGuests(model, { node, kind, quorum: predictQuorum(node, voters) })
 
   const impact: NodeImpact = {
     node,
@@ -113,48 +117,17 @@ export function predictNodeLoss(model: ClusterModel, loss: { node: string; kind:
   return impact
 }
 
-/** Guests are predicted in the order in which the HA manager handles them, because each one adds load to its new node. */
-function predictGuests(model: ClusterModel, loss: { node: string; kind: LossKind }): Prediction[] {
-  const places: NodeFailure['places'] = {}
-  for (const { sid, node, state, wanted } of model.managed) {
-    const isIdle = state === 'stopped' || state === 'request_start' || (state === undefined && wanted !== 'started')
-    if (node !== undefined) places[sid] = { node, idle: isIdle }
+function predictMemory(model: ClusterModel, failedNode: string, predictions: readonly Prediction[]): Impact['memory'] {
+  const { guestBySid } = indexModel(model)
+  const addedBytes = new Map<string, number>()
+  for (const { sid, outcome, to } of predictions) {
+    if (to === undefined || outcome === 'down' || outcome === 'off') continue
+    addedBytes.set(to, (addedBytes.get(to) ?? 0) + guestBySid.get(sid)!.memory)
   }
 
-  const online = openNodesOf(model)
-    .map(({ name }) => name)
-    .filter((name) => name !== loss.node)
-  const quorum = predictQuorum(loss.node, votersOf(model))
-  const guestCounts = countActiveGuests(places)
-  const managedBySid = new Map(model.managed.map((resource) => [resource.sid, resource]))
-  const failure: NodeFailure = { ...loss, places, guestCounts, managedBySid, online, quorum }
-
-  const guests = model.guests.filter(({ node }) => node === loss.node).toSorted((a, b) => (a.sid < b.sid ? -1 : 1))
-  return guests.map((guest) => {
-    const prediction = predictGuest(model, guest, failure)
-    const { sid, to: target } = prediction
-    if (target === undefined) return prediction
-
-    const isIdle = places[sid]?.idle ?? false
-    places[sid] = { node: target, idle: isIdle }
-    if (!isIdle) guestCounts.set(target, (guestCounts.get(target) ?? 0) + 1)
-    return prediction
-  })
-}
-
-function predictMemory(
-  { nodes, guests }: ClusterModel,
-  failedNode: string,
-  predictions: readonly Prediction[],
-): Impact['memory'] {
-  const remainingNodes = nodes.filter(({ name, online }) => online && name !== failedNode)
-  const recovered = predictions.filter(({ outcome }) => outcome !== 'down' && outcome !== 'off')
-  const targetBySid = new Map(recovered.map(({ sid, to }) => [sid, to]))
-
+  const remainingNodes = model.nodes.filter(({ name, online }) => online && name !== failedNode)
   return remainingNodes.map(({ name, memory, maxMemory }) => {
-    const arrivingGuests = guests.filter(({ sid }) => targetBySid.get(sid) === name)
-    const addedBytes = arrivingGuests.reduce((sum, guest) => sum + guest.memory, 0)
-    return { node: name, before: memory, after: memory + addedBytes, max: maxMemory }
+    return { node: name, before: memory, after: memory + (addedBytes.get(name) ?? 0), max: maxMemory }
   })
 }
 
@@ -190,6 +163,7 @@ export function toOutlookGuests(prediction: Prediction): OutlookGuest[] {
       return [{ ...guest, haState: 'started', waitsForMaintenance: true }]
     case 'strict':
     case 'apart':
+    case 'apart-on-preferred':
     case 'no-node':
       return [{ ...guest, haState: 'recovery' }]
   }

@@ -1,40 +1,53 @@
 /**
- * Predicts what Proxmox's high availability (HA) does with one guest when its node fails or is shut down.
+ * Decides the outcome for one guest when its node fails or is shut down, and gives the reason as the key of a text.
  *
- * HA has one manager for the cluster, which chooses a new node by its rules, and a service on each node (the LRM),
- * which starts the guest. Both need quorum, a majority of the cluster's votes. The manager does not check whether the
- * guest can start on the node that it chooses: after a failed start it tries up to `maxRelocate` other nodes, and then
- * gives up.
+ * It first checks whether HA acts at all: that takes quorum, a working manager, and a guest that HA manages. Then it
+ * reads where the guest has ended in the rounds that predict-guests.ts has played.
  *
- * For example, a VM whose bridge exists on pve3 but not on pve2 may fail on pve2 first and then run on pve3. Such
- * obstacles are called start blockers. Where several nodes are possible and only some would work, the outcome can be
- * `unknown`.
+ * The manager does not check whether a guest can start on the node that it chooses. For example, a VM whose bridge
+ * exists on pve3 but not on pve2 may fail on pve2 first and then run on pve3. Such obstacles are called start blockers.
+ * Where several nodes are possible and only some would work, the outcome is `unknown`.
  */
 import { hasGap } from '../../../core/evidence/ha-protection.ts'
 import { hasSecondNode } from '../../../core/evidence/second-node.ts'
+import { judgeCpuFit } from '../../guests/cpu-features.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { vmidOfSid } from '../../guests/ha-state.ts'
 import { findHaObstacle } from '../../guests/site-advice.ts'
 import { findBlocker, type StartBlocker } from '../../guests/start-blockers.ts'
-import { findNodeAffinity, listResourceAffinities } from '../affinity.ts'
-import type { ClusterModel, ManagedGuest, ModelGuest } from '../cluster-model.ts'
-import { chooseRecoveryNode, findFailbackTarget, findPossibleNodes, type Placement } from '../selection.ts'
+import {
+  findAppliedAffinity,
+  findUnfamiliarRule,
+  lastResortPriority,
+  listCompanions,
+  listResourceAffinities,
+  listSeparatedSids,
+  preferredNodes,
+  priorityOf,
+} from '../affinity.ts'
+import { type ClusterModel, isStartedState, type ManagedGuest, type ModelGuest } from '../cluster-model.ts'
+import { NodeSelector } from '../selection.ts'
 import type { LossKind, Prediction, PredictionCode } from './impact.ts'
+import type { Scoring, Service } from './manager.ts'
+import { indexModel } from './model-index.ts'
 import type { QuorumOutcome } from './quorum-outcome.ts'
 
-/** A node that fails, and the cluster without it. */
+/** What HA does with the guests of the node: recover them elsewhere, freeze them until it is back, or migrate them first. */
+export type ShutdownAction = 'recover' | 'freeze' | 'migrate'
+
+/** The loss of a node, and what the HA manager would make of it. */
 export interface NodeFailure {
   node: string
   kind: LossKind
-  /** Where guests under HA are, including those that were already moved away from the node. */
-  places: Record<string, Placement>
-  /** `countActiveGuests` of `places`, for the nodes in `online`. */
-  guestCounts: ReadonlyMap<string, number>
-  /** The guests under HA. A node can have thousands, so they are not searched for each. */
-  managedBySid: ReadonlyMap<string, ManagedGuest>
-  /** The other nodes that may receive guests. */
-  online: readonly string[]
   quorum: QuorumOutcome
+  action: ShutdownAction
+  scoring: Scoring
+  /** The other nodes that may receive guests, and those that may not because they are in maintenance mode. */
+  online: readonly string[]
+  maintenanceNodes: readonly string[]
+  /** The HA guests by id, once the manager has settled without the node and once the node is back. */
+  afterLoss: ReadonlyMap<string, Service>
+  afterReturn: ReadonlyMap<string, Service>
 }
 
 /** What becomes of the guest; `predictGuest` adds which guest it is. */
@@ -46,13 +59,14 @@ export function predictGuest(model: ClusterModel, guest: ModelGuest, failure: No
 
   const values: Prediction['values'] = { node, guest: vmidOfSid(sid), ...result.values }
   if (result.outcome === 'moves' && failure.quorum === 'assumed') result.needsQdevice = true
+  if (model.hasGroups && values.rule !== undefined) result.isByGroup = true
   if (result.to !== undefined) values.to = result.to
   return { sid, name, from: node, ...result, values }
 }
 
 /** The first condition that applies decides. */
 function predict(model: ClusterModel, guest: ModelGuest, failure: NodeFailure): Result {
-  const managed = failure.managedBySid.get(guest.sid)
+  const managed = indexModel(model).managedBySid.get(guest.sid)
   const isIgnored = managed?.wanted === 'ignored'
 
   if (!guest.running && (!managed || isIgnored)) return { outcome: 'off', code: 'is-off' }
@@ -64,15 +78,14 @@ function predict(model: ClusterModel, guest: ModelGuest, failure: NodeFailure): 
   const { protection } = managed
   if (protection?.verdict === 'unknown') return { outcome: 'unknown', code: 'ha-unknown', reason: protection.reason }
 
-  const shouldRun = managed.wanted === 'started' || managed.wanted === 'enabled'
-  if (!shouldRun && !guest.running) return predictStopped(model, managed, failure)
+  if (!isStartedState(managed.wanted)) return predictStopped(model, managed, failure)
 
   if (model.disarmed) return { outcome: 'down', code: 'disarmed' }
   if (hasGap(protection, 'no-manager')) return { outcome: 'down', code: 'no-manager' }
   if (managed.state === 'freeze') return { outcome: 'waits', code: 'is-frozen' }
   if (managed.node === undefined) return { outcome: 'down', code: 'not-taken' }
 
-  const action = decideShutdownAction(model, failure)
+  const { action } = failure
   if (action === 'freeze') return { outcome: 'waits', code: 'frozen', values: { policy: model.policy } }
   if (!hasSecondNode(model.nodes)) return { outcome: 'waits', code: 'only-node' }
   if (failure.quorum === 'lost') return { outcome: 'down', code: 'no-quorum' }
@@ -82,7 +95,7 @@ function predict(model: ClusterModel, guest: ModelGuest, failure: NodeFailure): 
   // The node's own HA service migrates its guests, but a recovery needs only that of the target.
   if (action === 'migrate' && hasGap(protection, 'dead-lrm'))
     return { outcome: 'down', code: 'dead-lrm', values: { dead: failure.node } }
-  return predictPlacement(model, guest, managed, failure, action)
+  return findDoubt(model, guest.sid, failure) ?? predictPlacement(model, guest, failure)
 }
 
 function predictUnmanaged({ nodes }: ClusterModel, { onBoot, startBlockers }: ModelGuest): Result {
@@ -91,124 +104,82 @@ function predictUnmanaged({ nodes }: ClusterModel, { onBoot, startBlockers }: Mo
   return haObstacle ? { ...result, haObstacle } : result
 }
 
-/** What HA does with the guests of the node: recover them elsewhere, freeze them until it is back, or migrate them first. */
-type ShutdownAction = 'recover' | 'freeze' | 'migrate'
-
-const isInMaintenance = ({ nodes }: ClusterModel, node: string): boolean =>
-  nodes.some(({ name, intake }) => name === node && intake === 'maintenance')
-
-/** For a planned shutdown the cluster's shutdown policy decides, unless the node is in maintenance mode. */
-function decideShutdownAction(model: ClusterModel, { node, kind }: Pick<NodeFailure, 'node' | 'kind'>): ShutdownAction {
-  const { policy } = model
-  if (kind === 'power' || kind === 'network') return 'recover'
-  if (kind === 'migrate' || policy === 'migrate' || isInMaintenance(model, node)) return 'migrate'
-  if (policy === 'freeze') return 'freeze'
-  return kind === 'reboot' && policy === 'conditional' ? 'freeze' : 'recover'
-}
-
-/** HA moves a stopped guest as well, so that it can be started; a disabled or frozen one stays. */
-function predictStopped(model: ClusterModel, { sid, wanted, node, state }: ManagedGuest, failure: NodeFailure): Result {
-  const isMovable = wanted === 'stopped' && node !== undefined && state !== 'freeze'
+/** HA moves a stopped guest as well, so that it can be started there. */
+function predictStopped(model: ClusterModel, { sid, node }: ManagedGuest, failure: NodeFailure): Result {
   const isHaWorking = (failure.quorum === 'kept' || failure.quorum === 'assumed') && !model.disarmed
-  const isMoved = isMovable && isHaWorking && decideShutdownAction(model, failure) === 'recover'
-  if (!isMoved) return { outcome: 'off', code: 'is-off' }
-
-  const targets = findPossibleNodes({ ...failure, sid, affinities: model.affinities }, model.scheduler)
+  const isMoved = isHaWorking && node !== undefined && !findUnfamiliarRule(model.affinities, sid)
+  const targets = isMoved ? (failure.afterLoss.get(sid)?.firstChoices ?? []) : []
   return { outcome: 'off', code: 'is-off', ...toTargetFields(targets) }
 }
 
 /** If only one node is possible, it is the certain target. */
-function toTargetFields(nodes: string[]): Pick<Prediction, 'to' | 'possibleTargets'> {
+function toTargetFields(nodes: readonly string[]): Pick<Prediction, 'to' | 'possibleTargets'> {
   if (nodes.length === 0) return {}
   if (nodes.length === 1) return { to: nodes[0]! }
   return { possibleTargets: nodes.toSorted() }
 }
 
-/** The nodes on which HA may try to start a guest. */
-interface Attempts {
-  /** The first try is on one of these. */
-  first: string[]
-  /** It starts on one of these, unless HA gives up before. */
-  targets: string[]
-  /** The start fails on these, in the worst case on one after the other. */
-  failed: string[]
-  mayGiveUp: boolean
-}
+/** Returns an unknown outcome if the rounds that were played cannot be trusted for this guest. */
+function findDoubt(model: ClusterModel, sid: string, failure: NodeFailure): Result | undefined {
+  const { affinities, nodes } = model
 
-/**
- * Follows the HA manager: it chooses a node and, if the start fails there, tries others. Where several nodes are possible,
- * the worst case is assumed.
- */
-function simulateAttempts(
-  chooseNodes: (triedNodes: readonly string[]) => string[],
-  blockers: readonly StartBlocker[],
-  maxTryCount: number,
-): Attempts {
-  const first = chooseNodes([])
-  const targets = new Set<string>()
-  const failed: string[] = []
+  const rule = findUnfamiliarRule(affinities, sid)
+  if (rule)
+    return { outcome: 'unknown', code: 'rule-unknown', values: { rule: rule.name, keys: rule.unknownKeys.join(', ') } }
 
-  while (failed.length < maxTryCount) {
-    const possibleNodes = failed.length === 0 ? first : chooseNodes(failed)
-    if (possibleNodes.length === 0) break
-
-    for (const node of possibleNodes) {
-      if (!findBlocker(blockers, node)) targets.add(node)
-    }
-
-    const blockedNode = possibleNodes.find((node) => !targets.has(node))
-    if (blockedNode === undefined) return { first, targets: [...targets], failed, mayGiveUp: false }
-    failed.push(blockedNode)
+  // Guests of two failed nodes can compete for a node, and the node that HA fences first wins.
+  for (const otherSid of listSeparatedSids(affinities, sid)) {
+    const { node, state = '' } = indexModel(model).managedBySid.get(otherSid) ?? {}
+    const isOnFailedNode = node !== failure.node && nodes.some(({ name, online }) => name === node && !online)
+    if (isOnFailedNode && ['started', 'fence'].includes(state))
+      return { outcome: 'unknown', code: 'order-unknown', values: { other: node! } }
   }
-
-  return { first, targets: [...targets], failed, mayGiveUp: true }
+  return undefined
 }
 
-function predictPlacement(
-  model: ClusterModel,
-  guest: ModelGuest,
-  managed: ManagedGuest,
-  failure: NodeFailure,
-  action: ShutdownAction,
-): Result {
+function predictPlacement(model: ClusterModel, guest: ModelGuest, failure: NodeFailure): Result {
   const { sid, startBlockers, migrationBlockers = startBlockers } = guest
-  const blockers = action === 'migrate' ? migrationBlockers : startBlockers
-  const maxTryCount = action === 'recover' ? 1 + managed.maxRelocate : 1
-  const { places, guestCounts, online } = failure
-  const chooseNodes = (tried: readonly string[]): string[] =>
-    findPossibleNodes({ sid, affinities: model.affinities, places, guestCounts, online, tried }, model.scheduler)
+  const isMigration = failure.action === 'migrate'
+  const blockers = isMigration ? migrationBlockers : startBlockers
+  const service = failure.afterLoss.get(sid)!
 
-  const attempts = simulateAttempts(chooseNodes, blockers, maxTryCount)
-  if (attempts.first.length === 0) {
+  if (service.firstChoices.length === 0) {
     const result = predictWithoutTarget(model, sid, failure)
-    if (action === 'migrate') result.blocksShutdown = true
+    if (isMigration) result.blocksShutdown = true
     return result
   }
 
-  for (const node of attempts.failed) {
-    const { code, values } = findBlocker(blockers, node)!
-    if (code !== 'ha-start-unknown') continue
+  // A guest that HA has restarted and then cannot migrate any further keeps running where it is.
+  const hasArrived = service.node !== failure.node && service.state !== 'error'
+  const targets = hasArrived && service.state === 'moving' ? [service.node] : service.possibleNodes
 
-    const to = attempts.first.length > 1 ? attempts.first.join(', ') : node
-    return { outcome: 'unknown', code: 'start-unknown', values: { ...values, to } }
+  for (const node of targets) {
+    const blocker = findBlocker(blockers, node)
+    if (blocker?.code === 'ha-start-unknown')
+      return { outcome: 'unknown', code: 'start-unknown', values: { ...blocker.values, to: targets.join(', ') } }
   }
-  if (attempts.mayGiveUp) return predictFailedStart(guest, findBlocker(blockers, attempts.failed[0]!)!, attempts)
+  if (!hasArrived) return predictFailedStart(guest, blockers, service)
 
-  const { targets } = attempts
+  // If its companions settle on a node where it cannot start, HA keeps pulling the guest back there.
+  const blockedChoice = service.firstChoices.find((node) => findBlocker(blockers, node))
+  const mayBePulledBack = failure.scoring === 'unpredictable' && listCompanions(model.affinities, sid).length > 1
+  if (blockedChoice !== undefined && mayBePulledBack) {
+    const { values } = findBlocker(blockers, blockedChoice)!
+    return { outcome: 'unknown', code: 'may-not-start', values: { ...values, failed: blockedChoice } }
+  }
+
   const withoutLrm = predictWithoutLrm(model, targets)
   if (withoutLrm) return withoutLrm
 
-  const destination: Partial<Prediction> = toTargetFields(targets)
-  const failbackNode = managed.failback ? findFailbackNode(model, sid, targets[0]!, failure) : undefined
-  if (failbackNode !== undefined) destination.home = failbackNode
+  const destination = { ...toTargetFields(targets), ...predictFailback(model, guest, targets, failure) }
   // A scheduler that weighs memory avoids a full node.
   if (targets.every((node) => lacksMemory(model, guest, node))) destination.tight = true
 
-  if (action === 'migrate') return predictMigration(guest, targets, destination)
+  if (isMigration) return predictMigration(model, guest, targets, destination)
 
   const replicas = (guest.replicas ?? []).filter(({ node }) => targets.includes(node))
   if (replicas.length > 0) destination.replica = replicas.some(({ isStale }) => isStale) ? 'stale' : 'synced'
-  return { outcome: 'moves', ...explainRecovery(model, sid, attempts, failure), ...destination }
+  return { outcome: 'moves', ...explainRecovery(model, guest, targets, failure), ...destination }
 }
 
 /** The manager also chooses a node whose HA service is dead, and nothing starts the guest there. */
@@ -224,30 +195,42 @@ function predictWithoutLrm({ nodes }: ClusterModel, targets: readonly string[]):
 
 function explainRecovery(
   model: ClusterModel,
-  sid: string,
-  { first, targets }: Attempts,
+  { sid, startBlockers }: ModelGuest,
+  targets: readonly string[],
   failure: NodeFailure,
 ): Pick<Result, 'code' | 'values'> {
-  const failsAtFirst = first.every((node) => !targets.includes(node))
-  if (failsAtFirst) return { code: 'after-failed-start', values: { first: first.join(', ') } }
+  const { firstChoices } = failure.afterLoss.get(sid)!
+  const failsAtFirst = firstChoices.every((node) => findBlocker(startBlockers, node))
+  if (failsAtFirst) return { code: 'after-failed-start', values: { first: firstChoices.join(', ') } }
 
   if (failure.kind === 'reboot') return { code: 'restarts-if-quick' }
   if (targets.length > 1) return { code: 'recovered-by-load' }
   return explainTarget(model, sid, targets[0]!, failure)
 }
 
-function predictFailedStart(guest: ModelGuest, { code, values }: StartBlocker, attempts: Attempts): Result {
-  const { first, targets, failed } = attempts
-  if (targets.length > 0) {
-    return { outcome: 'unknown', code: 'may-not-start', values: { ...values, failed: failed.join(', ') } }
-  }
+/** Explains a guest that HA gives up on, or keeps trying to migrate, because it cannot run on the nodes that HA chooses. */
+function predictFailedStart(guest: ModelGuest, blockers: readonly StartBlocker[], service: Service): Result {
+  const failedNodes = service.state === 'error' ? [...new Set(service.failedNodes)] : [service.target ?? service.node]
+  const blocker = findBlocker(blockers, failedNodes[0]!)
+  if (!blocker) return { outcome: 'unknown', code: 'never-settles' }
+
+  const { code, values } = blocker
+  const mayStart = service.possibleNodes.length > 0
+  if (mayStart)
+    return { outcome: 'unknown', code: 'may-not-start', values: { ...values, failed: failedNodes.join(', ') } }
 
   const isLeftOutOfReplica = code === 'ha-local-disk' && (guest.replicas ?? []).length > 0
   const predictionCode = isLeftOutOfReplica ? 'no-replica' : codeByBlocker[code]
-  return { outcome: 'down', code: predictionCode, values, ...toTargetFields(first) }
+  const triedNodes = service.firstChoices.includes(failedNodes[0]!) ? service.firstChoices : failedNodes.slice(0, 1)
+  return { outcome: 'down', code: predictionCode, values, ...toTargetFields(triedNodes) }
 }
 
-function predictMigration(guest: ModelGuest, targets: string[], destination: Partial<Prediction>): Result {
+function predictMigration(
+  model: ClusterModel,
+  guest: ModelGuest,
+  targets: readonly string[],
+  destination: Partial<Prediction>,
+): Result {
   const [key] = guest.offlineOnlyDevices ?? []
   if (key !== undefined) return { outcome: 'down', code: 'mapped-live', values: { key }, ...toTargetFields(targets) }
 
@@ -262,49 +245,115 @@ function predictMigration(guest: ModelGuest, targets: string[], destination: Par
     }
   }
 
+  const cpuRisk = findCpuRisk(model, guest, [guest.node], targets)
+  if (cpuRisk) return { outcome: 'unknown', code: cpuRisk, ...toTargetFields(targets) }
+
   const [localDisk] = targets.flatMap((node) => findBlocker(guest.startBlockers, node) ?? [])
   if (localDisk) return { outcome, code: 'copies-disk', values: localDisk.values, ...destination }
   return { outcome, code: outcome, ...destination }
 }
 
+/** Checks the CPUs for a live migration from any of the sources to any of the targets. */
+function findCpuRisk(
+  { cpuFeatures }: ClusterModel,
+  { hasHostCpu }: ModelGuest,
+  sources: readonly string[],
+  targets: readonly string[],
+): 'cpu' | 'cpu-unknown' | undefined {
+  if (!hasHostCpu) return undefined
+
+  const fits = sources.flatMap((source) => targets.map((target) => judgeCpuFit(cpuFeatures, source, target)))
+  if (fits.includes('lacks-features')) return 'cpu'
+  return fits.includes('unknown') ? 'cpu-unknown' : undefined
+}
+
+/** Predicts the node to which HA moves the guest once the failed node has returned, if it moves it at all. */
+function predictFailback(
+  model: ClusterModel,
+  guest: ModelGuest,
+  targets: readonly string[],
+  { action, afterLoss, afterReturn }: NodeFailure,
+): Partial<Prediction> {
+  const { node: home } = afterReturn.get(guest.sid)!
+  if (home === afterLoss.get(guest.sid)!.node) return {}
+  if (guest.offlineOnlyDevices?.length) return { home, failbackRisk: 'mapped-live' }
+
+  // A VM keeps the CPU features of the node on which it was started.
+  const startNodes = action === 'migrate' ? [guest.node] : targets
+  const failbackRisk = findCpuRisk(model, guest, startNodes, [home])
+  return failbackRisk ? { home, failbackRisk } : { home }
+}
+
 /** A target is chosen by a rule with other guests, by a node affinity, or else by the scheduler. */
 function explainTarget(
-  { affinities, scheduler = 'basic' }: ClusterModel,
+  model: ClusterModel,
   sid: string,
   to: string,
-  { places }: NodeFailure,
-): Pick<Prediction, 'code' | 'values'> {
+  { afterLoss, scoring }: NodeFailure,
+): Pick<Result, 'code' | 'values'> {
+  const { affinities } = model
+  const isOnTarget = (otherSid: string): boolean => {
+    const other = afterLoss.get(otherSid)
+    return other?.node === to && other.state !== 'stopped'
+  }
+
+  // The first of several companions chooses the node, and the others follow it.
+  const isLeader = (otherSid: string): boolean =>
+    otherSid < sid || indexModel(model).guestBySid.get(otherSid)?.node === to
   const together = listResourceAffinities(affinities, 'together', sid).find(({ sids }) =>
-    sids.some((otherSid) => otherSid !== sid && places[otherSid]?.node === to),
+    sids.some((otherSid) => isOnTarget(otherSid) && isLeader(otherSid)),
   )
   if (together) return { code: 'recovered-with', values: { to, rule: together.name } }
 
-  const affinity = findNodeAffinity(affinities, sid)
-  const ranked = affinity?.nodes.find(({ node }) => node === to)
-  if (!affinity || !ranked) return { code: scheduler === 'basic' ? 'recovered' : 'recovered-only', values: { to } }
-  return { code: 'recovered-preferred', values: { to, rule: affinity.name, priority: ranked.priority } }
+  const affinity = findAppliedAffinity(affinities, sid)
+  const priority = affinity && !affinity.avoidsNodes ? priorityOf(affinity, to) : lastResortPriority
+  if (affinity && priority !== lastResortPriority)
+    return { code: 'recovered-preferred', values: { to, rule: affinity.name, priority } }
+
+  if (scoring === 'unpredictable') return { code: 'recovered-only' }
+  if (affinity?.avoidsNodes && priorityOf(affinity, to) !== lastResortPriority)
+    return { code: 'recovered-unavoided', values: { rule: affinity.name } }
+
+  const { haLoadByNode, totalLoadByNode } = indexModel(model)
+  const hasOtherLoad = model.nodes.some(({ name }) => haLoadByNode.get(name) !== totalLoadByNode.get(name))
+  return { code: scoring === 'all-guests' && hasOtherLoad ? 'recovered-by-count' : 'recovered' }
 }
 
-function predictWithoutTarget(model: ClusterModel, sid: string, failure: NodeFailure): Result {
-  const { affinities } = model
-  const { online } = failure
+/** Names what leaves the guest without a node: maintenance mode, a strict node affinity, or an apart rule. */
+function predictWithoutTarget({ affinities }: ClusterModel, sid: string, failure: NodeFailure): Result {
+  const { online, maintenanceNodes, afterLoss } = failure
 
-  const inMaintenance = model.nodes
-    .map(({ name }) => name)
-    .filter((name) => name !== failure.node && isInMaintenance(model, name))
-  const maintenanceNode = chooseRecoveryNode({ ...failure, sid, affinities, online: inMaintenance })
-  if (maintenanceNode !== undefined)
-    return { outcome: 'waits', code: 'in-maintenance', values: { closed: maintenanceNode } }
+  const listOccupiedNodes = (otherSid: string): string[] => {
+    const other = afterLoss.get(otherSid)
+    return other && other.state !== 'stopped' ? [other.node] : []
+  }
+  const withoutMaintenance = new NodeSelector(affinities, [...online, ...maintenanceNodes], listOccupiedNodes)
+  const [closed] = withoutMaintenance.findBestNodes(sid).filter((node) => maintenanceNodes.includes(node))
+  if (closed !== undefined) return { outcome: 'waits', code: 'in-maintenance', values: { closed } }
 
-  const affinity = findNodeAffinity(affinities, sid)
-  if (affinity?.strict && !affinity.nodes.some(({ node }) => online.includes(node))) {
+  const affinity = findAppliedAffinity(affinities, sid)
+  const bestNodes = preferredNodes(affinities, sid, online)
+  if (bestNodes.length === 0) {
+    if (!affinity?.strict) return { outcome: 'waits', code: 'no-node' }
     return { outcome: 'waits', code: 'strict', values: { rule: affinity.name } }
   }
 
-  const [apart] = listResourceAffinities(affinities, 'apart', sid)
-  if (apart) return { outcome: 'waits', code: 'apart', values: { rule: apart.name } }
-  return { outcome: 'waits', code: 'no-node' }
+  const apartRules = listCompanions(affinities, sid).flatMap((member) =>
+    listResourceAffinities(affinities, 'apart', member),
+  )
+  const occupiesBestNode = (otherSid: string) => listOccupiedNodes(otherSid).some((node) => bestNodes.includes(node))
+  const apart = apartRules.find(({ sids }) => sids.some(occupiesBestNode)) ?? apartRules[0]
+  if (!apart) return { outcome: 'waits', code: 'no-node' }
+  if (!affinity || bestNodes.length === online.length)
+    return { outcome: 'waits', code: 'apart', values: { rule: apart.name } }
+
+  const values = { rule: apart.name, preference: affinity.name, nodes: bestNodes.join(', ') }
+  return { outcome: 'waits', code: 'apart-on-preferred', values }
 }
+
+/** Returns whether HA finds no node at all for the guest, as opposed to choosing one on which it cannot run. */
+export const hasNoTarget = ({ code }: Pick<Prediction, 'code'>): boolean =>
+  ['strict', 'apart', 'apart-on-preferred', 'no-node', 'in-maintenance'].includes(code)
 
 const codeByBlocker: Record<StartBlocker['code'], PredictionCode> = {
   'ha-template': 'in-error',
@@ -323,22 +372,7 @@ const codeByBlocker: Record<StartBlocker['code'], PredictionCode> = {
 /** Whether a drive or device keeps the guest from getting to the node that HA chooses, or may do so. */
 export function isBlockedByHardware({ code }: Pick<Prediction, 'code'>): boolean {
   if (code === 'in-error' || code === 'start-unknown') return false
-  return ['mapped-live', 'may-not-start', 'copies-disk', ...Object.values(codeByBlocker)].includes(code)
-}
-
-/** The node to which HA moves the guest back (failback) when the failed node has returned. */
-function findFailbackNode(
-  model: ClusterModel,
-  sid: string,
-  currentNode: string,
-  failure: NodeFailure,
-): string | undefined {
-  // The maintenance mode outlasts a reboot.
-  if (isInMaintenance(model, failure.node)) return undefined
-
-  const { affinities } = model
-  const places = { ...failure.places, [sid]: { node: currentNode, idle: false } }
-  return findFailbackTarget({ sid, affinities, places, online: [...failure.online, failure.node], at: currentNode })
+  return ['mapped-live', 'cpu', 'may-not-start', 'copies-disk', ...Object.values(codeByBlocker)].includes(code)
 }
 
 function lacksMemory({ nodes }: ClusterModel, { memory }: ModelGuest, to: string): boolean {

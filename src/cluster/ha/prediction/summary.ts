@@ -171,8 +171,10 @@ export function listClusterRisks({ objections, cephLoss }: NodeStop): ClusterRis
   return risks
 }
 
-const isFlawless = ({ code, tight, replica, needsQdevice, blocksShutdown }: Prediction): boolean =>
-  (code.startsWith('recovered') || code === 'migrates') && !tight && !replica && !needsQdevice && !blocksShutdown
+function isFlawless({ code, tight, replica, needsQdevice, blocksShutdown, failbackRisk }: Prediction): boolean {
+  const hasFlaw = tight || replica || needsQdevice || blocksShutdown || failbackRisk
+  return (code.startsWith('recovered') || code === 'migrates') && !hasFlaw
+}
 
 function explain(prediction: Prediction, { strings }: OutlookContext): string {
   const { tight, needsQdevice } = strings.ha.impact

@@ -16,6 +16,15 @@ export const impactEn = {
   } as const satisfies Record<PredictedOutcome, string>,
   predictions: {
     recovered: 'HA would recover it on {to}, the node with the fewest HA guests.',
+    'recovered-by-count': 'HA would recover it on {to}, the node with the fewest running guests.',
+    'recovered-unavoided': 'HA would recover it on {to}, a node that rule {rule} does not avoid.',
+    'recovered-by-version':
+      'The target is open: it depends on whether this version of HA counts the guests outside HA as load.',
+    'version-unknown': 'That depends on whether this version of HA counts the guests outside HA as load.',
+    'rule-unknown': 'Rule {rule} has a setting that Quorum does not know ({keys}). See: ha rules',
+    'order-unknown':
+      'It must be apart from a guest of {other}, which is offline too, and HA may recover that one first.',
+    'never-settles': 'Its rules may make HA move it back and forth. See: ha rules',
     'recovered-only': 'HA would recover it on {to}, the only node that can take it.',
     'recovered-by-load': 'The target is open: the scheduler of HA (crs) would choose by load at that moment.',
     'is-frozen': 'It is in the HA state "freeze": no other node would take it over. See: why {guest}',
@@ -47,6 +56,8 @@ export const impactEn = {
     'not-taken': 'The HA manager has not picked it up yet. See: why {guest}',
     strict: 'Rule {rule} allows none of the other nodes.',
     apart: 'Rule {rule} keeps it apart from guests on all other nodes.',
+    'apart-on-preferred':
+      'Rule {preference} prefers {nodes}, but rule {rule} keeps it apart from a guest there. HA tries no node with a lower priority.',
     'only-node': 'HA would start it again when {node} is back.',
     'no-node': 'No other node is online and ready for HA.',
     'local-disk': 'Its {key} is on {storage}, which only {node} has. HA would try {to}, where it could not start.',
@@ -64,6 +75,8 @@ export const impactEn = {
       'Its {key} uses the bridge {storage}, which is missing on {nodes}. HA would try {to}, where it could not start.',
     'mapped-live':
       'Its mapped device {key} prevents the live migration to {to}. Shut it down first: vm shutdown {guest}',
+    cpu: 'Its CPU type is host, and {to} lacks features of this CPU: its live migration can fail or crash it. Shut it down first: vm shutdown {guest}',
+    'cpu-unknown': 'Its CPU type is host, and whether it can migrate live to {to} is unknown: a CPU cannot be read.',
     'start-unknown': 'HA would try {to}. Whether it can start there is unknown: the details of {key} cannot be read.',
     'is-off': 'It is stopped.',
     'disk-gone':
@@ -74,6 +87,16 @@ export const impactEn = {
     elsewhere: 'It has nothing on {storage}.',
     'off-disk': 'It is stopped and could not start, because its {keys} is on {storage}.',
     unread: 'Its configuration cannot be read, so what it has on {storage} is unknown.',
+  },
+  /** These replace the predictions above on a cluster that has groups instead of rules. */
+  groupPredictions: {
+    'recovered-preferred': 'HA would recover it on {to}, the next node of group {rule} (priority {priority}).',
+    strict: 'Group {rule} is restricted, and allows none of the other nodes.',
+  },
+  failbackRisks: {
+    cpu: 'The failback can fail or crash it: its CPU type is host, and {home} lacks features of the CPU of {to}.',
+    'cpu-unknown': 'Whether it survives the failback is unknown: its CPU type is host, and a CPU cannot be read.',
+    'mapped-live': 'The failback would fail: its mapped device prevents a live migration to {home}.',
   },
   kinds: {
     shutdown: 'graceful shutdown',
@@ -171,6 +194,15 @@ export const impactEs = defineTranslation(impactEn, {
   },
   predictions: {
     recovered: 'HA la recuperaría en {to}, el nodo con menos guests en HA.',
+    'recovered-by-count': 'HA la recuperaría en {to}, el nodo con menos guests en ejecución.',
+    'recovered-unavoided': 'HA la recuperaría en {to}, un nodo que la regla {rule} no evita.',
+    'recovered-by-version':
+      'El destino está abierto: depende de si esta versión de HA cuenta como carga los guests sin HA.',
+    'version-unknown': 'Eso depende de si esta versión de HA cuenta como carga los guests sin HA.',
+    'rule-unknown': 'La regla {rule} tiene un ajuste que Quorum no conoce ({keys}). Mira: ha rules',
+    'order-unknown':
+      'Debe estar separada de un guest de {other}, que también está fuera de línea, y HA podría recuperar ese primero.',
+    'never-settles': 'Sus reglas pueden hacer que HA la mueva de un lado a otro. Mira: ha rules',
     'recovered-only': 'HA la recuperaría en {to}, el único nodo que puede recibirla.',
     'recovered-by-load': 'El destino está abierto: el planificador de HA (crs) elegiría según la carga de ese momento.',
     'is-frozen': 'Está en el estado «freeze» de HA: ningún otro nodo la recuperaría. Mira: why {guest}',
@@ -202,6 +234,8 @@ export const impactEs = defineTranslation(impactEn, {
     'not-taken': 'El gestor de HA todavía no la tomó. Mira: why {guest}',
     strict: 'La regla {rule} no permite ninguno de los otros nodos.',
     apart: 'La regla {rule} la mantiene separada de guests que están en todos los demás nodos.',
+    'apart-on-preferred':
+      'La regla {preference} prefiere {nodes}, pero la regla {rule} la mantiene separada de un guest que está ahí. HA no prueba nodos con menor prioridad.',
     'only-node': 'HA haría el inicio cuando vuelva {node}.',
     'no-node': 'Ningún otro nodo está en línea y listo para HA.',
     'local-disk': 'Su {key} está en {storage}, que solo {node} tiene. HA probaría {to}, donde no se podría iniciar.',
@@ -217,6 +251,8 @@ export const impactEs = defineTranslation(impactEn, {
     bridge: 'Su {key} usa el bridge {storage}, que falta en {nodes}. HA probaría {to}, donde no se podría iniciar.',
     'mapped-live':
       'Su dispositivo mapeado {key} impide la migración en vivo a {to}. Apágala primero: vm shutdown {guest}',
+    cpu: 'Su tipo de CPU es host, y a {to} le faltan funciones de esta CPU: su migración en caliente puede fallar o colgarla. Apágala primero: vm shutdown {guest}',
+    'cpu-unknown': 'Su tipo de CPU es host, y no se sabe si puede migrar en caliente a {to}: no se puede leer una CPU.',
     'start-unknown': 'HA probaría {to}. No se sabe si se puede iniciar ahí: no se pueden leer los detalles de {key}.',
     'is-off': 'No está en ejecución.',
     'disk-gone':
@@ -227,6 +263,15 @@ export const impactEs = defineTranslation(impactEn, {
     elsewhere: 'No tiene nada en {storage}.',
     'off-disk': 'No está en ejecución y no se podría iniciar, porque su {keys} está en {storage}.',
     unread: 'No se puede leer su configuración; lo que tiene en {storage} es desconocido.',
+  },
+  groupPredictions: {
+    'recovered-preferred': 'HA la recuperaría en {to}, el siguiente nodo del grupo {rule} (prioridad {priority}).',
+    strict: 'El grupo {rule} es restringido, y no permite ninguno de los otros nodos.',
+  },
+  failbackRisks: {
+    cpu: 'El failback puede fallar o colgarla: su tipo de CPU es host, y a {home} le faltan funciones de la CPU de {to}.',
+    'cpu-unknown': 'No se sabe si sobrevive al failback: su tipo de CPU es host, y no se puede leer una CPU.',
+    'mapped-live': 'El failback fallaría: su dispositivo mapeado impide la migración en caliente a {home}.',
   },
   kinds: {
     shutdown: 'apagado ordenado',

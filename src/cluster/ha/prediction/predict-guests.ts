@@ -1,0 +1,90 @@
+/**
+ * Predicts what HA does with the guests of a node that fails or is shut down. This is the one prediction behind
+ * `impact`, drills, incidents, `why`, `down`, `node recover`, drains, `capacity`, `health` and the plans of HA changes.
+ *
+ * It plays the HA manager (manager.ts) through the loss of the node and through its return, and predict-guest.ts turns
+ * the result into an outcome for each guest. Callers differ only in the model that they pass. After a failure, for
+ * example, the guests' configurations can no longer be read, and the outcome is then `unknown`.
+ */
+import { findUnfamiliarRule } from '../affinity.ts'
+import { type ClusterModel, openNodesOf } from '../cluster-model.ts'
+import type { LossKind, Prediction } from './impact.ts'
+import { listScorings, ManagerSimulation, type Scoring } from './manager.ts'
+import { indexModel } from './model-index.ts'
+import { type NodeFailure, predictGuest, type ShutdownAction } from './predict-guest.ts'
+import type { QuorumOutcome } from './quorum-outcome.ts'
+
+interface Loss {
+  node: string
+  kind: LossKind
+  /** Whether the other nodes have quorum without it. */
+  quorum: QuorumOutcome
+}
+
+/** Returns a prediction for each guest of the node, sorted by id. The node may be offline already. */
+export function predictGuests(model: ClusterModel, loss: Loss): Prediction[] {
+  const guests = indexModel(model).guestsByNode.get(loss.node) ?? []
+
+  // A guest with an unfamiliar rule may add its load to any node, which leaves the targets of the others open too.
+  const hasUnfamiliarRule = guests.some(({ sid }) => findUnfamiliarRule(model.affinities, sid))
+  const scorings: Scoring[] = hasUnfamiliarRule ? ['unpredictable'] : listScorings(model)
+
+  const failures = scorings.map((scoring) => playLoss(model, loss, scoring))
+  return guests.map((guest) => failures.map((failure) => predictGuest(model, guest, failure)).reduce(mergeVersions))
+}
+
+function playLoss(model: ClusterModel, loss: Loss, scoring: Scoring): NodeFailure {
+  const { node } = loss
+  const action = decideShutdownAction(model, loss)
+  const online = openNodesOf(model)
+    .map(({ name }) => name)
+    .filter((name) => name !== node)
+  const maintenanceNodes = model.nodes.filter(({ intake }) => intake === 'maintenance').map(({ name }) => name)
+  const otherMaintenanceNodes = maintenanceNodes.filter((name) => name !== node)
+  const earlierFailures = model.nodes.filter((other) => !other.online && other.name !== node).map(({ name }) => name)
+
+  const { guestsByNode } = indexModel(model)
+  const guests = [node, ...earlierFailures].flatMap((name) => guestsByNode.get(name) ?? [])
+  const sids = guests.map(({ sid }) => sid)
+  const manager = new ManagerSimulation(model, sids, scoring)
+
+  if (earlierFailures.length > 0) {
+    for (const name of earlierFailures) manager.fence(name)
+    manager.settle(online, otherMaintenanceNodes)
+  }
+
+  if (action === 'recover') manager.fence(node)
+  manager.settle(online, action === 'migrate' ? [...otherMaintenanceNodes, node] : otherMaintenanceNodes)
+  const afterLoss = manager.listServices()
+
+  // The maintenance mode outlasts a reboot, so no guest returns to such a node.
+  if (!maintenanceNodes.includes(node)) manager.settle([...online, node], otherMaintenanceNodes)
+  const afterReturn = manager.listServices()
+
+  return { ...loss, action, scoring, online, maintenanceNodes: otherMaintenanceNodes, afterLoss, afterReturn }
+}
+
+/** For a planned shutdown the cluster's shutdown policy decides, unless the node is in maintenance mode. */
+function decideShutdownAction({ policy, nodes }: ClusterModel, { node, kind }: Loss): ShutdownAction {
+  if (kind === 'power' || kind === 'network') return 'recover'
+
+  const isInMaintenance = nodes.some(({ name, intake }) => name === node && intake === 'maintenance')
+  if (kind === 'migrate' || policy === 'migrate' || isInMaintenance) return 'migrate'
+  if (policy === 'freeze') return 'freeze'
+  return kind === 'reboot' && policy === 'conditional' ? 'freeze' : 'recover'
+}
+
+/** Combines the predictions for two versions of HA into one that holds for both. */
+function mergeVersions(first: Prediction, second: Prediction): Prediction {
+  const { sid, name, from, values } = first
+  if (first.outcome !== second.outcome) return { sid, name, from, values, outcome: 'unknown', code: 'version-unknown' }
+
+  const { to, home, ...shared } = first
+  const merged: Prediction = home !== undefined && home === second.home ? { ...shared, home } : shared
+  if (to === undefined || second.to === undefined) return merged
+  if (to === second.to) return { ...merged, to }
+
+  merged.possibleTargets = [to, second.to].sort()
+  if (merged.outcome === 'moves') merged.code = 'recovered-by-version'
+  return merged
+}
