@@ -6,9 +6,10 @@
  * their worker explains it on the finished card.
  */
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
-import { type HaSnapshot, sidOf, vmidOfSid } from '../guests/ha-state.ts'
+import { type HaSnapshot, vmidOfSid } from '../guests/ha-state.ts'
 import { findAppliedAffinity, type NodeAffinity } from './affinity.ts'
-import { findDueMoves, isStartedState, toEffectiveAffinities } from './due-moves.ts'
+import { isStartedState, modelHa } from './cluster-model.ts'
+import { predictMoves } from './prediction/settle.ts'
 
 export interface MoveBack {
   /** The node that the user has asked for. */
@@ -30,20 +31,15 @@ export function predictMoveBack(
   movedSids: readonly string[],
   node: string,
 ): MoveBack | undefined {
-  const sids = new Set(movedSids)
-  const arrived: HaSnapshot = {
-    ...snapshot,
-    guests: snapshot.guests.map((guest) => (sids.has(sidOf(guest)) ? { ...guest, node } : guest)),
-    entries: snapshot.entries.map((entry) => (sids.has(entry.sid ?? '') ? { ...entry, node } : entry)),
-    managed: snapshot.managed.map((resource) =>
-      sids.has(resource.sid) ? { ...resource, state: 'started' } : resource,
-    ),
-  }
-  const dueMoves = findDueMoves(arrived, sids, [])
+  const model = modelHa(snapshot)
+  const managed = model.managed.map((guest) =>
+    movedSids.includes(guest.sid) ? { ...guest, node, wanted: 'started' } : guest,
+  )
+  const dueMoves = predictMoves({ ...model, managed }, movedSids).filter(({ sid }) => movedSids.includes(sid))
   const [firstMove] = dueMoves
   if (!firstMove) return undefined
 
-  const affinity = findAppliedAffinity(toEffectiveAffinities(snapshot, []), firstMove.sid)
+  const affinity = findAppliedAffinity(model.affinities, firstMove.sid)
   if (!affinity) return undefined
 
   const dueSids = dueMoves.map(({ sid }) => sid)

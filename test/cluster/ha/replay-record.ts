@@ -100,7 +100,7 @@ export function findDisagreements(record: HaRecord): string[] {
 
 /** With less knowledge a prediction may name several nodes or be unknown. Lists the guests for which it is false. */
 export function findFalseClaims(record: HaRecord, unknowns: Partial<ClusterModel>): string[] {
-  const isFalse = ({ sid, from, outcome, to, possibleTargets = [to] }: Prediction): boolean => {
+  const isFalse = ({ sid, from, outcome, to, possibleTargets = [to!] }: Prediction): boolean => {
     const { node, running } = record.after[sid]!
     if (outcome === 'unknown' || outcome === 'off') return false
     if (outcome === 'down' || outcome === 'waits') return node !== from && running === 1

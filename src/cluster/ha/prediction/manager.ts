@@ -30,7 +30,7 @@ export function listScorings({ scheduler = 'basic', otherGuestLoad = 'ignored' }
 }
 
 /** A guest as the manager sees it. Proxmox calls that a service. */
-export interface Service {
+export interface PlayedService {
   sid: string
   node: string
   /** `recovery`: it waits for a new node. `held`: the manager does not touch it, as in Proxmox's state `freeze`. */
@@ -59,7 +59,7 @@ export class ManagerSimulation {
   readonly #managedBySid: ReadonlyMap<string, ManagedGuest>
   readonly #guestBySid: ReadonlyMap<string, ModelGuest>
   /** Sorted by id. */
-  readonly #services = new Map<string, Service>()
+  readonly #services = new Map<string, PlayedService>()
   readonly #loadByNode: Map<string, number>
 
   /**
@@ -83,7 +83,7 @@ export class ManagerSimulation {
   }
 
   /** Returns copies of the services as they are now, by id. */
-  listServices(): Map<string, Service> {
+  listServices(): Map<string, PlayedService> {
     return new Map([...this.#services].map(([sid, service]) => [sid, { ...service }]))
   }
 
@@ -140,7 +140,7 @@ export class ManagerSimulation {
     return hasRoundChanged
   }
 
-  #recover(service: Service, selector: NodeSelector): void {
+  #recover(service: PlayedService, selector: NodeSelector): void {
     const node = this.#chooseNode(service, selector.findBestNodes(service.sid))
     if (node === undefined) return
 
@@ -149,7 +149,7 @@ export class ManagerSimulation {
   }
 
   /** Applies the result of the stop, migration or start that the guest's node was asked for in the last round. */
-  #applyResult(service: Service, selector: NodeSelector): void {
+  #applyResult(service: PlayedService, selector: NodeSelector): void {
     const { state, node, target } = service
 
     if (state === 'stopping') {
@@ -170,7 +170,7 @@ export class ManagerSimulation {
    * HA repeats a start `maxRestart` times on each node, one round each, and gives up after `maxRelocate` further nodes.
    * If the rules leave no other node, it tries the same one again.
    */
-  #handleFailedStart(service: Service, selector: NodeSelector): void {
+  #handleFailedStart(service: PlayedService, selector: NodeSelector): void {
     const { maxRestart = 1, maxRelocate } = this.#managedBySid.get(service.sid)!
     if (service.restartCount < maxRestart) {
       service.restartCount += 1
@@ -189,7 +189,7 @@ export class ManagerSimulation {
     if (target !== undefined) this.#startMove(service, target)
   }
 
-  #moveIfMisplaced(service: Service, selector: NodeSelector): void {
+  #moveIfMisplaced(service: PlayedService, selector: NodeSelector): void {
     const { sid, node, maintenanceNode } = service
     if (!this.#managedBySid.get(sid)!.failback && selector.isAcceptable(sid, node)) return
 
@@ -201,7 +201,7 @@ export class ManagerSimulation {
     if (target !== undefined) this.#startMove(service, target)
   }
 
-  #startMove(service: Service, target: string): void {
+  #startMove(service: PlayedService, target: string): void {
     // The manager remembers the node in maintenance mode only until the guest's next move.
     const maintenanceNode = service.maintenanceNode === service.node ? service.node : undefined
     this.#update(service, { state: 'moving', target, maintenanceNode, restartCount: 0 })
@@ -211,7 +211,7 @@ export class ManagerSimulation {
    * Picks one of the nodes that the rules prefer, and notes the choice in the service. Where the scheduler is
    * unpredictable, it assumes the worst: a node on which the guest cannot run.
    */
-  #chooseNode(service: Service, bestNodes: readonly string[]): string | undefined {
+  #chooseNode(service: PlayedService, bestNodes: readonly string[]): string | undefined {
     const { maintenanceNode, failedNodes } = service
     if (bestNodes.length === 0) return undefined
 
@@ -235,7 +235,7 @@ export class ManagerSimulation {
   }
 
   /** Returns whether the guest certainly cannot start on a node or, while it runs, cannot migrate there. */
-  #isBlocked({ sid, isRunning }: Service, node: string): boolean {
+  #isBlocked({ sid, isRunning }: PlayedService, node: string): boolean {
     const guest = this.#guestBySid.get(sid)
     if (!guest || node === guest.node) return false
 
@@ -245,7 +245,7 @@ export class ManagerSimulation {
   }
 
   /** Changes a service, and moves its load with it. */
-  #update(service: Service, changes: Partial<Service>): void {
+  #update(service: PlayedService, changes: Partial<PlayedService>): void {
     for (const node of listOccupiedNodes(service)) this.#loadByNode.set(node, (this.#loadByNode.get(node) ?? 0) - 1)
     Object.assign(service, changes)
     for (const node of listOccupiedNodes(service)) this.#loadByNode.set(node, (this.#loadByNode.get(node) ?? 0) + 1)
@@ -260,8 +260,8 @@ export class ManagerSimulation {
   }
 }
 
-function createService({ sid, wanted, state, maintenanceNode }: ManagedGuest, node: string): Service {
-  const service: Service = {
+function createService({ sid, wanted, state, maintenanceNode }: ManagedGuest, node: string): PlayedService {
+  const service: PlayedService = {
     sid,
     node,
     state: isStartedState(wanted) ? 'started' : 'stopped',
@@ -280,7 +280,7 @@ function createService({ sid, wanted, state, maintenanceNode }: ManagedGuest, no
   return service
 }
 
-function listOccupiedNodes({ state, node, target }: Service): string[] {
+function listOccupiedNodes({ state, node, target }: PlayedService): string[] {
   if (state === 'stopped') return []
   return target === undefined ? [node] : [node, target]
 }

@@ -28,7 +28,7 @@ import {
 import { type ClusterModel, isStartedState, type ManagedGuest, type ModelGuest } from '../cluster-model.ts'
 import { NodeSelector } from '../selection.ts'
 import type { LossKind, Prediction, PredictionCode } from './impact.ts'
-import type { Scoring, Service } from './manager.ts'
+import type { PlayedService, Scoring } from './manager.ts'
 import { indexModel } from './model-index.ts'
 import type { QuorumOutcome } from './quorum-outcome.ts'
 
@@ -46,8 +46,8 @@ export interface NodeFailure {
   online: readonly string[]
   maintenanceNodes: readonly string[]
   /** The HA guests by id, once the manager has settled without the node and once the node is back. */
-  afterLoss: ReadonlyMap<string, Service>
-  afterReturn: ReadonlyMap<string, Service>
+  afterLoss: ReadonlyMap<string, PlayedService>
+  afterReturn: ReadonlyMap<string, PlayedService>
 }
 
 /** What becomes of the guest; `predictGuest` adds which guest it is. */
@@ -209,7 +209,7 @@ function explainRecovery(
 }
 
 /** Explains a guest that HA gives up on, or keeps trying to migrate, because it cannot run on the nodes that HA chooses. */
-function predictFailedStart(guest: ModelGuest, blockers: readonly StartBlocker[], service: Service): Result {
+function predictFailedStart(guest: ModelGuest, blockers: readonly StartBlocker[], service: PlayedService): Result {
   const failedNodes = service.state === 'error' ? [...new Set(service.failedNodes)] : [service.target ?? service.node]
   const blocker = findBlocker(blockers, failedNodes[0]!)
   if (!blocker) return { outcome: 'unknown', code: 'never-settles' }

@@ -3,7 +3,8 @@
  * after a change of a group.
  */
 import { type ClusterModel, type ModelGuest, openNodesOf } from '../cluster-model.ts'
-import { listScorings, ManagerSimulation, type Service } from './manager.ts'
+import { listScorings, ManagerSimulation, type PlayedService } from './manager.ts'
+import { indexModel } from './model-index.ts'
 
 export interface PredictedMove {
   sid: string
@@ -13,7 +14,7 @@ export interface PredictedMove {
 }
 
 /** Plays the manager until these guests, and those that rules link to them, are where it wants them. */
-function playUntilSettled(model: ClusterModel, sids: readonly string[]): Map<string, Service>[] {
+function playUntilSettled(model: ClusterModel, sids: readonly string[]): Map<string, PlayedService>[] {
   const online = openNodesOf(model).map(({ name }) => name)
   const emptiedNodes = model.nodes.filter(({ intake }) => intake === 'maintenance').map(({ name }) => name)
 
@@ -26,12 +27,12 @@ function playUntilSettled(model: ClusterModel, sids: readonly string[]): Map<str
 
 /** Returns the migrations that HA begins for these guests and those that rules link to them. Some may fail. */
 export function predictMoves(model: ClusterModel, sids: readonly string[]): PredictedMove[] {
-  const nodeBySid = new Map(model.guests.map(({ sid, node }) => [sid, node]))
+  const { managedBySid, guestBySid } = indexModel(model)
   const moves = new Map<string, PredictedMove>()
 
   for (const services of playUntilSettled(model, sids)) {
     for (const { sid, node, target = node, possibleNodes } of services.values()) {
-      const from = nodeBySid.get(sid)
+      const from = managedBySid.get(sid)?.node ?? guestBySid.get(sid)?.node
       if (from === undefined || from === target) continue
 
       const targets = new Set([...(moves.get(sid)?.targets ?? []), ...possibleNodes, target])
