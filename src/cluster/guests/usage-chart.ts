@@ -55,7 +55,10 @@ const axes: Record<Timeframe, { unitSeconds: number; min: number; interval: numb
   year: { unitSeconds: 86_400, min: -360, interval: 90, formatter: '{value} d' },
 }
 
-/** Before Proxmox VE 9, a history goes back further than its name says: that of a day 35 hours, that of a year 490 days. */
+/**
+ * Returns the samples that lie within the period. Before Proxmox VE 9, a history goes back further than its name says:
+ * that of an hour 70 minutes, that of a day 35 hours, that of a year 490 days.
+ */
 export function keepPeriod<Sample extends { time: number }>(samples: readonly Sample[], period: Timeframe): Sample[] {
   const { unitSeconds, min } = axes[period]
   const startSeconds = (samples.at(-1)?.time ?? 0) + min * unitSeconds

@@ -5,6 +5,7 @@
  * pvestatd. How long processes wait is only in a node's history, which has a row for each minute and costs a request.
  * So only the busiest nodes are asked, and a guest's history is read only for an answer about that guest.
  */
+import { keepPeriod } from '../../cluster/guests/usage-chart.ts'
 import { hasLeftCluster, hasStatistics } from '../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -80,7 +81,11 @@ export async function readUsage(
       'the card names a missing history',
       [],
     )
-    return { node, history, statistics: isReporting(node, history) ? 'current' : 'missing' }
+    return {
+      node,
+      history: keepPeriod(history, 'hour'),
+      statistics: isReporting(node, history) ? 'current' : 'missing',
+    }
   }
 
   const nodes = await requestEach(listed.nodes, readNode)
@@ -157,5 +162,5 @@ export async function readGuestPast(
       [],
     ),
   ])
-  return { history, tasks }
+  return { history: keepPeriod(history, 'hour'), tasks }
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { takeReading } from '../../../src/features/usage/counters.ts'
 import { rankGuests } from '../../../src/features/usage/findings.ts'
-import { maxHistories, readUsage } from '../../../src/features/usage/read-usage.ts'
+import { maxHistories, readGuestPast, readUsage } from '../../../src/features/usage/read-usage.ts'
 import { Pace } from '../../../src/proxmox/http/pace.ts'
 import type { Guest, Node } from '../../../src/proxmox/port.ts'
 
@@ -41,4 +41,13 @@ test('a ranking has the busiest first, equal ones in the order of the list, and 
   expect(rank(1)).toEqual([2])
   expect(rank(3)).toEqual([2, 4, 6])
   expect(rank(9)).toEqual([2, 4, 6, 3, 0, 5])
+})
+
+test('the last hour leaves out the older minutes of the 70 that Proxmox VE 8 sends', async () => {
+  const rows = Array.from({ length: 70 }, (_, minute) => ({ time: minute * 60 }))
+  const proxmox = { pace: new Pace(), nodeUsage: async () => rows, guestUsage: async () => rows, tasks: async () => [] }
+
+  const usage = await readUsage(proxmox, { nodes: [makeNode('pve1', 0.1)], guests: [], tasks: [] }, undefined)
+  const past = await readGuestPast(proxmox, { node: 'pve1', kind: 'qemu', vmid: 100 })
+  for (const { history } of [usage.nodes[0]!, past]) expect(history).toEqual(rows.slice(9))
 })
