@@ -165,6 +165,39 @@ describe('a VM with the CPU type host', () => {
   })
 })
 
+describe('a rule that avoids pve3', () => {
+  const avoid = { nodes: 'pve3', affinity: 'negative' }
+
+  test('refuses only pve3 if it is strict', async () => {
+    const site = await openSite()
+    const { harness } = site
+    site.addRule('not3', { ...avoid, strict: 1 })
+    await site.recordFailure(['vm:100'])
+
+    for (const command of ['ha migrate', 'ha relocate', 'vm migrate']) {
+      expect((await harness.say(`${command} web pve3`)).error?.code).toBe('ha-not-allowed')
+    }
+    expect(fieldOf(await harness.say('ha failback'), 'web (vm:100)')).toContain('does not allow pve3')
+
+    expect(warningsOf(await done(harness, 'vm migrate web'))).toEqual([])
+    await site.settle()
+    expect(site.nodeOf(100)).toBe('pve2')
+  })
+
+  test('otherwise makes HA move the guest away from pve3 again', async () => {
+    const site = await openSite()
+    site.addRule('not3', avoid)
+    await site.recordFailure(['vm:100'])
+    expect(fieldOf(await site.harness.say('ha failback'), 'web (vm:100)')).toContain('move it straight back')
+    expect(warningsOf(await site.harness.say('ha migrate web pve2 --explain'))).toEqual([])
+
+    const card = await done(site.harness, 'ha migrate web pve3')
+    expect(warningsOf(card)).toEqual([expect.stringMatching(/^Affinity rule not3 avoids pve3: HA moves it away/)])
+    expect(card.outcome?.warnings).toEqual([expect.stringContaining('which its affinity rule avoids')])
+    expect(site.nodeOf(100)).not.toBe('pve3')
+  })
+})
+
 test('a rule with an unknown key leaves open whether the guest stays', async () => {
   const site = await openSite()
   site.addRule('home', { nodes: 'pve1', weight: 3 })
