@@ -12,6 +12,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
+import type { Strings } from '../../src/core/ports.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haPolicy from '../../workers/ha/ha-policy.ts'
 
@@ -73,7 +74,7 @@ export default defineCommand({
           rows: policies.map((policy) => [
             policy === currentPolicy ? `${policy} (${translate('current')})` : policy,
             ha.policies[policy].shutdown,
-            ha.policies[policy].reboot,
+            describeReboot(policy, ha),
           ]),
         },
       })
@@ -91,7 +92,7 @@ export default defineCommand({
       fields: [
         { name: ha.labels.policy, value: `${currentPolicy} → ${to}` },
         { name: ha.labels.onShutdown, value: ha.policies[to].shutdown },
-        { name: ha.labels.onReboot, value: ha.policies[to].reboot },
+        { name: ha.labels.onReboot, value: describeReboot(to, ha) },
       ],
       explain: {
         shell: [`pvesh set /cluster/options --ha shutdown_policy=${to}`],
@@ -101,3 +102,7 @@ export default defineCommand({
     })
   },
 })
+
+function describeReboot(policy: keyof Strings['ha']['policies'], ha: Strings['ha']): string {
+  return policy === 'conditional' ? ha.policies.conditional.reboot : ha.rebootComparedToShutdown[policy]
+}

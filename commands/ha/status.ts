@@ -279,6 +279,7 @@ function rateStatus(status: HaStatus, texts: Texts): State {
   const hasNodeTrouble = offlineNodes.length > 0 || managerNodeStates.some(([, state]) => state !== 'online')
   const hasGuestTrouble = haGuests.some((entry) => !calmTones.includes(describeGuestState(status, entry, texts).tone))
   if (hasNodeTrouble || hasGuestTrouble || faults.length > 0 || disarmedState(snapshot) !== undefined) return 'warning'
+  if (snapshot.rules?.some(({ unknownKeys }) => unknownKeys.length > 0)) return 'warning'
 
   return snapshot.managed.length === 0 ? 'info' : 'ok'
 }

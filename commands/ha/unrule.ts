@@ -60,7 +60,9 @@ export default defineCommand({
     const group = groups.find(({ name }) => name === rule)
     if (group) return planDeletingGroup(haConfig, facts, group)
 
-    const affinityRule = snapshot.rules?.find((candidate) => candidate.rule === rule)
+    if (!snapshot.rules) throw new UserError('ha-no-group', { group: rule }).withCode('ha-no-rule')
+
+    const affinityRule = snapshot.rules.find((candidate) => candidate.rule === rule)
     if (!affinityRule) throw new UserError('ha-no-rule', { rule })
     refuseWithoutQuorum(snapshot, cluster)
 

@@ -175,6 +175,12 @@ const outsideOfChat: Record<string, string[]> = {
     'src/app/wizard/',
     'src/engine/store/private-redis.ts',
   ],
+  'an HA rule has settings that no command can express': [
+    'ha-avoids-all',
+    'ha-avoids-nodes',
+    'ha-avoids-unknown-node',
+    'ha-unknown-keys',
+  ],
   'the access token has no Sys.Modify, which creating a role needs': ['addRoleLine'],
 }
 

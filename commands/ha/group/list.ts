@@ -85,7 +85,7 @@ export default defineCommand({
     ]
 
     const { labels } = strings.ha
-    const holds = listDrainHolds(snapshot)
+    const holds = listDrainHolds(snapshot).filter(({ node }) => snapshot.nodes.some(({ name }) => name === node))
     const rows = groups.map((group) => [
       group.name,
       describeGroupNodes(group, strings),

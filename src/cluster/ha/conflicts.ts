@@ -114,7 +114,9 @@ function checkNodesExist(rule: NodeAffinity, context: RuleContext): Conflict[] {
   const knownNodes = rule.nodes.filter(({ node }) => context.nodes.includes(node))
   const unknownNodes = rule.nodes.filter((ranked) => !knownNodes.includes(ranked))
 
-  const order = knownNodes.length > 0 ? formatRankedNodes(knownNodes, ' ') : 'NODES'
+  // If none is left, the line must not open a strict rule to all nodes, so the user has to name some.
+  const replacement = rule.strict ? 'NODES' : context.nodes.join(', ')
+  const order = knownNodes.length > 0 ? formatRankedNodes(knownNodes, ' ') : replacement
   const repair = rule.strict ? `${order} strict:true` : order
 
   return unknownNodes.map(({ node }) => {

@@ -11,7 +11,7 @@ import { getLanguage, interpolate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { HaRule } from '../../proxmox/port.ts'
-import { type HaSnapshot, sidOf } from '../guests/ha-state.ts'
+import { type HaSnapshot, sidOf, vmidOfSid } from '../guests/ha-state.ts'
 import { type HaChange, type ResourceChange, type RuleChange, ruleSettings, toResourceSettings } from './changes.ts'
 import { addDrainMark, removeDrainMark } from './drain.ts'
 import { findDueMoves, listConcernedSids, toEffectiveAffinities } from './due-moves.ts'
@@ -62,6 +62,9 @@ export function listDrainHolds({ managed, groups = [], rules = [] }: HaSnapshot)
   return holds
 }
 
+/** A node that is removed from the cluster outside Quorum leaves its marks behind. Cards no longer name such a node. */
+const isMember = ({ nodes }: HaSnapshot, node: string): boolean => nodes.some(({ name }) => name === node)
+
 /** Builds one field for each drained node, which names the guests or groups whose failback it has disabled. */
 export function describeDrainHolds(snapshot: HaSnapshot, strings: Strings): Field[] {
   const holds = listDrainHolds(snapshot)
@@ -70,8 +73,20 @@ export function describeDrainHolds(snapshot: HaSnapshot, strings: Strings): Fiel
   const texts = strings.ha.drains
   const guestNames = new Map(snapshot.guests.map((guest) => [sidOf(guest), guest.name]))
   return [...new Set(holds.map(({ node }) => node))].map((node) => {
-    const allNames = holds.filter((hold) => hold.node === node).map(({ id }) => guestNames.get(id) || id)
-    const names = joinFirstNames(allNames, getLanguage(strings))
+    const ids = holds.filter((hold) => hold.node === node).map(({ id }) => id)
+    const names = joinFirstNames(
+      ids.map((id) => guestNames.get(id) || id),
+      getLanguage(strings),
+    )
+
+    if (!isMember(snapshot, node)) {
+      const first = ids[0]!
+      const next = snapshot.groups
+        ? `ha group set ${first} nofailback:false`
+        : `ha set ${vmidOfSid(first)} failback:true`
+      return { name: texts.removedLabel, value: interpolate(texts.leftOff, { names, next }) }
+    }
+
     const value = interpolate(snapshot.groups ? texts.holdsGroups : texts.holdsGuests, { node, names })
     return { name: interpolate(texts.label, { node }), value }
   })
@@ -189,10 +204,12 @@ export function describeDrainEffects(
     for (const { node } of drains) if (targets.has(node)) effects.set(node, 'refills')
   }
 
-  return [...effects].map(([node, effect]) => ({
-    name: interpolate(ha.drains.label, { node }),
-    value: interpolate(ha.drains[effect], { node }),
-  }))
+  return [...effects]
+    .filter(([node]) => isMember(snapshot, node))
+    .map(([node, effect]) => ({
+      name: interpolate(ha.drains.label, { node }),
+      value: interpolate(ha.drains[effect], { node }),
+    }))
 }
 
 /** Returns the drained nodes whose marks a change removes, with the failback that the owner has chosen instead. */

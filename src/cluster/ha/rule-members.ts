@@ -50,7 +50,7 @@ export function joinNodeAffinity(
 ): HaChange[] {
   if (!rules) {
     const isUnknownGroup = name !== undefined && groups.every(({ group }) => group !== name)
-    if (isUnknownGroup) throw new UserError('ha-no-rule', { rule: name })
+    if (isUnknownGroup) throw new UserError('ha-no-group', { group: name }).withCode('ha-no-rule')
     return []
   }
 

@@ -79,6 +79,12 @@ export const haEn = {
       reboot: 'VMs migrate live first, containers restart on other nodes; all return afterwards',
     },
   },
+  /** A shorter wording of a reboot, for where it stands right after that of a shutdown. */
+  rebootComparedToShutdown: {
+    freeze: 'the same',
+    failover: 'the same, unless the node is back within that minute',
+    migrate: 'the same',
+  },
   /** The steps in the web interface of Proxmox. */
   clicks: {
     open: 'Select "Datacenter" in the tree on the left, then "HA"',
@@ -123,6 +129,8 @@ export const haEn = {
     label: 'Drain of {node}',
     holdsGuests: 'It has disabled failback for {names}. To end the drain: node undrain {node}',
     holdsGroups: 'It has set nofailback for {names}. To end the drain: node undrain {node}',
+    removedLabel: 'Drain of a removed node',
+    leftOff: 'It has left failback disabled for {names}. To enable it: {next}',
     cell: '{setting} (drain of {nodes})',
     takenOver: 'Failback was off only for this drain. It is now your setting, and stays off when the drain ends.',
     refills:
@@ -236,6 +244,11 @@ export const haEs = defineTranslation(haEn, {
       reboot: 'las VM migran antes en caliente y los contenedores se reinician en otros nodos; todos vuelven después',
     },
   },
+  rebootComparedToShutdown: {
+    freeze: 'lo mismo',
+    failover: 'lo mismo, salvo que el nodo vuelva en ese minuto',
+    migrate: 'lo mismo',
+  },
   clicks: {
     open: 'Selecciona «Datacenter» en el árbol de la izquierda, luego «HA»',
     resource: {
@@ -278,6 +291,8 @@ export const haEs = defineTranslation(haEn, {
     label: 'Vaciado de {node}',
     holdsGuests: 'Desactivó el failback de {names}. Para terminar el vaciado: node undrain {node}',
     holdsGroups: 'Activó nofailback en {names}. Para terminar el vaciado: node undrain {node}',
+    removedLabel: 'Vaciado de un nodo quitado',
+    leftOff: 'Dejó el failback desactivado para {names}. Para activarlo: {next}',
     cell: '{setting} (vaciado de {nodes})',
     takenOver:
       'El failback estaba desactivado solo por este vaciado. Ahora es un ajuste tuyo, y sigue desactivado cuando el vaciado termine.',
@@ -362,7 +377,7 @@ export const haErrorsEn = {
     hint: 'ha add GUEST prefer:{rule}',
   },
   'ha-not-managed': {
-    says: '{sid} is not managed by HA, and rules are only for guests that are.',
+    says: '{sid} is not managed by HA, and groups and rules are only for guests that are.',
     hint: 'ha add {guest}',
   },
   'ha-needs-two': { says: 'Rule {rule} needs at least two guests.', hint: 'help ha together' },
@@ -521,7 +536,7 @@ export const haErrorsEs = translateErrors(haErrorsEn, {
     hint: 'Cambia la regla en Proxmox, en Datacenter → HA → Affinity Rules. Para verla: `ha rules`',
   },
   'ha-no-guests': 'La regla {rule} quedaría sin guests, y Proxmox VE 9 no lo acepta.',
-  'ha-not-managed': '{sid} no tiene HA, y las reglas son solo para guests con HA.',
+  'ha-not-managed': '{sid} no tiene HA, y los grupos y las reglas son solo para guests con HA.',
   'ha-needs-two': 'La regla {rule} necesita al menos dos guests.',
   'ha-two-preferences': {
     says: '{sid} ya tiene la regla de afinidad de nodos {other}, y un guest solo puede tener una.',

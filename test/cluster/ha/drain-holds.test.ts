@@ -97,6 +97,17 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
     expect(fieldOf(await done(harness, 'ha group set shop nodes:pve3:2,pve1:1'), 'Drain of pve3')).toBeDefined()
   })
 
+  test('the failback that the drain of a removed node has left off is shown with a line that enables it', async () => {
+    const harness = await openWithGroup(pve)
+    const comment = '[quorum: failback off while pve9 is drained]'
+    if (pve === '8.4') await harness.proxmox.updateHaGroup('shop', { nofailback: true, comment })
+    else await harness.proxmox.updateHaResource('vm:100', { failback: false, comment })
+
+    const advice = fieldOf(await harness.say('ha groups'), 'Drain of a removed node')!
+    expect(visibleText(await done(harness, advice.split('To enable it: ')[1]!))).not.toContain('pve9')
+    expect(await readFailback(harness)).toEqual({ isOn: true, comment: undefined })
+  })
+
   test("another change of the group leaves the drain's setting to the drain", async () => {
     const harness = await openWithGroup(pve)
     await done(harness, 'node drain pve1')
@@ -124,15 +135,47 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
   })
 })
 
-test('a guest that joins a group with nofailback during a drain keeps that setting', async () => {
-  const harness = await openWithGroup('9.2')
-  await done(harness, 'ha group create calm nodes:pve1 nofailback:true')
+test.each([
+  ['9.2', 'ha set web failback:'],
+  ['8.4', 'ha prefer shop pve1:3 pve2:2 pve3:1 failback:'],
+] as const)('on %s, "%s" during a drain is the choice of the owner', async (pve, line) => {
+  const harness = await openWithGroup(pve)
   await done(harness, 'node drain pve1')
-  await done(harness, 'ha group set calm guests:web')
+  expect(fieldOf(await done(harness, `${line}true`), 'Drain of pve1')).toContain('HA can migrate guests there')
+  expect(await readFailback(harness)).toEqual({ isOn: true, comment: undefined })
+  expect(await nodeOfWeb(harness)).toBe('pve1')
 
+  await done(harness, 'node drain pve1')
+  expect(fieldOf(await done(harness, `${line}false`), 'Drain of pve1')).toContain('stays off')
   await done(harness, 'node undrain pve1')
   expect(await readFailback(harness)).toEqual({ isOn: false, comment: undefined })
 })
+
+test.each([
+  ['shop', 'shop'],
+  ['none', undefined],
+])('comment:%s during a drain does not keep failback off after it', async (typed, comment) => {
+  const harness = await openWithGroup('9.2')
+  await done(harness, 'ha set web comment:old')
+  await done(harness, 'node drain pve1')
+  await done(harness, `ha set web comment:${typed}`)
+
+  await done(harness, 'node undrain pve1')
+  expect(await readFailback(harness)).toEqual({ isOn: true, comment })
+})
+
+test.each(['ha group set calm guests:web', 'ha set web group:calm', 'ha add db guests:web group:calm'])(
+  'after %s during a drain, the guest keeps the nofailback of that group',
+  async (line) => {
+    const harness = await openWithGroup('9.2')
+    await done(harness, 'ha group create calm nodes:pve1 nofailback:true')
+    await done(harness, 'node drain pve1')
+    await done(harness, line)
+
+    await done(harness, 'node undrain pve1')
+    expect(await readFailback(harness)).toEqual({ isOn: false, comment: undefined })
+  },
+)
 
 test("the owner's nofailback survives a drain whose group Proxmox has turned into a rule", async () => {
   const { harness, ha, finishUpgrade } = await openUpgradingCluster('pve1')
@@ -144,4 +187,17 @@ test("the owner's nofailback survives a drain whose group Proxmox has turned int
   await done(harness, 'node undrain pve1')
   expect(await readFailback(harness)).toEqual({ isOn: false, comment: undefined })
   expect(JSON.stringify([...ha.rules])).not.toContain('quorum')
+})
+
+test('a choice for one guest of such a rule leaves the others to the drain', async () => {
+  const { harness, ha, finishUpgrade } = await openUpgradingCluster('pve1')
+  await done(harness, 'ha set db group:prod')
+  await done(harness, 'node drain pve1')
+  await finishUpgrade()
+
+  await done(harness, 'ha set web failback:false')
+  expect(fieldOf(await harness.say('ha groups'), 'Drain of pve1')).toContain('for db.')
+  await done(harness, 'node undrain pve1')
+  expect((await harness.proxmox.haResources()).map(({ failback }) => failback)).toEqual([false, true])
+  expect(JSON.stringify([...ha.rules, ...ha.resources])).not.toContain('quorum')
 })

@@ -37,6 +37,11 @@ test('people read Group, restricted and nofailback, and programs keep the releas
   for (const card of [created, explained, added, left]) expect(visibleText(card)).not.toMatch(wordsOfRules)
 })
 
+test.each(['ha unrule nope', 'ha add web prefer:nope'])('%s misses a group, under its released code', async (line) => {
+  const harness = await open('8.4')
+  expect((await harness.say(line)).error).toMatchObject({ code: 'ha-no-rule', says: 'There is no HA group nope.' })
+})
+
 test('the repair of a group that names a removed node keeps its priorities and its restriction', async () => {
   const harness = await open('8.4')
   await harness.proxmox.createHaGroup({ group: 'old', nodes: 'pve9:3,pve1:2,pve2:1', restricted: true })

@@ -31,7 +31,7 @@ describe('a rule that avoids a node', () => {
     expect((await harness.say('ha rules')).table?.rows).toEqual([['not3', 'avoids pve3', 'vm:100']])
   })
 
-  test('keeps its meaning while guests join and leave', async () => {
+  test('keeps its meaning while guests join and leave, and moves none to that node', async () => {
     const { harness, readKeys } = await openWithRule(avoiding)
     for (const line of [
       'ha set db group:not3',
@@ -39,7 +39,7 @@ describe('a rule that avoids a node', () => {
       'ha remove web',
       'ha set db group:none',
     ]) {
-      await done(harness, line)
+      expect(warningsOf(await done(harness, line)).join(), line).not.toContain('to pve3')
       expect(readKeys(), line).toMatchObject(avoiding)
     }
     expect(readKeys()?.resources).toBe('vm:102')
@@ -62,7 +62,11 @@ describe('a rule that avoids a node', () => {
 
   test('gets no list of preferred nodes, but can be deleted', async () => {
     const { harness, readKeys } = await openWithRule(avoiding)
-    for (const line of ['ha group set not3 nodes:pve2', 'ha group set not3 nodes:pve3']) {
+    for (const line of [
+      'ha group set not3 nodes:pve2',
+      'ha group set not3 nodes:pve3',
+      'ha prefer not3 pve3 guests:db',
+    ]) {
       const { error } = await harness.say(line)
       expect(error, line).toMatchObject({ code: 'ha-avoids-nodes', hint: expect.stringContaining('ha unrule not3') })
     }
@@ -86,7 +90,9 @@ describe('a rule with a key that Quorum does not know', () => {
 
   test.each(['ha rules', 'ha groups', 'ha status'])('is pointed out by %s', async (line) => {
     const { harness } = await openWithRule(unknown)
-    expect(warningsOf(await harness.say(line)).join()).toContain('not3 has settings that Quorum does not know (weight)')
+    const card = await harness.say(line)
+    expect(card.state).toBe('warning')
+    expect(warningsOf(card).join()).toContain('not3 has settings that Quorum does not know (weight)')
   })
 
   test('is never rewritten, and deleted only on request', async () => {
@@ -96,6 +102,9 @@ describe('a rule with a key that Quorum does not know', () => {
       'ha set web group:none',
       'ha group set not3 restricted:true',
       'ha group set not3 guests:db',
+      'ha set db group:not3',
+      'ha add mail group:not3',
+      'ha prefer not3 pve2',
       'ha group create other pve1 guests:web',
     ]
     for (const line of lines) expect((await harness.say(line)).error?.code, line).toBe('ha-unknown-keys')
