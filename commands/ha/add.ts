@@ -17,10 +17,12 @@ import { readStartFacts } from '../../src/cluster/guests/start-facts.ts'
 import { type HaChange, type ResourceSettings, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
 import { checkNewGuest, nameWarnings, warnOfTooFewNodes } from '../../src/cluster/ha/check-new-guest.ts'
 import { moveWarnings, planChanges, refuseConflicts, summarizeChanges } from '../../src/cluster/ha/config-plan.ts'
-import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain-holds.ts'
+import { describeDrainEffects, listDrainHolds, reconcileDrainHolds } from '../../src/cluster/ha/drain-holds.ts'
+import { withFailoverCheck } from '../../src/cluster/ha/failover/check-change.ts'
 import { listTypedGuests, withoutRepeats } from '../../src/cluster/ha/further-guests.ts'
 import { type Join, planJoins } from '../../src/cluster/ha/group-joins.ts'
 import { draftsAfter, listGroups, type NodeGroup, readGroupArgument } from '../../src/cluster/ha/groups.ts'
+import { failbackErrors, refuseOwnFailback } from '../../src/cluster/ha/own-failback.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { settleJoiningGroup } from '../../src/cluster/ha/settle-request.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
@@ -53,10 +55,10 @@ const text = defineTexts({
       running: 'Adding {guest} to HA',
       onlyJoins: 'It is already managed by HA, so it only joins the group.',
       isMember: 'It is already in this group, and stays as it is.',
-      noFailback: 'Until all nodes run Proxmox VE 9, failback is a setting of the HA group, so it is ignored here.',
     },
     errors: {
       'ha-already': { says: '{name} is already managed by HA.', hint: '{next}' },
+      ...failbackErrors.en,
     },
   },
   es: {
@@ -78,11 +80,10 @@ const text = defineTexts({
       running: 'Agregando {guest} a HA',
       onlyJoins: 'Ya tiene HA, así que solo se une al grupo.',
       isMember: 'Ya está en este grupo, y no cambia.',
-      noFailback:
-        'Hasta que todos los nodos tengan Proxmox VE 9, el failback es un ajuste del grupo de HA, así que aquí se ignora.',
     },
     errors: {
       'ha-already': { says: '{name} ya tiene HA.', hint: '{next}' },
+      ...failbackErrors.es,
     },
   },
 })
@@ -163,6 +164,8 @@ export default defineCommand({
     const groupName = readGroupArgument(groups, args)
     const rule = groupName === 'none' ? undefined : groupName
     const group = groups.find((candidate) => candidate.name === rule)
+    if (args.failback !== undefined && !snapshot.rules)
+      requireGroupFailback(snapshot, group, { failback: args.failback })
 
     const areSeveral = guests.length > 1
     const joins = group && areSeveral ? planJoins(snapshot, guests, groups, group) : []
@@ -196,7 +199,6 @@ export default defineCommand({
     const warnings = areSeveral ? nameWarnings(guests, guestWarnings) : guestWarnings.flat()
     const isDisarmed = disarmedState(snapshot) !== undefined
     warnings.push(...warnOfTooFewNodes(snapshot, voters, caller.language))
-    if (args.failback !== undefined && !snapshot.rules) warnings.push(translate('noFailback'))
     if (isDisarmed) warnings.push(strings.ha.warnings.disarmed)
 
     const awaited = isDisarmed ? [] : newGuests.map(({ sid, guest }) => ({ sid, name: guest.name }))
@@ -208,15 +210,27 @@ export default defineCommand({
     plan.fields.push(...describeDrainEffects(snapshot, changes, await services.drains.list(cluster), strings))
 
     const [first, ...further] = guests.map(({ guest, config }) => ({ node: guest.node, config: config.digest }))
-    return planJob(haConfig.job(payload), {
+    const jobPlan = planJob(haConfig.job(payload), {
       title: translate('title', { guest: title }),
       running: translate('running', { guest: title }),
       ...plan,
       node: first!.node,
       state: { ha: plan.state, ...first, ...(areSeveral && { further }) },
     })
+    return withFailoverCheck(context, jobPlan, { anyway: args.anyway })
   },
 })
+
+/**
+ * Before Proxmox VE 9 the group decides about failback, so a line may only ask for what the group does anyway.
+ * @throws UserError `ha-no-failback`
+ */
+function requireGroupFailback(snapshot: HaSnapshot, group: NodeGroup | undefined, wanted: { failback: boolean }): void {
+  // A drain disables the failback of a group only until it ends.
+  const isHeldByDrain = listDrainHolds(snapshot).some(({ id }) => id === group?.name)
+  const failsBack = !group?.nofailback || isHeldByDrain
+  if (wanted.failback !== failsBack) refuseOwnFailback(group, wanted)
+}
 
 function warnOfJoin(
   { translate, services, caller }: Context,

@@ -28,6 +28,7 @@ import { listClicks } from '../../src/cluster/ha/clicks.ts'
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { shellCommand } from '../../src/cluster/ha/describe-changes.ts'
 import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain-holds.ts'
+import { withFailoverCheck } from '../../src/cluster/ha/failover/check-change.ts'
 import { draftsAfter, findStoredName, listGroups, requireResource } from '../../src/cluster/ha/groups.ts'
 import { defineCommand, planAction, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -43,7 +44,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   subjects: { changes: ['group:{name}', 'ha'], uses: [anyNode] },
-  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     name: arg.text(),
     order: arg.text(),
@@ -115,7 +116,8 @@ export default defineCommand({
     { input: 'ha prefer grupoHA pve1:high', refuses: 'ha-bad-nodes' },
     { input: 'ha prefer grupoHA pve9', refuses: 'ha-unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
+  async plan(context) {
+    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const strings = services.strings[caller.language]
     const typedName = parseRuleName(args.name)
     const typedNodes = parseNodes(args.order)
@@ -169,11 +171,12 @@ export default defineCommand({
     plan.fields.push(...describeDrainEffects(snapshot, changes, await services.drains.list(cluster), strings))
 
     const { save, saving } = strings.ha.groups
-    return planJob(haConfig.job({ changes, savedDrafts }), {
+    const jobPlan = planJob(haConfig.job({ changes, savedDrafts }), {
       title: snapshot.rules ? translate('title', values) : interpolate(save, { group: rule }),
       running: snapshot.rules ? translate('running', values) : interpolate(saving, { group: rule }),
       ...plan,
     })
+    return withFailoverCheck(context, jobPlan)
   },
 })
 

@@ -10,28 +10,23 @@
  */
 
 import { z } from 'zod'
-import {
-  disarmedState,
-  findManaged,
-  type HaSnapshot,
-  readHa,
-  refuseWithoutQuorum,
-} from '../../src/cluster/guests/ha-state.ts'
-import { formatRankedNodes } from '../../src/cluster/ha/affinity.ts'
+import { disarmedState, findManaged, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import {
   type HaChange,
   type ResourceSettings,
   toResourceSettings,
   withoutUnchanged,
 } from '../../src/cluster/ha/changes.ts'
+import { isStartedState } from '../../src/cluster/ha/cluster-model.ts'
 import { isInError, moveWarnings, planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain-holds.ts'
-import { isStartedState } from '../../src/cluster/ha/due-moves.ts'
+import { withFailoverCheck } from '../../src/cluster/ha/failover/check-change.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
+import { failbackErrors, refuseOwnFailback } from '../../src/cluster/ha/own-failback.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { settleLeavingGroup } from '../../src/cluster/ha/settle-request.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError, type UserErrorFactory } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -56,12 +51,7 @@ const text = defineTexts({
       running: 'Changing the HA settings of {guest}',
       out: 'This clears the state "error". When its state is "disabled": ha set {vmid} state:started',
     },
-    errors: {
-      'ha-no-failback': {
-        says: 'Until all nodes run Proxmox VE 9, failback is a setting of the HA group.',
-        hint: 'ha prefer {group} {nodes} failback:{failback}',
-      },
-    },
+    errors: failbackErrors.en,
   },
   es: {
     summary: 'Cambiar los ajustes de HA de un guest, o quitar su estado «error» de HA',
@@ -80,16 +70,9 @@ const text = defineTexts({
       running: 'Cambiando los ajustes de HA de {guest}',
       out: 'Esto quita el estado «error». Cuando su estado sea «disabled»: ha set {vmid} state:started',
     },
-    errors: {
-      'ha-no-failback': {
-        says: 'Hasta que todos los nodos tengan Proxmox VE 9, el failback es un ajuste del grupo de HA.',
-        hint: 'ha prefer {group} {nodes} failback:{failback}',
-      },
-    },
+    errors: failbackErrors.es,
   },
 })
-
-type CommandError = UserErrorFactory<typeof text.en.errors>
 
 export default defineCommand({
   aliases: { es: ['ajustar'] },
@@ -97,7 +80,7 @@ export default defineCommand({
   risk: 'changes',
   subjects: { uses: ['ha', anyNode] },
   overtakes: ['node reboot'],
-  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     guest: arg.guest(),
     state: arg.choice(['started', 'stopped', 'disabled', 'ignored']).optional(),
@@ -129,21 +112,24 @@ export default defineCommand({
     { input: 'ha set ha1', refuses: 'ha-nothing-to-change' },
     { input: 'ha set db1 state:stopped', refuses: 'ha-not-under' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
+  async plan(context) {
+    const { args, proxmox, cluster, translate, services, caller, signal } = context
     const strings = services.strings[caller.language]
     const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
     refuseWithoutQuorum(snapshot, cluster)
 
     const { sid, name, vmid, title, resource, guest } = findManaged(snapshot, args.guest, cluster)
     const hasRules = snapshot.rules !== undefined
-    if (args.failback !== undefined && !hasRules)
-      refuseFailback(snapshot, resource.group, { failback: args.failback }, userError)
+    const groups = listGroups(snapshot, drafts)
+    if (args.failback !== undefined && !hasRules) {
+      const ownGroup = groups.find((group) => group.name === resource.group)
+      refuseOwnFailback(ownGroup, { failback: args.failback })
+    }
 
     // In the state "error" HA accepts only "disabled".
     const hasError = isInError(snapshot, sid)
     if (hasError && args.state !== 'disabled') throw new UserError('ha-error-first', { name, guest: vmid })
 
-    const groups = listGroups(snapshot, drafts)
     const groupArgument = readGroupArgument(groups, args)
     const changesGroup = groupArgument !== undefined
     const rule = isNone(groupArgument) ? undefined : groupArgument
@@ -177,28 +163,14 @@ export default defineCommand({
     const plan = planChanges(snapshot, changes, strings, warnings)
     plan.fields.push(...describeDrainEffects(snapshot, changes, await services.drains.list(cluster), strings))
 
-    return planJob(haConfig.job(payload), {
+    const jobPlan = planJob(haConfig.job(payload), {
       title: translate('title', { guest: title }),
       running: translate('running', { guest: title }),
       ...plan,
     })
+    return withFailoverCheck(context, jobPlan)
   },
 })
-
-/** Before Proxmox VE 9 failback is a setting of the group, so the refusal suggests the command that changes the group. */
-function refuseFailback(
-  snapshot: HaSnapshot,
-  groupName: string | undefined,
-  { failback }: { failback: boolean },
-  userError: CommandError,
-): never {
-  const group = snapshot.groups?.find((candidate) => candidate.group === groupName)
-  throw userError('ha-no-failback', {
-    group: group?.group ?? 'GROUP',
-    nodes: group ? formatRankedNodes(group.nodes, ' ') : 'NODES',
-    failback: String(failback),
-  })
-}
 
 interface RequestedSettings {
   state?: ResourceSettings['state'] | undefined

@@ -64,8 +64,9 @@ describe('a session', () => {
   test('--explain shows the shell commands and changes nothing', async () => {
     const card = await harness.say('ha add 101 prefer:grupoHA restart:2 --explain')
     expect(fieldOf(card, 'By hand, in a shell')).toBe(
-      'ha-manager add vm:101 --state started --max_restart 2 --max_relocate 1\n' +
-        'ha-manager rules set node-affinity grupoHA --resources vm:100,vm:101 --nodes pve1:3,pve2:2,pve3:1',
+      'ha-manager add vm:101 --state ignored --max_restart 2 --max_relocate 1\n' +
+        'ha-manager rules set node-affinity grupoHA --resources vm:100,vm:101 --nodes pve1:3,pve2:2,pve3:1\n' +
+        'ha-manager set vm:101 --state started',
     )
     expect(ha().resources.has('vm:101')).toBe(false)
   })

@@ -101,7 +101,7 @@ test('the example of the thesis: a node affinity rule, a VM added to HA with it,
   const { vmid } = (await guestNamed('thesis'))!
   expect(await done('ha prefer grupoHA pve1:3 pve2:2 pve3:1')).toMatchObject({ state: 'ok' })
   const added = await done(`ha add ${vmid} prefer:grupoHA restart:1 relocate:1`)
-  expect(added).toMatchObject({ state: 'ok', title: `VM ${vmid} (thesis): running, managed by HA` })
+  expect(added).toMatchObject({ state: 'ok', title: 'thesis is in HA group grupoHA and runs on pve1' })
   expect(await guestNamed('thesis')).toMatchObject({ status: 'running', node: 'pve1' })
   expect(installation.sim.cluster.nodes[0]!.config.ha.rules.get('grupoHA')?.keys.resources).toBe(`vm:${vmid}`)
   expect(await done(`ha remove ${vmid}`)).toMatchObject({ state: 'ok' })

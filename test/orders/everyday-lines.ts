@@ -36,8 +36,8 @@ export const everydayLines: readonly EverydayLine[] = [
   {
     line: 'ha group create front nodes:pve1:2,pve2:1 guests:web --explain',
     title: /^Plan only/,
-    floor: ['rules of HA'],
-    rounds: 2,
+    floor: placement,
+    rounds: 3,
     target: 4,
   },
   { line: 'please give web 8gb of ram', title: /^Change VM 100/, floor: [list, 'configuration'], rounds: 3, target: 4 },

@@ -4,24 +4,30 @@
  *
  * 1. Write each change and read it back. A change has the settings that the plan saw (`was`) and the wanted ones (`to`).
  *    It is skipped if the cluster matches `to`, and refused if it matches neither: somebody else has changed it.
+ *    A guest that joins a rule gets its requested state only after the rule (stage-changes.ts).
  * 2. Save or delete the drafts, Quorum's own records of groups. Proxmox VE 9 cannot store a group without guests.
  * 3. Wait for the migrations that the changes cause, so that the next command finds the guests where they stay.
  * 4. If the payload has `awaits`, wait until HA has brought those guests into that state.
+ * 5. Read where the guests are now, and warn of those that could not fail over.
  *
  * After a crash the job continues with the first unfinished step. The drafts are written again, which is idempotent.
  */
 import { z } from 'zod'
-import { titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
+import { readHa, titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { GroupSettings, HaChange } from '../../src/cluster/ha/changes.ts'
+import { findEndedHolds } from '../../src/cluster/ha/drain-holds.ts'
+import { checkWrittenChanges } from '../../src/cluster/ha/failover/check-change.ts'
 import { type FollowedMove, followMoves, followTimeoutMs, readDueMoves } from '../../src/cluster/ha/follow-moves.ts'
+import { describeGroupResult } from '../../src/cluster/ha/group-result.ts'
+import { listStagedChanges, type StagedChange, stageChanges } from '../../src/cluster/ha/stage-changes.ts'
 import { areAllWritten, isWritten, writeChange } from '../../src/cluster/ha/write-changes.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { type Field, optionalField } from '../../src/core/message.ts'
 import { known, type Observed, observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import { defineWorker, type Outcome, type RunContext } from '../../src/core/worker.ts'
+import { defineWorker, type Outcome, type OutcomeWith, type RunContext } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 import { readStartError } from '../../src/proxmox/tasks/task-error.ts'
 
@@ -75,6 +81,8 @@ const text = defineTexts({
       notMoved: 'HA is to migrate {name}, which is still on {node}. See: why {guest}',
       notYet: 'HA has not applied it yet (state: {state}). See: why {guest}',
       left: '{what} {id} is changed',
+      leftStaged:
+        '{id} still has the HA state "{state}", so HA does not run it. To finish: ha set {guest} state:{wanted} group:{group}',
     },
     errors: {
       'ha-not-saved': {
@@ -107,6 +115,8 @@ const text = defineTexts({
       notMoved: 'HA debe migrar {name}, que sigue en {node}. Mira: why {guest}',
       notYet: 'HA todavía no lo aplicó (estado: {state}). Mira: why {guest}',
       left: '{what} {id} cambió',
+      leftStaged:
+        '{id} sigue en el estado «{state}» de HA, así que HA no lo ejecuta. Para terminar: ha set {guest} state:{wanted} group:{group}',
     },
     errors: {
       'ha-not-saved': {
@@ -121,11 +131,18 @@ const text = defineTexts({
 type Context = RunContext<HaConfigPayload, typeof text.en>
 /** A guest as the status of HA shows it. */
 type Service = { name: string; vmid: number; state: string; node: string | undefined }
+type Result = OutcomeWith<'what' | 'now'>
 type Progress = 'applied' | 'failed' | 'pending'
 
 export default defineWorker({
   payload: payloadSchema,
-  permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Console'] }],
+  permissions: [
+    readPermissions.cluster,
+    readPermissions.guests,
+    readPermissions.nodes,
+    readPermissions.storages,
+    { path: '/', privileges: ['Sys.Console'] },
+  ],
   // Lets the plan warn if Quorum itself runs in a guest that HA will stop.
   interrupts: ({ changes }) =>
     changes
@@ -155,24 +172,71 @@ export default defineWorker({
 
     // HA retries a failed migration without end, and meanwhile the guest never reaches the awaited state.
     const hasStuckGuest = moves.value.some(({ isDue }) => isDue)
-    if (!awaits || hasStuckGuest) return { verified: due.isKnown ? verified : due, values, fields, warnings }
-    return runStep('taken', () => waitForState(context, awaits, { verified, fields }))
+    const outcome =
+      !awaits || hasStuckGuest
+        ? { verified: due.isKnown ? verified : due, values, fields, warnings }
+        : await runStep('taken', () => waitForState(context, awaits, { verified, fields }))
+    return addGuestResults(context, outcome, moves.value)
   },
+  // A new plan would take a guest that this job has added as `ignored` for one that is to stay so.
+  canResume: async (context) => (await listHalfWritten(context)).length > 0,
   // A failed job rolls nothing back, so its card lists the changes that are in effect.
-  async leftovers({ payload: { changes }, proxmox, translate }) {
-    const areWritten = await Promise.all(changes.map((change) => isWritten({ payload: { changes }, proxmox }, change)))
-    return changes.filter((_, index) => areWritten[index]).map(({ what, id }) => translate('left', { what, id }))
+  async leftovers({ payload, proxmox, translate }) {
+    const { changes } = payload
+    const areWritten = await Promise.all(changes.map((change) => isWritten({ payload, proxmox }, change)))
+    const lines = changes.filter((_, index) => areWritten[index]).map(({ what, id }) => translate('left', { what, id }))
+
+    for (const { last, group } of await listHalfWritten({ payload, proxmox })) {
+      const states = { state: last.was!.state, wanted: last.to!.state }
+      lines.push(translate('leftStaged', { id: last.id, guest: vmidOfSid(last.id), group, ...states }))
+    }
+    return lines
   },
 })
+
+/** Lists the guests that have yet to get their requested state. */
+async function listHalfWritten({ payload, proxmox }: Pick<Context, 'payload' | 'proxmox'>): Promise<StagedChange[]> {
+  const staged = listStagedChanges(payload.changes)
+  const areHalfWritten = await Promise.all(staged.map(({ first }) => isWritten({ payload, proxmox }, first)))
+  return staged.filter((_, index) => areHalfWritten[index])
+}
+
+/** Says where the guests of a changed group run, and which of the affected guests could not fail over. */
+async function addGuestResults(context: Context, outcome: Result, moves: readonly FollowedMove[]): Promise<Result> {
+  const { payload, proxmox, strings } = context
+  const onlyDeletes = payload.changes.every(({ to }) => !to) && !payload.savedDrafts?.length
+  // An outcome that an earlier release has stored can lack `verified`.
+  if (onlyDeletes || outcome.verified?.isKnown === false) return outcome
+
+  const snapshot = await observe(readHa(proxmox, proxmox.pace.signal('plan')))
+  if (!snapshot.isKnown) return { ...outcome, verified: snapshot }
+
+  const { warnings, actions } = await checkWrittenChanges(context, snapshot.value, payload.changes)
+  const groupResult = describeGroupResult(snapshot.value, payload, moves, strings)
+
+  // A summary replaces the fields of the plan, and those say what the change means for a drained node.
+  const drains = await context.drains.list(context.job.cluster)
+  if (drains.length > 0 || payload.changes.some(findEndedHolds)) delete groupResult.summary
+  return { ...outcome, ...groupResult, warnings: [...(outcome.warnings ?? []), ...warnings], actions }
+}
 
 /** The result is unknown if the read-back fails. @throws UserError if Proxmox refuses a change or does not show it */
 async function writeChanges(context: Context): Promise<Observed<'shown'>> {
   const { changes } = context.payload
-  for (const [index, change] of changes.entries()) {
+  const staged = listStagedChanges(changes)
+
+  /** The first part of a staged change is also done if the guest has its requested state, as after an earlier attempt. */
+  async function isDone(change: HaChange, index: number): Promise<boolean> {
+    const whole = staged.find(({ planned }) => planned === changes[index])?.planned
+    if (await isWritten(context, change)) return true
+    return whole !== undefined && isWritten(context, whole)
+  }
+
+  for (const [index, change] of stageChanges(changes).entries()) {
     const request = {
       call: `${chooseHttpMethod(change)} /cluster/ha/${change.what}s`,
       id: change.id,
-      isDone: () => isWritten(context, change),
+      isDone: () => isDone(change, index),
       send: () => writeChange(context, change),
     }
     // Under a shared iteration, every change but the first would be skipped as finished. The read-back has iteration 0.

@@ -7,6 +7,8 @@
  */
 import { z } from 'zod'
 import { parseRuleName } from '../../../src/cluster/guests/ha-state.ts'
+import { readPlacementAhead } from '../../../src/cluster/guests/prediction.ts'
+import { withFailoverCheck } from '../../../src/cluster/ha/failover/check-change.ts'
 import { planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { findGroup } from '../../../src/cluster/ha/groups.ts'
 import { defineCommand } from '../../../src/core/command.ts'
@@ -22,7 +24,7 @@ export default defineCommand({
   risk: 'changes',
   // Waits for earlier work on this group, on HA or on any node's guests, such as the join of a node that it names.
   subjects: { changes: ['group:{name}'], uses: ['ha', anyNode] },
-  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     name: arg.text(),
     // With `lists`, the form offers the cluster's nodes or guests to be ticked.
@@ -94,6 +96,7 @@ export default defineCommand({
     const name = parseRuleName(context.args.name)
     if (name.toLowerCase() === 'none') throw context.userError('ha-group-reserved')
 
+    readPlacementAhead(context.proxmox, context.signal)
     const facts = await readGroupFacts(context)
     // `planSavingGroup` also serves `ha group set`, so it would overwrite an existing group or draft without complaint.
     if (findGroup(facts.groups, name)) throw context.userError('ha-group-exists', { group: name })
@@ -101,6 +104,6 @@ export default defineCommand({
     if (facts.snapshot.rules?.some(({ rule }) => rule === name)) throw new UserError('ha-name-taken', { rule: name })
 
     const emptyGroup = { name, nodes: [], strict: false, nofailback: false, sids: [] }
-    return planSavingGroup(haConfig, facts, emptyGroup, context.args)
+    return withFailoverCheck(context, await planSavingGroup(haConfig, facts, emptyGroup, context.args))
   },
 })

@@ -6,6 +6,8 @@
  * On Proxmox VE 9 it is a node affinity rule, and `nofailback` is stored with each guest.
  */
 import { z } from 'zod'
+import { readPlacementAhead } from '../../../src/cluster/guests/prediction.ts'
+import { withFailoverCheck } from '../../../src/cluster/ha/failover/check-change.ts'
 import { planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { requireGroup } from '../../../src/cluster/ha/groups.ts'
 import { settleNodes } from '../../../src/cluster/ha/settle-request.ts'
@@ -21,7 +23,7 @@ export default defineCommand({
   risk: 'changes',
   // Guests that the line does not name may move, so every later command that depends on HA waits for this one.
   subjects: { changes: ['group:{name}', 'ha'], uses: [anyNode] },
-  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     name: arg.text({ names: 'group' }),
     // With `lists`, the form offers the cluster's nodes or guests to be ticked.
@@ -79,8 +81,10 @@ export default defineCommand({
     { input: 'ha group set nothing pve1', refuses: 'ha-no-group' },
   ],
   async plan(context) {
+    readPlacementAhead(context.proxmox, context.signal)
     const facts = await readGroupFacts(context)
     // An unknown name is refused, so a typo creates no group. So is a line that changes nothing in a group with guests.
-    return planSavingGroup(haConfig, facts, requireGroup(facts.groups, context.args.name), context.args)
+    const group = requireGroup(facts.groups, context.args.name)
+    return withFailoverCheck(context, await planSavingGroup(haConfig, facts, group, context.args))
   },
 })

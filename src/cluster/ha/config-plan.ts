@@ -17,12 +17,13 @@ import { getConfirmedHaState, type HaSnapshot, refuseFirst, sidOf } from '../gue
 import { receivingNodes } from '../guests/receiving-nodes.ts'
 import { wordUnmanaged } from '../guests/site-advice.ts'
 import { allowedNodes, preferredNodes } from './affinity.ts'
-import { applyChanges, type HaChange } from './changes.ts'
+import { applyChanges, type HaChange, withoutUnchanged } from './changes.ts'
 import { listClicks } from './clicks.ts'
 import { conflictsWith, findConflicts } from './conflicts.ts'
 import { describeChanges, type NameOf, shellCommand } from './describe-changes.ts'
 import { findDueMoves, listConcernedSids, toEffectiveAffinities } from './due-moves.ts'
 import { refuseLossOfMeaning } from './rule-meaning.ts'
+import { stageChanges } from './stage-changes.ts'
 
 type SharedPlan = Pick<RunPlan, 'node' | 'fields' | 'warnings' | 'explain' | 'state' | 'risk'>
 
@@ -39,12 +40,13 @@ export function planChanges(
 ): SharedPlan {
   refuseLossOfMeaning(changes)
   const downtimeWarnings = stopWarnings(snapshot, changes, strings)
+  const writes = withoutUnchanged(stageChanges(changes))
 
   const plan: SharedPlan = {
     node: pickClockNode(snapshot),
     fields: describeChanges(changes, strings, nameGuestsOf(snapshot)),
     warnings: [...downtimeWarnings, ...announceMoves(snapshot, changes, strings), ...warnings],
-    explain: { shell: changes.map(shellCommand), clicks: listClicks(changes, strings) },
+    explain: { shell: writes.map(shellCommand), clicks: listClicks(writes, strings) },
     state: getConfirmedHaState(snapshot),
   }
   if (downtimeWarnings.length > 0) plan.risk = 'endangers'

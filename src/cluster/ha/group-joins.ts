@@ -3,8 +3,8 @@ import { UserError } from '../../core/errors.ts'
 import type { GuestFacts } from '../guests/guest.ts'
 import type { HaSnapshot } from '../guests/ha-state.ts'
 import type { HaChange } from './changes.ts'
+import { isStartedState } from './cluster-model.ts'
 import { isInError } from './config-plan.ts'
-import { isStartedState } from './due-moves.ts'
 import { changeResource, failbackAfterJoining, type NodeGroup } from './groups.ts'
 
 /** A guest that HA manages already, and that only joins the group. */

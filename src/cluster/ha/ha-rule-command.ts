@@ -28,6 +28,7 @@ import {
 import { wordForNodes } from '../guests/site-advice.ts'
 import { type HaChange, ruleSettings, withoutUnchanged } from './changes.ts'
 import { planChanges, refuseConflicts } from './config-plan.ts'
+import { withFailoverCheck } from './failover/check-change.ts'
 
 /** Whether HA keeps the guests of a rule on one node or on different nodes. Proxmox calls this positive or negative affinity. */
 type RuleKind = 'together' | 'apart'
@@ -65,14 +66,15 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
     role: 'operator',
     risk: 'changes',
     subjects: { changes: ['group:{name?}'], uses: ['ha', anyNode] },
-    permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
+    permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
     args: z.object({ guests: arg.text(), name: arg.text().optional() }),
     positionals: ['guests'],
     text: { en: addSharedText(text.en, sharedText.en), es: addSharedText(text.es, sharedText.es) },
     phrases,
     examples,
 
-    async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    async plan(context) {
+      const { args, proxmox, cluster, translate, services, caller, signal } = context
       const [snapshot, { version }] = await Promise.all([readHa(proxmox, signal), proxmox.capabilities({ signal })])
       refuseWithoutQuorum(snapshot, cluster)
       if (!snapshot.rules && version.major >= 9) throw new UserError('ha-groups-not-migrated')
@@ -88,11 +90,12 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
 
       const strings = services.strings[caller.language]
       const plan = planChanges(snapshot, changes, strings, [translate('effect')])
-      return planJob(worker.job({ changes }), {
+      const jobPlan = planJob(worker.job({ changes }), {
         title: translate('title', { sids: sids.join(', ') }),
         running: translate('running', { rule }),
         ...plan,
       })
+      return withFailoverCheck(context, jobPlan)
     },
   })
 }

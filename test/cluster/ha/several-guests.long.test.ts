@@ -51,7 +51,7 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
 
   test('one job adds each guest once, and a managed one only changes its group', async () => {
     const card = await done(harness, 'ha add db guests:mail,101,web group:office restart:3')
-    expect(warningsOf(card)).toContain(announce('db, mail, web'))
+    expect(warningsOf(card)).toContain(announce('web, db, mail'))
     expect(card.outcome?.values).toEqual({ what: 'VM 101 (db), VM 102 (mail)', now: 'started' })
     expect(await listMembers()).toEqual(['none', 'web (vm:100), db (vm:101), mail (vm:102)'])
     expect((await harness.proxmox.haResources()).find(({ sid }) => sid === 'vm:100')?.maxRestart).toBe(1)
@@ -112,6 +112,9 @@ describe.each(['8.4', '9.2'] as const)('on Proxmox VE %s', (pve) => {
   test('a migration that HA cannot make is a warning', async () => {
     harness.sim.cluster.nodes[0]!.config.guests.get(103)!.keys.usb0 = 'host=1-1'
     const { outcome } = await done(harness, 'ha add local group:office anyway:true')
-    expect(outcome?.warnings).toEqual(['notMoved {"name":"local","node":"pve1","guest":103}'])
+    expect(outcome?.warnings).toEqual([
+      'notMoved {"name":"local","node":"pve1","guest":103}',
+      expect.stringMatching(/^local would stay down if pve1 failed\. Its scsi0 is on local-lvm/),
+    ])
   })
 })

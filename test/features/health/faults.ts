@@ -451,6 +451,28 @@ export const faults: Fault[] = [
     },
   },
   {
+    kind: 'ha-no-failover',
+    says: /If pve\d fails, VM 15\d \(app15\d\) stays down/,
+    plant(sim) {
+      const resources = 'vm:150,vm:151'
+      addSoundVm(sim, 150, { state: 'ha' })
+      addSoundVm(sim, 151, { state: 'ha', node: 'pve2' })
+      const { rules } = configOf(sim).ha
+      rules.set('two', {
+        rule: 'two',
+        type: 'node-affinity',
+        order: 2,
+        keys: { resources, nodes: 'pve1,pve2', strict: 1 },
+      })
+      rules.set('apart', {
+        rule: 'apart',
+        type: 'resource-affinity',
+        order: 3,
+        keys: { resources, affinity: 'negative' },
+      })
+    },
+  },
+  {
     kind: 'disk-not-backed-up',
     says: /Backups of VM 119 \(app119\) leave out scsi1/,
     plant: (sim) => addSoundVm(sim, 119, { keys: { scsi1: 'Storage:vm-119-disk-1,backup=0,size=1G' } }),

@@ -7,9 +7,12 @@
  */
 import { diskContent } from '../../../cluster/guests/create/choose-storage.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
+import { readPlacementFacts } from '../../../cluster/guests/prediction.ts'
 import { findReplicationPool } from '../../../cluster/guests/site-advice.ts'
 import { findStartBlockers, type StartBlocker } from '../../../cluster/guests/start-blockers.ts'
 import { readStartFacts } from '../../../cluster/guests/start-facts.ts'
+import { modelCluster } from '../../../cluster/ha/cluster-model.ts'
+import { findFailoverGaps } from '../../../cluster/ha/failover/gaps.ts'
 import { listOwnParts, locateQuorum } from '../../../cluster/hosts/own-place.ts'
 import { survivesOneFailure } from '../../../cluster/hosts/quorum.ts'
 import { readVotersOf } from '../../../cluster/hosts/voters.ts'
@@ -152,14 +155,31 @@ async function findGuestStep(site: Site, focus: Focus, context: Context): Promis
   const guests = rankGuests(site, focus)
     .filter((guest) => !site.haStates.has(sidOf(guest)) || isTestable(guest))
     .slice(0, maxInspectedGuests)
-  const configs = await Promise.all(guests.map((guest) => proxmox.guestConfig(guest, { signal })))
+  const [configs, unreadyNodes] = await Promise.all([
+    Promise.all(guests.map((guest) => proxmox.guestConfig(guest, { signal }))),
+    findNodesWithGaps(site, guests, context),
+  ])
   const facts = await readStartFacts(proxmox, configs, signal)
 
   const nodes = site.members.map(({ name }) => name)
   const candidates = guests.map((guest, index) =>
     chooseGuestStep(site, guest, findStartBlockers(guest, configs[index]!, facts, nodes)),
   )
-  return candidates.find((step) => step !== 'needs-person') ?? 'needs-person'
+  const isUseful = (step: NextCommand | 'needs-person', index: number): boolean =>
+    step !== 'needs-person' && (step.supplies !== 'drill' || !unreadyNodes.has(guests[index]!.node))
+  return candidates.find(isUseful) ?? 'needs-person'
+}
+
+/** Returns those nodes of these guests on which a drill would leave an HA guest down. */
+async function findNodesWithGaps(site: Site, guests: readonly Guest[], context: Context): Promise<Set<string>> {
+  const nodes = new Set(guests.filter((guest) => site.haStates.has(sidOf(guest))).map(({ node }) => node))
+  if (nodes.size === 0) return new Set()
+
+  const isInspected = ({ vmid }: Guest): boolean => guests.some((guest) => guest.vmid === vmid)
+  const model = modelCluster(await readPlacementFacts(context.proxmox, isInspected, context.signal))
+  const sids = new Set(site.guests.filter(({ node }) => nodes.has(node)).map(sidOf))
+  const gaps = findFailoverGaps(model, sids).filter(({ cause }) => cause !== 'other')
+  return new Set(gaps.map(({ from }) => from))
 }
 
 /** The guest in focus comes first, then those that are nearest to a drill. One that HA is to keep off is left alone. */

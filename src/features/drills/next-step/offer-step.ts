@@ -7,7 +7,7 @@
 import type { Answer, Caller, CommonPlanContext } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { readButtonTimestamp } from '../../../core/guests/guest-identity.ts'
-import { type Action, formButton, proposalButton } from '../../../core/message.ts'
+import { type Action, formButton, isProposal, proposalButton } from '../../../core/message.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import type { Order } from '../../../core/order.ts'
 import { isRoleAtLeast, roleToRequest } from '../../../core/roles.ts'
@@ -72,7 +72,10 @@ export const nextSteps: NextSteps = {
       if (await hasTypedAhead(order, services)) return card
 
       const { guest, name } = order.values
-      return offerAfter(order, card, { focus: { guest: guest ?? name }, ownCard: order.card }, services)
+      // A warning with a proposal offers a repair, which comes before any drill.
+      const offersRepair = card.state === 'warning' && card.actions?.some(({ id }) => isProposal(id)) === true
+      const fits = (step: NextCommand): boolean => step.supplies !== 'drill' || !offersRepair
+      return offerAfter(order, card, { focus: { guest: guest ?? name }, ownCard: order.card, fits }, services)
     }
     return bestEffort(offer(), 'only a button is lost', card)
   },

@@ -3,11 +3,9 @@
  *
  * HA chooses the new node without asking whether the guest can start there. A VM with a disk on a local storage
  * therefore looks protected until its node fails. So each guest is checked against the nodes that its rules would
- * select. The check also reports what stops HA as a whole: no working manager, a dead agent (LRM) on a node, or HA
+ * select, and the prediction of `impact` tells whether they select any. The check also reports what stops HA as a whole: no working manager, a dead agent (LRM) on a node, or HA
  * being disarmed. And it reports a failover that no longer fits in memory, which HA's default scheduler does not look at.
  */
-import { parseConfig } from '../../../cluster/guests/config/parse.ts'
-import { diskContent, storagesFor } from '../../../cluster/guests/create/choose-storage.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { receivingNodes } from '../../../cluster/guests/receiving-nodes.ts'
@@ -17,12 +15,14 @@ import { type Affinities, preferredNodes, toAffinities } from '../../../cluster/
 import { readCapacityFacts } from '../../../cluster/ha/capacity/facts.ts'
 import { findWorstOverfill, mayOverfill } from '../../../cluster/ha/capacity/node-loss.ts'
 import { findUnknownReason, listGuestsWithGap } from '../../../cluster/ha/describe-protection.ts'
+import { findLastingGaps } from '../../../cluster/ha/failover/gaps.ts'
+import { findDiskMoveTarget } from '../../../cluster/ha/failover/repairs.ts'
 import { judgeHa } from '../../../core/evidence/ha-protection.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../../core/evidence/second-node.ts'
 import { observe } from '../../../core/observed.ts'
 import { formatSize } from '../../../core/values/args.ts'
-import type { Proxmox, Resources, StorageOnNode } from '../../../proxmox/port.ts'
+import type { Proxmox, Resources } from '../../../proxmox/port.ts'
 import {
   type Check,
   type CheckContext,
@@ -67,6 +67,23 @@ const pinned = defineFindingKind({
   severity: 'notice',
   en: { says: 'HA may run {guest} only on {node}.', advice: 'Add another node to its group: `/pve ha groups`' },
   es: { says: 'HA solo puede ejecutar {guest} en {node}.', advice: 'Agrega otro nodo a su grupo: `/pve ha groups`' },
+})
+const noFailover = defineFindingKind({
+  id: 'ha-no-failover',
+  severity: 'warning',
+  mayBeIntended: true,
+  en: {
+    says: 'If {node} fails, {guest} stays down: its HA rules leave it no other node.',
+    advice: 'Details: `/pve impact {node}`',
+    saysOfMany:
+      '{count} guests stay down if their node fails, because their HA rules leave them no other node: {names}. Details: `/pve impact`',
+  },
+  es: {
+    says: 'Si falla {node}, {guest} queda sin funcionar: sus reglas de HA no le dejan otro nodo.',
+    advice: 'Detalles: `/pve impact {node}`',
+    saysOfMany:
+      '{count} guests quedan sin funcionar si falla su nodo, porque sus reglas de HA no les dejan otro: {names}. Detalles: `/pve impact`',
+  },
 })
 const overfills = defineFindingKind({
   id: 'ha-overfills',
@@ -115,10 +132,15 @@ const maxNamedNodes = 4
 export const ha: Check = {
   id: 'ha',
   title: { en: 'HA', es: 'HA' },
-  kinds: [localDisk, blocked, pinned, overfills, noManager, deadLrm, disarmed, inError],
+  kinds: [localDisk, blocked, pinned, noFailover, overfills, noManager, deadLrm, disarmed, inError],
   async checkCluster(context) {
     const { proxmox, cluster, resources, signal } = context
-    const [entries, results] = await Promise.all([proxmox.haStatus({ signal }), checkMemory(context)])
+    const [entries, ofMemory, ofRules] = await Promise.all([
+      proxmox.haStatus({ signal }),
+      checkMemory(context),
+      checkRules(context),
+    ])
+    const results = [...ofMemory, ...ofRules]
     const verdict = judgeHa(entries, listAbsentNodes(resources.nodes))
 
     for (const [gap, kind] of [
@@ -155,8 +177,6 @@ export const ha: Check = {
       const otherNodes = resources.nodes.map(({ name }) => name).filter((name) => name !== guest.node)
       // HA chooses among these without asking whether the guest can start there.
       const targets = preferredNodes(affinities, sidOf(guest), otherNodes)
-      if (targets.length === 0)
-        return finding(pinned, guest.vmid, { guest: guestTitle(guest), name: guest.name, node: guest.node })
 
       // While the preferred nodes are offline or in maintenance mode, HA takes the next ones.
       const receivingNow = otherNodes.filter((name) => receiving.includes(name))
@@ -166,6 +186,32 @@ export const ha: Check = {
       )
     })
   },
+}
+
+/** Finds the guests whose rules leave them no other node. That needs no configurations, so each run covers all guests. */
+async function checkRules({ proxmox, cluster, resources, signal }: CheckContext): Promise<Result[]> {
+  if (!hasSecondNode(resources.nodes) || resources.guests.every(({ haState }) => !haState)) return []
+
+  const [definitions, managed] = await Promise.all([proxmox.haAffinities({ signal }), proxmox.haResources({ signal })])
+  const { nodeAffinities, resourceAffinities } = toAffinities({ ...definitions, managed })
+  // A mere preference never leaves a guest without a node.
+  const limitingGroups = nodeAffinities.filter(({ strict, unknownKeys }) => strict || unknownKeys.length > 0)
+  const sids = new Set([...limitingGroups, ...resourceAffinities].flatMap((rule) => rule.sids))
+  if (sids.size === 0) return []
+
+  const gaps = findLastingGaps({ ...resources, ...definitions, managed }, sids)
+  const guests = new Map(resources.guests.map((guest) => [sidOf(guest), guest]))
+  const results: Result[] = gaps
+    .filter(({ cause }) => cause === 'rules')
+    .map(({ sid, code }) => {
+      const guest = guests.get(sid)!
+      const values = { guest: guestTitle(guest), name: guest.name, node: guest.node }
+      return code === 'strict' ? finding(pinned, guest.vmid, values) : finding(noFailover, guest.vmid, values)
+    })
+
+  const unfamiliar = gaps.find(({ code }) => code === 'rule-unknown')
+  if (unfamiliar) results.push(unknown('unfamiliar', cluster, `${unfamiliar.values.rule}: ${unfamiliar.values.keys}`))
+  return results
 }
 
 async function checkMemory({ proxmox, cluster, resources, signal }: CheckContext): Promise<Result[]> {
@@ -203,28 +249,12 @@ function describeBlocker(
 
   if (code === 'ha-local-disk') {
     const result = finding(localDisk, subject, { ...values, key, source })
-    const target = findMoveTarget(inspected, key, resources)
+    // Proxmox cannot remove a disk with snapshots from its old storage.
+    const target = inspected.snapshots.length > 0 ? undefined : findDiskMoveTarget(inspected, key, resources)
     return target ? { ...result, fix: `vm disk move ${vmid} ${key} storage:${target.storage}` } : result
   }
 
   const part = source === '' ? key : `${key} (${source})`
   const result = finding(blocked, subject, { ...values, part, nodes: nodes.split(', ', maxNamedNodes).join(', ') })
   return code === 'ha-cdrom' ? { ...result, fix: `vm cdrom ${vmid} eject drive:${key}` } : result
-}
-
-/** A shared storage with room that all nodes have, if Proxmox can move the disk as the guest is now. */
-function findMoveTarget(
-  { guest, config, snapshots }: InspectedGuest,
-  key: string,
-  { storages, nodes }: Resources,
-): StorageOnNode | undefined {
-  const { kind, bytes = 0 } = parseConfig(config).disks.find((disk) => disk.key === key)!
-  const mustStopFirst = guest.status !== 'stopped' && (guest.kind === 'lxc' || kind === 'tpm')
-  if (mustStopFirst || snapshots.length > 0) return undefined
-
-  const isOnAllNodes = (name: string): boolean =>
-    storages.filter(({ storage }) => storage === name).length === nodes.length
-  return storagesFor(storages, guest.node, diskContent(guest.kind)).find(
-    ({ storage, shared, total = 0, used = 0 }) => shared && total - used > bytes && isOnAllNodes(storage),
-  )
 }

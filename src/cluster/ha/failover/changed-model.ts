@@ -1,0 +1,88 @@
+/**
+ * Builds the cluster as it will be after some changes of the HA configuration, so that a plan can predict failures for a
+ * configuration that Proxmox does not have yet.
+ */
+import type { HaSnapshot } from '../../guests/ha-state.ts'
+import { type Affinities, listLinkedSids } from '../affinity.ts'
+import { areEqual, type HaChange, type RuleChange } from '../changes.ts'
+import { type ClusterModel, isStartedState, type ManagedGuest } from '../cluster-model.ts'
+import { applyChangesToModel, toEffectiveAffinities } from '../due-moves.ts'
+import type { MigrationFacts } from '../migration.ts'
+
+/**
+ * Lists the affected guests that HA is to keep running.
+ * @param pending those of the changes that the snapshot does not show yet
+ */
+export function listStartedSids(
+  snapshot: HaSnapshot,
+  changes: readonly HaChange[],
+  pending: readonly HaChange[],
+): Set<string> {
+  const states = new Map(snapshot.managed.map(({ sid, state }): [string, string] => [sid, state]))
+  for (const { what, id, to } of pending) {
+    if (what === 'resource') states.set(id, to?.state ?? 'removed')
+  }
+
+  const affectedSids = listAffectedSids(toEffectiveAffinities(snapshot, pending), changes)
+  return new Set(affectedSids.filter((sid) => isStartedState(states.get(sid) ?? 'removed')))
+}
+
+/**
+ * Lists the guests whose failover these changes can alter: those that they name, followed by all guests that a rule
+ * keeps together with one of them or apart from it, directly or through other guests.
+ * @param affinities the rules after the changes
+ */
+function listAffectedSids(affinities: Affinities, changes: readonly HaChange[]): string[] {
+  const sids = new Set(changes.flatMap((change) => (change.what === 'resource' ? change.id : [])))
+  for (const change of changes) {
+    if (change.what === 'rule') for (const sid of listChangedMembers(change)) sids.add(sid)
+    if (change.what !== 'group') continue
+
+    const group = affinities.nodeAffinities.find(({ name }) => name === change.id)
+    for (const sid of group?.sids ?? []) sids.add(sid)
+  }
+
+  return listLinkedSids(affinities, sids)
+}
+
+/** A group that only gains or loses guests stays the same for its other members. */
+export function listChangedMembers({ was, to }: RuleChange): string[] {
+  const before = new Set(was?.sids)
+  const after = new Set(to?.sids)
+  const members = [...new Set([...after, ...before])]
+
+  const keepsNodes = was?.kind === 'prefer' && to !== null && areEqual({ ...was, sids: [] }, { ...to, sids: [] })
+  return keepsNodes ? members.filter((sid) => before.has(sid) !== after.has(sid)) : members
+}
+
+/**
+ * Models the cluster once HA has read the changes and started its guests, but before it has migrated any.
+ * @param readSids the guests whose configuration was requested. All others are judged by the rules alone.
+ */
+export function modelChanges(
+  facts: MigrationFacts,
+  changes: readonly HaChange[],
+  readSids: ReadonlySet<string>,
+): ClusterModel {
+  const model = applyChangesToModel(facts.model, facts.snapshot.ha, changes)
+  const nodeBySid = new Map(model.guests.map(({ sid, node }) => [sid, node]))
+
+  const managed = model.managed.map((resource) => assumeStarted(resource, nodeBySid.get(resource.sid)))
+  const startedSids = new Set(managed.filter(({ state }) => state === 'started').map(({ sid }) => sid))
+  const guests = model.guests.map((guest) => ({
+    ...guest,
+    running: guest.running || startedSids.has(guest.sid),
+    startBlockers: readSids.has(guest.sid) ? guest.startBlockers : [],
+  }))
+  return { ...model, managed, guests }
+}
+
+/** The HA manager needs a round or two to pick up a new guest and to start it. An idle manager wakes up for that. */
+function assumeStarted(resource: ManagedGuest, guestNode: string | undefined): ManagedGuest {
+  const { wanted, node, state = '' } = resource
+  if (!isStartedState(wanted) || guestNode === undefined) return resource
+
+  if (node === undefined)
+    return { ...resource, node: guestNode, state: 'started', protection: { verdict: 'protected' } }
+  return ['stopped', 'request_start'].includes(state) ? { ...resource, state: 'started' } : resource
+}

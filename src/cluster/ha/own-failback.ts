@@ -1,0 +1,31 @@
+/** The refusal of `failback:` in `ha add` and `ha set`. Before Proxmox VE 9 a guest has no such setting of its own. */
+import { createErrorFactory } from '../../core/errors.ts'
+import { defineTexts } from '../../core/language.ts'
+import { formatRankedNodes } from './affinity.ts'
+import type { NodeGroup } from './groups.ts'
+
+export const failbackErrors = defineTexts({
+  en: {
+    'ha-no-failback': {
+      says: 'Until all nodes run Proxmox VE 9, failback is a setting of the HA group.',
+      hint: 'ha prefer {group} {nodes} failback:{failback}',
+    },
+  },
+  es: {
+    'ha-no-failback': {
+      says: 'Hasta que todos los nodos tengan Proxmox VE 9, el failback es un ajuste del grupo de HA.',
+      hint: 'ha prefer {group} {nodes} failback:{failback}',
+    },
+  },
+})
+
+const failbackError = createErrorFactory(failbackErrors.en)
+
+/** @throws UserError `ha-no-failback`, which suggests the command that changes the group */
+export function refuseOwnFailback(group: NodeGroup | undefined, { failback }: { failback: boolean }): never {
+  throw failbackError('ha-no-failback', {
+    group: group?.name ?? 'GROUP',
+    nodes: group ? formatRankedNodes(group.nodes, ' ') : 'NODES',
+    failback: String(failback),
+  })
+}
