@@ -452,9 +452,8 @@ export const faults: Fault[] = [
   },
   {
     kind: 'ha-no-failover',
-    says: /If pve\d fails, VM 15\d \(app15\d\) stays down/,
+    says: /If pve1 fails, VM 150 \(app150\) stays down/,
     plant(sim) {
-      const resources = 'vm:150,vm:151'
       addSoundVm(sim, 150, { state: 'ha' })
       addSoundVm(sim, 151, { state: 'ha', node: 'pve2' })
       const { rules } = configOf(sim).ha
@@ -462,13 +461,13 @@ export const faults: Fault[] = [
         rule: 'two',
         type: 'node-affinity',
         order: 2,
-        keys: { resources, nodes: 'pve1,pve2', strict: 1 },
+        keys: { resources: 'vm:150', nodes: 'pve1,pve2', strict: 1 },
       })
       rules.set('apart', {
         rule: 'apart',
         type: 'resource-affinity',
         order: 3,
-        keys: { resources, affinity: 'negative' },
+        keys: { resources: 'vm:150,vm:151', affinity: 'negative' },
       })
     },
   },
