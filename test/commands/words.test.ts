@@ -132,6 +132,8 @@ const rooms: Record<string, string[]> = {
   'commands/vm/screen': filesBelow('src/features/screen'),
   'commands/vm/key': [...filesBelow('src/features/screen'), 'src/syntax/parse'],
   'commands/vm/set': ['src/cluster/guests/settings', 'src/cluster/guests/config/start-order'],
+  'commands/ha/add': ['src/cluster/ha/own-failback'],
+  'commands/ha/set': ['src/cluster/ha/own-failback'],
   'workers/nodes/node-power': ['src/cluster/ceph/loss'],
   'commands/node/reboot': ['src/cluster/ceph/loss'],
   'commands/cluster/shutdown': filesBelow('src/features/power/shutdown'),

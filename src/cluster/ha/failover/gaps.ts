@@ -5,7 +5,8 @@
  * For example, dc1 and dc2 must be apart, and their group has only pve2 and pve3. Proxmox accepts both rules, but when
  * either node fails, its guest has nowhere to go. Such a guest has a "failover gap".
  */
-import type { HaSnapshot } from '../../guests/ha-state.ts'
+import { type HaSnapshot, sidOf } from '../../guests/ha-state.ts'
+import { listLinkedSids, toAffinities } from '../affinity.ts'
 import { type ClusterModel, isStartedState, modelHa, modelUnreadGuest, votersOf } from '../cluster-model.ts'
 import type { Prediction } from '../prediction/impact.ts'
 import { indexModel } from '../prediction/model-index.ts'
@@ -27,11 +28,17 @@ export const findFailoverGaps = (model: ClusterModel, sids: ReadonlySet<string>)
  * lack of votes therefore neither hides such a gap nor adds one.
  */
 export function findLastingGaps(ha: Omit<HaSnapshot, 'entries'>, sids: ReadonlySet<string>): FailoverGap[] {
-  const model = modelHa({ ...ha, entries: [] }, (guest) => ({ ...modelUnreadGuest(guest), startBlockers: [] }))
+  // Load decides only which node HA takes, not whether it finds one. Leaving out the other guests, and assuming the
+  // simplest scheduler, keeps this fast in a large cluster.
+  const linkedSids = new Set(listLinkedSids(toAffinities(ha), sids))
+  const guests = ha.guests.filter((guest) => linkedSids.has(sidOf(guest)))
+  const model = modelHa({ ...ha, guests, entries: [] }, (guest) => ({ ...modelUnreadGuest(guest), startBlockers: [] }))
   const nodeBySid = new Map(model.guests.map(({ sid, node }) => [sid, node]))
 
   const healthy: ClusterModel = {
     ...model,
+    scheduler: 'basic',
+    otherGuestLoad: 'ignored',
     nodes: model.nodes.map((node) => ({ ...node, online: true, intake: 'open' })),
     managed: model.managed.flatMap(({ sid, wanted, failback, maxRelocate }) => {
       const node = nodeBySid.get(sid)
