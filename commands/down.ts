@@ -9,13 +9,16 @@
 
 import { z } from 'zod'
 import { describeOutage, readStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
-import { vmidOfSid } from '../src/cluster/guests/ha-state.ts'
+import { readHa, vmidOfSid } from '../src/cluster/guests/ha-state.ts'
 import { describeUnread } from '../src/cluster/guests/prediction.ts'
+import { groupByForecast, isManagedState } from '../src/cluster/ha/prediction/forecast.ts'
+import { describeGroup, nameOutlookGuests, type OutlookContext } from '../src/cluster/ha/prediction/outlook.ts'
 import { listSpareFields, readSpareNodes, withoutSpares } from '../src/cluster/hosts/spare-nodes.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
 import { shortenList } from '../src/core/cards/name-list.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import type { SignalledCondition } from '../src/core/evidence/guest-condition.ts'
+import { interpolate } from '../src/core/language.ts'
 import { commandButton, type Field, optionalField, type Tone } from '../src/core/message.ts'
 import { observe } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
@@ -29,6 +32,7 @@ import { activeFaultsOf } from '../src/features/incidents/faults/guest-fault.ts'
 import { describeUnseenBeginning } from '../src/features/incidents/faults/time-ranges.ts'
 import type { Incident } from '../src/features/incidents/incidents.ts'
 import { isOnlyAboutNodes } from '../src/features/incidents/maintenance.ts'
+import { outlookCluster, outlookGuestsOfNode, outlookNode } from '../src/features/incidents/outlook-facts.ts'
 import { describeJob, isUnderWay, listNodeActFields, readOwnActs } from '../src/features/incidents/own-acts.ts'
 import { readCluster } from '../src/features/incidents/read-cluster.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
@@ -168,6 +172,7 @@ export default defineCommand({
       },
     )
     const judgedGuests = await withRequestedStates(guests, acts.bySid, proxmox, signal)
+    const haForecast = isQuorate ? await readHaForecast({ proxmox, signal }, guests, openIncidents, context) : ''
     const failedStarts = tasks.isKnown
       ? await readFailedStarts({ proxmox, services, cluster, signal }, judgedGuests, tasks.value)
       : []
@@ -240,6 +245,7 @@ export default defineCommand({
         ...optionalField(context.strings.labels.storage, outage && describeOutage(outage)),
         ...optionalField(translate('cause'), describeNamedCauses(faults, context)),
         ...tonedField(translate('unknown'), listGuests(unreached), 'unknown'),
+        ...optionalField(context.strings.ha.outlook.labels.next, haForecast),
         ...tonedField(translate('late'), listGuests(unknown.filter(isLate)), 'unknown'),
         ...tonedField(translate('unfamiliar'), listGuests(unfamiliar, locateWithStatus), 'unknown'),
         ...tonedField(translate('agentSilent'), listGuests(agentSilent), 'warning'),
@@ -276,6 +282,35 @@ export default defineCommand({
     return answer({ ...card, state: 'ok', text: translate('nothing'), abridged: { fields: card.fields } })
   },
 })
+
+/** Says what HA does with the guests of the failed nodes, in the words of their incidents. It is empty if they have none. */
+async function readHaForecast(
+  { proxmox, signal }: { proxmox: Proxmox; signal: AbortSignal },
+  guests: readonly ObservedGuest[],
+  incidents: readonly Incident[],
+  context: OutlookContext,
+): Promise<string> {
+  const waiting = guests.filter(
+    (guest) => guest.isUnreachable && isManagedState(guest.haState) && !isStoppedByHa(guest),
+  )
+  if (waiting.length === 0) return ''
+
+  const ha = await observe(readHa(proxmox, signal))
+  if (!ha.isKnown) {
+    const sentence = interpolate(context.strings.ha.outlook.forecasts.haUnknown, {
+      guests: nameOutlookGuests(waiting, context),
+    })
+    return `${sentence} ${describeUnread(ha.reason, context.strings)}`
+  }
+
+  const sentences = [...new Set(waiting.map(({ node }) => node))].flatMap((name) => {
+    const node = outlookNode(ha.value, name)
+    const haGuests = outlookGuestsOfNode(ha.value, node, incidents).filter(({ haState }) => isManagedState(haState))
+    const facts = { node, guests: haGuests, ...outlookCluster(ha.value) }
+    return groupByForecast(facts).map((group) => describeGroup(group, facts, context).sentence)
+  })
+  return sentences.join(' ')
+}
 
 const tonedField = (name: string, value: string, tone: Tone): Field[] => (value === '' ? [] : [{ name, value, tone }])
 

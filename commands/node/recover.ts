@@ -4,11 +4,13 @@
  * The order matters. A node that is only cut off still writes to its guests' disks, so it must be powered off first.
  * Nothing can start without quorum (a majority of votes), so that comes next. High availability (HA) then recovers its
  * guests by itself. "Stranded" guests are those without HA, which `node rescue` moves. "Held" guests are under HA, but
- * in a state in which HA does not recover them.
+ * in a state in which HA does not recover them. For all other guests, the prediction says whether HA can restart them.
  */
 import { z } from 'zod'
-import { readHa } from '../../src/cluster/guests/ha-state.ts'
+import { readHa, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { hasSharedDisks } from '../../src/cluster/guests/site-advice.ts'
+import { groupByForecast, type OutlookGuest, type OutlookNode } from '../../src/cluster/ha/prediction/forecast.ts'
+import { describeGroup, type OutlookContext } from '../../src/cluster/ha/prediction/outlook.ts'
 import { describeHeldGuests, findHeldGuests } from '../../src/cluster/nodes/maintenance/held-guests.ts'
 import { describeDiskKinds, readDiskKinds } from '../../src/cluster/nodes/maintenance/stranded-disks.ts'
 import { findAnswering, findStrandedGuests } from '../../src/cluster/nodes/membership/dead-nodes.ts'
@@ -17,8 +19,12 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { hasQuorum, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { type Action, commandButton, type Field } from '../../src/core/message.ts'
+import { bestEffort } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { outlookGuestsOfNode } from '../../src/features/incidents/outlook-facts.ts'
+
+const maxIncidents = 50
 
 export default defineCommand({
   aliases: { es: ['recuperar'] },
@@ -46,6 +52,7 @@ export default defineCommand({
         ha: 'Let HA recover its guests',
         haText:
           'Guests managed by HA that are still on {node}: {guests}. HA needs quorum and 2 to 4 minutes. See: ha status',
+        stuck: 'Help the guests that HA cannot restart',
         guests: 'Move the guests without HA',
         localGuestsText: 'Their disks are local and not replicated, so they need a backup: backup list',
         guestsText:
@@ -74,6 +81,7 @@ export default defineCommand({
           'Sin quórum nada puede iniciar. Si ningún otro nodo puede volver, baja los votos esperados: cluster expect',
         ha: 'Deja que HA recupere sus guests',
         haText: 'Guests con HA que siguen en {node}: {guests}. HA necesita quórum y de 2 a 4 minutos. Mira: ha status',
+        stuck: 'Atiende los guests que HA no puede reiniciar',
         guests: 'Mover los guests sin HA',
         localGuestsText: 'Sus discos son locales y no tienen réplica, así que necesitan un respaldo: backup list',
         guestsText:
@@ -99,7 +107,15 @@ export default defineCommand({
     { input: 'node recover pve9', refuses: 'unknown-node' },
   ],
   async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
-    const [snapshot, status] = await Promise.all([readHa(proxmox, signal), proxmox.clusterStatus({ signal })])
+    const [snapshot, status, incidents] = await Promise.all([
+      readHa(proxmox, signal),
+      proxmox.clusterStatus({ signal }),
+      bestEffort(
+        services.incidents.list({ cluster, live: true, limit: maxIncidents }),
+        'restarts are then unknown',
+        [],
+      ),
+    ])
     const { name: node, online } = findAnyNode(status.members, args.node, cluster)
     if (online) return answer({ title: translate('online', { node }) })
 
@@ -118,10 +134,13 @@ export default defineCommand({
     const areAllLocal = guestsByDisk.get('local')?.length === stranded.length
     const canRescue = hasSharedDisks(snapshot) || !areAllLocal
     const heldGuests = findHeldGuests(snapshot, node)
-    const leftByHa = new Set([...stranded, ...heldGuests.map(({ guest }) => guest)])
-    const recoverableNames = snapshot.guests
-      .filter((guest) => guest.node === node && !leftByHa.has(guest))
-      .map(({ name }) => name)
+    const leftByHa = new Set([...stranded, ...heldGuests.map(({ guest }) => guest)].map(sidOf))
+    const failedNode: OutlookNode = { name: node, state: 'offline' }
+    const haGuests = outlookGuestsOfNode(snapshot, failedNode, incidents).filter(({ guest }) => !leftByHa.has(guest))
+    const stuckGuests = haGuests.filter(staysDown)
+    const recoverable = haGuests.filter((guest) => !staysDown(guest))
+    const uncertain = recoverable.filter(({ recovery }) => recovery?.outcome === 'unknown')
+    const context = { strings: services.strings[caller.language], language: caller.language }
 
     const steps: Field[] = []
     if (answeringNode)
@@ -129,11 +148,16 @@ export default defineCommand({
     steps.push({ name: translate('off'), value: translate('offText', { nodes: missingNodes.join(', ') }) })
     if (!isQuorate) steps.push({ name: translate('quorum'), value: translate('quorumText') })
 
-    if (recoverableNames.length > 0)
+    if (recoverable.length > 0) {
+      const names = recoverable.map(({ name, guest }) => name ?? guest)
+      const text = translate('haText', { node, guests: joinFirstNames(names, caller.language) })
       steps.push({
         name: translate('ha'),
-        value: translate('haText', { node, guests: joinFirstNames(recoverableNames, caller.language) }),
+        value: [text, ...describeForecasts(failedNode, uncertain, context)].join('\n'),
       })
+    }
+    if (stuckGuests.length > 0)
+      steps.push({ name: translate('stuck'), value: describeForecasts(failedNode, stuckGuests, context).join('\n') })
     steps.push(...describeHeldGuests(heldGuests, node, caller.language))
     if (stranded.length > 0) {
       const advice = translate(areAllLocal ? 'localGuestsText' : 'guestsText', { node })
@@ -161,3 +185,15 @@ export default defineCommand({
     })
   },
 })
+
+const staysDown = ({ haState, recovery }: OutlookGuest): boolean =>
+  haState === 'recovery' || recovery?.outcome === 'down' || recovery?.outcome === 'waits'
+
+/** Returns the incident's sentences for these guests, as they apply once the earlier steps have restored quorum. */
+function describeForecasts(node: OutlookNode, guests: readonly OutlookGuest[], context: OutlookContext): string[] {
+  const facts = { node, guests, hasQuorum: true }
+  return groupByForecast(facts).map((group) => {
+    const { sentence, action } = describeGroup(group, facts, context)
+    return action === undefined ? sentence : `${sentence} ${action}`
+  })
+}

@@ -13,7 +13,7 @@ import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
 import type { GuestSignal, SignalledCondition } from '../../core/evidence/guest-condition.ts'
 import { quote } from '../../core/observed.ts'
 import { isFaultEvent } from './faults/guest-fault.ts'
-import type { AffectedGuest, Incident, Trouble } from './incidents.ts'
+import type { AffectedGuest, Failover, Incident, Trouble } from './incidents.ts'
 
 /** A guest as the cluster shows it now. */
 export interface ObservedGuest {
@@ -41,12 +41,7 @@ export interface ObservedGuest {
   isUnreachable?: boolean
   /** What its node says of it while that is cut off from the cluster. */
   cutOff?: { state: 'running' | 'stopped'; uptime: number } | undefined
-  /** HA cannot start it on another node. */
-  isTied?: boolean | undefined
-  /** The only nodes that could take it over are in maintenance mode. */
-  waitsForMaintenance?: boolean | undefined
-  /** Whether another node can start it could not be checked before its node failed. */
-  isStartUnverified?: boolean | undefined
+  failover?: Failover | undefined
   /** It was running before the events that are being applied. */
   ranBefore?: boolean
   /** When somebody stopped it, if a recent task says so, in milliseconds on Proxmox's clock. */
@@ -79,14 +74,14 @@ export function addGuests(
 ): Incident {
   const affected = new Map(incident.affected.map((recorded) => [recorded.guest, recorded]))
   for (const observed of guests) {
-    const { guest, name, node, haState, isTied, waitsForMaintenance, isStartUnverified } = observed
+    const { guest, name, node, haState, failover } = observed
     const recorded = affected.get(guest)
     const hasRun = observed.running || observed.ranBefore || recorded?.state === 'running'
     if (!hasRun || isStoppedByHa(observed) || observed.isTestCopy) continue
 
     const added: AffectedGuest = { guest, name, state: 'running', from: node, createdAtMs: observed.replacedAt }
     const before = recorded && !recorded.isDeleted ? recorded : added
-    affected.set(guest, update({ ...before, node, haState, isTied, waitsForMaintenance, isStartUnverified }, observed))
+    affected.set(guest, update({ ...before, node, haState, failover }, observed))
   }
   return { ...incident, affected: [...affected.values()] }
 }

@@ -5,16 +5,18 @@
  * `unknown` status. So each reading is combined with the watcher's inventory, which remembers the names and which
  * guests ran. If the cluster does not answer in time, the inventory alone is used, so that the alert still goes out.
  */
+import type { StartBlockerCache } from '../../cluster/ha/prediction/start-blocker-cache.ts'
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { observe } from '../../core/observed.ts'
 import { listAwaitedBoots } from '../watch/boots.ts'
 import type { EventLog } from '../watch/event-log.ts'
 import { listKnownGuests } from '../watch/inventory.ts'
 import type { KnownGuest, WatchState } from '../watch/state.ts'
-import { findTrouble, type ObservedGuest } from './affected.ts'
+import { findTrouble, guestsStillDown, type ObservedGuest } from './affected.ts'
+import { addFailovers, indexStoredBlockers } from './failovers.ts'
 import { isFaultEvent } from './faults/guest-fault.ts'
 import { type Incident, isUnresolved } from './incidents.ts'
-import { beginsOutage, hasProblem, isOutageEvent } from './outage.ts'
+import { beginsOutage, followsGuests, hasProblem, isOutageEvent } from './outage.ts'
 import type { ClusterReading, ReadingOptions } from './read-cluster.ts'
 import { needsGuests, type Observation } from './refresh-incident.ts'
 
@@ -23,6 +25,8 @@ export type ReadCluster = (options: ReadingOptions) => Promise<ClusterReading>
 export interface ObserverOptions {
   readCluster: ReadCluster
   events: Pick<EventLog, 'read' | 'wait' | 'loadState' | 'lastPolledAt' | 'view'>
+  /** Why HA could not start a guest elsewhere. It is read ahead, because a failed node can no longer be asked. */
+  startBlockers?: StartBlockerCache
   /** How often the watcher polls. */
   pollMs: number
   /** Milliseconds: the wall clock, and the clock of incidents, which in the lab can run fast or stand still. */
@@ -62,11 +66,13 @@ export class ClusterObserver {
     if (isWatcherStopped) return { ...observation, staleSince: new Date(polledAt).toISOString() }
     if (view === undefined) return observation
 
-    const reading = view.state === 'unseen' ? {} : await this.#readIfDue(incidents.filter(needsGuests))
+    const awaitedBoots = view.awaitedBoots ?? []
+    const fresh = view.state === 'unseen' ? {} : await this.#readIfDue(incidents.filter(needsGuests))
+    const reading = this.#addFailovers({ ...fresh, awaitedBoots }, incidents)
     // Uptimes are subtracted from this time, so it must be that of the reading and not that of the last poll.
     const clockSkewMs = view.clock === undefined || polledAt === undefined ? 0 : Date.parse(view.clock) - polledAt
     const seenAt = new Date(this.#options.clusterTime?.() ?? now() + clockSkewMs).toISOString()
-    const observed = { ...observation, ...reading, seenAt, awaitedBoots: view.awaitedBoots ?? [] }
+    const observed = { ...observation, ...reading, seenAt }
 
     if (view.state === 'fresh') return observed
     const isBriefGap = now() - Date.parse(view.lastSeen ?? view.since) <= staleAfterMs + pollMs
@@ -87,7 +93,8 @@ export class ClusterObserver {
 
     const wantedGuests = new Set(incidents.flatMap(listAffectedGuests))
     const isWanted = (guest: string): boolean => wantedGuests.has(guest)
-    const reading = await observe(readCluster({ isWanted, wait: 'routine', signal }))
+    const readsHa = incidents.some(awaitsHa)
+    const reading = await observe(readCluster({ isWanted, readsHa, wait: 'routine', signal }))
     return reading.isKnown ? distrustLostNodes(reading.value, incidents) : {}
   }
 
@@ -126,12 +133,27 @@ export class ClusterObserver {
     const known = listKnownGuests(state)
     try {
       const checksVisibility = isOutage || events.some(({ kind }) => kind === 'node.lost')
-      const reading = await readCluster({ isWanted, checksVisibility, wait: 'urgent', signal })
+      const readsHa = events.some((event) => event.kind === 'node.lost' || isOutageEvent(event))
+      const reading = await readCluster({ isWanted, checksVisibility, readsHa, wait: 'urgent', signal })
       const guests = reading.guests.map((observed) => addHistory(observed, known.get(observed.guest)))
-      return { ...reading, guests, awaitedBoots: listAwaitedBoots(state) }
+      return this.#addFailovers({ ...reading, guests, awaitedBoots: listAwaitedBoots(state) }, openIncidents)
     } catch {
-      return buildReadingFromInventory(state, known, events)
+      return this.#addFailovers(buildReadingFromInventory(state, known, events), openIncidents)
     }
+  }
+
+  /** What an incident has stored of a guest comes first, so that all worker processes make the same prediction. */
+  #addFailovers(reading: Partial<ClusterReading>, incidents: readonly Incident[]): Partial<ClusterReading> {
+    const { guests, ha, awaitedBoots = [] } = reading
+    if (!guests) return reading
+
+    const findStored = indexStoredBlockers(incidents)
+    const findBlockers = (sid: string, node: string) =>
+      findStored(sid, node) ?? this.#options.startBlockers?.find(sid, node)
+
+    // The HA service of a node that is still booting is silent, but not dead.
+    const entries = ha?.entries.filter(({ type, node }) => type !== 'lrm' || !awaitedBoots.includes(node)) ?? []
+    return { ...reading, guests: addFailovers(guests, ha && { ...ha, entries }, findBlockers) }
   }
 
   async #readWatchState(): Promise<Partial<WatchState>> {
@@ -155,6 +177,9 @@ function buildReadingFromInventory(
 }
 
 const listAffectedGuests = ({ affected }: Incident): string[] => affected.map(({ guest }) => guest)
+
+const awaitsHa = (incident: Incident): boolean =>
+  followsGuests(incident) && guestsStillDown(incident).some(({ haState }) => haState !== undefined)
 
 const needsReading = (event: ClusterEvent): boolean =>
   (event.guest !== undefined && !isFaultEvent(event)) || event.kind.startsWith('node.') || isOutageEvent(event)

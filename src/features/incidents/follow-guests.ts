@@ -88,7 +88,9 @@ function followGuest(
   // If Quorum's clock is behind that of the cluster, the guest's own creation can seem later than the failure.
   if ((observed.replacedAt ?? 0) > Math.max(sinceMs, recorded.createdAtMs ?? 0)) return markDeleted(recorded)
 
-  const guest = { ...recorded, node: observed.node, haState: observed.haState }
+  // A reading without a prediction keeps the last one, so that a single failed request does not change the card.
+  const failover = observed.failover?.recovery ? observed.failover : recorded.failover
+  const guest = { ...recorded, node: observed.node, haState: observed.haState, failover }
   const runsWhileFrozen = observed.running === true && observed.haState === 'freeze'
   if (isSettled(observed) || runsWhileFrozen)
     return { ...followRunning(guest, observed, incident, at), signal: observed.signal }

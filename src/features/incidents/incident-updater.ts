@@ -9,7 +9,6 @@
  * After a crash before the commit, the same events are applied again, and expected ones are shown again. After a crash
  * between commit and posting, `refresh` finds the incident among those not shown yet and posts it.
  */
-import type { StartBlockerCache } from '../../cluster/ha/prediction/start-blocker-cache.ts'
 import type { WriteAudit } from '../../core/audit.ts'
 import type { Outbox } from '../../core/cards/outbox.ts'
 import type { ClusterEvent } from '../../core/cluster-events.ts'
@@ -52,8 +51,6 @@ interface Options extends ObserverOptions {
   addStorageDependents?(events: readonly ClusterEvent[]): Promise<readonly ClusterEvent[]>
   /** Looks for the cause of guests that died or froze. */
   diagnose?: Diagnose
-  /** Why HA could not start a guest elsewhere. It is read ahead, because a failed node can no longer be asked. */
-  startBlockers?: StartBlockerCache
   /** `refresh` reads Wake-on-LAN addresses while the nodes are up. A "manual" node is one that only a person can power on. */
   power?: { refresh(signal: AbortSignal): Promise<void>; listManualNodes(nodes: readonly string[]): Promise<string[]> }
   audit: WriteAudit
@@ -176,20 +173,13 @@ export class IncidentUpdater {
   }
 
   async #applyAndCommit(events: readonly ClusterEvent[], consumed?: CommittedEvents): Promise<'stored' | 'conflict'> {
-    const { store, severities, makeId, incidentNow, startBlockers, power } = this.#options
+    const { store, severities, makeId, incidentNow, power } = this.#options
     // This comes before the windows are read, or the mute of a deleted VM 100 would silence the new VM 100.
     await this.#options.endMutesOfReplacedGuests?.(events)
     const reading = await this.#observer.readFor(events, await this.#readRecent())
 
     // Asking Proxmox can take seconds. If somebody acknowledged meanwhile, the incidents from above would cause a conflict.
     const recent = await this.#readRecent()
-    // With these flags, the card promises no restart of a guest that HA may be unable to start on another node.
-    for (const observed of reading.guests ?? []) {
-      observed.isTied = startBlockers?.isTied(observed.guest, observed.node)
-      observed.waitsForMaintenance = startBlockers?.waitsForMaintenance(observed.node)
-      observed.isStartUnverified = startBlockers?.isStartUnverified(observed.guest, observed.node)
-    }
-
     const windows = await this.#options.windows()
     const manualPowerNodes = await power?.listManualNodes(await this.#observer.listNodeNames(events, reading))
     const context = { ...reading, windows, manualPowerNodes, severities, makeId, now: incidentNow() }

@@ -4,6 +4,8 @@
  * An incident holds problems, such as `node pve1`; the affected guests, which ran before it; and a timeline of events,
  * actions and notifications, which appears as the thread of its card in each channel.
  */
+import type { StartBlocker } from '../../cluster/guests/start-blockers.ts'
+import type { Recovery } from '../../cluster/ha/prediction/recovery.ts'
 import type { LogVerdict } from '../../cluster/nodes/logs/verdict.ts'
 import type { ClusterEvent, Severity, StorageDependents } from '../../core/cluster-events.ts'
 import type { GuestSignal } from '../../core/evidence/guest-condition.ts'
@@ -68,6 +70,15 @@ export type IncidentVerdict = LogVerdict & { backAtSeconds: number }
 /** `hung`: its start failed and left a process. `silent`: its probe fails. `unlisted`: it has left the list, and no task has deleted it. */
 export type Trouble = { kind: 'hung' | 'silent' | 'unlisted' } | { kind: 'state'; status: string }
 
+/** What is known of an HA guest's recovery from a node. It no longer applies once the guest is on another one. */
+export interface Failover {
+  node: string
+  /** What keeps it from starting elsewhere, if that was read before the node failed. */
+  startBlockers?: readonly StartBlocker[] | undefined
+  /** Not set if the node is online, or if HA's state and rules could not be read. */
+  recovery?: Recovery | undefined
+}
+
 /** A guest that ran before the incident, and its state now. */
 export interface AffectedGuest {
   /** As HA names it: `vm:100`. */
@@ -79,12 +90,9 @@ export interface AffectedGuest {
   state: 'down' | 'running' | 'off'
   /** ISO 8601, Proxmox's clock: when it last went down. Not set if that was when the incident began, or never. */
   downSince?: string | undefined
-  /** When its node failed, it was known that HA cannot start it on another one. */
+  failover?: Failover | undefined
+  /** Only in incidents that 0.5.0 or an earlier release opened: HA cannot start it on another node. */
   isTied?: boolean | undefined
-  /** The only nodes that could take it over are in maintenance mode. */
-  waitsForMaintenance?: boolean | undefined
-  /** Whether another node can start it could not be checked before its node failed. */
-  isStartUnverified?: boolean | undefined
   /** Proxmox's clock: the end of the task that created it, if that was still listed when it joined the incident. */
   createdAtMs?: number | undefined
   /** It no longer exists. A guest that has its VMID now is another one. */

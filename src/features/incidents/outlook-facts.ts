@@ -7,13 +7,13 @@
  * incidents, which recorded it at the time of the failure.
  */
 import { type HaSnapshot, judgeHaSnapshot, sidOf } from '../../cluster/guests/ha-state.ts'
-import { type Intake, judgeIntake } from '../../cluster/guests/receiving-nodes.ts'
 import { isGuestBroken } from '../../cluster/guests/troubles.ts'
-import { allowedNodes, toAffinities } from '../../cluster/ha/affinity.ts'
 import type { OutlookFacts, OutlookGuest, OutlookNode } from '../../cluster/ha/prediction/forecast.ts'
+import { predictRecoveries, type Recovery } from '../../cluster/ha/prediction/recovery.ts'
 import { type GuestCondition, isSwitchedOff, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { type HaVerdict, listDeadLrmNodes, protectionOf } from '../../core/evidence/ha-protection.ts'
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
+import { indexStoredBlockers } from './failovers.ts'
 import type { Incident } from './incidents.ts'
 import { isOutage } from './outage.ts'
 
@@ -67,17 +67,7 @@ export function outlookGuest(snapshot: HaSnapshot, guest: Guest, ha: HaVerdict):
   }
   if (guest.name) outlook.name = guest.name
   if (haState) outlook.haState = haState
-  if (haState && waitsForMaintenance(snapshot, guest)) outlook.waitsForMaintenance = true
   return outlook
-}
-
-/** Whether the rules of the guest allow other nodes that are online, but none that may receive it. */
-function waitsForMaintenance(snapshot: HaSnapshot, guest: Guest): boolean {
-  const others = snapshot.nodes.map(({ name }) => name).filter((name) => name !== guest.node)
-  const intakes: Intake[] = allowedNodes(toAffinities(snapshot), sidOf(guest), others).map((name) =>
-    judgeIntake(snapshot, name),
-  )
-  return intakes.includes('maintenance') && !intakes.includes('open')
 }
 
 function isRunning(condition: GuestCondition): boolean | undefined {
@@ -126,6 +116,7 @@ export function outlookGuestsOfNode(
   const isListReliable = node.state === 'online' || affected.length === 0
 
   const ha = judgeHaSnapshot(snapshot)
+  const recoveries = node.state === 'online' ? undefined : predictFailedNode(snapshot, node.name, incidents)
   return snapshot.guests
     .filter((guest) => guest.node === node.name && !guest.template)
     .map((guest) => ({ ...outlookGuest(snapshot, guest, ha), isListed: isListReliable && !isSwitchedOff(guest) }))
@@ -133,18 +124,13 @@ export function outlookGuestsOfNode(
     .map(({ isListed, ...guest }) => ({
       ...guest,
       name: names.get(guest.guest) ?? guest.name,
-      ...findStartRestrictions(incidents, guest.guest),
+      recovery: recoveries?.get(guest.guest),
     }))
 }
 
-/** Only an incident knows this of a guest on a failed node, whose configuration cannot be read. */
-export function findStartRestrictions(
+/** Predicts what HA does with the guests of a node that has failed. Only an incident knows their disks and devices. */
+export const predictFailedNode = (
+  snapshot: HaSnapshot,
+  node: string,
   incidents: readonly Incident[],
-  sid: string,
-): Pick<OutlookGuest, 'isTied' | 'isStartUnverified'> {
-  const records = incidents.flatMap(({ affected }) => affected).filter(({ guest }) => guest === sid)
-  return {
-    isTied: records.some(({ isTied }) => isTied),
-    isStartUnverified: records.some(({ isStartUnverified }) => isStartUnverified),
-  }
-}
+): Map<string, Recovery> => predictRecoveries(snapshot, [node], indexStoredBlockers(incidents))

@@ -11,7 +11,7 @@
  */
 
 import { isTestCopy } from '../../cluster/backups/test-copy.ts'
-import { sidOf } from '../../cluster/guests/ha-state.ts'
+import { type HaSnapshot, sidOf } from '../../cluster/guests/ha-state.ts'
 import {
   type ConditionFacts,
   type GuestCondition,
@@ -29,7 +29,7 @@ import { PveError } from '../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { RequestOptions } from '../../proxmox/http/engine.ts'
 import type { Wait } from '../../proxmox/http/time-limits.ts'
-import type { ClusterStatus, Guest, Proxmox, Task } from '../../proxmox/port.ts'
+import type { ClusterStatus, Guest, Proxmox, Resources, Task } from '../../proxmox/port.ts'
 import { type ClusterSignals, findVerdict } from '../watch/signals/signals.ts'
 import { findDeletedGuests } from '../watch/stop-reasons.ts'
 import type { ObservedGuest } from './affected.ts'
@@ -54,6 +54,8 @@ export interface ClusterReading {
   lateNodes?: readonly string[]
   /** The nodes that are away or still booting. Only the watcher knows them. */
   awaitedBoots?: readonly string[] | undefined
+  /** HA's state and rules, if they were asked for and could be read. */
+  ha?: HaSnapshot | undefined
 }
 
 export interface ReadingOptions {
@@ -61,6 +63,8 @@ export interface ReadingOptions {
   isWanted(guest: string): boolean
   /** Also asks whether the token may see all guests. */
   checksVisibility?: boolean
+  /** Also reads HA's state and rules, if a node is offline and the others have quorum. */
+  readsHa?: boolean
   /** Whether guests answer. Without it, a guest works once its process has started. */
   signals?: ClusterSignals | undefined
   /** The list that the caller has requested with a client that checks the quorum. It is used if any node has quorum. */
@@ -73,16 +77,18 @@ export interface ReadingOptions {
 /** Sends at most two requests for guests to each node. Throws if no node answers. */
 export async function readCluster(
   proxmox: Proxmox,
-  { isWanted, checksVisibility, signals, listing, ...options }: ReadingOptions,
+  { isWanted, checksVisibility, readsHa, signals, listing, ...options }: ReadingOptions,
 ): Promise<ClusterReading> {
   const partitions = await findPartitions(proxmox, options)
   const mainPartition = partitions[0]!
   const resourceClient = checksVisibility ? withHiddenLists(proxmox, () => {}) : proxmox
   const isListedWithQuorum = hasQuorum(mainPartition) && proxmox.nodeReadWithoutQuorum?.(0) === undefined
-  const resources =
-    listing && isListedWithQuorum
-      ? await listing
-      : await resourceClient.resources(routeToPartition(mainPartition, options))
+  const mainOptions = routeToPartition(mainPartition, options)
+  const needsHa = readsHa && hasQuorum(mainPartition) && listAbsentNodes(mainPartition.members).length > 0
+  const [resources, haConfig] = await Promise.all([
+    listing && isListedWithQuorum ? listing : resourceClient.resources(mainOptions),
+    needsHa ? bestEffort(readHaConfig(proxmox, mainOptions), 'what HA does is then unknown') : undefined,
+  ])
 
   const listed = resources.guests.filter(({ template }) => !template)
   const wanted = listed.filter((guest) => isWanted(sidOf(guest)))
@@ -95,7 +101,7 @@ export async function readCluster(
   )
   // The tasks are read no earlier than the processes, so that they include the start of each.
   const [taskList, cutOffLists, ...lists] = await Promise.all([
-    observe(proxmox.clusterTasks(routeToPartition(mainPartition, options))),
+    observe(proxmox.clusterTasks(mainOptions)),
     readCutOffNodes(proxmox, mainPartition, listed, options),
     ...nodeRequests,
   ])
@@ -151,7 +157,18 @@ export async function readCluster(
     lateNodes: lists.filter(({ isLate }) => isLate).map(({ node }) => node),
     deletedGuests: findDeletedGuests(tasks),
     hiddenGuests: resources.hidden?.find(({ list }) => list === 'guests')?.reason,
+    ha: haConfig && { ...resources, ...haConfig },
   }
+}
+
+/** The manager's own status is left out, because it is large and an alert is waiting. The status list has what matters. */
+async function readHaConfig(proxmox: Proxmox, options: CallOptions): Promise<Omit<HaSnapshot, keyof Resources>> {
+  const [entries, managed, affinities] = await Promise.all([
+    proxmox.haStatus(options),
+    proxmox.haResources(options),
+    proxmox.haAffinities(options),
+  ])
+  return { entries, managed, ...affinities }
 }
 
 const undecidedConditions: ReadonlySet<GuestCondition> = new Set(['unknown', 'starting', 'busy', 'in-backup'])

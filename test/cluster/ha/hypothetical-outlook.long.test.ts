@@ -8,7 +8,7 @@ import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
 const codes = Object.keys(strings.en.ha.impact.predictions) as Prediction['code'][]
 const guests = codes.flatMap((code) =>
   (['moves', 'down'] as const).flatMap((outcome) =>
-    toOutlookGuests({ sid: 'vm:100', name: 'web1', to: 'pve2', outcome, code } as Prediction),
+    toOutlookGuests({ sid: 'vm:100', name: 'web1', to: 'pve2', outcome, code, values: {} } as Prediction),
   ),
 )
 

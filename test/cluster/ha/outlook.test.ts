@@ -9,7 +9,13 @@ import { es } from '../../../src/text/es.ts'
 
 const offline: OutlookNode = { name: 'pve1', state: 'offline', isOff: true }
 const online: OutlookNode = { name: 'pve1', state: 'online' }
-const web1: OutlookGuest = { guest: 'vm:100', name: 'web1', running: true, haState: 'started' }
+const web1: OutlookGuest = {
+  guest: 'vm:100',
+  name: 'web1',
+  running: true,
+  haState: 'started',
+  recovery: { outcome: 'moves', code: 'recovered' },
+}
 const db1: OutlookGuest = { guest: 'vm:101', name: 'db1', running: true }
 const cache1: OutlookGuest = { guest: 'ct:102', name: 'cache1', running: true }
 

@@ -1,8 +1,9 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { readHa } from '../../../src/cluster/guests/ha-state.ts'
 import { judgeIntake } from '../../../src/cluster/guests/receiving-nodes.ts'
 import { readNodeStop } from '../../../src/cluster/ha/node-stop.ts'
 import { predictQuorum } from '../../../src/cluster/ha/prediction/quorum-outcome.ts'
-import { StartBlockerCache } from '../../../src/cluster/ha/prediction/start-blocker-cache.ts'
+import { predictRecoveries } from '../../../src/cluster/ha/prediction/recovery.ts'
 import { compareWithPrediction } from '../../../src/features/drills/downtime.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { visibleText } from '../../card-text.ts'
@@ -189,9 +190,9 @@ describe('with all other nodes in maintenance mode', () => {
   })
 
   test('an incident knows that no node can take over', async () => {
-    const cache = new StartBlockerCache(harness.proxmox)
-    await cache.refresh(Date.now(), signal)
-    expect(['pve1', 'pve2'].map((node) => cache.waitsForMaintenance(node))).toEqual([true, false])
+    const recoveries = predictRecoveries(await readHa(harness.proxmox, signal), ['pve1'], () => [])
+    expect([...recoveries.values()]).toContainEqual({ outcome: 'waits', code: 'in-maintenance' })
+    expect([...recoveries.values()].map(({ outcome }) => outcome)).not.toContain('moves')
   })
 })
 

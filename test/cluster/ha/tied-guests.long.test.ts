@@ -1,13 +1,19 @@
 import { expect, onTestFinished, test } from 'vitest'
+import { readHa } from '../../../src/cluster/guests/ha-state.ts'
 import { describeOutlook } from '../../../src/cluster/ha/prediction/outlook.ts'
+import { predictRecoveries } from '../../../src/cluster/ha/prediction/recovery.ts'
 import { StartBlockerCache } from '../../../src/cluster/ha/prediction/start-blocker-cache.ts'
 import { parseRedisUrl } from '../../../src/config.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
-import { strings } from '../../commands/fixtures/harness.ts'
+import { type CommandHarness, strings } from '../../commands/fixtures/harness.ts'
 import { openOddHarness } from '../../commands/fixtures/odd-harness.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { fieldOf } from '../guests/installation.ts'
+
+async function predictForPve1({ proxmox }: CommandHarness, cache: StartBlockerCache, signal: AbortSignal) {
+  return predictRecoveries(await readHa(proxmox, signal), ['pve1'], (sid, node) => cache.find(sid, node))
+}
 
 test('which guests can start nowhere else is still known after their node has failed', async ({ signal }) => {
   const harness = await openOddHarness()
@@ -16,31 +22,32 @@ test('which guests can start nowhere else is still known after their node has fa
   const cache = new StartBlockerCache(harness.proxmox)
   await cache.refresh(Date.now(), signal)
   harness.sim.cluster.nodes[0]!.config.guests.get(302)!.keys.scsi1 = 'Storage:vm-302-disk-1'
-  expect(cache.isTied('vm:302', 'pve1')).toBe(true)
+  expect((await predictForPve1(harness, cache, signal)).get('vm:302')?.outcome).toBe('down')
   await cache.refresh(Date.now() + 600_000, signal)
   cutPower(cluster, cluster.nodes[0]!)
   await cluster.clock.advance(30)
   await cache.refresh(Date.now() + 1_200_000, signal)
   const guests = ['vm:300', 'vm:302', 'ct:303', 'vm:304', 'ct:305', 'vm:308', 'vm:316']
-  expect(guests.filter((sid) => cache.isTied(sid, 'pve1'))).toEqual(['vm:308', 'vm:316'])
+  const recoveries = await predictForPve1(harness, cache, signal)
+  const tied = guests.filter((sid) => recoveries.get(sid)?.outcome === 'down')
+  expect(tied).toEqual(['vm:308', 'vm:316'])
 })
 
 test('a restart is only promised once the configuration of the guest has been read', async ({ signal }) => {
   const harness = await openOddHarness()
   onTestFinished(() => harness.close())
   const cache = new StartBlockerCache(harness.proxmox)
-  const forecast = () => {
-    const guests = [
-      { guest: 'vm:300', haState: 'started', isStartUnverified: cache.isStartUnverified('vm:300', 'pve1') },
-    ]
+  const forecast = async () => {
+    const recovery = (await predictForPve1(harness, cache, signal)).get('vm:300')
+    const guests = [{ guest: 'vm:300', haState: 'started', recovery }]
     return describeOutlook(
       { node: { name: 'pve1', state: 'offline' }, guests, hasQuorum: true },
       { strings: strings.en, language: 'en' },
     ).next
   }
-  expect(forecast()).toMatch(/^HA tries to restart vm:300.*could not verify/)
+  expect(await forecast()).toMatch(/^HA tries to restart vm:300.*could not verify/)
   await cache.refresh(Date.now(), signal)
-  expect(forecast()).toMatch(/^HA restarts vm:300/)
+  expect(await forecast()).toMatch(/^HA restarts vm:300/)
 })
 
 test('a local disk keeps a guest down after a power loss, but a migration copies it', async () => {

@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import type { z } from 'zod'
-import { toAffinities } from '../../../src/cluster/ha/affinity.ts'
-import type { WhyFacts } from '../../../src/cluster/ha/why/why-facts.ts'
-import type { HaEntry, HaResource, HaRule, ManagerStatus } from '../../../src/proxmox/port.ts'
+import { type HaSnapshot, kindOfSid, vmidOfSid } from '../../../src/cluster/guests/ha-state.ts'
+import { judgePlacement, type WhyFacts } from '../../../src/cluster/ha/why/why-facts.ts'
+import type { Guest, HaEntry, HaResource, HaRule, ManagerStatus, Node } from '../../../src/proxmox/port.ts'
 import { HaStatusReply, ManagerStatusReply } from '../../../src/proxmox/replies/ha.ts'
 import { HaResourcesReply, HaRulesReply } from '../../../src/proxmox/replies/ha-config.ts'
 import { parseReply } from '../../../src/proxmox/replies/parse.ts'
@@ -70,6 +70,23 @@ function moment(raw: Raw): TimestampPart | undefined {
   }
 }
 
+function snapshotOf({ nodes, guests, entries, manager, resources, rules }: TimestampPart): HaSnapshot {
+  const listed = Object.entries(guests).map(([sid, { node, status }]) => {
+    return { vmid: vmidOfSid(sid), kind: kindOfSid(sid), node, status: status === 'started' ? 'running' : 'stopped' }
+  })
+  return {
+    nodes: Object.entries(nodes).map(
+      ([name, state]) => ({ name, status: state === 'online' ? state : 'offline' }) as Node,
+    ),
+    guests: listed as Guest[],
+    storages: [],
+    entries,
+    manager,
+    managed: resources,
+    rules,
+  }
+}
+
 /** What the command `why` would know of a guest at that moment. */
 export function whyFacts(at: TimestampPart, sid: string): WhyFacts {
   const guest = at.guests[sid]
@@ -80,7 +97,7 @@ export function whyFacts(at: TimestampPart, sid: string): WhyFacts {
     entries: at.entries,
     manager: at.manager,
     ...(resource ? { resource } : {}),
-    affinities: toAffinities({ rules: at.rules, managed: at.resources }),
+    ...judgePlacement(snapshotOf(at), sid),
     ignored: at.rules.flatMap(({ rule, resources: sids, errors }) =>
       Object.keys(errors).length === 0 ? [] : [{ rule, sids, raw: Object.values(errors).flat().join('; ') }],
     ),

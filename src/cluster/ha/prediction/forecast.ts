@@ -1,17 +1,21 @@
 /**
- * Decides what becomes of the guests of a failed node, and when. outlook.ts puts that into words.
+ * Chooses the sentence that says what becomes of each guest of a node, and when. outlook.ts puts that into words.
  *
  * Proxmox's high availability (HA) does not restart a guest at once, because a silent node may still run it. It first
  * fences the node: it waits until the node's lock has expired, by when the node's watchdog has reset it. Then the HA
  * manager chooses another node, whose own HA service (the LRM) starts the guest.
  *
  * Each guest gets one forecast, which is the key of a sentence. For example, an HA guest on a node that went offline 30
- * s ago `restarts` elsewhere, while a guest without HA `needsNode`: it stays down until the node is back.
+ * s ago `restarts` elsewhere, while a guest without HA `needsNode`: it stays down until the node is back. Whether HA can
+ * restart a guest is not decided here: that comes from the prediction (predict-guests.ts), as the guest's `recovery`.
  */
 import type { GuestCondition } from '../../../core/evidence/guest-condition.ts'
 import { hasGap, type Protection } from '../../../core/evidence/ha-protection.ts'
 import type { Reason } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
+import type { PredictionCode } from './impact.ts'
+import { isBlockedByHardware } from './predict-guest.ts'
+import type { Recovery } from './recovery.ts'
 
 /** A node, as far as the outlook depends on it. */
 export interface OutlookNode {
@@ -48,12 +52,8 @@ export interface OutlookGuest {
   protection?: Protection | undefined
   /** The node on which HA is expected to restart it, where that is predicted. */
   target?: string
-  /** No other node can start it: a disk, a CD image or a device is unavailable there. */
-  isTied?: boolean | undefined
-  /** The only nodes that could take it over are in maintenance mode. */
-  waitsForMaintenance?: boolean | undefined
-  /** Whether another node can start it could not be checked before its node failed. */
-  isStartUnverified?: boolean | undefined
+  /** What HA does with it while its node is offline. Without it, that is unknown. */
+  recovery?: Recovery | undefined
 }
 
 export interface OutlookFacts {
@@ -64,7 +64,7 @@ export interface OutlookFacts {
   isHypothetical?: boolean
   /** HA was disarmed: it restarts nothing. */
   isHaDisarmed?: boolean
-  /** The online nodes whose HA service does not work. The manager still sends guests there, and nothing starts them. */
+  /** The online nodes whose HA service does not work, so that nothing starts their guests. */
   deadLrmNodes?: readonly string[] | undefined
   /** Why a problem may have gone unseen. */
   unread?: Reason | undefined
@@ -109,19 +109,21 @@ export function isDown({ running, haState }: OutlookGuest, node: OutlookNode): b
 }
 
 export function groupByForecast(facts: OutlookFacts): ForecastGroup[] {
-  const groups: ForecastGroup[] = []
+  const groups = new Map<string, ForecastGroup>()
 
   for (const guest of facts.guests) {
     const forecast = findForecast(guest, facts)
     if (forecast === undefined) continue
 
+    // Guests share a sentence only if it names the same target, rule and nodes for all of them.
     const target = forecast === 'restarts' ? guest.target : undefined
-    const group = groups.find((candidate) => candidate.forecast === forecast && candidate.target === target)
-    if (group) group.guests.push(guest)
-    else groups.push({ forecast, target, guests: [guest] })
+    const { rule, unfitNodes } = forecast === 'restarts' ? {} : (guest.recovery ?? {})
+    const key = [forecast, target, rule, unfitNodes].join()
+    if (!groups.has(key)) groups.set(key, { forecast, target, guests: [] })
+    groups.get(key)!.guests.push(guest)
   }
 
-  return groups
+  return [...groups.values()]
 }
 
 const forecastByCondition: Partial<Record<GuestCondition, GuestForecast>> = {
@@ -169,12 +171,40 @@ function findForecast(guest: OutlookGuest, facts: OutlookFacts): GuestForecast |
     return node.isBack ? 'startsAfterFailure' : 'starts'
   }
 
-  if (guest.waitsForMaintenance) return 'maintenance'
-  if (haState === 'recovery') return 'noTarget'
-  if (guest.isTied) return 'tied'
-  if (secondsToRecovery(node).to === 0) return 'overdue'
-  if (deadLrmNodes.some((name) => name !== node.name)) return 'deadTarget'
-  return guest.isStartUnverified ? 'mayRestart' : 'restarts'
+  const forecast = toForecast(guest.recovery)
+  // HA's own state `recovery` shows that it has looked for a node and found none.
+  if (haState === 'recovery') return forecast === 'maintenance' ? forecast : 'noTarget'
+
+  const isAwaited = ['restarts', 'mayRestart', 'deadTarget', 'haUnknown'].includes(forecast)
+  return isAwaited && secondsToRecovery(node).to === 0 ? 'overdue' : forecast
+}
+
+const forecastByCode: Partial<Record<PredictionCode, GuestForecast>> = {
+  'in-error': 'error',
+  disarmed: 'disarmed',
+  'no-manager': 'noManager',
+  'dead-lrm': 'deadTarget',
+  'is-frozen': 'frozen',
+  'in-maintenance': 'maintenance',
+  strict: 'barred',
+  apart: 'keptApart',
+  'apart-on-preferred': 'keptApart',
+  'no-node': 'noTarget',
+  'start-unknown': 'mayRestart',
+  'may-not-start': 'mayRestart',
+  'rule-unknown': 'ruleUnknown',
+  'order-unknown': 'orderUnknown',
+}
+
+/** Only a predicted restart gives `restarts`. */
+function toForecast(recovery: Recovery | undefined): GuestForecast {
+  if (!recovery) return 'haUnknown'
+  if (recovery.outcome === 'moves') return 'restarts'
+
+  const forecast = forecastByCode[recovery.code]
+  if (forecast !== undefined) return forecast
+  if (!isBlockedByHardware(recovery)) return 'haUnknown'
+  return recovery.unfitNodes === undefined ? 'tied' : 'startFails'
 }
 
 /** For how long a node in each state has been offline at least. */

@@ -14,6 +14,7 @@ import { type OutlookGuest, type RecoveryTime, recoveryTime } from './forecast.t
 import { indexModel } from './model-index.ts'
 import { predictGuests } from './predict-guests.ts'
 import { predictQuorum } from './quorum-outcome.ts'
+import { toRecovery } from './recovery.ts'
 import type { impactEn } from './texts.ts'
 
 /** How a node fails or is shut down. After a network cut the node resets itself and is fenced, as after a power loss. */
@@ -144,33 +145,13 @@ function predictDowntime(kind: LossKind, { isMaster }: { isMaster: boolean }): R
  * up yet, or if nothing can be promised.
  */
 export function toOutlookGuests(prediction: Prediction): OutlookGuest[] {
-  const { sid, name, to: target, possibleTargets, outcome, code } = prediction
+  const { sid, name, to: target, outcome, code } = prediction
   if (outcome === 'off' || outcome === 'unknown' || code === 'not-taken' || code === 'dead-lrm') return []
+  if (code === 'not-ha' || code === 'not-ha-boots' || code === 'ignored') return [{ guest: sid, name }]
 
-  const guest = { guest: sid, name }
-  switch (code) {
-    case 'not-ha':
-    case 'not-ha-boots':
-    case 'ignored':
-      return [guest]
-    case 'in-error':
-      return [{ ...guest, haState: 'error' }]
-    case 'no-manager':
-      return [{ ...guest, haState: 'started', protection: { verdict: 'unprotected', gap: code } }]
-    case 'is-frozen':
-      return [{ ...guest, haState: 'freeze' }]
-    case 'in-maintenance':
-      return [{ ...guest, haState: 'started', waitsForMaintenance: true }]
-    case 'strict':
-    case 'apart':
-    case 'apart-on-preferred':
-    case 'no-node':
-      return [{ ...guest, haState: 'recovery' }]
-  }
-
-  const startedGuest: OutlookGuest = { ...guest, haState: 'started' }
-  const hasTarget = target !== undefined || possibleTargets !== undefined
-  if (outcome === 'down' && hasTarget) startedGuest.isTied = true
-  else if (target !== undefined) startedGuest.target = target
-  return [startedGuest]
+  const haState = code === 'in-error' ? 'error' : 'started'
+  const guest: OutlookGuest = { guest: sid, name, haState, recovery: toRecovery(prediction) }
+  if (code === 'no-manager') guest.protection = { verdict: 'unprotected', gap: code }
+  if (target !== undefined) guest.target = target
+  return [guest]
 }

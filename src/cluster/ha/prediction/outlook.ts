@@ -113,14 +113,21 @@ function describeDownGuests({ node, guests }: OutlookFacts, context: OutlookCont
   return interpolate(isSingle ? texts.down : texts.downMany, values)
 }
 
-function describeGroup({ forecast, target, guests }: ForecastGroup, facts: OutlookFacts, context: OutlookContext) {
-  const { node, deadLrmNodes = [] } = facts
+/** Words the forecast of some guests, and what to do about them if there is anything. */
+export function describeGroup(
+  { forecast, target, guests }: ForecastGroup,
+  facts: OutlookFacts,
+  context: OutlookContext,
+): { sentence: string; action: string | undefined } {
+  const { node } = facts
   const texts = context.strings.ha.outlook
+  const { recovery } = guests[0]!
   const values = {
     guests: nameOutlookGuests(guests, context),
     node: node.name,
     target: target ?? texts.anotherNode,
-    dead: deadLrmNodes.filter((name) => name !== node.name).join(', '),
+    rule: recovery?.rule ?? '',
+    unfit: recovery?.unfitNodes ?? '',
     when: describeWait(secondsToRecovery(node), context.strings),
   }
 
@@ -133,7 +140,8 @@ function describeGroup({ forecast, target, guests }: ForecastGroup, facts: Outlo
   if (protection?.verdict === 'unknown') sentence += ` ${describeUnread(protection.reason, context.strings)}`
 
   const actionTexts: Partial<Record<GuestForecast, Template<keyof typeof values>>> = texts.actions
-  const actionText = actionTexts[forecast]
+  const isBarred = forecast === 'noTarget' && recovery?.code === 'strict'
+  const actionText = actionTexts[isBarred ? 'barred' : forecast]
   return { sentence, action: actionText === undefined ? undefined : interpolate(actionText, values) }
 }
 
@@ -142,8 +150,12 @@ const commandsByForecast = {
   needsStart: ['{type} start {vmid}'],
   needsNode: ['node wake {node}'],
   noTarget: ['node wake {node}'],
+  barred: ['node wake {node}'],
+  keptApart: ['node wake {node}', 'ha rules'],
+  ruleUnknown: ['ha rules'],
   maintenance: ['node wake {node}'],
   tied: ['node wake {node}'],
+  startFails: ['node wake {node}'],
   frozen: ['node wake {node}'],
   error: ['ha set {vmid} state:disabled', 'ha set {vmid} state:started'],
   disarmed: ['ha arm'],
@@ -245,7 +257,10 @@ export function describeQuorum(
   return assumedNodes ? interpolate(quorum.assumed, { sentence, nodes: assumedNodes.join(', ') }) : sentence
 }
 
-export function nameOutlookGuests(guests: readonly OutlookGuest[], { language }: OutlookContext): string {
+export function nameOutlookGuests(
+  guests: readonly Pick<OutlookGuest, 'guest' | 'name'>[],
+  { language }: OutlookContext,
+): string {
   const names = guests.map(({ guest, name }) => name ?? guest)
   return joinInSentence(names, language)
 }

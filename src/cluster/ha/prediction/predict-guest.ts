@@ -158,7 +158,7 @@ function predictPlacement(model: ClusterModel, guest: ModelGuest, failure: NodeF
     if (blocker?.code === 'ha-start-unknown')
       return { outcome: 'unknown', code: 'start-unknown', values: { ...blocker.values, to: targets.join(', ') } }
   }
-  if (!hasArrived) return predictFailedStart(guest, blockers, service)
+  if (!hasArrived) return predictFailedStart(guest, blockers, service, failure)
 
   // If its companions settle on a node where it cannot start, HA keeps pulling the guest back there.
   const blockedChoice = service.firstChoices.find((node) => findBlocker(blockers, node))
@@ -209,7 +209,12 @@ function explainRecovery(
 }
 
 /** Explains a guest that HA gives up on, or keeps trying to migrate, because it cannot run on the nodes that HA chooses. */
-function predictFailedStart(guest: ModelGuest, blockers: readonly StartBlocker[], service: PlayedService): Result {
+function predictFailedStart(
+  guest: ModelGuest,
+  blockers: readonly StartBlocker[],
+  service: PlayedService,
+  { online }: NodeFailure,
+): Result {
   const failedNodes = service.state === 'error' ? [...new Set(service.failedNodes)] : [service.target ?? service.node]
   const blocker = findBlocker(blockers, failedNodes[0]!)
   if (!blocker) return { outcome: 'unknown', code: 'never-settles' }
@@ -222,7 +227,11 @@ function predictFailedStart(guest: ModelGuest, blockers: readonly StartBlocker[]
   const isLeftOutOfReplica = code === 'ha-local-disk' && (guest.replicas ?? []).length > 0
   const predictionCode = isLeftOutOfReplica ? 'no-replica' : codeByBlocker[code]
   const triedNodes = service.firstChoices.includes(failedNodes[0]!) ? service.firstChoices : failedNodes.slice(0, 1)
-  return { outcome: 'down', code: predictionCode, values, ...toTargetFields(triedNodes) }
+  const result: Result = { outcome: 'down', code: predictionCode, values, ...toTargetFields(triedNodes) }
+
+  const couldStartElsewhere = online.some((node) => !findBlocker(blockers, node))
+  if (couldStartElsewhere) result.values = { ...values, tried: failedNodes.join(', ') }
+  return result
 }
 
 function predictMigration(

@@ -4,16 +4,15 @@
  * node.
  *
  * A "start blocker" is something that the guest needs and another node lacks, such as a local disk or a bridge. The
- * cache is in memory and is filled a few guests at a time, so a guest that has not been read yet counts as unverified.
+ * cache is in memory and is filled a few guests at a time, so a guest that has not been read yet is predicted as unknown.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { listRemainingNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
-import type { Guest, GuestConfig, Node, Proxmox } from '../../../proxmox/port.ts'
+import type { Guest, GuestConfig, Proxmox } from '../../../proxmox/port.ts'
 import { sidOf } from '../../guests/ha-state.ts'
-import { type Intake, judgeIntake } from '../../guests/receiving-nodes.ts'
-import { findBlocker, findStartBlockers, type StartBlocker } from '../../guests/start-blockers.ts'
+import { findStartBlockers, type StartBlocker } from '../../guests/start-blockers.ts'
 import { readStartFacts } from '../../guests/start-facts.ts'
 import { findStorageFaults, type StorageFaults } from '../../storage/lost-storages.ts'
 
@@ -24,49 +23,31 @@ const freshForMs = 5 * 60_000
 interface Entry {
   /** The blockers are about all other nodes than this one. */
   node: string
-  otherNodes: readonly string[]
   blockers: readonly StartBlocker[]
   readAtMs: number
 }
 
-/** Call `refresh` regularly. The other methods answer from memory. */
+/** Call `refresh` regularly. `find` answers from memory. */
 export class StartBlockerCache {
   readonly #proxmox: Proxmox
   readonly #entries = new Map<string, Entry>()
-  #nodes: readonly Node[] = []
   #storageFaults: StorageFaults = new Map()
 
   constructor(proxmox: Proxmox) {
     this.#proxmox = proxmox
   }
 
-  /** Whether the guest, such as `vm:100`, was last seen unable to start anywhere but on this node. */
-  isTied(sid: string, node: string): boolean {
+  /** Returns what keeps a guest of this node from starting on the others, or undefined if that is not known. */
+  find(sid: string, node: string): readonly StartBlocker[] | undefined {
     const entry = this.#entries.get(sid)
-    if (entry?.node !== node) return false
-    const certainBlockers = entry.blockers.filter(({ code }) => code !== 'ha-start-unknown')
-    return certainBlockers.length > 0 && this.#listTargets(entry).every((other) => findBlocker(certainBlockers, other))
-  }
-
-  /** Whether other nodes were last seen online, but only in maintenance mode. */
-  waitsForMaintenance(node: string): boolean {
-    const intakes = this.#nodes.filter(({ name }) => name !== node).map(({ name }) => this.#judgeIntake(name))
-    return intakes.includes('maintenance') && !intakes.includes('open')
-  }
-
-  /** Whether nothing shows that the guest can start on another node than this one, for instance because it was never read. */
-  isStartUnverified(sid: string, node: string): boolean {
-    const entry = this.#entries.get(sid)
-    if (!entry) return true
     // A guest that has moved since it was read may have taken its local disks along.
-    if (entry.node !== node) return entry.blockers.length > 0
-    return this.#listTargets(entry).every((other) => findBlocker(entry.blockers, other))
+    const isCurrent = entry?.node === node || entry?.blockers.length === 0
+    return isCurrent ? entry.blockers : undefined
   }
 
   /** Reads the guests that are new or have moved, then those that were read longest ago. */
   async refresh(nowMs: number, signal: AbortSignal): Promise<void> {
     const { guests, nodes, storages } = await this.#proxmox.resources({ signal })
-    this.#nodes = nodes
 
     const storageFaults = findStorageFaults({ nodes, storages })
     if (!isDeepStrictEqual(storageFaults, this.#storageFaults)) {
@@ -89,7 +70,7 @@ export class StartBlockerCache {
     await requestEach(dueGuests, async (guest) => {
       const config = await bestEffort(
         this.#proxmox.guestConfig(guest, { signal }),
-        'an unread guest counts as unverified',
+        'an unread guest is predicted as unknown',
       )
       if (config) configs.set(guest, config)
     })
@@ -99,17 +80,8 @@ export class StartBlockerCache {
     for (const [guest, config] of configs) {
       const otherNodes = nodes.map(({ name }) => name).filter((name) => name !== guest.node)
       const blockers = findStartBlockers(guest, config, { ...facts, storageFaults }, otherNodes)
-      this.#entries.set(sidOf(guest), { node: guest.node, otherNodes, blockers, readAtMs: nowMs })
+      this.#entries.set(sidOf(guest), { node: guest.node, blockers, readAtMs: nowMs })
     }
-  }
-
-  #judgeIntake(node: string): Intake {
-    return judgeIntake({ nodes: this.#nodes }, node)
-  }
-
-  /** A node that is offline still counts: it may be back before HA chooses. */
-  #listTargets({ otherNodes }: Entry): string[] {
-    return otherNodes.filter((node) => this.#judgeIntake(node) !== 'maintenance')
   }
 
   #readAtMs(guest: Guest): number {

@@ -1,4 +1,5 @@
 import type { Placeholders } from '../../../core/placeholders.ts'
+import type { Prediction } from '../prediction/impact.ts'
 import type { reasonsEn } from './texts.ts'
 
 /** The key of a reason's text in texts.ts. */
@@ -9,6 +10,8 @@ export interface WhyReason {
   code: ReasonCode
   /** The values for the placeholders of the text. */
   values: Record<string, string | number>
+  /** The reason of this prediction follows the text. */
+  prediction?: Prediction
   /** Proxmox's own message. */
   raw?: string
   /** The command line that removes this fault. */

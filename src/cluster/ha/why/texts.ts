@@ -1,4 +1,4 @@
-import { defineTranslation } from '../../../core/language.ts'
+import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
 /** Why a guest is in its state, or on its node. What happens next and what to do is in `../prediction/outlook-texts.ts`. */
 export const reasonsEn = {
@@ -60,6 +60,12 @@ export const reasonsEn = {
   'away-for-maintenance':
     'It is on {node} because {home} is or was in maintenance, or was shut down under the policy "migrate". It fails back when {home} is online.',
   'leaving-maintenance': 'Node {node} is in maintenance: HA moves it to another node.',
+  'cannot-leave': 'Node {node} is in maintenance, but HA cannot move it away.',
+  'no-failover': 'If {node} fails, HA finds no other node for it.',
+  'placement-unknown': 'Where HA may run it is unknown.',
+  'not-avoided': 'It is on {node}. Rule {rule} keeps it away from {avoided}.',
+  'failback-drained':
+    'It is on {node}, and its failback is off while {drained} is drained. To end that: node undrain {drained}',
   'failback-off':
     'Rule {rule} prefers {home}, which is online, but failback is disabled for it. To move it: ha migrate {vmid} {home}',
   'favourite-away': 'It is on {node} because {away}, which rule {rule} prefers, is not available.',
@@ -168,6 +174,12 @@ export const reasonsEs = defineTranslation(reasonsEn, {
   'away-for-maintenance':
     'Está en {node} porque {home} está o estuvo en mantenimiento, o se apagó con la política «migrate». Vuelve (failback) cuando {home} esté en línea.',
   'leaving-maintenance': 'El nodo {node} está en mantenimiento: HA la migra a otro nodo.',
+  'cannot-leave': 'El nodo {node} está en mantenimiento, pero HA no puede sacarla de ahí.',
+  'no-failover': 'Si {node} falla, HA no encuentra otro nodo para ella.',
+  'placement-unknown': 'No se sabe dónde puede ejecutarla HA.',
+  'not-avoided': 'Está en {node}. La regla {rule} la mantiene fuera de {avoided}.',
+  'failback-drained':
+    'Está en {node}, y su failback está desactivado mientras {drained} esté vaciado. Para terminarlo: node undrain {drained}',
   'failback-off':
     'La regla {rule} prefiere {home}, que está en línea, pero su failback está desactivado. Para migrarla: ha migrate {vmid} {home}',
   'favourite-away': 'Está en {node} porque {away}, que la regla {rule} prefiere, no está disponible.',
@@ -214,4 +226,28 @@ export const reasonsEs = defineTranslation(reasonsEn, {
   'own-act': '{sentence}',
   'last-cancelled': '{user} canceló su última tarea: {type} en {node}.',
   'last-failure': 'Su última tarea falló: {type} en {node}. {cause}',
+})
+
+/** These replace the reasons above on a cluster that has groups instead of rules. */
+export const groupReasonTexts = defineTexts({
+  en: {
+    'no-target-strict':
+      'Its node {node} failed, and group {rule} allows only {nodes} (restricted). None of them is available.',
+    'failback-off':
+      'Group {rule} prefers {home}, which is online, but has nofailback set. To move it: ha migrate {vmid} {home}',
+    'favourite-away': 'It is on {node} because {away}, which group {rule} prefers, is not available.',
+    'on-favourite': 'It is on {node} because group {rule} prefers that node.',
+    'runs-as-wanted': 'HA keeps it running. No group prefers a node for it.',
+    pinned: 'The restricted group {rule} allows it only on {node}: if that node fails, HA does not recover it.',
+  },
+  es: {
+    'no-target-strict':
+      'Su nodo {node} falló, y el grupo {rule} solo permite {nodes} (restringido). Ninguno está disponible.',
+    'failback-off':
+      'El grupo {rule} prefiere {home}, que está en línea, pero tiene nofailback activado. Para migrarla: ha migrate {vmid} {home}',
+    'favourite-away': 'Está en {node} porque {away}, que el grupo {rule} prefiere, no está disponible.',
+    'on-favourite': 'Está en {node} porque el grupo {rule} prefiere ese nodo.',
+    'runs-as-wanted': 'HA la mantiene en ejecución. Ningún grupo prefiere un nodo para ella.',
+    pinned: 'El grupo restringido {rule} solo la permite en {node}: si ese nodo falla, HA no la recupera.',
+  },
 })

@@ -38,7 +38,11 @@ import { readStartFacts, readStartFactsAhead } from '../../guests/start-facts.ts
 import { findStorageFaults, judgeStorage } from '../../storage/lost-storages.ts'
 import { probeStorages } from '../../storage/storage-probes.ts'
 import { isCephType } from '../../storage/storage-types.ts'
-import { type Affinities, toAffinities } from '../affinity.ts'
+import type { Affinities } from '../affinity.ts'
+import { modelHa } from '../cluster-model.ts'
+import { listDrainHolds } from '../drain-holds.ts'
+import type { Prediction } from '../prediction/impact.ts'
+import { predictGuests } from '../prediction/predict-guests.ts'
 
 /** What is known of a guest and of its cluster. Anything that could not be read is left out. */
 export interface WhyFacts {
@@ -53,6 +57,10 @@ export interface WhyFacts {
   manager?: Pick<ManagerStatus, 'nodes' | 'services' | 'lrms'>
   resource?: Pick<HaResource, 'state' | 'maxRestart' | 'maxRelocate' | 'failback'>
   affinities: Affinities
+  /** Whether the rules leave it another node: to recover it on, or to migrate it to if its node is in maintenance mode. */
+  prediction?: Prediction | undefined
+  /** The node whose drain has disabled its failback. */
+  drainedNode?: string | undefined
   /** The rules that Proxmox ignores because of a conflict. */
   ignored: readonly IgnoredRule[]
   nodes: readonly { name: string; online: boolean }[]
@@ -152,7 +160,7 @@ export async function readWhyFacts(
   const facts: WhyFacts = {
     sid,
     entries: snapshot.entries,
-    affinities: toAffinities(snapshot),
+    ...judgePlacement(snapshot, sid),
     ignored: listIgnoredRules(snapshot),
     nodes,
     lost: [],
@@ -181,6 +189,24 @@ export async function readWhyFacts(
   }
 
   return facts
+}
+
+/** Returns what HA's configuration says about the nodes on which the guest may run. */
+export function judgePlacement(
+  snapshot: HaSnapshot,
+  sid: string,
+): Pick<WhyFacts, 'affinities' | 'prediction' | 'drainedNode'> {
+  const model = modelHa(snapshot)
+  const { affinities } = model
+  const nodeName = model.managed.find((managed) => managed.sid === sid)?.node
+  const node = model.nodes.find(({ name }) => name === nodeName)
+  if (!node) return { affinities }
+
+  const kind = node.intake === 'maintenance' ? 'migrate' : 'power'
+  const predictions = predictGuests(model, { node: node.name, kind, quorum: 'kept' })
+  const group = snapshot.managed.find((managed) => managed.sid === sid)?.group
+  const hold = listDrainHolds(snapshot).find(({ id }) => id === sid || id === group)
+  return { affinities, prediction: predictions.find((prediction) => prediction.sid === sid), drainedNode: hold?.node }
 }
 
 /** Begins the reads of `readWhyFacts` that need only the cluster's list. It rejects if `typedGuest` is no guest. */

@@ -8,13 +8,16 @@
  */
 import { receivingNodes } from '../../guests/receiving-nodes.ts'
 import {
-  allowedNodes,
+  findAppliedAffinity,
   findNodeAffinity,
+  lastResortPriority,
   listCompanions,
   listResourceAffinities,
   type NodeAffinity,
   preferredNodes,
+  priorityOf,
 } from '../affinity.ts'
+import { hasNoTarget } from '../prediction/predict-guest.ts'
 import { reason, type WhyReason } from './reason.ts'
 import { findHaEntry, type WhyFacts } from './why-facts.ts'
 
@@ -27,10 +30,11 @@ interface SeparatedGuest {
 
 /** Finds the rule or event that brought a running guest to its node. The list is empty if none explains it. */
 export function explainPlacement(facts: WhyFacts): WhyReason[] {
-  const { sid, affinities, manager } = facts
+  const { sid, affinities, manager, prediction } = facts
   const entry = findHaEntry(facts)
   if (entry?.state !== 'started') return []
   const { node } = entry
+  if (prediction?.code === 'rule-unknown') return [{ ...reason('placement-unknown'), prediction }]
 
   const maintenanceNode = manager?.services[sid]?.maintenanceNode
   if (maintenanceNode && maintenanceNode !== node) {
@@ -45,9 +49,9 @@ export function explainPlacement(facts: WhyFacts): WhyReason[] {
 }
 
 function explainByNodeAffinity(facts: WhyFacts, node: string, affinity: NodeAffinity): WhyReason[] {
-  const { sid, affinities, resource } = facts
+  const { sid, affinities, resource, drainedNode } = facts
   const rule = affinity.name
-  const ruleNodes = affinity.nodes.map((ranked) => ranked.node)
+  const ruleNodes = listRuleNodes(facts, affinity)
 
   const bestAvailable = preferredNodes(affinities, sid, listAvailableNodes(facts)).filter((name) =>
     ruleNodes.includes(name),
@@ -55,6 +59,9 @@ function explainByNodeAffinity(facts: WhyFacts, node: string, affinity: NodeAffi
   if (bestAvailable.length === 0) return [reason('favourite-away', { node, rule, away: ruleNodes.join(', ') })]
 
   if (bestAvailable.includes(node)) {
+    const avoided = affinity.nodes.map((ranked) => ranked.node).join(', ')
+    if (affinity.avoidsNodes) return [reason('not-avoided', { node, rule, avoided })]
+
     const topPriority = affinity.nodes[0]!.priority
     const topNodes = affinity.nodes.filter(({ priority }) => priority === topPriority).map((ranked) => ranked.node)
     if (topNodes.includes(node)) return [reason('on-favourite', { node, rule })]
@@ -64,6 +71,7 @@ function explainByNodeAffinity(facts: WhyFacts, node: string, affinity: NodeAffi
   // A better node is available, so something must keep the guest from moving there.
   const occupant = listSeparatedGuests(facts).find((other) => bestAvailable.includes(other.node))
   if (occupant) return [reason('kept-apart', { node, rule: occupant.rule, sids: occupant.sid, away: occupant.node })]
+  if (drainedNode !== undefined) return [reason('failback-drained', { node, drained: drainedNode })]
   if (resource && !resource.failback) return [reason('failback-off', { node, rule, home: bestAvailable.join(', ') })]
   return []
 }
@@ -77,28 +85,34 @@ function explainWithoutNodeAffinity({ affinities, sid, entries }: WhyFacts, node
   return reason('follows', { node, sids: companionSids.join(', '), rule: togetherRule.name })
 }
 
-export function explainNoTarget(facts: WhyFacts, node: string): WhyReason {
-  const { sid, affinities } = facts
-  const affinity = findNodeAffinity(affinities, sid)
-  const candidates = allowedNodes(affinities, sid, listAvailableNodes(facts))
-
-  if (affinity?.strict && candidates.length === 0) {
-    const nodes = affinity.nodes.map((ranked) => ranked.node).join(', ')
-    return reason('no-target-strict', { node, rule: affinity.name, nodes })
-  }
-
-  const separatedGuests = listSeparatedGuests(facts)
-  const isOccupied = (name: string) => separatedGuests.some((other) => other.node === name)
-  if (candidates.length > 0 && candidates.every(isOccupied)) {
-    const sids = separatedGuests.map((other) => other.sid).join(', ')
-    return reason('no-target-apart', { node, rule: separatedGuests[0]!.rule, sids })
-  }
-
-  return reason('no-target', { node })
+/** Lists the nodes that a rule means: those that it names, or all others if it avoids them. */
+function listRuleNodes({ nodes }: WhyFacts, affinity: NodeAffinity): string[] {
+  if (!affinity.avoidsNodes) return affinity.nodes.map((ranked) => ranked.node)
+  return nodes.map(({ name }) => name).filter((name) => priorityOf(affinity, name) !== lastResortPriority)
 }
 
-export function explainLeavingMaintenance({ manager }: WhyFacts, node: string): WhyReason[] {
-  return manager?.nodes[node] === 'maintenance' ? [reason('leaving-maintenance', { node })] : []
+/** Explains why HA finds no node for a guest whose own node has failed. */
+export function explainNoTarget(facts: WhyFacts, node: string): WhyReason {
+  const { sid, affinities, prediction } = facts
+  const rule = prediction?.values.rule ?? ''
+
+  if (prediction?.code === 'strict') {
+    const nodes = listRuleNodes(facts, findAppliedAffinity(affinities, sid)!).join(', ')
+    return reason('no-target-strict', { node, rule, nodes })
+  }
+
+  const separatedSids = listSeparatedGuests(facts).map((other) => other.sid)
+  if (prediction?.code === 'apart' && separatedSids.length > 0)
+    return reason('no-target-apart', { node, rule, sids: separatedSids.join(', ') })
+
+  const noTarget = reason('no-target', { node })
+  return prediction && hasNoTarget(prediction) ? { ...noTarget, prediction } : noTarget
+}
+
+export function explainLeavingMaintenance({ manager, prediction }: WhyFacts, node: string): WhyReason[] {
+  if (manager?.nodes[node] !== 'maintenance') return []
+  if (prediction && hasNoTarget(prediction)) return [{ ...reason('cannot-leave', { node }), prediction }]
+  return [reason('leaving-maintenance', { node })]
 }
 
 /** Lists the nodes on which HA may start guests. */

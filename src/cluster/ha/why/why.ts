@@ -20,10 +20,10 @@ import {
   silentAfterSeconds,
 } from '../../../core/evidence/ha-protection.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
-import { hasSecondNode } from '../../../core/evidence/second-node.ts'
 import { findHaObstacle } from '../../guests/site-advice.ts'
 import { findBlocker, type StartBlocker } from '../../guests/start-blockers.ts'
-import { allowedNodes, findNodeAffinity } from '../affinity.ts'
+import { allowedNodes } from '../affinity.ts'
+import { hasNoTarget } from '../prediction/predict-guest.ts'
 import { reason, type WhyReason } from './reason.ts'
 import { findHaEntry, type HaStatusEntry, type WhyFacts, type WhyGuest } from './why-facts.ts'
 import { explainLeavingMaintenance, explainNoTarget, explainPlacement } from './why-node.ts'
@@ -55,6 +55,7 @@ const reasonsReplacedByBackup: readonly WhyReason['code'][] = [
   'runs-unjudged',
   'runs-as-wanted',
   'on-favourite',
+  'not-avoided',
   'follows',
   'starting',
 ]
@@ -208,8 +209,10 @@ function explainHaState(facts: WhyFacts): WhyReason[] | undefined {
   if (crmState === 'error') return [...explainTemplate(facts), explainError(facts)]
 
   if (crmState === 'freeze') return [reason(isOffline(facts, node) ? 'frozen-node-gone' : 'frozen', { node })]
+
+  const findsNoNode = isOffline(facts, node) && facts.prediction !== undefined && hasNoTarget(facts.prediction)
+  if (crmState === 'recovery' || findsNoNode) return [explainNoTarget(facts, node)]
   if (crmState === 'fence') return [reason('fencing', { node })]
-  if (crmState === 'recovery') return [explainNoTarget(facts, node)]
 
   const guestNode = facts.guest?.node ?? node
   if (isOffline(facts, guestNode) && crmState !== 'stopped') return [reason('node-offline', { node: guestNode })]
@@ -339,7 +342,7 @@ function explainNetwork(facts: WhyFacts): WhyReason[] {
 
 /** Explains what would keep HA from starting the guest on another node. */
 function explainFailover(facts: WhyFacts): WhyReason[] {
-  const { sid, guest, affinities, nodes, startBlockers = [] } = facts
+  const { sid, guest, affinities, nodes, prediction, startBlockers = [] } = facts
   const nodeNames = nodes.map(({ name }) => name)
   const allowed = allowedNodes(affinities, sid, nodeNames)
 
@@ -349,11 +352,14 @@ function explainFailover(facts: WhyFacts): WhyReason[] {
     return repair === undefined ? blocked : { ...blocked, repair }
   })
 
-  const isPinned = guest?.status === 'running' && hasSecondNode(nodes) && allowed.length === 1
-  if (!isPinned) return reasons
+  // For a guest on a node in maintenance mode, the main reason says this already.
+  const isSettled = guest?.status === 'running' && facts.manager?.nodes[guest.node] !== 'maintenance'
+  const isKeptByRule = prediction !== undefined && hasNoTarget(prediction) && prediction.values.rule !== undefined
+  if (!isSettled || !isKeptByRule) return reasons
+  if (allowed.length > 1) return [...reasons, { ...reason('no-failover', { node: guest.node }), prediction }]
 
   // A strict rule is right for a guest that could not start elsewhere anyway.
-  const rule = findNodeAffinity(affinities, sid)!.name
+  const rule = prediction.values.rule!
   const pinned = reason('pinned', { rule, node: allowed[0]! })
   return [...reasons, reasons.length > 0 ? pinned : { ...pinned, repair: `ha group set ${rule} restricted:false` }]
 }

@@ -15,6 +15,7 @@ import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import type { Template } from '../../../core/placeholders.ts'
 import { guestsStillDown } from '../affected.ts'
 import { cephOutlook, isCephIncident, withCeph } from '../ceph-card.ts'
+import { findStoredRecovery } from '../failovers.ts'
 import { faultIncidentOutlook, isFaultIncident } from '../faults/fault-card.ts'
 import { type AffectedGuest, type Incident, mainEvent } from '../incidents.ts'
 import { findResetNodes, followsGuests, hasProblem, isOutage, newestEvent } from '../outage.ts'
@@ -187,6 +188,7 @@ function describeNodes(
       .map((guest) => ({
         ...guest,
         running: false,
+        recovery: findStoredRecovery(guest),
         protection: isManagedState(guest.haState) ? protection : undefined,
       }))
     return describeOutlook(

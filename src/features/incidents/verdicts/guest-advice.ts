@@ -15,6 +15,7 @@ import type { RenderContext } from '../cards/incident-lines.ts'
 export const normalReasons: readonly ReasonCode[] = [
   'runs-as-wanted',
   'on-favourite',
+  'not-avoided',
   'follows',
   'off-as-wanted',
   'off-disabled',
@@ -44,6 +45,9 @@ const hiddenFaults: readonly ReasonCode[] = [
   'unplugged',
   'bridge-missing',
   'pinned',
+  'no-failover',
+  'cannot-leave',
+  'placement-unknown',
   'rule-ignored',
   'storage-lacking',
   'replica-lacking',

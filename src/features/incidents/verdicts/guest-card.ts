@@ -8,10 +8,11 @@
 import { describeOutage, findCephOutage } from '../../../cluster/ceph/storage-outages.ts'
 import { describeCondition } from '../../../cluster/guests/describe-guest.ts'
 import { type findManaged, type HaSnapshot, judgeHaSnapshot } from '../../../cluster/guests/ha-state.ts'
-import { describeUnread } from '../../../cluster/guests/prediction.ts'
+import { describePrediction, describeUnread } from '../../../cluster/guests/prediction.ts'
 import type { OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
 import { describeOutlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
 import type { ReasonCode } from '../../../cluster/ha/why/reason.ts'
+import { groupReasonTexts } from '../../../cluster/ha/why/texts.ts'
 import { findReasons } from '../../../cluster/ha/why/why.ts'
 import type { WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
 import { describeBoot } from '../../../cluster/nodes/boot.ts'
@@ -25,7 +26,7 @@ import type { Guest } from '../../../proxmox/port.ts'
 import { isLeftOffByDrill } from '../affected.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
 import type { Incident } from '../incidents.ts'
-import { findStartRestrictions, outlookCluster, outlookGuest, outlookNode } from '../outlook-facts.ts'
+import { outlookCluster, outlookGuest, outlookNode, predictFailedNode } from '../outlook-facts.ts'
 import { leadWithFault, listAdviceFields, normalReasons, respectLock } from './guest-advice.ts'
 
 /** These are a problem even if Proxmox lists the guest as running. */
@@ -100,8 +101,10 @@ export function describeGuest(
 ): Answer {
   const { strings, language } = context
   const guestTexts = texts[language]
-  const reasons = leadWithFault(findReasons(facts), facts).map(({ code, values, raw, repair }) => {
-    const sentence = interpolateUnchecked(strings.ha.reasons[code], { ...values, vmid }).trim()
+  const groupReasons: Partial<Record<ReasonCode, string>> = clusterFacts.groups ? groupReasonTexts[language] : {}
+  const reasons = leadWithFault(findReasons(facts), facts).map(({ code, values, prediction, raw, repair }) => {
+    const statement = interpolateUnchecked(groupReasons[code] ?? strings.ha.reasons[code], { ...values, vmid }).trim()
+    const sentence = prediction ? `${statement} ${describePrediction(prediction, strings)[1]}` : statement
     return { code, repair, text: raw ? `${sentence}\n${raw}` : sentence }
   })
   const [mainReason, ...otherReasons] = reasons
@@ -118,12 +121,10 @@ export function describeGuest(
   const values = { guest: title, node: node.name, state: describeCondition(guest, strings) }
   const unread = facts.unread ?? clusterFacts.unread
   const predictOutlook = (assumedNode: OutlookNode) => {
-    const guests = [
-      {
-        ...outlookGuest(clusterFacts, guest, judgeHaSnapshot(clusterFacts)),
-        ...findStartRestrictions(clusterFacts.incidents, facts.sid),
-      },
-    ]
+    const recoveries =
+      assumedNode.state === 'online' ? undefined : predictFailedNode(clusterFacts, node.name, clusterFacts.incidents)
+    const recovery = recoveries?.get(facts.sid)
+    const guests = [{ ...outlookGuest(clusterFacts, guest, judgeHaSnapshot(clusterFacts)), recovery }]
     const { manualPowerNodes } = clusterFacts
     return describeOutlook(
       { node: assumedNode, guests, ...outlookCluster(clusterFacts), manualPowerNodes, unread },
