@@ -2,13 +2,22 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { type Prediction, toOutlookGuests } from '../../../src/cluster/ha/prediction/impact.ts'
 import { describeOutlook } from '../../../src/cluster/ha/prediction/outlook.ts'
+import { hasNoTarget, isBlockedByHardware } from '../../../src/cluster/ha/prediction/predict-guest.ts'
 import { prepareExamples } from '../../commands/fixtures/example-cluster.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
 
 const codes = Object.keys(strings.en.ha.impact.predictions) as Prediction['code'][]
+const stateCodes = ['not-ha', 'ignored', 'in-error', 'disarmed', 'no-manager', 'is-frozen', 'not-taken', 'dead-lrm']
+
+function outcomeOf(code: Prediction['code']): Prediction['outcome'] {
+  if (code.startsWith('recovered') || code === 'after-failed-start') return 'moves'
+  if (hasNoTarget({ code }) || stateCodes.includes(code)) return 'down'
+  return isBlockedByHardware({ code }) && code !== 'may-not-start' ? 'down' : 'unknown'
+}
+
 const guests = codes.flatMap((code) =>
-  (['moves', 'down'] as const).flatMap((outcome) =>
-    toOutlookGuests({ sid: 'vm:100', name: 'web1', to: 'pve2', outcome, code, values: {} } as Prediction),
+  [{}, { tried: 'pve2' }].flatMap((values) =>
+    toOutlookGuests({ sid: 'vm:100', name: 'web1', to: 'pve2', outcome: outcomeOf(code), code, values } as Prediction),
   ),
 )
 

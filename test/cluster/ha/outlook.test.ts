@@ -182,7 +182,10 @@ describe('why NODE', () => {
   const guest = (vmid: number, name: string, status: string) => ({ vmid, name, status, kind: 'qemu', node: 'pve1' })
   const site = (status: 'online' | 'offline' | 'unknown', guests: object[], timestamp = 1000) =>
     ({
-      nodes: [{ name: 'pve1', status }],
+      nodes: [
+        { name: 'pve1', status },
+        { name: 'pve2', status: 'online' },
+      ],
       guests,
       managed: [{ sid: 'vm:100', state: 'started' }],
       entries: [
@@ -194,7 +197,7 @@ describe('why NODE', () => {
   const incident = {
     node: 'pve1',
     affected: [
-      { guest: 'vm:100', state: 'running' },
+      { guest: 'vm:100', state: 'down', failover: { node: 'pve1', startBlockers: [] } },
       { guest: 'vm:101', state: 'down' },
     ],
   } as unknown as Incident
@@ -209,6 +212,11 @@ describe('why NODE', () => {
     expect(broken).toBe('web1 and db1 are down or unreachable: their state is unknown.')
     // It was last heard from 90 s ago.
     expect(next).toContain('HA restarts web1 on another node in 1 to 3 minutes.')
+  })
+
+  test('without an incident, nothing shows that the guest can start elsewhere', () => {
+    const { next } = explain(site('offline', [guest(100, 'web1', 'unknown')]), [])
+    expect(next).toMatch(/^HA tries to restart web1 .* Whether that works is unknown/)
   })
 
   test('a node without statistics yet is online: Proxmox calls its status unknown', () => {

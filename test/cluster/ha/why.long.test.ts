@@ -34,13 +34,20 @@ const ends: Record<string, string> = {
     'vm:101 follows, vm:102 follows, vm:103 follows, vm:201 follows, vm:202 follows, vm:203 follows',
   'test-resource-affinity-strict-mixed4':
     'vm:101 follows, vm:102 follows, vm:103 follows, vm:201 follows, vm:202 follows, vm:203 follows',
+  'test-resource-affinity-strict-negative1': 'vm:101 runs-as-wanted+no-failover, vm:102 runs-as-wanted+no-failover',
+  'test-resource-affinity-strict-negative4': 'vm:101 runs-as-wanted+no-failover',
+  'test-resource-affinity-strict-negative5':
+    'vm:101 runs-as-wanted+no-failover, vm:102 runs-as-wanted+no-failover, vm:103 runs-as-wanted+no-failover',
+  'test-resource-affinity-strict-negative8':
+    'vm:101 runs-as-wanted+no-failover, vm:102 runs-as-wanted+no-failover, vm:103 runs-as-wanted+no-failover',
   'test-resource-affinity-strict-positive1': 'vm:101 follows, vm:102 follows',
   'test-resource-affinity-strict-positive2': 'vm:101 follows, vm:102 follows, vm:103 follows',
   'test-resource-affinity-strict-positive3': 'fa:120002 follows, vm:101 follows, vm:102 follows',
   'test-resource-affinity-strict-positive4': 'vm:101 follows, vm:102 follows, vm:103 follows',
   'test-resource-affinity-strict-positive5':
     'vm:101 follows, vm:102 follows, vm:103 follows, vm:104 follows, vm:105 follows, vm:106 follows, vm:107 follows, vm:108 follows, vm:109 follows',
-  'test-resource-affinity-with-node-affinity-strict-negative1': 'vm:102 on-favourite',
+  'test-resource-affinity-with-node-affinity-strict-negative1':
+    'vm:101 runs-as-wanted+no-failover, vm:102 on-favourite+no-failover, vm:103 runs-as-wanted+no-failover',
   'test-resource-affinity-with-node-affinity-strict-positive1': 'vm:101 follows, vm:102 on-favourite, vm:103 follows',
   'test-resource-failure5': 'fa:130 off-disabled',
   'test-service-command7': 'vm:103 wrong-node',
@@ -89,7 +96,15 @@ test('no explanation contradicts the recorded state', () => {
           expect([state, first!.values.node], where).toEqual(['started', node])
           expect(at!.nodes[node], where).toBe('online')
         }
-        if (code.startsWith('no-target')) expect(crmState, where).toBe('recovery')
+        if (code.startsWith('no-target') && crmState !== 'recovery') {
+          // It was said before HA had looked for a node, so HA must find none while the node stays offline.
+          const later = recorded.get(scenario)!.filter((one) => one && one.t >= at!.t && one.nodes[node] !== 'online')
+          expect(at!.nodes[node], where).not.toBe('online')
+          expect(
+            later.map((one) => one!.manager.services[sid]?.state),
+            where,
+          ).toContain('recovery')
+        }
         if (code.startsWith('frozen')) expect(crmState, where).toBe('freeze')
         if (code.startsWith('off-')) expect(at!.guests[sid]?.status ?? 'stopped', where).toBe('stopped')
         if (code === 'gave-up' || code === 'error' || code === 'wrong-node') expect(crmState, where).toBe('error')

@@ -11,6 +11,7 @@ import { storageReads } from '../../../src/proxmox/calls/storage.ts'
 import { taskReads } from '../../../src/proxmox/calls/task.ts'
 import { PveError } from '../../../src/proxmox/errors/errors.ts'
 import { nodeReads } from '../../../src/proxmox/find-nodes.ts'
+import { createAffinityReader } from '../../../src/proxmox/ha-affinities.ts'
 import { Endpoints, type Preference } from '../../../src/proxmox/http/endpoints.ts'
 import type { Proxmox } from '../../../src/proxmox/port.ts'
 import { parseReply } from '../../../src/proxmox/replies/parse.ts'
@@ -71,6 +72,7 @@ export function directClient(sim: SimCluster, answers: (node: SimNode) => boolea
     cluster,
     nodeReads(client, endpoints, cluster.joinInfo),
     qdeviceReads(client, endpoints),
+    { haAffinities: createAffinityReader(haReads(client), () => sim.clock.now() * 1000) },
     ...reads,
   )
 }

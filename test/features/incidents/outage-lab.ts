@@ -96,10 +96,19 @@ export class OutageLab {
     return lab
   }
 
-  private constructor({ nodeCount, pollSeconds = 2, reachesCutNodes = false, clockLagSeconds = 0, probed }: Options) {
+  /** Watches a cluster that exists already, such as that of a `CommandHarness`. */
+  static async watch(sim: SimCluster): Promise<OutageLab> {
+    const lab = new OutageLab({ nodeCount: sim.nodes.length, guests: [] }, sim)
+    await lab.readStartBlockers()
+    await lab.pass(20)
+    return lab
+  }
+
+  private constructor(options: Options, sim = createCluster(options.nodeCount)) {
+    const { pollSeconds = 2, reachesCutNodes = false, clockLagSeconds = 0, probed } = options
     this.#probed = probed
     this.#clockLagMs = clockLagSeconds * 1000
-    this.sim = createCluster(nodeCount)
+    this.sim = sim
     this.#pollMs = pollSeconds * 1000
     this.proxmox = directClient(
       this.sim,
