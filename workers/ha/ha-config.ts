@@ -215,7 +215,7 @@ async function addGuestResults(context: Context, outcome: Result, moves: readonl
   const groupResult = describeGroupResult(snapshot.value, payload, moves, strings)
 
   // A summary replaces the fields of the plan, and those say what the change means for a drained node.
-  const drains = await context.drains.list(context.job.cluster)
+  const drains = moves.length > 0 ? await context.drains.list(context.job.cluster) : []
   if (drains.length > 0 || payload.changes.some(findEndedHolds)) delete groupResult.summary
   return { ...outcome, ...groupResult, warnings: [...(outcome.warnings ?? []), ...warnings], actions }
 }

@@ -20,7 +20,8 @@ test('a drill counts on a guest that HA has just got, and on one that its group 
 
   await done(harness, 'ha group create far pve3')
   await done(harness, 'ha set web group:far')
-  expect(await planDrill('pve3 kind:shutdown')).toContain('restarts on pve1')
+  // The scheduler counts the two guests outside HA on pve1 as load.
+  expect(await planDrill('pve3 kind:shutdown')).toContain('restarts on pve2')
 })
 
 test('of two guests that must be apart, the card says where each has gone', async () => {
