@@ -25,6 +25,7 @@ const parts: Record<string, () => Promise<Part>> = {
   pager: () => import('./pager.ts'),
   'ceph-watch': () => import('./ceph-watch.ts'),
   health: () => import('./health.ts'),
+  failover: () => import('./failover.ts'),
   check: () => import('./check.ts'),
   'guest-signals': () => import('./guest-signals.ts'),
   screen: () => import('./screen.ts'),
