@@ -38,11 +38,11 @@ const parts: Record<string, () => Promise<Part>> = {
 }
 
 const programs: Record<string, () => Promise<{ main(): void }>> = {
-  'bare-bullmq': () => import('./bare-bullmq.ts'),
-  'bare-bolt': () => import('./bare-bolt.ts'),
-  'bare-reads': () => import('./bare-reads.ts'),
-  'bare-https': () => import('./bare-https.ts'),
-  'bare-start': () => import('./bare-start.ts'),
+  'bare-bullmq': () => import('./baselines/bare-bullmq.ts'),
+  'bare-bolt': () => import('./baselines/bare-bolt.ts'),
+  'bare-reads': () => import('./baselines/bare-reads.ts'),
+  'bare-https': () => import('./baselines/bare-https.ts'),
+  'bare-start': () => import('./baselines/bare-start.ts'),
   'first-sentence': () => import('./resolver.ts'),
   'watch-diff': () => import('./watch-diff.ts'),
 }

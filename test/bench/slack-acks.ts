@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { chatOf, workspace } from '../chat/slack/installation.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
 import type { SlackStandIn } from '../stand-ins/slack/index.ts'
-import type { BoltOrders } from './bare-bolt.ts'
+import type { BoltOrders } from './baselines/bare-bolt.ts'
 import { type Figure, named, percentile, percentiles, round } from './figures.ts'
 import { type BenchInstallation, cli, lineWith, told } from './installation.ts'
 

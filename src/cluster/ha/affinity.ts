@@ -181,17 +181,34 @@ export function preferredNodes(affinities: Affinities, sid: string, online: read
   return allowed.filter((node) => priorityOf(affinity, node) === highestPriority)
 }
 
-/** All guests that must be on the same node as this one, itself included. Rules with a common guest are combined. */
-export function listCompanions(affinities: Affinities, sid: string): string[] {
-  const members = new Set([sid])
+/** All guests that must be on the same node as this one, itself included. */
+export function listCompanions({ resourceAffinities }: Affinities, sid: string): string[] {
+  const companions = listRulesOf(mergeTogetherRules(resourceAffinities), sid).flatMap(({ sids }) => sids)
+  return [...new Set([sid, ...companions])].sort()
+}
 
-  // The loop also visits the members that are added while it runs.
-  for (const member of members) {
-    const partnerSids = listResourceAffinities(affinities, 'together', member).flatMap(({ sids }) => sids)
-    for (const partnerSid of partnerSids) members.add(partnerSid)
+const mergedRulesCache = new WeakMap<readonly ResourceAffinity[], ResourceAffinity[]>()
+
+/**
+ * Merges together rules that share a guest, as Proxmox does. It takes them in the order of their lowest guest, and adds
+ * each to the first earlier one that overlaps. So a rule that bridges two earlier ones does not unite them.
+ */
+function mergeTogetherRules(rules: readonly ResourceAffinity[]): ResourceAffinity[] {
+  const cached = mergedRulesCache.get(rules)
+  if (cached) return cached
+
+  const sortKey = ({ sids, name }: ResourceAffinity): string => `${sids.toSorted()[0]} ${name}`
+  const togetherRules = rules.filter(({ kind, disabled }) => kind === 'together' && !disabled)
+
+  const merged: ResourceAffinity[] = []
+  for (const rule of togetherRules.sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1))) {
+    const overlapping = merged.find(({ sids }) => sids.some((sid) => rule.sids.includes(sid)))
+    if (overlapping) overlapping.sids = [...new Set([...overlapping.sids, ...rule.sids])]
+    else merged.push({ ...rule })
   }
 
-  return [...members].sort()
+  mergedRulesCache.set(rules, merged)
+  return merged
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Replays the decisions of Proxmox's own HA manager against Quorum's prediction. */
 import { describe, expect, test } from 'vitest'
-import { readHaRecords } from '../../fixtures/ha-records.ts'
+import { readHaRecords } from '../../proxmox/ha-records.ts'
 import { findDisagreements, findFalseClaims, modelRecord, predictRecord } from './replay-record.ts'
 
 const records = readHaRecords()

@@ -8,7 +8,7 @@ import { settleCluster } from '../../../src/cluster/ha/prediction/settle.ts'
 import type { Guest, Node } from '../../../src/proxmox/port.ts'
 import { HaStatusReply, ManagerStatusReply } from '../../../src/proxmox/replies/ha.ts'
 import { HaGroupsReply, HaResourcesReply, HaRulesReply } from '../../../src/proxmox/replies/ha-config.ts'
-import type { HaRecord } from '../../fixtures/ha-records.ts'
+import type { HaRecord } from '../../proxmox/ha-records.ts'
 
 function readSnapshot(record: HaRecord): HaSnapshot {
   const { resources, rules = [], groups = [] } = record.changed ?? record

@@ -1,6 +1,6 @@
 /** The simulator's HA manager against the decisions of Proxmox's own. */
 import { expect, test } from 'vitest'
-import { readHaRecords } from '../../fixtures/ha-records.ts'
+import { readHaRecords } from '../../proxmox/ha-records.ts'
 import { replayRecord } from './replay-record.ts'
 
 test.each(readHaRecords())('$id ends as it did in Proxmox', async (record) => {

@@ -4,7 +4,7 @@
  */
 import { emptyHa, type HaConfig, type HaService } from '../../../src/simulator/model/ha.ts'
 import { World, type WorldGuest } from '../../features/watch/world.ts'
-import type { HaRecord } from '../../fixtures/ha-records.ts'
+import type { HaRecord } from '../../proxmox/ha-records.ts'
 
 export type Outcome = Pick<HaRecord, 'before' | 'after' | 'back' | 'hangs' | 'reset'>
 

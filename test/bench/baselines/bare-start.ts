@@ -3,7 +3,7 @@
  *
  * Redis is started by Quorum's own function, so that both sides wait for the same server. It ends with this process.
  */
-import { startPrivateRedis } from '../../src/engine/store/private-redis.ts'
+import { startPrivateRedis } from '../../../src/engine/store/private-redis.ts'
 
 export interface StartOrders {
   folder: string

@@ -1,7 +1,7 @@
 /** The floor of `check`: sends the reads that it is given, eight at a time, parses each answer, and ends. */
 import { get } from 'node:https'
 import { json } from 'node:stream/consumers'
-import { requestEach } from '../../src/core/parallel.ts'
+import { requestEach } from '../../../src/core/parallel.ts'
 
 interface Orders {
   endpoint: string

@@ -1,7 +1,7 @@
 import { Worker } from 'bullmq'
-import { parseRedisUrl } from '../../src/config/redis-url.ts'
-import { takeover } from '../../src/engine/store/queues.ts'
-import { connect } from '../../src/engine/store/redis.ts'
+import { parseRedisUrl } from '../../../src/config/redis-url.ts'
+import { takeover } from '../../../src/engine/store/queues.ts'
+import { connect } from '../../../src/engine/store/redis.ts'
 
 export interface BareOrders {
   redisUrl: string

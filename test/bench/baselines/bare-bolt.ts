@@ -1,7 +1,7 @@
 import { App, LogLevel, SocketModeReceiver } from '@slack/bolt'
 import { Queue } from 'bullmq'
-import { parseRedisUrl } from '../../src/config/redis-url.ts'
-import { connect } from '../../src/engine/store/redis.ts'
+import { parseRedisUrl } from '../../../src/config/redis-url.ts'
+import { connect } from '../../../src/engine/store/redis.ts'
 
 export interface BoltOrders {
   appToken: string
