@@ -9,8 +9,6 @@ import { applyChanges, type HaChange, type ResourceSettings } from './changes.ts
 import { type ClusterModel, type ManagedGuest, modelHa, openNodesOf } from './cluster-model.ts'
 import { type PredictedMove, predictMoves } from './prediction/settle.ts'
 
-export { isStartedState } from './cluster-model.ts'
-
 export interface DueMove extends PredictedMove {
   /** The node affinity of the guest, or of one that it must be together with. */
   rule: string | undefined

@@ -80,8 +80,6 @@ export function findQuorumObjections(node: string, voters: Voters): Objection[] 
 export const isUnsettled = ({ state = '' }: HaService): boolean =>
   ['error', 'freeze', 'fence', 'recovery'].includes(state)
 
-export { hasNoTarget }
-
 /** What it means if a node stops, and what speaks against it. */
 export interface NodeStop {
   impact: NodeImpact

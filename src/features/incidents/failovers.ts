@@ -7,7 +7,7 @@
  */
 import { type HaSnapshot, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import type { StartBlocker } from '../../cluster/guests/start-blockers.ts'
-import { type FindStartBlockers, predictRecoveries, type Recovery } from '../../cluster/ha/prediction/recovery.ts'
+import { type FindStartBlockers, predictRecoveries, type PredictedRecovery } from '../../cluster/ha/prediction/recovery.ts'
 import type { ObservedGuest } from './affected.ts'
 import type { AffectedGuest, Incident } from './incidents.ts'
 
@@ -51,7 +51,7 @@ export function addFailovers(
 }
 
 /** Returns the stored prediction, if it is about the node on which the guest still is. */
-export function findStoredRecovery({ node, failover, isTied }: AffectedGuest): Recovery | undefined {
+export function findStoredRecovery({ node, failover, isTied }: AffectedGuest): PredictedRecovery | undefined {
   if (failover && failover.node === node) return failover.recovery
   return isTied ? { outcome: 'down', code: 'local-disk' } : undefined
 }

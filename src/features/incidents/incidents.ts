@@ -5,7 +5,7 @@
  * actions and notifications, which appears as the thread of its card in each channel.
  */
 import type { StartBlocker } from '../../cluster/guests/start-blockers.ts'
-import type { Recovery } from '../../cluster/ha/prediction/recovery.ts'
+import type { PredictedRecovery } from '../../cluster/ha/prediction/recovery.ts'
 import type { LogVerdict } from '../../cluster/nodes/logs/verdict.ts'
 import type { ClusterEvent, Severity, StorageDependents } from '../../core/cluster-events.ts'
 import type { GuestSignal } from '../../core/evidence/guest-condition.ts'
@@ -76,7 +76,7 @@ export interface Failover {
   /** What keeps it from starting elsewhere, if that was read before the node failed. */
   startBlockers?: readonly StartBlocker[] | undefined
   /** Not set if the node is online, or if HA's state and rules could not be read. */
-  recovery?: Recovery | undefined
+  recovery?: PredictedRecovery | undefined
 }
 
 /** A guest that ran before the incident, and its state now. */

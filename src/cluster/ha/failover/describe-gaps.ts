@@ -8,7 +8,7 @@ import { describePrediction } from '../../guests/prediction.ts'
 import type { ClusterModel } from '../cluster-model.ts'
 import type { MigrationFacts } from '../migration.ts'
 import type { FailoverGap } from './gaps.ts'
-import { findRepair } from './repairs.ts'
+import { findRepairLines } from './repairs.ts'
 import { failoverTexts } from './texts.ts'
 
 export interface GapNotice {
@@ -49,7 +49,7 @@ export function describeGaps(
     const isSharedReason = sameCause.every((other) => explain(other) === reason)
     sentences.push(isSharedReason ? reason : interpolate(texts.reasonOf, { name: gap.name, reason }))
 
-    const lines = findRepair(model, facts, sameCause)
+    const lines = findRepairLines(model, facts, sameCause)
     // Some reasons end with a line of their own, such as the one that ejects an ISO image.
     const unsaidLines = lines.filter((line) => !reason.includes(line)).map((line) => `\`${line}\``)
     if (unsaidLines.length > 0) sentences.push(interpolate(texts.repair, { lines: unsaidLines.join(texts.andThen) }))

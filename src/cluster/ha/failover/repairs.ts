@@ -37,7 +37,7 @@ const maxSingleNodes = 3
 const maxRelocations = 10
 
 /** Returns the lines that let all of these guests fail over, or none if no command does. The gaps must share a cause. */
-export function findRepair(model: ClusterModel, facts: MigrationFacts, gaps: readonly FailoverGap[]): string[] {
+export function findRepairLines(model: ClusterModel, facts: MigrationFacts, gaps: readonly FailoverGap[]): string[] {
   const { sid, cause } = gaps[0]!
   if (cause !== 'rules' && cause !== 'hardware') return []
 

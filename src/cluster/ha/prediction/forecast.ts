@@ -15,7 +15,7 @@ import type { Reason } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
 import type { PredictionCode } from './impact.ts'
 import { isBlockedByHardware } from './predict-guest.ts'
-import type { Recovery } from './recovery.ts'
+import type { PredictedRecovery } from './recovery.ts'
 
 /** A node, as far as the outlook depends on it. */
 export interface OutlookNode {
@@ -53,7 +53,7 @@ export interface OutlookGuest {
   /** The node on which HA is expected to restart it, where that is predicted. */
   target?: string
   /** What HA does with it while its node is offline. Without it, that is unknown. */
-  recovery?: Recovery | undefined
+  recovery?: PredictedRecovery | undefined
 }
 
 export interface OutlookFacts {
@@ -197,7 +197,7 @@ const forecastByCode: Partial<Record<PredictionCode, GuestForecast>> = {
 }
 
 /** Only a predicted restart gives `restarts`. */
-function toForecast(recovery: Recovery | undefined): GuestForecast {
+function toForecast(recovery: PredictedRecovery | undefined): GuestForecast {
   if (!recovery) return 'haUnknown'
   if (recovery.outcome === 'moves') return 'restarts'
 

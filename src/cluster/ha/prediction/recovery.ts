@@ -12,7 +12,7 @@ import type { Prediction } from './impact.ts'
 import { predictGuests } from './predict-guests.ts'
 
 /** The part of a prediction that the cards about a failure use. Incidents store it. */
-export interface Recovery extends Pick<Prediction, 'outcome' | 'code'> {
+export interface PredictedRecovery extends Pick<Prediction, 'outcome' | 'code'> {
   /** The rule or group that the reason names. */
   rule?: string
   /** The nodes that HA may choose although the guest cannot start there, while it could on another one. */
@@ -22,8 +22,8 @@ export interface Recovery extends Pick<Prediction, 'outcome' | 'code'> {
 /** Returns what keeps a guest of `node` from starting on other nodes, or undefined if that was never read. */
 export type FindStartBlockers = (sid: string, node: string) => readonly StartBlocker[] | undefined
 
-export function toRecovery({ outcome, code, values }: Prediction): Recovery {
-  const recovery: Recovery = { outcome, code }
+export function toRecovery({ outcome, code, values }: Prediction): PredictedRecovery {
+  const recovery: PredictedRecovery = { outcome, code }
   if (values.rule !== undefined) recovery.rule = String(values.rule)
 
   const unfitNodes = values.dead ?? values.tried
@@ -36,7 +36,7 @@ export function predictRecoveries(
   ha: HaSnapshot,
   failedNodes: readonly string[],
   findStartBlockers: FindStartBlockers,
-): Map<string, Recovery> {
+): Map<string, PredictedRecovery> {
   const convertGuest = (guest: Guest): ModelGuest => {
     const startBlockers = failedNodes.includes(guest.node) ? findStartBlockers(sidOf(guest), guest.node) : undefined
     return startBlockers ? { ...modelUnreadGuest(guest), startBlockers } : modelUnreadGuest(guest)
