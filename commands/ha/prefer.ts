@@ -27,7 +27,7 @@ import {
 import { listClicks } from '../../src/cluster/ha/clicks.ts'
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { shellCommand } from '../../src/cluster/ha/describe-changes.ts'
-import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain-holds.ts'
+import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain/drain-holds.ts'
 import { withFailoverCheck } from '../../src/cluster/ha/failover/check-change.ts'
 import { draftsAfter, findStoredName, listGroups, requireResource } from '../../src/cluster/ha/groups.ts'
 import { defineCommand, planAction, planJob } from '../../src/core/command.ts'

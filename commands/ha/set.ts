@@ -19,7 +19,7 @@ import {
 } from '../../src/cluster/ha/changes.ts'
 import { isStartedState } from '../../src/cluster/ha/cluster-model.ts'
 import { isInError, moveWarnings, planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
-import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain-holds.ts'
+import { describeDrainEffects, reconcileDrainHolds } from '../../src/cluster/ha/drain/drain-holds.ts'
 import { withFailoverCheck } from '../../src/cluster/ha/failover/check-change.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { failbackErrors, refuseOwnFailback } from '../../src/cluster/ha/own-failback.ts'

@@ -23,7 +23,7 @@ import {
 import { withLiveStatus } from '../../src/cluster/guests/troubles.ts'
 import { findNodeAffinity, type NodeAffinity, toAffinities } from '../../src/cluster/ha/affinity.ts'
 import { type HaFault, listGuestsWithGap, listHaFaults } from '../../src/cluster/ha/describe-protection.ts'
-import { describeDrainHolds } from '../../src/cluster/ha/drain-holds.ts'
+import { describeDrainHolds } from '../../src/cluster/ha/drain/drain-holds.ts'
 import { describeNodeEffect, warnOfUnknownKeys } from '../../src/cluster/ha/rule-meaning.ts'
 import { readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'

@@ -13,7 +13,7 @@ import { getConfirmedHaState, type HaSnapshot, refuseWithoutQuorum, sidOf } from
 import { type PlacementFacts, readPlacementAhead } from '../../src/cluster/guests/prediction.ts'
 import { judgeIntake } from '../../src/cluster/guests/receiving-nodes.ts'
 import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
-import { planDrain, type StayingGuest } from '../../src/cluster/ha/drain.ts'
+import { planDrain, type StayingGuest } from '../../src/cluster/ha/drain/drain.ts'
 import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
 import { failbackLine, findFailbacksToDisable } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { describeMove, describeStay, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'

@@ -9,7 +9,7 @@
 import { z } from 'zod'
 import { getConfirmedHaState, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
-import { findUnreplacedGuests, planReturn } from '../../src/cluster/ha/drain-return.ts'
+import { findUnreplacedGuests, planReturn } from '../../src/cluster/ha/drain/drain-return.ts'
 import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
 import {
   failbackLine,

@@ -12,7 +12,7 @@
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import type { ClusterModel } from '../../src/cluster/ha/cluster-model.ts'
-import { type Drain, planDrain } from '../../src/cluster/ha/drain.ts'
+import { type Drain, planDrain } from '../../src/cluster/ha/drain/drain.ts'
 import { locateQuorumIn } from '../../src/cluster/ha/prediction/own-loss.ts'
 import { describeQdevice } from '../../src/cluster/hosts/describe-qdevice.ts'
 import type { OwnLocation } from '../../src/cluster/hosts/own-place.ts'

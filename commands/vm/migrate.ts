@@ -25,7 +25,7 @@ import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { readPlacementAhead } from '../../src/cluster/guests/prediction.ts'
 import { modelGuest } from '../../src/cluster/ha/cluster-model.ts'
-import { planDrain } from '../../src/cluster/ha/drain.ts'
+import { planDrain } from '../../src/cluster/ha/drain/drain.ts'
 import { haMoveErrors } from '../../src/cluster/ha/ha-move-command.ts'
 import {
   findObstacles,

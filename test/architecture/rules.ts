@@ -229,7 +229,7 @@ function forbiddenImports(module: Module): string[] {
     .map(({ to }) => `${module.path} imports ${to}; ${layer.name} may import ${layer.may.join(' ')}`)
 }
 
-/** Gives `cluster` and `ha` for src/cluster/ha/drain.ts, and nothing for a file outside the folders of src/. */
+/** Gives `cluster` and `ha` for src/cluster/ha/groups.ts, and nothing for a file outside the folders of src/. */
 function locate(file: string): { layer: string; topic: string } | undefined {
   const [, layer, topic = looseFiles] = /^src\/([^/]+)\/(?:([^/]+)\/)?/.exec(file) ?? []
   return layer === undefined ? undefined : { layer, topic }

@@ -71,6 +71,7 @@ const teamFiles = ['src/cluster/access/team', 'src/cluster/access/team-errors']
 
 /** Other files that use the texts of a command or worker. */
 const rooms: Record<string, string[]> = {
+  'commands/blueprint/export': ['src/features/blueprints/export'],
   'commands/ha/failback': ['src/cluster/ha/failback-plan'],
   'commands/ha/groups': ['commands/ha/group/list'],
   'commands/ct/create': ['src/cluster/guests/create/new-guest'],

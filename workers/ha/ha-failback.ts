@@ -9,7 +9,7 @@
  */
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
-import { type MoveFromNode, moveSchema } from '../../src/cluster/ha/planned-move.ts'
+import { type MoveFromNode, moveSchema } from '../../src/cluster/ha/drain/planned-move.ts'
 import {
   listRestarts,
   moveGuests,

@@ -11,7 +11,7 @@
  */
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
-import { moveSchema } from '../../src/cluster/ha/planned-move.ts'
+import { moveSchema } from '../../src/cluster/ha/drain/planned-move.ts'
 import {
   failbackPlace,
   holdFailback,

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { type DrainHold, describeDrainHolds, listDrainHolds } from '../../../src/cluster/ha/drain-holds.ts'
+import { type DrainHold, describeDrainHolds, listDrainHolds } from '../../../src/cluster/ha/drain/drain-holds.ts'
 import { describeGroupNodes, type GroupFacts, nameGuests, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import type { NodeGroup } from '../../../src/cluster/ha/groups.ts'
 import { warnOfUnknownKeys } from '../../../src/cluster/ha/rule-meaning.ts'

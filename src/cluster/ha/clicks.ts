@@ -3,8 +3,8 @@ import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { HaChange } from './changes.ts'
 import { describeChanges } from './describe-changes.ts'
-import { hasDrainMark } from './drain.ts'
-import { findEndedHolds } from './drain-holds.ts'
+import { hasDrainMark } from './drain/drain.ts'
+import { findEndedHolds } from './drain/drain-holds.ts'
 
 /** Each step repeats its values, because the steps are also shown without the plan. */
 export const listClicks = (changes: readonly HaChange[], strings: Strings): string[] => [

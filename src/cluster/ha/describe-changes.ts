@@ -10,7 +10,7 @@ import { quoteForShell } from '../../core/shell.ts'
 import { formatRankedNodes } from './affinity.ts'
 import type { GroupChange, HaChange, ResourceChange, ResourceSettings, RuleChange } from './changes.ts'
 import type { SavedDraft } from './drafts.ts'
-import { setDrainMarks } from './drain-holds.ts'
+import { setDrainMarks } from './drain/drain-holds.ts'
 
 /** Gives the name of the guest with this HA id. Any other id stays as it is. */
 export type NameOf = (id: string) => string

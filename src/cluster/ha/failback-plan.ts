@@ -11,10 +11,10 @@
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { allowedNodes, effectsOfMove } from './affinity.ts'
 import type { ClusterModel } from './cluster-model.ts'
-import type { StayingGuest } from './drain.ts'
-import { planReturn } from './drain-return.ts'
+import type { StayingGuest } from './drain/drain.ts'
+import { planReturn } from './drain/drain-return.ts'
+import type { MoveFromNode } from './drain/planned-move.ts'
 import type { MigrationFacts } from './migration.ts'
-import type { MoveFromNode } from './planned-move.ts'
 
 /** A guest that ran on `home` before a failure, and is not there now. */
 export interface AwayGuest {

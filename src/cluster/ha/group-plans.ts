@@ -28,7 +28,7 @@ import { listClicks } from './clicks.ts'
 import { planChanges, refuseConflicts, summarizeChanges } from './config-plan.ts'
 import { describeDraft, shellCommand } from './describe-changes.ts'
 import type { SavedDraft } from './drafts.ts'
-import { describeDrainEffects, reconcileDrainHolds } from './drain-holds.ts'
+import { describeDrainEffects, reconcileDrainHolds } from './drain/drain-holds.ts'
 import {
   changeResource,
   draftsAfter,

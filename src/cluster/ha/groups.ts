@@ -24,7 +24,7 @@ import {
   toResourceSettings,
 } from './changes.ts'
 import type { GroupDraft, SavedDraft } from './drafts.ts'
-import { hasDrainMark } from './drain.ts'
+import { hasDrainMark } from './drain/drain.ts'
 import { leaveRules } from './rule-members.ts'
 
 /** An HA group on any version. On Proxmox VE 9 it is a node affinity rule, or a draft while it has no guests. */

@@ -23,7 +23,7 @@ import {
   toResourceSettings,
 } from './changes.ts'
 import type { Drafts } from './drafts.ts'
-import { hasDrainMark } from './drain.ts'
+import { hasDrainMark } from './drain/drain.ts'
 import { findStoredName } from './groups.ts'
 import { involvesGroup, translateToRules } from './migrated-changes.ts'
 import { refuseLossOfMeaning } from './rule-meaning.ts'

@@ -7,7 +7,11 @@
  */
 import { type HaSnapshot, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import type { StartBlocker } from '../../cluster/guests/start-blockers.ts'
-import { type FindStartBlockers, predictRecoveries, type PredictedRecovery } from '../../cluster/ha/prediction/recovery.ts'
+import {
+  type FindStartBlockers,
+  type PredictedRecovery,
+  predictRecoveries,
+} from '../../cluster/ha/prediction/recovery.ts'
 import type { ObservedGuest } from './affected.ts'
 import type { AffectedGuest, Incident } from './incidents.ts'
 

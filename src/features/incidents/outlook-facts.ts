@@ -9,7 +9,7 @@
 import { type HaSnapshot, judgeHaSnapshot, sidOf } from '../../cluster/guests/ha-state.ts'
 import { isGuestBroken } from '../../cluster/guests/troubles.ts'
 import type { OutlookFacts, OutlookGuest, OutlookNode } from '../../cluster/ha/prediction/forecast.ts'
-import { predictRecoveries, type PredictedRecovery } from '../../cluster/ha/prediction/recovery.ts'
+import { type PredictedRecovery, predictRecoveries } from '../../cluster/ha/prediction/recovery.ts'
 import { type GuestCondition, isSwitchedOff, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { type HaVerdict, listDeadLrmNodes, protectionOf } from '../../core/evidence/ha-protection.ts'
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'

@@ -12,10 +12,10 @@
 import { runTask, taskType } from '../../cluster/guests/guest-job.ts'
 import { kindOfSid, sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { readCondition } from '../../cluster/guests/read-condition.ts'
-import { type Drain, planDrain, type StayingGuest } from '../../cluster/ha/drain.ts'
-import { findUnreplacedGuests, planReturn } from '../../cluster/ha/drain-return.ts'
+import { type Drain, planDrain, type StayingGuest } from '../../cluster/ha/drain/drain.ts'
+import { findUnreplacedGuests, planReturn } from '../../cluster/ha/drain/drain-return.ts'
+import type { MoveFromNode } from '../../cluster/ha/drain/planned-move.ts'
 import { type MigrationFacts, readMigrationFacts } from '../../cluster/ha/migration.ts'
-import type { MoveFromNode } from '../../cluster/ha/planned-move.ts'
 import { requireBoot } from '../../cluster/nodes/boot.ts'
 import {
   type FailbackPlace,

@@ -40,7 +40,7 @@ import { probeStorages } from '../../storage/storage-probes.ts'
 import { isCephType } from '../../storage/storage-types.ts'
 import type { Affinities } from '../affinity.ts'
 import { modelHa } from '../cluster-model.ts'
-import { listDrainHolds } from '../drain-holds.ts'
+import { listDrainHolds } from '../drain/drain-holds.ts'
 import type { Prediction } from '../prediction/impact.ts'
 import { predictGuests } from '../prediction/predict-guests.ts'
 

@@ -18,8 +18,8 @@ import type { HaResource, HaRule } from '../../../proxmox/port.ts'
 import type { HaSnapshot } from '../../guests/ha-state.ts'
 import { receivingNodes } from '../../guests/receiving-nodes.ts'
 import { findAppliedAffinity, preferredNodes, toAffinities } from '../../ha/affinity.ts'
-import { hasDrainMark, type Move } from '../../ha/drain.ts'
-import { listDrainMarks, setDrainMarks } from '../../ha/drain-holds.ts'
+import { hasDrainMark, type Move } from '../../ha/drain/drain.ts'
+import { listDrainMarks, setDrainMarks } from '../../ha/drain/drain-holds.ts'
 import { toCommentParams } from '../../ha/write-changes.ts'
 
 /** Where HA stores whether a guest fails back: in its HA resource, before Proxmox VE 9 in its HA group. */

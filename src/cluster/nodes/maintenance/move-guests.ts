@@ -16,10 +16,10 @@ import type { Strings } from '../../../core/ports.ts'
 import type { Interruption, RunContext } from '../../../core/worker.ts'
 import { kindOfSid, vmidOfSid } from '../../guests/ha-state.ts'
 import { warnUnlessWorking } from '../../guests/read-condition.ts'
-import type { StayingGuest } from '../../ha/drain.ts'
+import type { StayingGuest } from '../../ha/drain/drain.ts'
+import type { MoveFromNode, PlannedMove } from '../../ha/drain/planned-move.ts'
 import { formatMigrationCommand, migrateGuest } from '../../ha/migration.ts'
 import { readHaPlace } from '../../ha/place.ts'
-import type { MoveFromNode, PlannedMove } from '../../ha/planned-move.ts'
 
 const pollIntervalMs = 1000
 const startTimeoutMs = 60_000

@@ -3,8 +3,9 @@
  *
  * HA chooses the new node without asking whether the guest can start there. A VM with a disk on a local storage
  * therefore looks protected until its node fails. So each guest is checked against the nodes that its rules would
- * select, and the prediction of `impact` tells whether they select any. The check also reports what stops HA as a whole: no working manager, a dead agent (LRM) on a node, or HA
- * being disarmed. And it reports a failover that no longer fits in memory, which HA's default scheduler does not look at.
+ * select, and the prediction of `impact` tells whether they select any. The check also reports what stops HA as a whole:
+ * no working manager, a dead agent (LRM) on a node, or HA being disarmed. And it reports a failover that no longer fits
+ * in memory, which HA's default scheduler does not look at.
  */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'

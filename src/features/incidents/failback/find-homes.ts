@@ -6,7 +6,7 @@
  * the nodes' migration tasks, and is returned as `unchanged`, `moved`, `deleted` or `replaced`.
  */
 import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
-import { findUnreplacedGuests } from '../../../cluster/ha/drain-return.ts'
+import { findUnreplacedGuests } from '../../../cluster/ha/drain/drain-return.ts'
 import type { AwayGuest } from '../../../cluster/ha/failback-plan.ts'
 import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
 import { hasFailed } from '../../../core/evidence/task-exit.ts'

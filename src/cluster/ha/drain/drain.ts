@@ -9,16 +9,16 @@
  * `bounces`. The job then disables failback and notes that in the guest's HA comment, with the helpers at the end of
  * this file, so that the cluster itself records what must be enabled again.
  */
-import { hasGap } from '../../core/evidence/ha-protection.ts'
-import type { Strings } from '../../core/ports.ts'
-import { freeMemoryOf } from '../guests/free-memory.ts'
-import { vmidOfSid } from '../guests/ha-state.ts'
-import { allowedNodes, listSeparatedSids, preferredNodes } from './affinity.ts'
-import { type ClusterModel, type ManagedGuest, type ModelGuest, openNodesOf } from './cluster-model.ts'
-import { findObstacles, localDisksOf, type MigrationFacts } from './migration.ts'
-import { type Prediction, predictNodeLoss } from './prediction/impact.ts'
-import { indexModel } from './prediction/model-index.ts'
-import { NodeSelector } from './selection.ts'
+import { hasGap } from '../../../core/evidence/ha-protection.ts'
+import type { Strings } from '../../../core/ports.ts'
+import { freeMemoryOf } from '../../guests/free-memory.ts'
+import { vmidOfSid } from '../../guests/ha-state.ts'
+import { allowedNodes, listSeparatedSids, preferredNodes } from '../affinity.ts'
+import { type ClusterModel, type ManagedGuest, type ModelGuest, openNodesOf } from '../cluster-model.ts'
+import { findObstacles, localDisksOf, type MigrationFacts } from '../migration.ts'
+import { type Prediction, predictNodeLoss } from '../prediction/impact.ts'
+import { indexModel } from '../prediction/model-index.ts'
+import { NodeSelector } from '../selection.ts'
 
 export interface Move {
   sid: string

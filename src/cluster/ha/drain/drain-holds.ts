@@ -6,15 +6,15 @@
  * to the HA comment, which means "the owner wants failback, and it is off only until this node is undrained". We call
  * that a hold. So a failback setting that the owner chooses must remove the mark, and every other edit must keep it.
  */
-import { joinFirstNames } from '../../core/cards/name-list.ts'
-import { getLanguage, interpolate } from '../../core/language.ts'
-import type { Field } from '../../core/message.ts'
-import type { Strings } from '../../core/ports.ts'
-import type { HaRule } from '../../proxmox/port.ts'
-import { type HaSnapshot, sidOf, vmidOfSid } from '../guests/ha-state.ts'
-import { type HaChange, type ResourceChange, type RuleChange, ruleSettings, toResourceSettings } from './changes.ts'
+import { joinFirstNames } from '../../../core/cards/name-list.ts'
+import { getLanguage, interpolate } from '../../../core/language.ts'
+import type { Field } from '../../../core/message.ts'
+import type { Strings } from '../../../core/ports.ts'
+import type { HaRule } from '../../../proxmox/port.ts'
+import { type HaSnapshot, sidOf, vmidOfSid } from '../../guests/ha-state.ts'
+import { type HaChange, type ResourceChange, type RuleChange, ruleSettings, toResourceSettings } from '../changes.ts'
+import { findDueMoves, listConcernedSids, toEffectiveAffinities } from '../due-moves.ts'
 import { addDrainMark, removeDrainMark } from './drain.ts'
-import { findDueMoves, listConcernedSids, toEffectiveAffinities } from './due-moves.ts'
 
 /** Returns the nodes whose drains have marked this comment. */
 export function listDrainMarks(comment = ''): string[] {

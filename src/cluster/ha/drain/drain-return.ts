@@ -7,15 +7,15 @@
  *
  * A drain can last for days and Proxmox reuses VMIDs, so callers first drop the guests that were replaced meanwhile.
  */
-import { listUpNodes } from '../../core/evidence/node-liveness.ts'
-import { findReplacedGuests } from '../../core/guests/guest-identity.ts'
-import type { Proxmox } from '../../proxmox/port.ts'
-import { freeMemoryOf } from '../guests/free-memory.ts'
-import { vmidOfSid } from '../guests/ha-state.ts'
-import { allowedNodes, preferredNodes } from './affinity.ts'
-import { type ClusterModel, type ModelGuest, openNodesOf } from './cluster-model.ts'
+import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
+import { findReplacedGuests } from '../../../core/guests/guest-identity.ts'
+import type { Proxmox } from '../../../proxmox/port.ts'
+import { freeMemoryOf } from '../../guests/free-memory.ts'
+import { vmidOfSid } from '../../guests/ha-state.ts'
+import { allowedNodes, preferredNodes } from '../affinity.ts'
+import { type ClusterModel, type ModelGuest, openNodesOf } from '../cluster-model.ts'
+import { findObstacles, localDisksOf, type MigrationFacts } from '../migration.ts'
 import type { StayingGuest } from './drain.ts'
-import { findObstacles, localDisksOf, type MigrationFacts } from './migration.ts'
 import type { MoveFromNode } from './planned-move.ts'
 
 /** The HA ids of guests that were moved off a node, without those whose VMID is another guest by now. */
