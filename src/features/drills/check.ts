@@ -215,13 +215,18 @@ function checkFailover(facts: NodeFaultFacts): DrillCheck[] {
   // Without quorum, with HA disarmed or with a storage lost nothing can move, which other checks already report.
   const hasLostStorage = checkStorages(facts).length > 0
   const canMoveGuests = impact.after.quorate && !cluster.disarmed && !hasLostStorage
-  const isInDoubt = impact.predictions.some(({ code, reason }) => reason !== undefined || code === 'start-unknown')
+  const isInDoubt = impact.predictions.some(({ outcome, code }) => outcome === 'unknown' && code !== 'may-not-start')
   const shouldMoveGuests = canMoveGuests && !expectsNothing
-  if (impact.predictions.some(isMoving)) checks.push(passed('moves-nothing'))
+  if (impact.predictions.some(isUnpredictable)) checks.push(failed('moves-unknown'))
+  else if (impact.predictions.some(isMoving)) checks.push(passed('moves-nothing'))
   else if (shouldMoveGuests) checks.push(isInDoubt ? failed('moves-unknown') : failWithoutMoves(facts))
 
   return checks
 }
+
+/** A drill is judged by its prediction, and no other check reports these reasons for an unknown one. */
+const isUnpredictable = ({ code }: Prediction): boolean =>
+  ['rule-unknown', 'version-unknown', 'order-unknown', 'cpu-unknown', 'never-settles'].includes(code)
 
 /** Under the default policy, HA freezes the guests of a node that reboots, but recovers those of one that shuts down. */
 function failWithoutMoves({ kind, model, impact, hasServices }: NodeFaultFacts): DrillCheck {
@@ -277,6 +282,9 @@ function checkGuests({ kind, model: cluster, impact, accepted }: NodeFaultFacts)
   )
   const unreadable = predictions.filter(({ code, sid }) => code === 'start-unknown' || withoutConfig.has(sid))
   if (unreadable.length > 0) checks.push(failIfAny('read', nameGuests(unreadable)))
+
+  const mayCrash = predictions.filter(({ code, failbackRisk }) => code === 'cpu' || failbackRisk === 'cpu')
+  if (mayCrash.length > 0) checks.push(failIfAny('cpu', nameGuests(mayCrash)))
 
   const replicated = predictions.filter(({ replica }) => replica)
   if (replicated.length > 0) checks.push(warnIfAny('replica', nameGuests(replicated)))

@@ -65,6 +65,7 @@ export const drillEn = {
     acpi: 'The guests on {node} respond to a shutdown request.',
     storages: 'The storages of the guests are available.',
     drives: 'The other nodes can reach the disks and CD images of all guests that move.',
+    cpu: 'Every VM that HA migrates live can run on the CPU of its target.',
     memory: 'The other nodes have enough memory.',
     lives:
       'Quorum and its Redis were not found at the address of {node}. If they run in a guest, set runsQuorumOn in quorum.yaml.',
@@ -117,6 +118,7 @@ export const drillEn = {
     storages: 'Guests need a storage that is unavailable: {about}. Bring it back first.',
     drives:
       '{about} cannot start on the other nodes, which cannot reach a disk or CD image. First: vm cdrom GUEST eject, or use a shared storage or a replication that has run',
+    cpu: 'HA would migrate {about} live to a CPU that lacks features, which can crash it. First shut it down, or change its CPU type from host in Proxmox.',
     memory: 'The other nodes may not have enough memory for {about}.',
     lives: 'Quorum or its Redis runs on {node}. Move it to another host first.',
     'own-place':
@@ -346,6 +348,7 @@ export const drillEs = defineTranslation(drillEn, {
     acpi: 'Los guests de {node} responden a una solicitud de apagado.',
     storages: 'Los almacenamientos de los guests están disponibles.',
     drives: 'Los otros nodos llegan a los discos e imágenes de CD de todos los guests que se mueven.',
+    cpu: 'Cada VM que HA migra en caliente puede ejecutarse en la CPU de su destino.',
     memory: 'Los otros nodos tienen memoria suficiente.',
     lives:
       'No se encontró a Quorum ni a su Redis en la dirección de {node}. Si están en un guest, define runsQuorumOn en quorum.yaml.',
@@ -402,6 +405,7 @@ export const drillEs = defineTranslation(drillEn, {
     storages: 'Hay guests que necesitan un almacenamiento no disponible: {about}. Recupéralo primero.',
     drives:
       'No se puede iniciar {about} en los otros nodos, que no llegan a un disco o a una imagen de CD. Primero: vm cdrom GUEST eject, o usa un almacenamiento compartido o una replicación ya ejecutada',
+    cpu: 'HA migraría {about} en caliente a una CPU a la que le faltan funciones, y eso puede colgarla. Primero apágala, o cambia su tipo de CPU host en Proxmox.',
     memory: 'Los otros nodos quizás no tengan memoria suficiente para {about}.',
     lives: 'Quorum o su Redis están en {node}. Primero muévelos a otro equipo.',
     'own-place':

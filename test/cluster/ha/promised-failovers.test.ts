@@ -116,6 +116,7 @@ test('a rule with a key that Quorum does not know makes every answer unknown', a
   expect(visibleText(await harness.say('why erp'))).toContain(
     'Rule zoned has a setting that Quorum does not know (zone)',
   )
+  expect(visibleText(await harness.say('drill plan pve1'))).toContain('It is unknown what HA would move')
   await failNode(lab, 'pve1')
   expect(await readClaims(harness, lab, 'pve1', ['erp'])).toEqual({ erp: everywhere('unknown') })
 })
@@ -136,4 +137,7 @@ test('a VM with the CPU type host is at risk when HA migrates it, but not when H
   cluster.nodes[0]!.hardware.cpuFlags += ' sev'
   await addNodeRule(harness, 'intel', 'vm:100', { nodes: 'pve3' })
   expect(visibleText(await harness.say('impact pve3'))).toContain('The failback can fail or crash it')
+  expect(visibleText(await harness.say('drill plan pve3'))).toContain(
+    'HA would migrate fw (vm:100) live to a CPU that lacks features',
+  )
 })

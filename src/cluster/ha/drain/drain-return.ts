@@ -12,9 +12,10 @@ import { findReplacedGuests } from '../../../core/guests/guest-identity.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { vmidOfSid } from '../../guests/ha-state.ts'
-import { allowedNodes, preferredNodes } from '../affinity.ts'
+import { allowedNodes, listSeparatedSids, preferredNodes } from '../affinity.ts'
 import { type ClusterModel, type ModelGuest, openNodesOf } from '../cluster-model.ts'
 import { findObstacles, localDisksOf, type MigrationFacts } from '../migration.ts'
+import { predictMoves } from '../prediction/settle.ts'
 import type { StayingGuest } from './drain.ts'
 import type { MoveFromNode } from './planned-move.ts'
 
@@ -53,7 +54,9 @@ export function planReturn(
   // A node that has just booted has not reported its memory yet.
   let freeBytes = drainedNode?.maxMemory ? freeMemoryOf(drainedNode) : Number.POSITIVE_INFINITY
 
+  const isOnNode = (sid: string): boolean => model.managed.some((other) => other.sid === sid && other.node === node)
   const awayGuests = model.guests.filter((guest) => sids.includes(guest.sid) && guest.node !== node)
+  const failingBackSids = listFailingBack(model, sids, failbackSids)
   const moves: MoveFromNode[] = []
   const stays: StayingGuest[] = []
   for (const guest of awayGuests) {
@@ -64,13 +67,13 @@ export function planReturn(
 
     const [obstacle] = findObstacles(facts, guest, node, { isAllowed: true })
     const why = closedReason ?? findReasonToStay(model, guest) ?? obstacle?.why
-    const failsBackByItself = hasFailback && !acceptableNodes.includes(guest.node)
+    const isKeptApart = listSeparatedSids(model.affinities, sid).some(isOnNode)
 
     if (why) {
       stays.push({ sid, name, why, key: obstacle?.key ?? '' })
-    } else if (managed && !acceptableNodes.includes(node)) {
+    } else if (managed && (isKeptApart || !acceptableNodes.includes(node))) {
       stays.push({ sid, name, why: 'prefers-other', key: '' })
-    } else if (failsBackByItself) {
+    } else if (failingBackSids.includes(sid)) {
       freeBytes -= guest.memory
     } else if (running && guest.memory > freeBytes) {
       stays.push({ sid, name, why: 'memory', key: '' })
@@ -81,6 +84,14 @@ export function planReturn(
     }
   }
   return { moves, stays }
+}
+
+/** Lists those of the guests that HA moves by itself once the failback of `failbackSids` is enabled again. */
+function listFailingBack(model: ClusterModel, sids: readonly string[], failbackSids: readonly string[]): string[] {
+  const managed = model.managed.map((guest) =>
+    failbackSids.includes(guest.sid) ? { ...guest, failback: true } : guest,
+  )
+  return predictMoves({ ...model, managed }, sids).map(({ sid }) => sid)
 }
 
 function findReasonToStay(model: ClusterModel, guest: ModelGuest): StayingGuest['why'] | undefined {

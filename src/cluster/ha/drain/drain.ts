@@ -13,11 +13,12 @@ import { hasGap } from '../../../core/evidence/ha-protection.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { vmidOfSid } from '../../guests/ha-state.ts'
-import { allowedNodes, listSeparatedSids, preferredNodes } from '../affinity.ts'
+import { allowedNodes, listSeparatedSids } from '../affinity.ts'
 import { type ClusterModel, type ManagedGuest, type ModelGuest, openNodesOf } from '../cluster-model.ts'
 import { findObstacles, localDisksOf, type MigrationFacts } from '../migration.ts'
 import { type Prediction, predictNodeLoss } from '../prediction/impact.ts'
 import { indexModel } from '../prediction/model-index.ts'
+import { predictMoves } from '../prediction/settle.ts'
 import { NodeSelector } from '../selection.ts'
 
 export interface Move {
@@ -93,7 +94,7 @@ export function planDrain(
       if (guest.running) freeMemory.set(target, freeMemory.get(target)! - guest.memory)
     }
   }
-  return drain
+  return { ...drain, moves: flagBounces(model, drain.moves) }
 }
 
 function chooseTarget(context: DrainContext, guest: ModelGuest, prediction: Prediction | undefined): TargetChoice {
@@ -160,15 +161,21 @@ function findNodeWithMostFreeMemory(
 }
 
 function planMove({ facts }: DrainContext, { sid, name, running }: ModelGuest, target: string): Move {
-  const { model, snapshot } = facts
-  const localDisks = localDisksOf(snapshot, vmidOfSid(sid)).length > 0
-  const managed = findManagedGuest(model, sid)
-  if (!managed) return { sid, name, target, ha: false, running, localDisks, bounces: false }
+  const localDisks = localDisksOf(facts.snapshot, vmidOfSid(sid)).length > 0
+  const ha = findManagedGuest(facts.model, sid) !== undefined
+  return { sid, name, target, ha, running, localDisks, bounces: false }
+}
 
-  const openNodeNames = openNodesOf(model).map((openNode) => openNode.name)
-  const isPreferredTarget = preferredNodes(model.affinities, sid, openNodeNames).includes(target)
-  const bounces = managed.failback && !isPreferredTarget
-  return { sid, name, target, ha: true, running, localDisks, bounces }
+/** Flags the moves that HA would undo. A stopped guest counts as started, because somebody may start it meanwhile. */
+function flagBounces(model: ClusterModel, moves: readonly Move[]): Move[] {
+  const targetBySid = new Map(moves.filter(({ ha }) => ha).map(({ sid, target }) => [sid, target]))
+  const managed = model.managed.map((guest) => {
+    const node = targetBySid.get(guest.sid)
+    return node === undefined ? guest : { ...guest, node, wanted: 'started' }
+  })
+
+  const leavingSids = new Set(predictMoves({ ...model, managed }, [...targetBySid.keys()]).map(({ sid }) => sid))
+  return moves.map((move) => ({ ...move, bounces: leavingSids.has(move.sid) }))
 }
 
 function explainStay(

@@ -255,7 +255,9 @@ export class ManagerSimulation {
   #listNodesForRules(sid: string): string[] {
     const service = this.#services.get(sid)
     if (!service) return []
-    if (service.possibleNodes.length <= 1) return listOccupiedNodes(service)
+
+    const isPlaceOpen = service.firstChoices.length > 1 || service.possibleNodes.length > 1
+    if (!isPlaceOpen) return listOccupiedNodes(service)
     return service.state === 'moving' && service.isRunning ? [service.node] : []
   }
 }

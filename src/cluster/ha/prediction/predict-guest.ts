@@ -381,7 +381,7 @@ const codeByBlocker: Record<StartBlocker['code'], PredictionCode> = {
 /** Whether a drive or device keeps the guest from getting to the node that HA chooses, or may do so. */
 export function isBlockedByHardware({ code }: Pick<Prediction, 'code'>): boolean {
   if (code === 'in-error' || code === 'start-unknown') return false
-  return ['mapped-live', 'cpu', 'may-not-start', 'copies-disk', ...Object.values(codeByBlocker)].includes(code)
+  return ['mapped-live', 'may-not-start', 'copies-disk', ...Object.values(codeByBlocker)].includes(code)
 }
 
 function lacksMemory({ nodes }: ClusterModel, { memory }: ModelGuest, to: string): boolean {
