@@ -51,6 +51,20 @@ export async function readHaState(
   return snapshot
 }
 
+/**
+ * Extracts the settings of the HA guests from the status list, which repeats them. That saves a large request where the
+ * comments and digests do not matter.
+ */
+export function extractResources(entries: readonly HaEntry[]): HaResource[] {
+  return entries.flatMap(({ sid, requestState, failback = true, maxRestart = 1, maxRelocate = 1, group }) => {
+    if (sid === undefined || requestState === undefined) return []
+
+    // `judgeHa` reports a requested state that Quorum does not know.
+    const resource: HaResource = { sid, state: requestState as HaResource['state'], failback, maxRestart, maxRelocate }
+    return group === undefined ? resource : { ...resource, group }
+  })
+}
+
 /** Judges HA by its status list. The manager's own status has further states, so nothing is protected while that is in doubt. */
 export function judgeHaSnapshot(snapshot: HaSnapshot): HaVerdict {
   const ha = judgeHa(snapshot.entries, listAbsentNodes(snapshot.nodes))

@@ -11,7 +11,7 @@
  */
 
 import { isTestCopy } from '../../cluster/backups/test-copy.ts'
-import { type HaSnapshot, sidOf } from '../../cluster/guests/ha-state.ts'
+import { extractResources, type HaSnapshot, sidOf } from '../../cluster/guests/ha-state.ts'
 import {
   type ConditionFacts,
   type GuestCondition,
@@ -163,12 +163,8 @@ export async function readCluster(
 
 /** The manager's own status is left out, because it is large and an alert is waiting. The status list has what matters. */
 async function readHaConfig(proxmox: Proxmox, options: CallOptions): Promise<Omit<HaSnapshot, keyof Resources>> {
-  const [entries, managed, affinities] = await Promise.all([
-    proxmox.haStatus(options),
-    proxmox.haResources(options),
-    proxmox.haAffinities(options),
-  ])
-  return { entries, managed, ...affinities }
+  const [entries, affinities] = await Promise.all([proxmox.haStatus(options), proxmox.haAffinities(options)])
+  return { entries, managed: extractResources(entries), ...affinities }
 }
 
 const undecidedConditions: ReadonlySet<GuestCondition> = new Set(['unknown', 'starting', 'busy', 'in-backup'])

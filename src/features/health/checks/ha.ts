@@ -8,7 +8,7 @@
  * in memory, which HA's default scheduler does not look at.
  */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
-import { sidOf } from '../../../cluster/guests/ha-state.ts'
+import { extractResources, sidOf } from '../../../cluster/guests/ha-state.ts'
 import { receivingNodes } from '../../../cluster/guests/receiving-nodes.ts'
 import { findStartBlockers, type StartBlocker } from '../../../cluster/guests/start-blockers.ts'
 import { readStartFacts } from '../../../cluster/guests/start-facts.ts'
@@ -23,7 +23,7 @@ import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import { hasSecondNode } from '../../../core/evidence/second-node.ts'
 import { observe } from '../../../core/observed.ts'
 import { formatSize } from '../../../core/values/args.ts'
-import type { Proxmox, Resources } from '../../../proxmox/port.ts'
+import type { HaEntry, Proxmox, Resources } from '../../../proxmox/port.ts'
 import {
   type Check,
   type CheckContext,
@@ -136,10 +136,11 @@ export const ha: Check = {
   kinds: [localDisk, blocked, pinned, noFailover, overfills, noManager, deadLrm, disarmed, inError],
   async checkCluster(context) {
     const { proxmox, cluster, resources, signal } = context
+    const statusReading = proxmox.haStatus({ signal })
     const [entries, ofMemory, ofRules] = await Promise.all([
-      proxmox.haStatus({ signal }),
+      statusReading,
       checkMemory(context),
-      checkRules(context),
+      checkRules(context, statusReading),
     ])
     const results = [...ofMemory, ...ofRules]
     const verdict = judgeHa(entries, listAbsentNodes(resources.nodes))
@@ -190,10 +191,16 @@ export const ha: Check = {
 }
 
 /** Finds the guests whose rules leave them no other node. That needs no configurations, so each run covers all guests. */
-async function checkRules({ proxmox, cluster, resources, signal }: CheckContext): Promise<Result[]> {
+async function checkRules(
+  { proxmox, cluster, resources, signal }: CheckContext,
+  statusReading: Promise<HaEntry[]>,
+): Promise<Result[]> {
   if (!hasSecondNode(resources.nodes) || resources.guests.every(({ haState }) => !haState)) return []
 
-  const [definitions, managed] = await Promise.all([proxmox.haAffinities({ signal }), proxmox.haResources({ signal })])
+  const [definitions, managed] = await Promise.all([
+    proxmox.haAffinities({ signal }),
+    statusReading.then(extractResources),
+  ])
   const { nodeAffinities, resourceAffinities } = toAffinities({ ...definitions, managed })
   // A mere preference never leaves a guest without a node.
   const limitingGroups = nodeAffinities.filter(({ strict, unknownKeys }) => strict || unknownKeys.length > 0)

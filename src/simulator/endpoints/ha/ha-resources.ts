@@ -44,19 +44,20 @@ function findResource(ctx: Context) {
   return requireEntry(ctx.config.ha.resources, sid, `no such resource '${sid}'`)
 }
 
-const showResource = (ctx: Context, { sid, type, keys }: HaResource) => ({
+const showResource = (ctx: Context, { sid, type, keys }: HaResource, digest = resourcesDigest(ctx.config)) => ({
   ...keys,
   group: hasOnlyRules(ctx) ? undefined : keys.group,
   sid,
   type,
-  digest: resourcesDigest(ctx.config),
+  digest,
 })
 
 function list(ctx: Context) {
   const type = ctx.optStr('type')
+  const digest = resourcesDigest(ctx.config)
   return [...ctx.config.ha.resources.values()]
     .filter((resource) => type === undefined || resource.type === type)
-    .map((resource) => ({ ...showResource(ctx, resource), errors: missingGroup(ctx, resource) }))
+    .map((resource) => ({ ...showResource(ctx, resource, digest), errors: missingGroup(ctx, resource) }))
 }
 
 function missingGroup(ctx: Context, { keys: { group } }: HaResource) {
