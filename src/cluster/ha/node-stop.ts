@@ -19,8 +19,8 @@ import { findStorageFaults } from '../storage/lost-storages.ts'
 import { probeStorages } from '../storage/storage-probes.ts'
 import { isCephType } from '../storage/storage-types.ts'
 import { type ClusterModel, modelCluster, votersOf } from './cluster-model.ts'
+import { hasNoTarget } from './prediction/codes.ts'
 import { type LossKind, type NodeImpact, type Prediction, predictNodeLoss } from './prediction/impact.ts'
-import { hasNoTarget } from './prediction/predict-guest.ts'
 import { predictQuorum } from './prediction/quorum-outcome.ts'
 
 /**

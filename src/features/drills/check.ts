@@ -12,9 +12,9 @@ import { sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { findBlocker } from '../../cluster/guests/start-blockers.ts'
 import { type ClusterModel, openNodesOf, votersOf } from '../../cluster/ha/cluster-model.ts'
 import { isUnsettled, judgeStop, type NodeStop } from '../../cluster/ha/node-stop.ts'
+import { isBlockedByHardware } from '../../cluster/ha/prediction/codes.ts'
 import type { Impact, LossKind, Prediction } from '../../cluster/ha/prediction/impact.ts'
 import { listStoppedParts } from '../../cluster/ha/prediction/own-loss.ts'
-import { isBlockedByHardware } from '../../cluster/ha/prediction/predict-guest.ts'
 import { predictQuorum } from '../../cluster/ha/prediction/quorum-outcome.ts'
 import type { OwnLocation } from '../../cluster/hosts/own-place.ts'
 import { listNodesWithView, quorumWithout, type Voters } from '../../cluster/hosts/quorum.ts'
@@ -226,7 +226,7 @@ function checkFailover(facts: NodeFaultFacts): DrillCheck[] {
 
 /** A drill is judged by its prediction, and no other check reports these reasons for an unknown one. */
 const isUnpredictable = ({ code }: Prediction): boolean =>
-  ['rule-unknown', 'version-unknown', 'order-unknown', 'cpu-unknown', 'never-settles'].includes(code)
+  ['rule-unknown', 'version-unknown', 'order-unknown', 'cpu-unknown', 'is-moving', 'never-settles'].includes(code)
 
 /** Under the default policy, HA freezes the guests of a node that reboots, but recovers those of one that shuts down. */
 function failWithoutMoves({ kind, model, impact, hasServices }: NodeFaultFacts): DrillCheck {

@@ -1,8 +1,8 @@
 /** A reader must not take the answer of `impact` for a failure that has happened. */
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { hasNoTarget, isBlockedByHardware } from '../../../src/cluster/ha/prediction/codes.ts'
 import { type Prediction, toOutlookGuests } from '../../../src/cluster/ha/prediction/impact.ts'
 import { describeOutlook } from '../../../src/cluster/ha/prediction/outlook.ts'
-import { hasNoTarget, isBlockedByHardware } from '../../../src/cluster/ha/prediction/predict-guest.ts'
 import { prepareExamples } from '../../commands/fixtures/example-cluster.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
 

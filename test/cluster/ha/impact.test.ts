@@ -198,6 +198,18 @@ test.each<[string, Partial<ClusterModel>, LossKind, Partial<Prediction>]>([
   ['in error', { managed: [under('vm:100', { state: 'error' })] }, 'power', { outcome: 'down', code: 'in-error' }],
   ['disarmed', { disarmed: true }, 'power', { outcome: 'down', code: 'disarmed' }],
   [
+    'listed on the node, while the manager has it on another',
+    { managed: [under('vm:100', { node: 'pve2', state: 'migrate' })] },
+    'power',
+    { outcome: 'unknown', code: 'is-moving' },
+  ],
+  [
+    'started by hand under a disarmed HA',
+    { disarmed: true, managed: [under('vm:100', { wanted: 'stopped' })] },
+    'power',
+    { outcome: 'down', code: 'disarmed' },
+  ],
+  [
     'not taken yet',
     { managed: [{ sid: 'vm:100', wanted: 'started', failback: true, maxRelocate: 1 }] },
     'power',

@@ -8,9 +8,9 @@
 import { type HaSnapshot, sidOf } from '../../guests/ha-state.ts'
 import { listLinkedSids, toAffinities } from '../affinity.ts'
 import { type ClusterModel, isStartedState, modelHa, modelUnreadGuest, votersOf } from '../cluster-model.ts'
+import { hasNoTarget, isBlockedByHardware } from '../prediction/codes.ts'
 import type { Prediction } from '../prediction/impact.ts'
 import { indexModel } from '../prediction/model-index.ts'
-import { hasNoTarget, isBlockedByHardware } from '../prediction/predict-guest.ts'
 import { predictGuests } from '../prediction/predict-guests.ts'
 import { predictQuorum, type QuorumOutcome } from '../prediction/quorum-outcome.ts'
 

@@ -13,8 +13,8 @@ import type { GuestCondition } from '../../../core/evidence/guest-condition.ts'
 import { hasGap, type Protection } from '../../../core/evidence/ha-protection.ts'
 import type { Reason } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
+import { isBlockedByHardware } from './codes.ts'
 import type { PredictionCode } from './impact.ts'
-import { isBlockedByHardware } from './predict-guest.ts'
 import type { PredictedRecovery } from './recovery.ts'
 
 /** A node, as far as the outlook depends on it. */

@@ -11,7 +11,8 @@ import { type ClusterModel, openNodesOf } from '../cluster-model.ts'
 import type { LossKind, Prediction } from './impact.ts'
 import { listScorings, ManagerSimulation, type Scoring } from './manager.ts'
 import { indexModel } from './model-index.ts'
-import { type NodeFailure, predictGuest, type ShutdownAction } from './predict-guest.ts'
+import type { NodeFailure, ShutdownAction } from './node-failure.ts'
+import { predictGuest } from './predict-guest.ts'
 import type { QuorumOutcome } from './quorum-outcome.ts'
 
 interface Loss {

@@ -24,6 +24,7 @@ export const impactEn = {
     'rule-unknown': 'Rule {rule} has a setting that Quorum does not know ({keys}). See: ha rules',
     'order-unknown':
       'It must be apart from a guest of {other}, which is offline too, and HA may recover that one first.',
+    'is-moving': 'HA is moving it right now. Ask again in a minute.',
     'never-settles': 'Its rules may make HA move it back and forth. See: ha rules',
     'recovered-only': 'HA would recover it on {to}, the only node that can take it.',
     'recovered-by-load': 'The target is open: the scheduler of HA (crs) would choose by load at that moment.',
@@ -202,6 +203,7 @@ export const impactEs = defineTranslation(impactEn, {
     'rule-unknown': 'La regla {rule} tiene un ajuste que Quorum no conoce ({keys}). Mira: ha rules',
     'order-unknown':
       'Debe estar separada de un guest de {other}, que también está fuera de línea, y HA podría recuperar ese primero.',
+    'is-moving': 'HA la está moviendo ahora. Pregunta otra vez en un minuto.',
     'never-settles': 'Sus reglas pueden hacer que HA la mueva de un lado a otro. Mira: ha rules',
     'recovered-only': 'HA la recuperaría en {to}, el único nodo que puede recibirla.',
     'recovered-by-load': 'El destino está abierto: el planificador de HA (crs) elegiría según la carga de ese momento.',

@@ -17,7 +17,7 @@ import {
   preferredNodes,
   priorityOf,
 } from '../affinity.ts'
-import { hasNoTarget } from '../prediction/predict-guest.ts'
+import { hasNoTarget } from '../prediction/codes.ts'
 import { reason, type WhyReason } from './reason.ts'
 import { findHaEntry, type WhyFacts } from './why-facts.ts'
 

@@ -1,0 +1,99 @@
+/**
+ * Finds the reason for the node that HA chooses for a guest, or for its having none. The manager gives no reasons, so
+ * they are inferred from the rules and from where the other guests have ended.
+ */
+import { findBlocker } from '../../guests/start-blockers.ts'
+import {
+  findAppliedAffinity,
+  lastResortPriority,
+  listCompanions,
+  listResourceAffinities,
+  preferredNodes,
+  priorityOf,
+} from '../affinity.ts'
+import type { ClusterModel, ModelGuest } from '../cluster-model.ts'
+import { NodeSelector } from '../selection.ts'
+import { indexModel } from './model-index.ts'
+import type { GuestResult, NodeFailure } from './node-failure.ts'
+
+export function explainRecovery(
+  model: ClusterModel,
+  { sid, startBlockers }: ModelGuest,
+  targets: readonly string[],
+  failure: NodeFailure,
+): Pick<GuestResult, 'code' | 'values'> {
+  const { firstChoices } = failure.afterLoss.get(sid)!
+  const failsAtFirst = firstChoices.every((node) => findBlocker(startBlockers, node))
+  if (failsAtFirst) return { code: 'after-failed-start', values: { first: firstChoices.join(', ') } }
+
+  if (failure.kind === 'reboot') return { code: 'restarts-if-quick' }
+  if (targets.length > 1) return { code: 'recovered-by-load' }
+  return explainTarget(model, sid, targets[0]!, failure)
+}
+
+/** A target is chosen by a rule with other guests, by a node affinity, or else by the scheduler. */
+function explainTarget(
+  model: ClusterModel,
+  sid: string,
+  to: string,
+  { afterLoss, scoring }: NodeFailure,
+): Pick<GuestResult, 'code' | 'values'> {
+  const { affinities } = model
+  const isOnTarget = (otherSid: string): boolean => {
+    const other = afterLoss.get(otherSid)
+    return other?.node === to && other.state !== 'stopped'
+  }
+
+  // The first of several companions chooses the node, and the others follow it.
+  const isLeader = (otherSid: string): boolean =>
+    otherSid < sid || indexModel(model).guestBySid.get(otherSid)?.node === to
+  const together = listResourceAffinities(affinities, 'together', sid).find(({ sids }) =>
+    sids.some((otherSid) => isOnTarget(otherSid) && isLeader(otherSid)),
+  )
+  if (together) return { code: 'recovered-with', values: { to, rule: together.name } }
+
+  const affinity = findAppliedAffinity(affinities, sid)
+  const priority = affinity && !affinity.avoidsNodes ? priorityOf(affinity, to) : lastResortPriority
+  if (affinity && priority !== lastResortPriority)
+    return { code: 'recovered-preferred', values: { to, rule: affinity.name, priority } }
+
+  if (scoring === 'unpredictable') return { code: 'recovered-only' }
+  if (affinity?.avoidsNodes && priorityOf(affinity, to) !== lastResortPriority)
+    return { code: 'recovered-unavoided', values: { rule: affinity.name } }
+
+  const { haLoadByNode, totalLoadByNode } = indexModel(model)
+  const hasOtherLoad = model.nodes.some(({ name }) => haLoadByNode.get(name) !== totalLoadByNode.get(name))
+  return { code: scoring === 'all-guests' && hasOtherLoad ? 'recovered-by-count' : 'recovered' }
+}
+
+/** Names what leaves the guest without a node: maintenance mode, a strict node affinity, or an apart rule. */
+export function predictWithoutTarget({ affinities }: ClusterModel, sid: string, failure: NodeFailure): GuestResult {
+  const { online, maintenanceNodes, afterLoss } = failure
+
+  const listOccupiedNodes = (otherSid: string): string[] => {
+    const other = afterLoss.get(otherSid)
+    return other && other.state !== 'stopped' ? [other.node] : []
+  }
+  const withoutMaintenance = new NodeSelector(affinities, [...online, ...maintenanceNodes], listOccupiedNodes)
+  const [closed] = withoutMaintenance.findBestNodes(sid).filter((node) => maintenanceNodes.includes(node))
+  if (closed !== undefined) return { outcome: 'waits', code: 'in-maintenance', values: { closed } }
+
+  const affinity = findAppliedAffinity(affinities, sid)
+  const bestNodes = preferredNodes(affinities, sid, online)
+  if (bestNodes.length === 0) {
+    if (!affinity?.strict) return { outcome: 'waits', code: 'no-node' }
+    return { outcome: 'waits', code: 'strict', values: { rule: affinity.name } }
+  }
+
+  const apartRules = listCompanions(affinities, sid).flatMap((member) =>
+    listResourceAffinities(affinities, 'apart', member),
+  )
+  const occupiesBestNode = (otherSid: string) => listOccupiedNodes(otherSid).some((node) => bestNodes.includes(node))
+  const apart = apartRules.find(({ sids }) => sids.some(occupiesBestNode)) ?? apartRules[0]
+  if (!apart) return { outcome: 'waits', code: 'no-node' }
+  if (!affinity || bestNodes.length === online.length)
+    return { outcome: 'waits', code: 'apart', values: { rule: apart.name } }
+
+  const values = { rule: apart.name, preference: affinity.name, nodes: bestNodes.join(', ') }
+  return { outcome: 'waits', code: 'apart-on-preferred', values }
+}
