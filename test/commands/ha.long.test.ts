@@ -189,7 +189,10 @@ describe('a session', () => {
     await clock.advance(15)
     const db = await harness.say('why db')
     expect(db).toMatchObject({ state: 'failed', title: 'VM 101 (db): state unknown' })
-    expect(fieldOf(db, 'What happens next')).toMatch(/^HA restarts db on another node in [23] to 4 minutes\.$/)
+    // No worker has read db before the failure.
+    expect(fieldOf(db, 'What happens next')).toMatch(
+      /^HA tries to restart db on another node in [23] to 4 minutes\. Whether that works is unknown/,
+    )
     expect(fieldOf(db, 'What to do')).toMatch(/^Check pve\d: if it is off, power it on; if it is on, check its network/)
     const cache = await harness.say('why cache')
     expect(fieldOf(cache, 'What to do')).toBe(`${fieldOf(db, 'What to do')}\n\`/pve node recover ${node.name}\``)

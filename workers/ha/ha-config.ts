@@ -16,7 +16,7 @@ import { z } from 'zod'
 import { readHa, titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { GroupSettings, HaChange } from '../../src/cluster/ha/changes.ts'
-import { findEndedHolds } from '../../src/cluster/ha/drain/drain-holds.ts'
+import { describeDrainEffects } from '../../src/cluster/ha/drain/drain-holds.ts'
 import { checkWrittenChanges } from '../../src/cluster/ha/failover/check-change.ts'
 import { type FollowedMove, followMoves, followTimeoutMs, readDueMoves } from '../../src/cluster/ha/follow-moves.ts'
 import { describeGroupResult } from '../../src/cluster/ha/group-result.ts'
@@ -214,9 +214,12 @@ async function addGuestResults(context: Context, outcome: Result, moves: readonl
   const { warnings, actions } = await checkWrittenChanges(context, snapshot.value, payload.changes)
   const groupResult = describeGroupResult(snapshot.value, payload, moves, strings)
 
-  // A summary replaces the fields of the plan, and those say what the change means for a drained node.
+  // A summary replaces the fields of the plan, so it repeats what the change means for a drained node.
   const drains = moves.length > 0 ? await context.drains.list(context.job.cluster) : []
-  if (drains.length > 0 || payload.changes.some(findEndedHolds)) delete groupResult.summary
+  const reachedNodes = moves.filter(({ from, node }) => from !== node).map(({ node }) => node)
+  groupResult.summary?.fields?.push(
+    ...describeDrainEffects(snapshot.value, payload.changes, drains, strings, reachedNodes),
+  )
   return { ...outcome, ...groupResult, warnings: [...(outcome.warnings ?? []), ...warnings], actions }
 }
 

@@ -4,6 +4,7 @@
  */
 import { joinFirstNames, shortenList } from '../../core/cards/name-list.ts'
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
+import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { defineTexts, getLanguage, interpolate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -26,12 +27,14 @@ const texts = defineTexts({
     runs: 'runs on {node}',
     moved: 'runs on {node} (migrated from {from})',
     stuck: 'is still on {node}',
+    offline: 'is still on {node}, which is offline',
     stopped: 'is stopped on {node}',
     ignored: 'is ignored by HA on {node}',
     lines: {
       runs: 'Running on {node}: {names}',
       moved: 'Migrated from {from} to {node}: {names}',
       stuck: 'Still on {node}: {names}',
+      offline: 'Still on {node}, which is offline: {names}',
       stopped: 'Stopped on {node}: {names}',
       ignored: 'Ignored by HA on {node}: {names}',
     },
@@ -43,12 +46,14 @@ const texts = defineTexts({
     runs: 'se ejecuta en {node}',
     moved: 'se ejecuta en {node} (migró desde {from})',
     stuck: 'sigue en {node}',
+    offline: 'sigue en {node}, que está fuera de línea',
     stopped: 'está sin ejecutar en {node}',
     ignored: 'está en {node}, sin que HA intervenga',
     lines: {
       runs: 'En ejecución en {node}: {names}',
       moved: 'HA migró de {from} a {node}: {names}',
       stuck: 'Todavía en {node}: {names}',
+      offline: 'Todavía en {node}, que está fuera de línea: {names}',
       stopped: 'Sin ejecutar en {node}: {names}',
       ignored: 'En {node}, sin que HA intervenga: {names}',
     },
@@ -136,6 +141,7 @@ function listPlaces(snapshot: HaSnapshot, sids: ReadonlySet<string>, moves: read
   const { guests, managed, entries } = snapshot
   const haStates = new Map(entries.map(({ sid, state }) => [sid, state]))
   const ignoredSids = new Set(managed.filter(({ state }) => state === 'ignored').map(({ sid }) => sid))
+  const offlineNodes = listAbsentNodes(snapshot.nodes)
   const movesBySid = new Map(moves.map((move) => [move.sid, move]))
 
   return guests
@@ -146,6 +152,7 @@ function listPlaces(snapshot: HaSnapshot, sids: ReadonlySet<string>, moves: read
       const move = movesBySid.get(sid)
       const place = { sid, name: guest.name || sid, node: move?.node ?? guest.node, from: '' }
 
+      if (offlineNodes.includes(place.node)) return { ...place, kind: 'offline' }
       if (ignoredSids.has(sid)) return { ...place, kind: 'ignored' }
       if (move?.isDue) return { ...place, kind: 'stuck' }
       if (move && move.from !== move.node) return { ...place, kind: 'moved', from: move.from }

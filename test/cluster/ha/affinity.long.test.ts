@@ -183,7 +183,7 @@ describe('the effects of moving a guest', () => {
       barred: [{ sid: 'vm:2', rule: 'only' }],
     }))
 
-  test('all guests of a group have the same companions', () => {
+  test('guests that share a together rule are companions, and companions are mutual', () => {
     const sids = fc.uniqueArray(
       fc.integer({ min: 1, max: 9 }).map((id) => `vm:${id}`),
       { minLength: 2, maxLength: 4 },
@@ -193,10 +193,25 @@ describe('the effects of moving a guest', () => {
         const resourceAffinities = groups.map((members, i) => resourceAffinity(`t${i}`, 'together', ...members))
         for (const one of groups.flat()) {
           const all = listCompanions(world([], resourceAffinities), one)
-          for (const other of all) expect(listCompanions(world([], resourceAffinities), other)).toEqual(all)
+          expect(all).toEqual(expect.arrayContaining(groups.filter((members) => members.includes(one)).flat()))
+          for (const other of all) expect(listCompanions(world([], resourceAffinities), other)).toContain(one)
         }
       }),
     )
+  })
+
+  test('as in Proxmox, a rule that bridges two sets of companions joins only the first', () => {
+    const pairs = [
+      ['vm:1', 'vm:4'],
+      ['vm:2', 'vm:3'],
+      ['vm:3', 'vm:4'],
+    ]
+    const rules = world(
+      [],
+      pairs.map((pair, i) => resourceAffinity(`t${i}`, 'together', ...pair)),
+    )
+    expect(listCompanions(rules, 'vm:1')).toEqual(['vm:1', 'vm:3', 'vm:4'])
+    expect(listCompanions(rules, 'vm:2')).toEqual(['vm:2', 'vm:3'])
   })
 
   test('the preferred node is the online one with the highest priority; with a strict rule there may be none', () => {
@@ -291,14 +306,16 @@ describe('changes', () => {
 
 test('a new rule that makes HA restart a running container needs a confirmation; a VM migrates live', () => {
   const guest = (vmid: number, kind: 'qemu' | 'lxc', status = 'running') => ({ vmid, kind, status, node: 'pve2' })
-  const riskFor = (sid: string, guests: object[]) => {
+  const riskFor = (sid: string, guests: { status: string }[]) => {
     const online = nodes.map((name) => ({ name, status: 'online' }))
-    const snapshot = { nodes: online, guests, managed: [{ sid }], rules: [], entries: [] } as unknown as HaSnapshot
+    const managed = [{ sid, state: guests[0]!.status === 'running' ? 'started' : 'stopped' }]
+    const snapshot = { nodes: online, guests, managed, rules: [], entries: [] } as unknown as HaSnapshot
     const to = { kind: 'prefer' as const, sids: [sid], nodes: parseNodes('pve1:2')!, strict: false }
     const plan = planChanges(snapshot, [{ what: 'rule', id: 'first', was: null, to }], en, [])
     return [plan.risk, ...plan.warnings]
   }
-  expect(riskFor('ct:1', [guest(1, 'lxc')])).toEqual(['endangers', expect.stringContaining('ct:1')])
+  const migration = expect.stringMatching(/^HA migrates .*pve1/)
+  expect(riskFor('ct:1', [guest(1, 'lxc')])).toEqual(['endangers', expect.stringContaining('ct:1'), migration])
   expect(riskFor('ct:1', [guest(1, 'lxc', 'stopped')])).toEqual([undefined])
-  expect(riskFor('vm:1', [guest(1, 'qemu')])).toEqual([undefined])
+  expect(riskFor('vm:1', [guest(1, 'qemu')])).toEqual([undefined, migration])
 })

@@ -1,6 +1,7 @@
 /** Failovers that HA will not make, before and after the failure, through the commands and the incident's card. */
 import { expect, test } from 'vitest'
 import { visibleText } from '../../card-text.ts'
+import { done } from '../../commands/fixtures/ha-harness.ts'
 import type { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { failNode, openCluster, readClaim, readClaims, readImpact, watch } from './failing-cluster.ts'
 
@@ -49,8 +50,8 @@ test.each(['8.4', '9.2'] as const)(
 
     // The open incident follows a change of the group, also in a worker that has started since the failure.
     lab.restartWorker()
-    if (pve === '9.2') await proxmox.updateHaRule('solo', { type: 'node-affinity', strict: false })
-    else await proxmox.updateHaGroup('solo', { restricted: false })
+    const { outcome } = await done(harness, 'ha group set solo restricted:false')
+    expect(outcome?.title).toBe('cache1 is in HA group solo and is still on pve2, which is offline')
     await lab.pass(10)
     expect(readClaim(lab.card(), 'cache1')).toBe('restarts')
   },

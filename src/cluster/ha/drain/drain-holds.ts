@@ -186,12 +186,14 @@ function moveMarksToGuests(
  * Builds the fields of a plan that say how its changes affect drained nodes. They are fields and not warnings, so that
  * the finished card keeps them.
  * @param drains the drained nodes, which HA itself does not know
+ * @param reachedNodes the nodes to which HA has already migrated guests because of the changes
  */
 export function describeDrainEffects(
   snapshot: HaSnapshot,
   changes: readonly HaChange[],
   drains: readonly { node: string }[],
   { ha }: Strings,
+  reachedNodes: readonly string[] = [],
 ): Field[] {
   const effects = new Map<string, 'takenOver' | 'refills'>()
   for (const { nodes, failback } of changes.flatMap((change) => findEndedHolds(change) ?? [])) {
@@ -201,7 +203,7 @@ export function describeDrainEffects(
   if (drains.length > 0) {
     const sids = listConcernedSids(toEffectiveAffinities(snapshot, changes), changes)
     const targets = new Set(findDueMoves(snapshot, sids, changes).flatMap((move) => move.targets))
-    for (const { node } of drains) if (targets.has(node)) effects.set(node, 'refills')
+    for (const { node } of drains) if (targets.has(node) || reachedNodes.includes(node)) effects.set(node, 'refills')
   }
 
   return [...effects]
