@@ -67,14 +67,16 @@ export function planReturn(
 
     const [obstacle] = findObstacles(facts, guest, node, { isAllowed: true })
     const why = closedReason ?? findReasonToStay(model, guest) ?? obstacle?.why
-    const isKeptApart = listSeparatedSids(model.affinities, sid).some(isOnNode)
+    const isMisplaced = hasFailback && !acceptableNodes.includes(guest.node)
 
     if (why) {
       stays.push({ sid, name, why, key: obstacle?.key ?? '' })
-    } else if (managed && (isKeptApart || !acceptableNodes.includes(node))) {
+    } else if (managed && !acceptableNodes.includes(node)) {
       stays.push({ sid, name, why: 'prefers-other', key: '' })
     } else if (failingBackSids.includes(sid)) {
       freeBytes -= guest.memory
+    } else if (isMisplaced && listSeparatedSids(model.affinities, sid).some(isOnNode)) {
+      stays.push({ sid, name, why: 'apart', key: '' })
     } else if (running && guest.memory > freeBytes) {
       stays.push({ sid, name, why: 'memory', key: '' })
     } else {

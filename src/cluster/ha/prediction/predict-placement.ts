@@ -32,6 +32,9 @@ export function predictPlacement(model: ClusterModel, guest: ModelGuest, failure
   const hasArrived = service.node !== failure.node && service.state !== 'error'
   const targets = hasArrived && service.state === 'moving' ? [service.node] : service.possibleNodes
 
+  const withoutLrm = predictWithoutLrm(model, targets)
+  if (hasArrived && withoutLrm) return withoutLrm
+
   for (const node of targets) {
     const blocker = findBlocker(blockers, node)
     if (blocker?.code === 'ha-start-unknown')
@@ -46,9 +49,6 @@ export function predictPlacement(model: ClusterModel, guest: ModelGuest, failure
     const { values } = findBlocker(blockers, blockedChoice)!
     return { outcome: 'unknown', code: 'may-not-start', values: { ...values, failed: blockedChoice } }
   }
-
-  const withoutLrm = predictWithoutLrm(model, targets)
-  if (withoutLrm) return withoutLrm
 
   const destination = { ...toTargetFields(targets), ...predictFailback(model, guest, targets, failure) }
   // A scheduler that weighs memory avoids a full node.
