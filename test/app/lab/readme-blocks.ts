@@ -10,7 +10,7 @@ const readmes = { en: 'README.md', es: 'docs/es/README.md' }
 /** For each block, the lab that it is for and the result of its last line. */
 const endings = [
   { scenario: 'cluster', result: /(?:Drill passed|Simulacro superado): .*web1/ },
-  { scenario: 'cluster', result: /web: (?:saved|guardado)/ },
+  { scenario: 'cluster', result: /web1 (?:is in HA group|está en el grupo de HA) web/ },
   { scenario: 'empty', result: /pve2 (?:joined|se unió)/ },
 ]
 

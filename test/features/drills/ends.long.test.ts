@@ -40,6 +40,7 @@ test('a HA guest with a local disk: the drill is refused with what to do first, 
   await world.startGuestWithoutHa(107, 'rooted')
   const { ha } = world.node('pve1').config
   ha.resources.set('vm:107', { sid: 'vm:107', type: 'vm', keys: { state: 'started' } })
+  await world.advanceUntil(() => ha.manager.service_status?.['vm:107']?.running === 1, 'HA to pick up the VM')
   const inPlan = ({ title, state }: Message) => title.includes('pve1') && state !== 'running'
   const plan = await world.answerTo('drill plan pve1', inPlan, 'viewer')
   expect(visibleText(plan)).toContain('rooted (vm:107)')
