@@ -3,10 +3,12 @@
  * the time from a node's failure to its alert. With `BENCH_BASELINE=FOLDER`, that checkout is measured in turn.
  */
 import { setTimeout as delay } from 'node:timers/promises'
+import type { Message } from '../../src/core/message.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import type { SimCluster } from '../../src/simulator/model/model.ts'
 import { configOf } from '../features/health/healthy-cluster.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
+import type { Chat } from '../fixtures/web-chat.ts'
 import { type Figure, median, round } from './figures.ts'
 import { type BenchInstallation, baselineCli, cli } from './installation.ts'
 import { configureClusters, largeCluster, size, startBotProcess, vmids } from './large-cluster.ts'
@@ -16,7 +18,7 @@ const lines = ['impact', 'impact pve9', 'health']
 const alert = 'alert'
 /** The sides take turns, so that a change in the machine's speed affects both. */
 const turnCount = 2
-const runsPerTurn = 5
+const runsPerTurn = 3
 const timeoutMs = 120_000
 
 interface Run {
@@ -100,6 +102,15 @@ function renewHaTimestamps(sim: SimCluster): void {
   }
 }
 
+/** The simulator keeps this process busy for seconds, in which the bot closes idle connections. A reset is asked again. */
+function waitForCard(chat: Chat, channel: string, fits: (message: Message) => boolean): Promise<unknown> {
+  const findCard = async () => {
+    const messages = await chat.messages(channel).catch(() => [])
+    return messages.find(({ author, message }) => author === 'quorum' && fits(message))
+  }
+  return until(findCard, `a card in ${channel}`, timeoutMs)
+}
+
 async function takeTurn(program: string, bench: BenchInstallation): Promise<Run[]> {
   const installation = await TestInstallation.start({ speed: 0, scenario: largeCluster() })
   const { cluster, endpoints } = installation.sim
@@ -113,6 +124,7 @@ async function takeTurn(program: string, bench: BenchInstallation): Promise<Run[
   async function time(subject: string, work: () => Promise<unknown>): Promise<void> {
     const [beganMs, requestsBefore] = [performance.now(), paths.length]
     await work()
+    bench.say(`${subject}: ${round((performance.now() - beganMs) / 1000)} s`)
     runs.push({
       subject,
       seconds: round((performance.now() - beganMs) / 1000),
@@ -130,10 +142,10 @@ async function takeTurn(program: string, bench: BenchInstallation): Promise<Run[
     for (let run = 0; run < runsPerTurn; run++) {
       for (const line of lines) {
         const channel = `run${runs.length}`
-        await delay(3500)
+        await delay(1500)
         await time(line, async () => {
           await bot.chat.say('admin', line, channel)
-          await bot.chat.card(({ state }) => state !== 'running', line, channel, timeoutMs)
+          await waitForCard(bot.chat, channel, ({ state }) => state !== 'running')
         })
       }
     }
@@ -144,7 +156,7 @@ async function takeTurn(program: string, bench: BenchInstallation): Promise<Run[
       clusters: configureClusters(installation, '2s'),
     })
     for (const node of cluster.nodes.slice(-runsPerTurn)) {
-      await delay(10_000)
+      await delay(6000)
       // Each node fails just after a poll, so that every run waits equally long for the next one.
       const countPolls = () => paths.filter((path) => path.endsWith('/manager_status')).length
       const pollsBefore = countPolls()
@@ -155,7 +167,7 @@ async function takeTurn(program: string, bench: BenchInstallation): Promise<Run[
       await cluster.clock.advance(10)
       renewHaTimestamps(cluster)
       await time(alert, () =>
-        bot.chat.card(({ title }) => title.startsWith(`Node ${node.name} offline`), alert, 'ops', timeoutMs),
+        waitForCard(bot.chat, 'ops', ({ title }) => title.startsWith(`Node ${node.name} offline`)),
       )
     }
     await worker.stop()
