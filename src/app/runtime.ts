@@ -38,6 +38,7 @@ import { RecordCrypto } from '../engine/store/record-crypto.ts'
 import { readRecord } from '../engine/store/records.ts'
 import { connect, type Redis } from '../engine/store/redis.ts'
 import { refuseOldServer } from '../engine/store/redis-info.ts'
+import { PolledHaStatus } from '../features/watch/polled-ha-status.ts'
 import type { KnownNodes } from '../proxmox/http/known-nodes.ts'
 import type { Proxmox } from '../proxmox/port.ts'
 import { Catalogue } from '../syntax/catalogue.ts'
@@ -109,6 +110,8 @@ export interface Runtime {
   locks: Locks
   expectations: Expectations
   work: OwnWork
+  /** Filled only in the worker that polls a cluster. */
+  polledHa: PolledHaStatus
   /** Stored in `QUORUM_DATA`, so that changes in Redis cannot run a job again. */
   ended: EndedJobs
   /** Jobs that have sent something to Proxmox, stored in the same way. */
@@ -244,6 +247,7 @@ export function createRuntime(
     outbox,
     runs,
     work: new StoredWork(runs, catalogue, expectations),
+    polledHa: new PolledHaStatus(() => performance.now()),
     locks: new Locks(queueRedis, prefix),
     expectations,
     ended: new EndedJobs(environment.dataDir, Date.now),

@@ -29,7 +29,7 @@ import { PveError } from '../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { RequestOptions } from '../../proxmox/http/engine.ts'
 import type { Wait } from '../../proxmox/http/time-limits.ts'
-import type { ClusterStatus, Guest, Proxmox, Resources, Task } from '../../proxmox/port.ts'
+import type { ClusterStatus, Guest, HaEntry, Proxmox, Resources, Task } from '../../proxmox/port.ts'
 import { type ClusterSignals, findVerdict } from '../watch/signals/signals.ts'
 import { findDeletedGuests } from '../watch/stop-reasons.ts'
 import type { ObservedGuest } from './affected.ts'
@@ -65,6 +65,8 @@ export interface ReadingOptions {
   checksVisibility?: boolean
   /** Also reads HA's state and rules, if a node is offline and the others have quorum. */
   readsHa?: boolean
+  /** HA's status, if the caller has just read it. It is then not requested again. */
+  haEntries?: HaEntry[] | undefined
   /** Whether guests answer. Without it, a guest works once its process has started. */
   signals?: ClusterSignals | undefined
   /** The list that the caller has requested with a client that checks the quorum. It is used if any node has quorum. */
@@ -77,7 +79,7 @@ export interface ReadingOptions {
 /** Sends at most two requests for guests to each node. Throws if no node answers. */
 export async function readCluster(
   proxmox: Proxmox,
-  { isWanted, checksVisibility, readsHa, signals, listing, ...options }: ReadingOptions,
+  { isWanted, checksVisibility, readsHa, haEntries, signals, listing, ...options }: ReadingOptions,
 ): Promise<ClusterReading> {
   const partitions = await findPartitions(proxmox, options)
   const mainPartition = partitions[0]!
@@ -87,7 +89,7 @@ export async function readCluster(
   const needsHa = readsHa && hasQuorum(mainPartition) && listAbsentNodes(mainPartition.members).length > 0
   const [resources, haConfig] = await Promise.all([
     listing && isListedWithQuorum ? listing : resourceClient.resources(mainOptions),
-    needsHa ? bestEffort(readHaConfig(proxmox, mainOptions), 'what HA does is then unknown') : undefined,
+    needsHa ? bestEffort(readHaConfig(proxmox, haEntries, mainOptions), 'what HA does is then unknown') : undefined,
   ])
 
   const listed = resources.guests.filter(({ template }) => !template)
@@ -162,8 +164,12 @@ export async function readCluster(
 }
 
 /** The manager's own status is left out, because it is large and an alert is waiting. The status list has what matters. */
-async function readHaConfig(proxmox: Proxmox, options: CallOptions): Promise<Omit<HaSnapshot, keyof Resources>> {
-  const [entries, affinities] = await Promise.all([proxmox.haStatus(options), proxmox.haAffinities(options)])
+async function readHaConfig(
+  proxmox: Proxmox,
+  known: HaEntry[] | undefined,
+  options: CallOptions,
+): Promise<Omit<HaSnapshot, keyof Resources>> {
+  const [entries, affinities] = await Promise.all([known ?? proxmox.haStatus(options), proxmox.haAffinities(options)])
   return { entries, managed: extractResources(entries), ...affinities }
 }
 

@@ -56,7 +56,10 @@ export function createIncidentUpdater(
   const { pollMs } = config.clusters.find(({ name }) => name === cluster)!
   const events = openEventLog(runtime, cluster)
   const devices = openPowerDevices(runtime, { labControl }, cluster)
-  const read: ReadCluster = (options) => readCluster(proxmox, options)
+  const read: ReadCluster = (options) => {
+    const isForAlert = options.wait === 'urgent'
+    return readCluster(proxmox, { ...options, haEntries: isForAlert ? runtime.polledHa.findFresh(cluster) : undefined })
+  }
   return new IncidentUpdater({
     cluster,
     store,

@@ -101,7 +101,7 @@ export function startWatchers(
     createWatcher({
       cluster: name,
       log: openEventLog(runtime, name),
-      proxmox: withSavedCounters(runtime, name, clusters.get(name)),
+      proxmox: runtime.polledHa.record(name, withSavedCounters(runtime, name, clusters.get(name))),
       pollMs,
       holder: runtime.process,
       clock: { now: Date.now, steady: () => performance.now() },

@@ -1,0 +1,36 @@
+/**
+ * Keeps in memory the HA status from the watcher's last poll, so that the alert for a failure need not request it again.
+ * The status has a row for every HA guest, and a second request would delay the alert in a large cluster.
+ */
+import type { HaEntry, Proxmox } from '../../proxmox/port.ts'
+
+/** Long enough for an event to reach the alert. An older status may be from before another worker took over the polls. */
+const freshForMs = 2_000
+
+export class PolledHaStatus {
+  readonly #now: () => number
+  readonly #byCluster = new Map<string, { entries: HaEntry[]; readAtMs: number }>()
+
+  constructor(now: () => number) {
+    this.#now = now
+  }
+
+  /** Returns the same client, whose answers to `haStatus` are also kept here. */
+  record<P extends Pick<Proxmox, 'haStatus'>>(cluster: string, proxmox: P): P {
+    const haStatus: Proxmox['haStatus'] = async (options) => {
+      const entries = await proxmox.haStatus(options)
+      this.#byCluster.set(cluster, { entries, readAtMs: this.#now() })
+      return entries
+    }
+    return { ...proxmox, haStatus }
+  }
+
+  /** Returns the last status if it is fresh and came from a node with quorum. Otherwise the caller must request it. */
+  findFresh(cluster: string): HaEntry[] | undefined {
+    const last = this.#byCluster.get(cluster)
+    if (!last || this.#now() - last.readAtMs > freshForMs) return undefined
+
+    const hasQuorum = last.entries.some(({ type, quorate }) => type === 'quorum' && quorate)
+    return hasQuorum ? last.entries : undefined
+  }
+}
