@@ -1,7 +1,7 @@
 /** When an alert may use the HA status of the watcher's last poll instead of requesting it again. */
 import { expect, test } from 'vitest'
-import { PolledHaStatus } from '../../../src/features/watch/polled-ha-status.ts'
-import type { HaEntry } from '../../../src/proxmox/port.ts'
+import { PolledHaStatus } from '../../src/proxmox/polled-ha-status.ts'
+import type { HaEntry } from '../../src/proxmox/port.ts'
 
 test.each([
   { when: 'just after a poll', ageMs: 500, quorate: true, cluster: 'main', isUsed: true },

@@ -2,7 +2,7 @@
  * Keeps in memory the HA status from the watcher's last poll, so that the alert for a failure need not request it again.
  * The status has a row for every HA guest, and a second request would delay the alert in a large cluster.
  */
-import type { HaEntry, Proxmox } from '../../proxmox/port.ts'
+import type { HaEntry, Proxmox } from './port.ts'
 
 /** Long enough for an event to reach the alert. An older status may be from before another worker took over the polls. */
 const freshForMs = 2_000
