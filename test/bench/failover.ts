@@ -134,23 +134,26 @@ async function takeTurn(program: string, bench: BenchInstallation): Promise<Run[
 
   const channels = [{ post: ['web:ops'] }]
   const quiet = { clusters: configureClusters(installation, '5m'), channels }
-  const bot = await startBotProcess(bench, await installation.environment('failover', quiet), program)
+  const environment = await installation.environment('failover', quiet)
   try {
     // While the commands are timed, the watcher polls so rarely that it does not compete with them.
     const idleWorker = await installation.workerFrom(program, 'failover', quiet)
     await delay(5000)
     for (let run = 0; run < runsPerTurn; run++) {
       for (const line of lines) {
+        // Each command gets a new bot, so that work left over from the previous one does not count towards it.
+        const { chat, stop } = await startBotProcess(bench, environment, program)
         const channel = `run${runs.length}`
-        await delay(1500)
+        await delay(3000)
         await time(line, async () => {
-          await bot.chat.say('admin', line, channel)
-          await waitForCard(bot.chat, channel, ({ state }) => state !== 'running')
-        })
+          await chat.say('admin', line, channel)
+          await waitForCard(chat, channel, ({ state }) => state !== 'running')
+        }).finally(stop)
       }
     }
     await idleWorker.stop()
 
+    const bot = await startBotProcess(bench, environment, program)
     const worker = await installation.workerFrom(program, 'failover', {
       ...quiet,
       clusters: configureClusters(installation, '2s'),
@@ -171,9 +174,9 @@ async function takeTurn(program: string, bench: BenchInstallation): Promise<Run[
       )
     }
     await worker.stop()
+    await bot.stop()
   } finally {
     stopCounting()
-    await bot.stop()
     await installation.close()
   }
   return runs
