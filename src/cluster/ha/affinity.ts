@@ -226,6 +226,10 @@ export function listSeparatedSids(affinities: Affinities, sid: string): string[]
   return [...new Set([...ofCompanions, ...companionsOfOthers])]
 }
 
+/** Returns the apart rules that name this guest, or a guest that it must be together with. */
+export const listApartRules = (affinities: Affinities, sid: string): ResourceAffinity[] =>
+  listCompanions(affinities, sid).flatMap((member) => listResourceAffinities(affinities, 'apart', member))
+
 /** Returns these guests and all that together or apart rules link to them, directly or through other guests. */
 export function listLinkedSids({ resourceAffinities }: Affinities, sids: Iterable<string>): string[] {
   const linkedSids = new Set(sids)

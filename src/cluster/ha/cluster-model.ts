@@ -125,6 +125,10 @@ export const votersOf = (model: ClusterModel): Voters => ({ ...model, members: m
 export const openNodesOf = ({ nodes }: ClusterModel): ModelNode[] =>
   nodes.filter(({ online, intake = 'open' }) => online && intake === 'open')
 
+/** Returns the names of the nodes that are in maintenance mode. */
+export const listMaintenanceNodes = ({ nodes }: ClusterModel): string[] =>
+  nodes.filter(({ intake }) => intake === 'maintenance').map(({ name }) => name)
+
 /** HA keeps a guest with this requested state running. */
 export const isStartedState = (state: string): boolean => state === 'started' || state === 'enabled'
 

@@ -14,7 +14,13 @@ import type { Strings } from '../../../core/ports.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { vmidOfSid } from '../../guests/ha-state.ts'
 import { allowedNodes, listSeparatedSids } from '../affinity.ts'
-import { type ClusterModel, type ManagedGuest, type ModelGuest, openNodesOf } from '../cluster-model.ts'
+import {
+  type ClusterModel,
+  listMaintenanceNodes,
+  type ManagedGuest,
+  type ModelGuest,
+  openNodesOf,
+} from '../cluster-model.ts'
 import { findObstacles, localDisksOf, type MigrationFacts } from '../migration.ts'
 import { type Prediction, predictNodeLoss } from '../prediction/impact.ts'
 import { indexModel } from '../prediction/model-index.ts'
@@ -196,9 +202,7 @@ function explainStay(
 
 function fitsNodeInMaintenance(context: DrainContext, guest: ModelGuest): boolean {
   const { model } = context.facts
-  const maintenanceNodes = model.nodes
-    .filter(({ name, intake }) => name !== context.node && intake === 'maintenance')
-    .map(({ name }) => name)
+  const maintenanceNodes = listMaintenanceNodes(model).filter((name) => name !== context.node)
 
   const isManaged = findManagedGuest(model, guest.sid) !== undefined
   const targets = isManaged ? allowedNodes(model.affinities, guest.sid, maintenanceNodes) : maintenanceNodes

@@ -12,8 +12,8 @@ import { findBlocker, type StartBlocker } from '../../guests/start-blockers.ts'
 import {
   findAppliedAffinity,
   formatRankedNodes,
+  listApartRules,
   listCompanions,
-  listResourceAffinities,
   type NodeAffinity,
   sortByPriority,
 } from '../affinity.ts'
@@ -177,7 +177,7 @@ function createOwnGroup(model: ClusterModel, guest: ModelGuest): Candidate[] {
 /** Guests that must be apart need a spare node. So the rule loses a guest or, if it has only two, is deleted. */
 function loosenApartRules(model: ClusterModel, { sid }: ModelGuest): Candidate[] {
   const { affinities } = model
-  const rules = listCompanions(affinities, sid).flatMap((member) => listResourceAffinities(affinities, 'apart', member))
+  const rules = listApartRules(affinities, sid)
 
   return [...new Set(rules)].flatMap((rule): Candidate[] => {
     const others = affinities.resourceAffinities.filter((other) => other !== rule)

@@ -6,7 +6,7 @@ import { findBlocker } from '../../guests/start-blockers.ts'
 import {
   findAppliedAffinity,
   lastResortPriority,
-  listCompanions,
+  listApartRules,
   listResourceAffinities,
   preferredNodes,
   priorityOf,
@@ -85,9 +85,7 @@ export function predictWithoutTarget({ affinities }: ClusterModel, sid: string, 
     return { outcome: 'waits', code: 'strict', values: { rule: affinity.name } }
   }
 
-  const apartRules = listCompanions(affinities, sid).flatMap((member) =>
-    listResourceAffinities(affinities, 'apart', member),
-  )
+  const apartRules = listApartRules(affinities, sid)
   const occupiesBestNode = (otherSid: string) => listOccupiedNodes(otherSid).some((node) => bestNodes.includes(node))
   const apart = apartRules.find(({ sids }) => sids.some(occupiesBestNode)) ?? apartRules[0]
   if (!apart) return { outcome: 'waits', code: 'no-node' }

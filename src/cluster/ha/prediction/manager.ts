@@ -11,7 +11,13 @@
  */
 import { findBlocker } from '../../guests/start-blockers.ts'
 import { listLinkedSids } from '../affinity.ts'
-import { type ClusterModel, isStartedState, type ManagedGuest, type ModelGuest } from '../cluster-model.ts'
+import {
+  type ClusterModel,
+  isStartedState,
+  listMaintenanceNodes,
+  type ManagedGuest,
+  type ModelGuest,
+} from '../cluster-model.ts'
 import { NodeSelector } from '../selection.ts'
 import { indexModel } from './model-index.ts'
 
@@ -89,7 +95,7 @@ export class ManagerSimulation {
 
   /** Fences a node: its guests are dead, and wait for a new node. */
   fence(node: string): void {
-    const isInMaintenance = this.#model.nodes.some(({ name, intake }) => name === node && intake === 'maintenance')
+    const isInMaintenance = listMaintenanceNodes(this.#model).includes(node)
 
     for (const service of this.#services.values()) {
       if (service.node !== node || service.state === 'error' || service.state === 'held') continue

@@ -7,7 +7,7 @@
  * example, the guests' configurations can no longer be read, and the outcome is then `unknown`.
  */
 import { findUnfamiliarRule } from '../affinity.ts'
-import { type ClusterModel, openNodesOf } from '../cluster-model.ts'
+import { type ClusterModel, listMaintenanceNodes, openNodesOf } from '../cluster-model.ts'
 import type { LossKind, Prediction } from './impact.ts'
 import { listScorings, ManagerSimulation, type Scoring } from './manager.ts'
 import { indexModel } from './model-index.ts'
@@ -40,7 +40,7 @@ function playLoss(model: ClusterModel, loss: Loss, scoring: Scoring): NodeFailur
   const online = openNodesOf(model)
     .map(({ name }) => name)
     .filter((name) => name !== node)
-  const maintenanceNodes = model.nodes.filter(({ intake }) => intake === 'maintenance').map(({ name }) => name)
+  const maintenanceNodes = listMaintenanceNodes(model)
   const otherMaintenanceNodes = maintenanceNodes.filter((name) => name !== node)
   const earlierFailures = model.nodes.filter((other) => !other.online && other.name !== node).map(({ name }) => name)
 
@@ -66,10 +66,11 @@ function playLoss(model: ClusterModel, loss: Loss, scoring: Scoring): NodeFailur
 }
 
 /** For a planned shutdown the cluster's shutdown policy decides, unless the node is in maintenance mode. */
-function decideShutdownAction({ policy, nodes }: ClusterModel, { node, kind }: Loss): ShutdownAction {
+function decideShutdownAction(model: ClusterModel, { node, kind }: Loss): ShutdownAction {
   if (kind === 'power' || kind === 'network') return 'recover'
 
-  const isInMaintenance = nodes.some(({ name, intake }) => name === node && intake === 'maintenance')
+  const { policy } = model
+  const isInMaintenance = listMaintenanceNodes(model).includes(node)
   if (kind === 'migrate' || policy === 'migrate' || isInMaintenance) return 'migrate'
   if (policy === 'freeze') return 'freeze'
   return kind === 'reboot' && policy === 'conditional' ? 'freeze' : 'recover'

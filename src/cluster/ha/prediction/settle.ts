@@ -2,7 +2,7 @@
  * Predicts the migrations that HA makes by itself because its rules no longer want a guest where it is, for example
  * after a change of a group.
  */
-import { type ClusterModel, type ModelGuest, openNodesOf } from '../cluster-model.ts'
+import { type ClusterModel, listMaintenanceNodes, type ModelGuest, openNodesOf } from '../cluster-model.ts'
 import { listScorings, ManagerSimulation, type PlayedService } from './manager.ts'
 import { indexModel } from './model-index.ts'
 
@@ -16,7 +16,7 @@ export interface PredictedMove {
 /** Plays the manager until these guests, and those that rules link to them, are where it wants them. */
 function playUntilSettled(model: ClusterModel, sids: readonly string[]): Map<string, PlayedService>[] {
   const online = openNodesOf(model).map(({ name }) => name)
-  const emptiedNodes = model.nodes.filter(({ intake }) => intake === 'maintenance').map(({ name }) => name)
+  const emptiedNodes = listMaintenanceNodes(model)
 
   return listScorings(model).map((scoring) => {
     const manager = new ManagerSimulation(model, sids, scoring)
