@@ -283,7 +283,10 @@ export default defineCommand({
   },
 })
 
-/** Says what HA does with the guests of the failed nodes, in the words of their incidents. It is empty if they have none. */
+/**
+ * Says what HA does with the guests of the failed nodes, in the words of their incidents. It is empty if they have
+ * none.
+ */
 async function readHaForecast(
   { proxmox, signal }: { proxmox: Proxmox; signal: AbortSignal },
   guests: readonly ObservedGuest[],

@@ -426,7 +426,9 @@ function describeAffinity(affinity: NodeAffinity | undefined, strings: Strings):
   return { text: affinity.name, short: `${affinity.name} (${describeNodeEffect(affinity, strings)})` }
 }
 
-/** Before Proxmox VE 9 people see the heading "Group". Programs find a column by its heading, so they keep the other. */
+/**
+ * Before Proxmox VE 9 people see the heading "Group". Programs find a column by its heading, so they keep the other.
+ */
 function withGroupHeading(table: Table, { ha: { labels } }: Strings): Table {
   return { ...table, columns: table.columns.map((heading) => (heading === labels.prefers ? labels.group : heading)) }
 }

@@ -1,10 +1,13 @@
 /**
- * Keeps in memory the HA status from the watcher's last poll, so that the alert for a failure need not request it again.
- * The status has a row for every HA guest, and a second request would delay the alert in a large cluster.
+ * Keeps in memory the HA status from the watcher's last poll, so that the alert for a failure need not request it
+ * again. The status has a row for every HA guest, and a second request would delay the alert in a large cluster.
  */
 import type { HaEntry, Proxmox } from './port.ts'
 
-/** Long enough for an event to reach the alert. An older status may be from before another worker took over the polls. */
+/**
+ * How long a stored status may be reused. This covers the time from the poll that detects a failure to its alert. An
+ * older status is ignored, because another worker may have taken over the polling, and this copy is then out of date.
+ */
 const freshForMs = 2_000
 
 export class PolledHaStatus {

@@ -1,6 +1,6 @@
 /**
- * What depends on the prediction of failovers, in a large cluster whose guests are all under HA: `impact`, `health`, and
- * the time from a node's failure to its alert. With `BENCH_BASELINE=FOLDER`, that checkout is measured in turn.
+ * What depends on the prediction of failovers, in a large cluster whose guests are all under HA: `impact`, `health`,
+ * and the time from a node's failure to its alert. With `BENCH_BASELINE=FOLDER`, that checkout is measured in turn.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Message } from '../../src/core/message.ts'
@@ -102,7 +102,10 @@ function renewHaTimestamps(sim: SimCluster): void {
   }
 }
 
-/** The simulator keeps this process busy for seconds, in which the bot closes idle connections. A reset is asked again. */
+/**
+ * Polls a channel until a matching card appears. A failed request is retried, because the simulator can block this
+ * process for seconds, and the bot closes idle connections in that time.
+ */
 function waitForCard(chat: Chat, channel: string, fits: (message: Message) => boolean): Promise<unknown> {
   const findCard = async () => {
     const messages = await chat.messages(channel).catch(() => [])

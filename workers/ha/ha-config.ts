@@ -228,7 +228,9 @@ async function writeChanges(context: Context): Promise<Observed<'shown'>> {
   const { changes } = context.payload
   const staged = listStagedChanges(changes)
 
-  /** The first part of a staged change is also done if the guest has its requested state, as after an earlier attempt. */
+  /**
+   * The first part of a staged change is also done if the guest has its requested state, as after an earlier attempt.
+   */
   async function isDone(change: HaChange, index: number): Promise<boolean> {
     const whole = staged.find(({ planned }) => planned === changes[index])?.planned
     if (await isWritten(context, change)) return true

@@ -1,8 +1,8 @@
 /**
  * Compares the CPUs of nodes for live migrations, whether Quorum or HA makes them.
  *
- * A VM with the CPU type `host` sees all features of its node's CPU. If the target node lacks one of them, the migration
- * fails or the VM crashes. A restart on that node is harmless, because the VM then boots with the new CPU.
+ * A VM with the CPU type `host` sees all features of its node's CPU. If the target node lacks one of them, the
+ * migration fails or the VM crashes. A restart on that node is harmless, because the VM then boots with the new CPU.
  */
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { observe } from '../../core/observed.ts'

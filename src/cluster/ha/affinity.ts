@@ -11,7 +11,9 @@ import type { HaGroup, HaResource, HaRule, RankedNode } from '../../proxmox/port
 /** A node affinity rule, or a group before PVE 9. */
 export interface NodeAffinity {
   name: string
-  /** The nodes as the rule lists them, the highest priority first. Use `priorityOf` to learn what that means for a node. */
+  /**
+   * The nodes as the rule lists them, the highest priority first. Use `priorityOf` to learn what that means for a node.
+   */
   nodes: RankedNode[]
   /** The rule means all nodes except the listed ones. */
   avoidsNodes: boolean

@@ -56,8 +56,8 @@ export function applyChangesToModel(
 }
 
 /**
- * Returns the migrations of these guests. The snapshot does not tell the scheduler, so each has all the targets that the
- * rules prefer equally.
+ * Returns the migrations of these guests. The snapshot does not tell the scheduler, so each has all the targets that
+ * the rules prefer equally.
  * @param pending the changes that the snapshot does not show yet
  */
 export function findDueMoves(snapshot: HaSnapshot, sids: ReadonlySet<string>, pending: readonly HaChange[]): DueMove[] {

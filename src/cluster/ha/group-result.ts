@@ -111,7 +111,9 @@ export function describeGroupResult(
   return { title: interpolate(words.saved, { group: group.name }), summary: { fields } }
 }
 
-/** Returns the name of the group that a change saves or lets a guest join. A group that only loses guests is left out. */
+/**
+ * Returns the name of the group that a change saves or lets a guest join. A group that only loses guests is left out.
+ */
 function findSavedGroup(change: HaChange): string[] {
   if (change.what === 'group') return change.to ? [change.id] : []
   if (change.what === 'resource') {

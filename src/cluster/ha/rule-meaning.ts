@@ -22,7 +22,9 @@ export function refuseUnknownKeys(rule: string, unknownKeys: readonly string[] =
 export const avoidsNodesError = (rule: string, nodes: readonly RankedNode[]): UserError =>
   new UserError('ha-avoids-nodes', { rule, nodes: formatRankedNodes(nodes, ', ') })
 
-/** @throws UserError `ha-unknown-keys` or `ha-avoids-nodes` if a change would rewrite a rule without keeping its meaning */
+/**
+ * @throws UserError `ha-unknown-keys` or `ha-avoids-nodes` if a change would rewrite a rule without keeping its meaning
+ */
 export function refuseLossOfMeaning(changes: readonly HaChange[]): void {
   for (const { what, id, was, to } of changes) {
     if (what !== 'rule' || !was || !to) continue

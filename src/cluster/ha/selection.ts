@@ -53,7 +53,9 @@ export class NodeSelector {
     return nodes.toSorted((a, b) => countOn(b) - countOn(a)).slice(0, 1)
   }
 
-  /** Returns whether HA leaves a guest without failback on this node. Such a guest ignores priorities and companions. */
+  /**
+   * Returns whether HA leaves a guest without failback on this node. Such a guest ignores priorities and companions.
+   */
   isAcceptable(sid: string, node: string): boolean {
     const isAllowed = this.#online.includes(node) && allowedNodes(this.#affinities, sid, [node]).length > 0
     if (!isAllowed) return false

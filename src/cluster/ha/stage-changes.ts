@@ -1,9 +1,9 @@
 /**
  * Orders the writes of a job so that HA (high availability) never manages a guest without the group that it is to have.
  *
- * Before Proxmox VE 9 one request adds a guest and names its group. From version 9 on the group is a rule, which Proxmox
- * accepts only for guests that are HA resources already. Between those two requests HA could start the guest on any
- * node. So the guest is added with the state `ignored`, in which HA does not touch it, and gets its requested state
+ * Before Proxmox VE 9 one request adds a guest and names its group. From version 9 on the group is a rule, which
+ * Proxmox accepts only for guests that are HA resources already. Between those two requests HA could start the guest on
+ * any node. So the guest is added with the state `ignored`, in which HA does not touch it, and gets its requested state
  * after the rule. A guest that is started and put into a group by one command keeps its old state for as long.
  */
 import type { HaChange, ResourceChange } from './changes.ts'

@@ -91,8 +91,8 @@ const listHostsToJoin = (cluster: string, members: Inventory['nodes'], own: OwnN
     .map(({ name }) => name)
 
 /**
- * Lists the HA groups. From Proxmox VE 9 on a group is a node affinity rule, or a draft in Quorum while it has no guest.
- * A rule that avoids nodes is listed without any, so that no form or sentence takes them for its members.
+ * Lists the HA groups. From Proxmox VE 9 on a group is a node affinity rule, or a draft in Quorum while it has no
+ * guest. A rule that avoids nodes is listed without any, so that no form or sentence takes them for its members.
  */
 export async function listHaGroups(proxmox: ProxmoxPort, { drafts }: OwnNames): Promise<NamedGroup[]> {
   const options = { wait: 'urgent' } as const

@@ -2,9 +2,9 @@
  * Describes an existing cluster as a blueprint, the YAML file from which Quorum can build such a cluster again.
  *
  * A blueprint expresses less than Proxmox does: it has no containers, no templates, no VMs with several disks, only two
- * links of Corosync (the cluster protocol), and of HA's rules only the preferred nodes. Such things are returned by name
- * in `omitted`, so that nobody takes the file for a complete copy. Settings of a VM beyond those in `exportGuest` are
- * not exported, and are not listed there.
+ * links of Corosync (the cluster protocol), and of HA's rules only the preferred nodes. Such things are returned by
+ * name in `omitted`, so that nobody takes the file for a complete copy. Settings of a VM beyond those in `exportGuest`
+ * are not exported, and are not listed there.
  */
 import { parseConfig } from '../../cluster/guests/config/parse.ts'
 import type { Preset } from '../../cluster/guests/create/presets.ts'

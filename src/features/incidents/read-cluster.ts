@@ -163,7 +163,10 @@ export async function readCluster(
   }
 }
 
-/** The manager's own status is left out, because it is large and an alert is waiting. The status list has what matters. */
+/**
+ * Reads HA's status list and its rules. The manager's own status is not requested, because it is large and an alert is
+ * waiting, and the status list has what the prediction needs.
+ */
 async function readHaConfig(
   proxmox: Proxmox,
   known: HaEntry[] | undefined,

@@ -2,7 +2,8 @@
  * Node and resource affinity: rules.cfg, or before 9.0 groups.cfg, which is read as such rules.
  *
  * A node affinity gives a guest's preferred nodes with priorities, or the nodes to avoid if it is negative. If it is
- * strict, only the preferred nodes are allowed. A resource affinity keeps guests together (positive) or apart (negative).
+ * strict, only the preferred nodes are allowed. A resource affinity keeps guests together (positive) or apart
+ * (negative).
  *
  * Rules imply further ones. If A must be with B, and B apart from C, then A is apart from C too, and A shares the node
  * affinity of B. Proxmox takes only this one step: if C must be with D, nothing keeps A and D apart.

@@ -102,7 +102,9 @@ function findAllowedNodes(affinity: NodeAffinity | undefined, online: string[]):
   return new Map(allowedNodes.map((node) => [node, affinity?.nodes.get(node) ?? UNLISTED_PRIORITY]))
 }
 
-/** Keeps only the node with the most companions, the first by name in a tie. Keeps all nodes if none has a companion. */
+/**
+ * Keeps only the node with the most companions, the first by name in a tie. Keeps all nodes if none has a companion.
+ */
 function narrowToCompanions(nodes: string[], companionNodes: string[]): string[] {
   const countCompanions = (node: string) => companionNodes.filter((other) => other === node).length
   const sharedNodes = nodes.filter((node) => companionNodes.includes(node))

@@ -1,4 +1,6 @@
-/** In generated clusters with groups and rules, every card about a failure agrees with the others and with what happens. */
+/**
+ * In generated clusters with groups and rules, every card about a failure agrees with the others and with what happens.
+ */
 import { expect, test } from 'vitest'
 import { PveError } from '../../../src/proxmox/errors/errors.ts'
 import { createRandom, type Random } from '../../../src/simulator/base/random.ts'

@@ -1,4 +1,6 @@
-/** The rules by which the simulator's HA manager selects a node, one at a time. ha-decisions.test.ts has them together. */
+/**
+ * The rules by which the simulator's HA manager selects a node, one at a time. ha-decisions.test.ts has them together.
+ */
 import { expect, test } from 'vitest'
 import { readRules } from '../../../src/simulator/ha/rules.ts'
 import { countGuests, type Preference, type Services, selectNode } from '../../../src/simulator/ha/selection.ts'

@@ -1,5 +1,6 @@
 /**
- * Replays the recordings of `storage/`, `signals/`, `qdevice/` and `version-8/`, which are single calls and no complete story.
+ * Replays the recordings of `storage/`, `signals/`, `qdevice/` and `version-8/`, which are single calls and no complete
+ * story.
  *
  * The calls that led to them were not kept. So a scene brings a simulated cluster into the same situation, through its
  * API where it can, and then plays the recordings by name. The clock moves only while something waits.

@@ -2,9 +2,10 @@
  * Keeps the failback that a drain has disabled apart from the owner's own setting, for the commands that show or change
  * the HA configuration.
  *
- * Proxmox has only one failback setting for a guest (before version 9, for a group). A drain disables it and adds a mark
- * to the HA comment, which means "the owner wants failback, and it is off only until this node is undrained". We call
- * that a hold. So a failback setting that the owner chooses must remove the mark, and every other edit must keep it.
+ * Proxmox has only one failback setting for a guest (before version 9, for a group). A drain disables it and adds a
+ * mark to the HA comment, which means "the owner wants failback, and it is off only until this node is undrained". We
+ * call that a hold. So a failback setting that the owner chooses must remove the mark, and every other edit must keep
+ * it.
  */
 import { joinFirstNames } from '../../../core/cards/name-list.ts'
 import { getLanguage, interpolate } from '../../../core/language.ts'
@@ -99,8 +100,8 @@ interface HoldFacts {
 }
 
 /**
- * Adjusts planned changes so that the marks of drains stay true. Call it before `withoutUnchanged`: choosing the setting
- * that a drain has made changes nothing but the mark.
+ * Adjusts planned changes so that the marks of drains stay true. Call it before `withoutUnchanged`: choosing the
+ * setting that a drain has made changes nothing but the mark.
  * @param chosenIds the guests and groups whose failback the user has set in this command
  */
 export function reconcileDrainHolds(

@@ -1,6 +1,6 @@
 /**
- * Builds the cluster as it will be after some changes of the HA configuration, so that a plan can predict failures for a
- * configuration that Proxmox does not have yet.
+ * Builds the cluster as it will be after some changes of the HA configuration, so that a plan can predict failures for
+ * a configuration that Proxmox does not have yet.
  */
 import type { HaSnapshot } from '../../guests/ha-state.ts'
 import { type Affinities, listLinkedSids } from '../affinity.ts'

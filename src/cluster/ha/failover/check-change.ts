@@ -1,6 +1,6 @@
 /**
- * Checks what a change of the HA configuration means for the guests that it affects: whether each could still fail over,
- * and whether the migrations that HA makes because of it can work.
+ * Checks what a change of the HA configuration means for the guests that it affects: whether each could still fail
+ * over, and whether the migrations that HA makes because of it can work.
  *
  * A plan asks this of the configuration that it would make. Its job asks again when HA has applied the change, so the
  * finished card rests on a reading of its own. A failover gap is only a warning, but a migration with an obstacle

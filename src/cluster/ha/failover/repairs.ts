@@ -1,8 +1,8 @@
 /**
  * Finds the command lines that close a failover gap (gaps.ts).
  *
- * Each candidate is tried on the model, the mildest first. It counts only if the guests are then predicted to fail over,
- * no other guest gets a gap, HA migrates nothing because of it, and the rules do not contradict each other.
+ * Each candidate is tried on the model, the mildest first. It counts only if the guests are then predicted to fail
+ * over, no other guest gets a gap, HA migrates nothing because of it, and the rules do not contradict each other.
  */
 import type { Guest, GuestConfig, RankedNode, Resources, StorageOnNode } from '../../../proxmox/port.ts'
 import { parseConfig } from '../../guests/config/parse.ts'
@@ -36,7 +36,9 @@ const maxSingleNodes = 3
 /** The limit of `ha set relocate:`. */
 const maxRelocations = 10
 
-/** Returns the lines that let all of these guests fail over, or none if no command does. The gaps must share a cause. */
+/**
+ * Returns the lines that let all of these guests fail over, or none if no command does. The gaps must share a cause.
+ */
 export function findRepairLines(model: ClusterModel, facts: MigrationFacts, gaps: readonly FailoverGap[]): string[] {
   const { sid, cause } = gaps[0]!
   if (cause !== 'rules' && cause !== 'hardware') return []

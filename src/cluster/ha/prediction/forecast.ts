@@ -5,9 +5,10 @@
  * fences the node: it waits until the node's lock has expired, by when the node's watchdog has reset it. Then the HA
  * manager chooses another node, whose own HA service (the LRM) starts the guest.
  *
- * Each guest gets one forecast, which is the key of a sentence. For example, an HA guest on a node that went offline 30
- * s ago `restarts` elsewhere, while a guest without HA `needsNode`: it stays down until the node is back. Whether HA can
- * restart a guest is not decided here: that comes from the prediction (predict-guests.ts), as the guest's `recovery`.
+ * Each guest gets one forecast, which is the key of a sentence. For example, an HA guest on a node that went offline
+ * 30 s ago `restarts` elsewhere, while a guest without HA `needsNode`: it stays down until the node is back. Whether HA
+ * can restart a guest is not decided here: that comes from the prediction (predict-guests.ts), as the guest's
+ * `recovery`.
  */
 import type { GuestCondition } from '../../../core/evidence/guest-condition.ts'
 import { hasGap, type Protection } from '../../../core/evidence/ha-protection.ts'

@@ -1,23 +1,31 @@
-/** What the files that predict a single guest share: the played loss of its node, and the form of their result. */
+/**
+ * Defines the input and the result of the prediction for one guest. predict-guests.ts simulates the loss of a node and
+ * builds a `NodeFailure`. predict-guest.ts and its helpers then derive a `GuestResult` from it for each guest.
+ */
 import type { LossKind, Prediction } from './impact.ts'
 import type { PlayedService, Scoring } from './manager.ts'
 import type { QuorumOutcome } from './quorum-outcome.ts'
 
-/** What HA does with the guests of the node: recover them elsewhere, freeze them until it is back, or migrate them first. */
+/**
+ * What HA does with the guests of the node: recover them elsewhere, freeze them until it is back, or migrate them
+ * first.
+ */
 export type ShutdownAction = 'recover' | 'freeze' | 'migrate'
 
-/** The loss of a node, and what the HA manager would make of it. */
+/** Describes a node that fails or is shut down, and where the simulated HA manager has put the guests as a result. */
 export interface NodeFailure {
   node: string
   kind: LossKind
   quorum: QuorumOutcome
   action: ShutdownAction
   scoring: Scoring
-  /** The other nodes that may receive guests, and those that may not because they are in maintenance mode. */
+  /** The remaining nodes that may receive guests. */
   online: readonly string[]
+  /** The remaining nodes that are in maintenance mode. HA puts no guest on them. */
   maintenanceNodes: readonly string[]
-  /** The HA guests by id, once the manager has settled without the node and once the node is back. */
+  /** The state of the simulated HA guests, by id, after the manager has reacted to the loss of the node. */
   afterLoss: ReadonlyMap<string, PlayedService>
+  /** Their state after the node has come back, when HA may have migrated some of them back to it. */
   afterReturn: ReadonlyMap<string, PlayedService>
 }
 

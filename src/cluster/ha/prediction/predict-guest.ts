@@ -47,7 +47,7 @@ function predict(model: ClusterModel, guest: ModelGuest, failure: NodeFailure): 
   if (hasGap(protection, 'no-manager')) return { outcome: 'down', code: 'no-manager' }
   if (managed.state === 'freeze') return { outcome: 'waits', code: 'is-frozen' }
   if (managed.node === undefined) return { outcome: 'down', code: 'not-taken' }
-  // HA is stopping it already.
+  // The guest still runs, but its requested state is no longer `started`. HA will stop it, so treat it as stopped.
   if (!shouldRun) return predictStopped(model, managed, failure)
 
   const { action } = failure

@@ -42,7 +42,8 @@ export function predictPlacement(model: ClusterModel, guest: ModelGuest, failure
   }
   if (!hasArrived) return predictFailedStart(guest, blockers, service, failure)
 
-  // If its companions settle on a node where it cannot start, HA keeps pulling the guest back there.
+  // The guest may have to stay together with other guests. If the scheduler puts those on a node where this guest
+  // cannot start, HA moves it back to that node after each failed start, so the outcome is unknown.
   const blockedChoice = service.firstChoices.find((node) => findBlocker(blockers, node))
   const mayBePulledBack = failure.scoring === 'unpredictable' && listCompanions(model.affinities, sid).length > 1
   if (blockedChoice !== undefined && mayBePulledBack) {
@@ -61,7 +62,10 @@ export function predictPlacement(model: ClusterModel, guest: ModelGuest, failure
   return { outcome: 'moves', ...explainRecovery(model, guest, targets, failure), ...destination }
 }
 
-/** The manager also chooses a node whose HA service is dead, and nothing starts the guest there. */
+/**
+ * Returns the outcome if a target's LRM (the HA service that starts guests on a node) is dead or in an unknown state.
+ * The manager can choose such a node all the same, and a dead LRM never starts the guest.
+ */
 function predictWithoutLrm({ nodes }: ClusterModel, targets: readonly string[]): GuestResult | undefined {
   for (const { name, lrm } of nodes) {
     if (!targets.includes(name)) continue
@@ -72,7 +76,9 @@ function predictWithoutLrm({ nodes }: ClusterModel, targets: readonly string[]):
   return undefined
 }
 
-/** Explains a guest that HA gives up on, or keeps trying to migrate, because it cannot run on the nodes that HA chooses. */
+/**
+ * Explains a guest that HA gives up on, or keeps trying to migrate, because it cannot run on the nodes that HA chooses.
+ */
 function predictFailedStart(
   guest: ModelGuest,
   blockers: readonly StartBlocker[],

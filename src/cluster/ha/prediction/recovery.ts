@@ -48,5 +48,7 @@ export function predictRecoveries(
   return new Map(predictions.map((prediction) => [prediction.sid, toRecovery(prediction)]))
 }
 
-/** HA repeats a recovery in every round, so a node that is back can take guests as soon as the manager has noticed it. */
+/**
+ * HA repeats a recovery in every round, so a node that is back can take guests as soon as the manager has noticed it.
+ */
 const assumeReady = (node: ModelNode): ModelNode => (node.intake === 'not-ready' ? { ...node, intake: 'open' } : node)

@@ -4,7 +4,8 @@
  * node.
  *
  * A "start blocker" is something that the guest needs and another node lacks, such as a local disk or a bridge. The
- * cache is in memory and is filled a few guests at a time, so a guest that has not been read yet is predicted as unknown.
+ * cache is in memory and is filled a few guests at a time, so a guest that has not been read yet is predicted as
+ * unknown.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { listRemainingNodes } from '../../../core/evidence/node-liveness.ts'

@@ -57,7 +57,9 @@ export interface WhyFacts {
   manager?: Pick<ManagerStatus, 'nodes' | 'services' | 'lrms'>
   resource?: Pick<HaResource, 'state' | 'maxRestart' | 'maxRelocate' | 'failback'>
   affinities: Affinities
-  /** Whether the rules leave it another node: to recover it on, or to migrate it to if its node is in maintenance mode. */
+  /**
+   * Whether the rules leave it another node: to recover it on, or to migrate it to if its node is in maintenance mode.
+   */
   prediction?: Prediction | undefined
   /** The node whose drain has disabled its failback. */
   drainedNode?: string | undefined

@@ -94,7 +94,9 @@ async function setFailback(
   if (isOn) await writeComment()
 }
 
-/** Returns whether a drain has nothing to change here: failback is off, for this drain or by the owner's own setting. */
+/**
+ * Returns whether a drain has nothing to change here: failback is off, for this drain or by the owner's own setting.
+ */
 export async function isFailbackHeld(proxmox: ProxmoxPort, place: FailbackPlace, node: string): Promise<boolean> {
   const { comment, setting } = await readFailback(proxmox, place)
   const markedNodes = listDrainMarks(comment)

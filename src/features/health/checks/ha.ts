@@ -3,9 +3,9 @@
  *
  * HA chooses the new node without asking whether the guest can start there. A VM with a disk on a local storage
  * therefore looks protected until its node fails. So each guest is checked against the nodes that its rules would
- * select, and the prediction of `impact` tells whether they select any. The check also reports what stops HA as a whole:
- * no working manager, a dead agent (LRM) on a node, or HA being disarmed. And it reports a failover that no longer fits
- * in memory, which HA's default scheduler does not look at.
+ * select, and the prediction of `impact` tells whether they select any. The check also reports what stops HA as a
+ * whole: no working manager, a dead agent (LRM) on a node, or HA being disarmed. And it reports a failover that no
+ * longer fits in memory, which HA's default scheduler does not look at.
  */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { extractResources, sidOf } from '../../../cluster/guests/ha-state.ts'
@@ -190,7 +190,9 @@ export const ha: Check = {
   },
 }
 
-/** Finds the guests whose rules leave them no other node. That needs no configurations, so each run covers all guests. */
+/**
+ * Finds the guests whose rules leave them no other node. That needs no configurations, so each run covers all guests.
+ */
 async function checkRules(
   { proxmox, cluster, resources, signal }: CheckContext,
   statusReading: Promise<HaEntry[]>,
