@@ -8,19 +8,9 @@
 
 import { answerCardKey } from '../core/cards/card-keys.ts'
 import { UserError } from '../core/errors.ts'
-import { pause } from '../core/pause.ts'
 import { redact } from '../core/redact.ts'
 import type { Arrival, Arrivals } from '../core/work/arrivals.ts'
-import {
-  changesSelection,
-  listGuestReferences,
-  listLineSubjects,
-  matchDependencies,
-  members,
-  nextVmid,
-  type Subjects,
-  withoutWildcards,
-} from '../core/work/subjects.ts'
+import { listGuestReferences, listLineSubjects } from '../core/work/subjects.ts'
 import type { DispatchServices, TypedLine } from '../orders/events.ts'
 import { shortTitle } from '../orders/order-card.ts'
 import { readLocale, tryReadLine } from '../orders/read-order.ts'
@@ -29,10 +19,8 @@ import { errorMessage } from '../syntax/error-message.ts'
 import { readArguments } from '../syntax/parse.ts'
 import { maxBlockLines, splitBlock } from '../syntax/pasted-block.ts'
 import { putAnswer } from './answers.ts'
+import { mayDependOn, waitForTurn } from './turns.ts'
 
-const checkIntervalMs = 20
-/** Longer than a plan on a slow cluster, or than another bot needs to take over a line. */
-const maxTurnWaitMs = 90_000
 /** Lines are ordered by their time, so those of the same millisecond get fractions of it. */
 const timeStepMs = 1 / 1024
 
@@ -104,11 +92,7 @@ export class LineOrder {
     const endNote = startWaitingNote(findPlace, services)
 
     try {
-      for (const earlier of earlierLines) {
-        const limit = AbortSignal.timeout(maxTurnWaitMs)
-        while (!limit.aborted && (await this.#arrivals.has(earlier))) await pause(checkIntervalMs, limit)
-        if (limit.aborted) await this.#arrivals.leave(earlier)
-      }
+      await waitForTurn(earlierLines, this.#arrivals)
       await this.#handleLine(line)
     } finally {
       await endNote()
@@ -127,26 +111,4 @@ export class LineOrder {
     await services.audit({ kind: 'refused', who: identity, target, result: error.code })
     await putAnswer({ message, onlyTo: identity }, { identity, target, thread, card, line, locale }, services)
   }
-}
-
-const isVmid = (reference: string): boolean => /^\d+$/.test(reference)
-
-/** The cluster is not asked here, so a name may be any VMID, and a guest may be on any node. */
-function mayDependOn(later: Arrival, earlier: Arrival): boolean {
-  const isOwn = later.identity === earlier.identity
-  const count = (subjects: Subjects): Subjects => (isOwn ? subjects : withoutWildcards(subjects))
-  if (matchDependencies(count(later.subjects))(count(earlier.subjects))) return true
-
-  const changesUnnamedGuests = ({ subjects }: Arrival): boolean =>
-    changesSelection(subjects) || subjects.changes.includes('ha')
-  const mayInclude = (one: Arrival, other: Arrival): boolean =>
-    changesUnnamedGuests(one) && (other.guests.length > 0 || changesUnnamedGuests(other))
-  const changesByVmid = later.guests.some((one) => isVmid(one) && later.subjects.changes.includes(`guest:${one}`))
-  return (
-    mayInclude(later, earlier) ||
-    mayInclude(earlier, later) ||
-    later.guests.some((one) => earlier.guests.some((other) => isVmid(one) !== isVmid(other))) ||
-    (changesByVmid && earlier.subjects.uses.includes(nextVmid)) ||
-    earlier.subjects.changes.includes(members)
-  )
 }

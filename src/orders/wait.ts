@@ -6,17 +6,15 @@
  * rights that its requester has by then, or dropped if the earlier work has not ended well. The inbox stores such an
  * event once, however many bots send it, and delivers it again after a crash.
  */
-import { CardStage } from '../core/cards/outbox.ts'
 import { shortJobId } from '../core/job-id.ts'
 import { defineTexts, interpolate } from '../core/language.ts'
-import { commandButton, type Message } from '../core/message.ts'
+import type { Message } from '../core/message.ts'
 import { jobIdOf, type Order, type PendingOrder } from '../core/order.ts'
-import { redact } from '../core/redact.ts'
+import { dropLine } from './drop-line.ts'
 import type { Click, DispatchServices } from './events.ts'
-import { askOnCard, createPendingOrder, shortTitle, showChange } from './order-card.ts'
+import { askOnCard, createPendingOrder, shortTitle } from './order-card.ts'
 import { type OrderOutcome, readOutcome } from './order-outcome.ts'
-import { auditOrder } from './planning.ts'
-import { describeRequest, formatFormLine } from './request.ts'
+import { describeRequest } from './request.ts'
 
 const texts = defineTexts({
   en: {
@@ -24,26 +22,12 @@ const texts = defineTexts({
     forLine: 'Waits for `{line}`.',
     forJob: 'Waits for `{line}` (job {job}).',
     forQuestion: 'Waits for `{line}`. If its card still asks a question, that comes first.',
-    dropped: 'Not run: {line}',
-    refused: 'It was to follow `{line}`, which was refused.',
-    failed: 'It was to follow `{line}`, which failed.',
-    cancelled: 'It was to follow `{line}`, which was cancelled or not run.',
-    open: 'It has waited for a day, and `{line}` has not ended.',
-    done: 'It has waited for over a day since `{line}`.',
-    runAnyway: 'Run anyway',
   },
   es: {
     title: 'En espera: {line}',
     forLine: 'Espera a `{line}`.',
     forJob: 'Espera a `{line}` (trabajo {job}).',
     forQuestion: 'Espera a `{line}`. Si su tarjeta aún tiene una pregunta, hay que responderla primero.',
-    dropped: 'No se ejecutó: {line}',
-    refused: 'Debía seguir a `{line}`, que fue rechazado.',
-    failed: 'Debía seguir a `{line}`, que falló.',
-    cancelled: 'Debía seguir a `{line}`, que se canceló o no se ejecutó.',
-    open: 'Esperó un día y `{line}` no ha terminado.',
-    done: 'Esperó más de un día desde `{line}`.',
-    runAnyway: 'Ejecutar de todos modos',
   },
 })
 
@@ -90,7 +74,7 @@ export async function deferOrder(
 
   const obstacle = findObstacle(pending, dependencies)
   if (obstacle) {
-    if (await services.pendingOrders.save(pending)) await drop(pending, obstacle, services)
+    if (await services.pendingOrders.save(pending)) await dropLine(pending, obstacle, services)
     return
   }
 
@@ -160,26 +144,6 @@ export async function judgeWaitEnd(pending: PendingOrder, services: DispatchServ
   const obstacle = findObstacle(pending, outcomes) ?? overdue
   if (!obstacle) return 'goes-on'
 
-  await drop(pending, obstacle, services)
+  await dropLine(pending, obstacle, services)
   return 'dropped'
-}
-
-async function drop(pending: PendingOrder, obstacle: OrderOutcome, services: DispatchServices): Promise<void> {
-  const { order } = pending
-  const own = texts[order.language]
-  const typedLine = shortTitle(describeRequest(order).line)
-  const error = {
-    code: 'line-dropped',
-    says: interpolate(own[obstacle.state], { line: obstacle.line }),
-    hint: typedLine,
-  }
-  const message: Message = { title: interpolate(own.dropped, { line: typedLine }), state: 'refused', error }
-
-  // A line is stored with its button, so one with a secret gets none.
-  const line = order.explain ? `${formatFormLine(order)} --explain` : formatFormLine(order)
-  if (redact(line) === line) message.actions = [commandButton(line, own.runAnyway)]
-
-  await auditOrder('refused', order, services, { result: error.code })
-  await showChange(order, message, CardStage.decided, services)
-  await services.pendingOrders.remove(pending, { by: order.requester, at: services.now(), isDropped: true })
 }

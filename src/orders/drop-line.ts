@@ -1,0 +1,57 @@
+/** Ends a waiting order without running it, because the work that it needed has not ended well. wait.ts decides when. */
+import { CardStage } from '../core/cards/outbox.ts'
+import { defineTexts, interpolate } from '../core/language.ts'
+import { commandButton, type Message } from '../core/message.ts'
+import type { PendingOrder } from '../core/order.ts'
+import { redact } from '../core/redact.ts'
+import type { DispatchServices } from './events.ts'
+import { shortTitle, showChange } from './order-card.ts'
+import type { OrderOutcome } from './order-outcome.ts'
+import { auditOrder } from './planning.ts'
+import { describeRequest, formatFormLine } from './request.ts'
+
+const texts = defineTexts({
+  en: {
+    dropped: 'Not run: {line}',
+    refused: 'It was to follow `{line}`, which was refused.',
+    failed: 'It was to follow `{line}`, which failed.',
+    cancelled: 'It was to follow `{line}`, which was cancelled or not run.',
+    open: 'It has waited for a day, and `{line}` has not ended.',
+    done: 'It has waited for over a day since `{line}`.',
+    runAnyway: 'Run anyway',
+  },
+  es: {
+    dropped: 'No se ejecutó: {line}',
+    refused: 'Debía seguir a `{line}`, que fue rechazado.',
+    failed: 'Debía seguir a `{line}`, que falló.',
+    cancelled: 'Debía seguir a `{line}`, que se canceló o no se ejecutó.',
+    open: 'Esperó un día y `{line}` no ha terminado.',
+    done: 'Esperó más de un día desde `{line}`.',
+    runAnyway: 'Ejecutar de todos modos',
+  },
+})
+
+/** Shows on the order's card which work has stopped it, and removes the order. */
+export async function dropLine(
+  pending: PendingOrder,
+  obstacle: OrderOutcome,
+  services: DispatchServices,
+): Promise<void> {
+  const { order } = pending
+  const own = texts[order.language]
+  const typedLine = shortTitle(describeRequest(order).line)
+  const error = {
+    code: 'line-dropped',
+    says: interpolate(own[obstacle.state], { line: obstacle.line }),
+    hint: typedLine,
+  }
+  const message: Message = { title: interpolate(own.dropped, { line: typedLine }), state: 'refused', error }
+
+  // A line is stored with its button, so one with a secret gets none.
+  const line = order.explain ? `${formatFormLine(order)} --explain` : formatFormLine(order)
+  if (redact(line) === line) message.actions = [commandButton(line, own.runAnyway)]
+
+  await auditOrder('refused', order, services, { result: error.code })
+  await showChange(order, message, CardStage.decided, services)
+  await services.pendingOrders.remove(pending, { by: order.requester, at: services.now(), isDropped: true })
+}
