@@ -190,7 +190,17 @@ export interface Field extends Mark {
   value: string
   /** Makes `value` the label of a link. Only `https:` is linked. */
   url?: string
+  /** Makes `value` the label of a link to another card, if that is on the same chat platform. */
+  link?: CardLink
   isForPrograms?: true
+}
+
+/** Where a card is shown. */
+export interface CardLink {
+  card: string
+  target: Target
+  /** The card in whose thread it is. */
+  thread?: string | undefined
 }
 
 /** A list with this field, or an empty one if there is no value. */
@@ -362,4 +372,12 @@ export function withField<Card extends Partial<Message>>(card: Card, field: Fiel
   const marked = { ...card, fields: [...(card.fields ?? []), field] }
   if (card.abridged) marked.abridged = { ...card.abridged, fields: [...(card.abridged.fields ?? []), field] }
   return marked
+}
+
+/** Changes the fields of a card, and those of its abridged form. */
+export function changeFields(message: Message, change: (fields: Field[]) => Field[]): Message {
+  const { fields = [], abridged } = message
+  const changed: Message = { ...message, fields: change(fields) }
+  if (abridged) changed.abridged = { ...abridged, fields: change(abridged.fields ?? []) }
+  return changed
 }

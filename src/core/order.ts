@@ -8,7 +8,7 @@
  * Pending orders and jobs are stored in Redis, so renaming a key needs a migration.
  */
 import type { Language } from './language.ts'
-import type { Field, Target } from './message.ts'
+import type { ActionId, Field, Target } from './message.ts'
 import type { Identity, PoolScope, Role } from './roles.ts'
 
 /**
@@ -56,6 +56,8 @@ export interface Order {
    * and confirmed, again because Redis has lost what came after it. A job with a time counts as asked for at that time.
    */
   askedAt: number
+  /** When somebody answered its form or question, in milliseconds. It takes its place among waiting orders then. */
+  answeredAt?: number
   /** The time that `at:` names, in milliseconds. Without one, its job is queued at once. */
   dueAtMs?: number
 
@@ -97,8 +99,14 @@ export interface PendingOrder extends Approved {
 
   /** The cards of the orders that it waits for. */
   waitsFor?: readonly string[]
-  /** Those of them that were being cancelled already when it was typed. It runs however they end. */
-  outlives?: readonly string[]
+  /** Those of them without which it would be refused. It waits for these even while they ask a question. */
+  needs?: readonly string[]
+  /** The cards of the unanswered questions that it waits for, directly or through other orders. */
+  heldBy?: readonly string[]
+  /** The click that has answered its question. It is handled again when the order's wait is over. */
+  answer?: DeferredAnswer | undefined
+  /** When it asked for its confirmation, in milliseconds. Work that is started later may be a precaution against it. */
+  questionAt?: number
   /** Its plan is being carried out, so only its job can still be cancelled. */
   hasBegun?: true
 
@@ -117,6 +125,17 @@ export interface PendingOrder extends Approved {
   version: number
 }
 
+/** A click on Confirm or Approve that had to wait for other work, with the kind of question that it answers. */
+export interface DeferredAnswer {
+  to: 'confirm' | 'approve'
+  event: string
+  identity: Identity
+  target: Target
+  action: ActionId
+  /** The name of the target, where the requester has typed it to confirm. */
+  values?: Record<string, string>
+}
+
 /** The click that ended the waiting. */
 export interface Decision {
   by: Identity
@@ -129,7 +148,7 @@ export interface Decision {
 /** Stores the orders that wait, by card, across restarts. Entries are signed: a forged or altered one is not found. */
 export interface PendingOrders {
   find(card: string): Promise<PendingOrder | undefined>
-  /** The orders of one account that wait for a decision or for other work. */
+  /** The orders of one account that wait for a form, a decision or other work. */
   listOf(requester: Identity): Promise<PendingOrder[]>
   /** Everybody's orders that wait for other work, oldest first. */
   listWaiting(): Promise<PendingOrder[]>

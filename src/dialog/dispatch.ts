@@ -16,16 +16,17 @@ import type { Message } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
 import { timestampMarkup } from '../core/time.ts'
 import { askClicks } from '../orders/ask-for-role.ts'
-import { decide } from '../orders/decisions.ts'
-import { findCreatingJob } from '../orders/dependencies.ts'
+import { decide, resumeAnswered } from '../orders/decisions.ts'
 import type { Click, DispatchServices, TypedLine } from '../orders/events.ts'
 import { executeOrder, resumeOrder } from '../orders/execute.ts'
 import { jobClicks } from '../orders/job.ts'
+import { findCreatingJob } from '../orders/needed-work.ts'
 import { notifyAfterWait } from '../orders/notify.ts'
 import { readingOnce } from '../orders/read-once.ts'
 import { readLocale, readOrder, tryReadLine } from '../orders/read-order.ts'
 import { explainPresentRefusal } from '../orders/schedule.ts'
 import { expandShortcut } from '../orders/shortcuts.ts'
+import { judgeWaitEnd } from '../orders/wait.ts'
 import { type NotePlace, startWaitingNote } from '../orders/waiting-note.ts'
 import { answerError, auditRefusal, putAnswer, type UserRequest } from './answers.ts'
 import { commandClicks, threadOfAnswer } from './buttons/command-buttons.ts'
@@ -38,8 +39,8 @@ import { readLocaleForLine } from './resolver/guess-line.ts'
 import { detectLanguage } from './resolver/interpret.ts'
 import { answerGroup, mayBeSentence, type Resolution } from './resolver/resolve-line.ts'
 import { resolverTexts } from './resolver/texts.ts'
+import { decidingActions } from './turns.ts'
 
-const decidingActions: readonly Click['action'][] = ['confirm', 'approve', 'form.submit']
 const cancelPattern = /^\W*(?:pve )?cancel\w*\W*$/i
 
 export class Dispatch {
@@ -205,11 +206,14 @@ async function handleSentence(
 /** Nobody has clicked: the work that an order was queued behind has ended. Any answer replaces the order's public card. */
 async function resumeQueuedOrder(card: string, services: DispatchServices): Promise<void> {
   const pending = await services.pendingOrders.find(card)
-  if (pending?.kind !== 'wait') return
+  // After a crash, an answered order may have left its wait without having reached its next card.
+  if (!pending || (pending.kind !== 'wait' && !pending.answer)) return
 
   const { requester: identity, target, thread, line, formLine, language, tz } = pending.order
   try {
-    await resumeOrder(pending, services)
+    const isDropped = pending.kind === 'wait' && (await judgeWaitEnd(pending, services)) === 'dropped'
+    if (!isDropped)
+      await (pending.answer ? resumeAnswered(pending, pending.answer, services) : resumeOrder(pending, services))
   } catch (thrown) {
     const attempt = { identity, target, thread, card, line: formLine ?? line, locale: { language, tz } }
     await answerError(thrown, { ...attempt, isPublic: true }, services)
@@ -267,6 +271,10 @@ async function findClickHandler(click: Click, locale: Locale, services: Dispatch
     const handler = await offerClicks(click, locale, services)
     if (handler) return handler
   }
+  // The card of a stop that waits may offer to cancel the job in its way.
+  const commandHandler = pending.kind === 'wait' && (await commandClicks(click, locale, services))
+  if (commandHandler) return commandHandler
+
   // The order has just become a job, so "Cancel" must reach that job.
   const jobHandler = pending.hasBegun && (await jobClicks(onOriginal, locale, services))
   if (jobHandler) return jobHandler

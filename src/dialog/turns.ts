@@ -1,14 +1,19 @@
-/** Makes a line wait until the related lines that arrived before it have been planned. line-order.ts says why. */
+/** Makes a line or an answer wait until the related lines that arrived before it have been planned. line-order.ts says why. */
+import { originalCard } from '../core/cards/card-keys.ts'
 import { pause } from '../core/pause.ts'
 import type { Arrival, Arrivals } from '../core/work/arrivals.ts'
 import {
   changesSelection,
+  everything,
+  listGuestReferences,
+  listLineSubjects,
   matchDependencies,
   members,
   nextVmid,
   type Subjects,
   withoutWildcards,
 } from '../core/work/subjects.ts'
+import type { Click, DispatchServices } from '../orders/events.ts'
 
 const checkIntervalMs = 20
 /** Longer than a plan on a slow cluster, or than another bot needs to take over a line. */
@@ -20,6 +25,41 @@ export async function waitForTurn(earlierLines: readonly Arrival[], arrivals: Ar
     const limit = AbortSignal.timeout(maxTurnWaitMs)
     while (!limit.aborted && (await arrivals.has(earlier))) await pause(checkIntervalMs, limit)
     if (limit.aborted) await arrivals.leave(earlier)
+  }
+}
+
+export const decidingActions: readonly Click['action'][] = ['confirm', 'approve', 'form.submit']
+
+/**
+ * Handles a click. One that answers a question takes a place among the lines, so that it sees a snapshot which was typed
+ * just before it, and the person's next line sees its job.
+ */
+export async function clickInTurn(
+  click: Click,
+  arrivals: Arrivals,
+  { pendingOrders, catalogue }: DispatchServices,
+  handle: () => Promise<void>,
+): Promise<void> {
+  if (!decidingActions.includes(click.action)) return handle()
+
+  // The place is taken before the order is read, so its subjects are not known yet.
+  const { card, identity } = click
+  const arrival: Arrival = { card, identity, subjects: { changes: [everything], uses: [] }, guests: [] }
+  const ahead = await arrivals.enter(arrival)
+  try {
+    const order = ahead.length > 0 ? (await pendingOrders.find(originalCard(card)))?.order : undefined
+    const command = order && catalogue.get(order.path)?.command
+    if (order && command) {
+      const subjects = listLineSubjects(command, order.values)
+      const answered = { card, identity: order.requester, subjects, guests: listGuestReferences(command, order.values) }
+      await waitForTurn(
+        ahead.filter((earlier) => mayDependOn(answered, earlier)),
+        arrivals,
+      )
+    }
+    await handle()
+  } finally {
+    await arrivals.leave(arrival)
   }
 }
 

@@ -35,25 +35,32 @@ import { findTargetName, nameField } from './typed-name.ts'
 
 const minutesToDecide = ({ decisionTimeoutMs }: DispatchServices): number => Math.round(decisionTimeoutMs / 60_000)
 
-interface ConfirmOptions {
+/** For a question that nobody is waiting for: why it is asked, and until when it stays open (milliseconds). */
+export interface LateQuestion {
+  text: string
+  expiresAt: number
+}
+
+export interface ConfirmOptions {
   /** The form or the question that this one replaces. */
   after?: PendingOrder | undefined
   /** The plan is no longer the one that people were asked about. */
   isChanged?: boolean
-  /** For a question that nobody is waiting for: why it is asked, and until when it stays open (milliseconds). */
-  question?: { text: string; expiresAt: number }
+  /** What people should know before they answer. The card begins with it. */
+  remark?: string
+  question?: LateQuestion
 }
 
 export async function askToConfirm(
   order: Order,
   plan: ChangePlan,
   services: DispatchServices,
-  { after, isChanged = false, question }: ConfirmOptions = {},
+  { after, isChanged = false, remark, question }: ConfirmOptions = {},
 ): Promise<void> {
   const strings = services.strings[order.language]
   const { actions, common } = strings
   const hash = planHash(order, plan, services)
-  const pending = { ...createPendingOrder('confirm', order, services, after), plan: hash }
+  const pending = { ...createPendingOrder('confirm', order, services, after), plan: hash, questionAt: services.now() }
   if (plan.kind === 'run' && plan.placement)
     pending.order = { ...pending.order, placement: settlePlacement(plan.placement) }
   if (question) pending.expiresAt = question.expiresAt
@@ -63,13 +70,15 @@ export async function askToConfirm(
   const usualText = hasCountdown
     ? describeCountdown(pending)
     : interpolate(common.confirmText, { asker: caller, minutes: minutesToDecide(services) })
-  const text = question?.text ?? usualText
+  const sentences = [question?.text ?? usualText]
+  if (isChanged) sentences.unshift(common.changedText)
+  if (remark) sentences.unshift(remark)
   const agree = confirmButton(order, plan, services)
   const cancel: Action = { id: 'cancel', label: actions.cancel }
   const message: Message = {
     title: plan.title,
     state: 'waiting',
-    text: isChanged ? `${common.changedText}\n${text}` : text,
+    text: sentences.join('\n'),
     fields: [...dueFields(order), ...planFields(plan, strings)],
     actions: [agree, cancel],
   }
@@ -85,7 +94,7 @@ export async function askToConfirm(
   const abridged = abridgeQuestion(order, plan, services)
   if (abridged) {
     // A question that is asked again begins with the reason for that.
-    const parts = isChanged || question ? [message.text, abridged.text] : [abridged.text, message.text]
+    const parts = isChanged || remark || question ? [message.text, abridged.text] : [abridged.text, message.text]
     message.abridged = { text: parts.join('\n\n').trim(), fields: [...dueFields(order), ...abridged.fields] }
   }
 
@@ -169,6 +178,7 @@ export async function askToApproveOffer(order: Order, plan: ChangePlan, services
   const confirmed = {
     ...createPendingOrder('confirm', order, services),
     plan: planHash(order, plan, services),
+    questionAt: services.now(),
     version: 0,
   }
   const pending = stored ?? (await openApproval(confirmed, plan, order.card, services))
@@ -283,17 +293,21 @@ async function planInLanguageOf(
   return isSame ? translated : plan
 }
 
-/** Replaces the question in the other channels by what was decided. A requester who waited has a note instead. */
+/**
+ * Replaces the question in the other channels by what was decided. A requester who waited has a note instead.
+ * @param stage `CardStage.waiting` lets the same plan ask there again
+ */
 export async function closeCopies(
   pending: PendingOrder,
   services: DispatchServices,
   messageIn: (strings: Strings) => Message,
+  stage: number = CardStage.decided,
 ): Promise<void> {
   if (pending.solo) return closeWaitNote(pending, services)
   if (pending.kind !== 'approve') return
 
   for (const copy of listCopies(pending, services)) {
-    await showChange(copy, messageIn(services.strings[copy.language]), CardStage.decided, services)
+    await showChange(copy, messageIn(services.strings[copy.language]), stage, services)
   }
 }
 

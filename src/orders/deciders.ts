@@ -13,13 +13,14 @@ import { type Identity, isRoleAtLeast, type Role } from '../core/roles.ts'
 import { nameApprovers } from './approvals.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { readCurrentRole, requireRole, rightsFor, toRoleScopeWithoutPools } from './rights.ts'
+import { runNowAction } from './wait-card.ts'
 
 type Decider = 'requester' | 'requester or admin' | 'requester or operator' | 'anybody' | 'anybody else'
 
 /** The buttons of an order that waits, and who may press each; all of them must hold the command's role as well. */
 const buttons: Record<PendingOrder['kind'], Partial<Record<ActionId, Decider>>> = {
   form: { 'form.submit': 'requester', 'form.cancel': 'requester or admin' },
-  wait: { cancel: 'requester or operator' },
+  wait: { cancel: 'requester or operator', [runNowAction]: 'requester' },
   confirm: { confirm: 'requester', cancel: 'requester or admin' },
   // `confirm` is for a requester who must confirm twice, and for a first confirmation that is delivered again.
   approve: { approve: 'anybody else', reject: 'anybody', cancel: 'requester or admin', confirm: 'requester' },
@@ -41,7 +42,8 @@ export async function checkDecider(
 
   // Other people see this button only on a card that was confirmed just now.
   const isOldButton = kind === 'approve' && click.action === 'confirm' && !isRequester
-  const decider = (pending.nameToType === undefined ? buttons[kind] : nameButtons)[click.action]
+  const asksForName = kind !== 'wait' && pending.nameToType !== undefined
+  const decider = (asksForName ? nameButtons : buttons[kind])[click.action]
   if (decider === undefined || isOldButton) throw new UserError('not-a-decision')
 
   const role = await findClickersRole(click, pending, services)

@@ -1,8 +1,9 @@
 /**
  * Takes the clicks on an order that waits: for its form, a confirmation or approvals.
  *
- * The cluster can change while people decide. So each confirmation or approval plans the order again, and counts only
- * if the plan is still the one on the card. Otherwise the card shows the new plan and asks again.
+ * The cluster can change while people decide. So each confirmation or approval waits for the related work that was started
+ * meanwhile, and plans the order again. It counts only if that work has succeeded and the plan is still the one on the
+ * card. Otherwise the card asks again.
  *
  * Two people can click at once, and a click is delivered again after a crash. So the waiting order has a version, of
  * which only the next can be stored, and it is removed only after its job is queued. A repeated click then queues the
@@ -13,8 +14,7 @@ import type { ChangePlan } from '../core/command.ts'
 import { refuseAll, UserError } from '../core/errors.ts'
 import { interpolate, type Language } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
-import { bestEffort } from '../core/observed.ts'
-import { type Decision, jobIdOf, type Order, type PendingOrder } from '../core/order.ts'
+import { type Decision, type DeferredAnswer, jobIdOf, type Order, type PendingOrder } from '../core/order.ts'
 import type { Strings } from '../core/ports.ts'
 import type { Access, Identity } from '../core/roles.ts'
 import { timestampMarkup } from '../core/time.ts'
@@ -44,6 +44,7 @@ import type { OrderOutcome } from './order-outcome.ts'
 import { auditOrder, planOrder } from './planning.ts'
 import { describeRequest, formatFormLine } from './request.ts'
 import { locateOrder, requireRequesterRole } from './rights.ts'
+import { findSecondThoughts, type SecondThoughts } from './second-thoughts.ts'
 import { findNameFault } from './typed-name.ts'
 import { deferOrder } from './wait.ts'
 
@@ -66,12 +67,15 @@ export async function decide(
 
   if (!services.catalogue.get(pending.order.path)) throw new UserError('nothing-waits')
   if (pending.expiresAt < services.now()) return expire(pending, services)
+  // A click that is delivered again has been stored with the order already.
+  if (pending.kind === 'wait' && pending.answer?.event === click.event) return
   await checkDecider(click, pending, language, services)
 
   const { action } = click
   if (action === 'cancel' || action === 'form.cancel' || action === 'reject') return dropOrder(click, pending, services)
   if (pending.kind === 'form') return submitForm(click, pending, services)
-  await confirmOrApprove(click, pending, services)
+  if (pending.kind === 'wait') return runWithoutQuestion(pending, services)
+  await confirmOrApprove(click, pending, services.now(), services)
 }
 
 async function expire(pending: PendingOrder, services: DispatchServices): Promise<never> {
@@ -106,12 +110,29 @@ export async function dropOrder(click: Decider, pending: PendingOrder, services:
   }))
 }
 
+/**
+ * Takes a waiting order out of its block and from behind any question. The loop in wait.ts then lets it go on.
+ * @throws UserError if the order would still be refused. It then waits as before.
+ */
+async function runWithoutQuestion(pending: PendingOrder, services: DispatchServices): Promise<void> {
+  const { follows: _follows, ...rest } = pending.order
+  const order = { ...rest, answeredAt: services.now() }
+  if (pending.needs?.length) await planOrder(await locateOrder(order, services), services)
+
+  const released = { ...pending, order, waitsFor: [], needs: [], heldBy: [], version: pending.version + 1 }
+  if (pending.hasBegun || !(await services.pendingOrders.save(released))) throw new UserError('nothing-waits')
+}
+
 /** Goes on with the values of a form. Wrong ones are shown at their fields, and the form can be sent again. */
 async function submitForm(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
   const filled = fillForm(pending.order, click.values, services)
   try {
     refuseAll(argumentFaults(filled, services.catalogue.commandAt(filled.path)))
-    const planned = await planOrWait({ ...filled, formLine: formatFormLine(filled) }, services, pending)
+    const planned = await planOrWait(
+      { ...filled, formLine: formatFormLine(filled), answeredAt: services.now() },
+      services,
+      pending,
+    )
     if (planned === 'waits') return
 
     await withClaim(pending, services, (claimed) => followPlan(planned, services, claimed), toDecision(click, services))
@@ -121,7 +142,13 @@ async function submitForm(click: Click, pending: PendingOrder, services: Dispatc
   }
 }
 
-async function confirmOrApprove(click: Click, asked: PendingOrder, services: DispatchServices): Promise<void> {
+/** @param answeredAt when the click has first been handled, in milliseconds */
+async function confirmOrApprove(
+  click: Click,
+  asked: PendingOrder,
+  answeredAt: number,
+  services: DispatchServices,
+): Promise<void> {
   if (click.plan !== undefined && click.plan !== asked.plan) throw new UserError('old-plan')
 
   const nameFault = asked.nameToType === undefined ? undefined : findNameFault(asked.nameToType, click.values)
@@ -133,60 +160,89 @@ async function confirmOrApprove(click: Click, asked: PendingOrder, services: Dis
   // An approval does not replace the requester's own role.
   await requireRequesterRole(asked.order, services)
 
-  if (asked.kind === 'confirm' && !click.countdown) await agreeOrWait(click, asked, services)
-  else await agree(click, asked, services)
+  // Neither click orders anything new: the first is delivered again after a crash, and the second is refused or repeated.
+  if (asked.hasBegun || isEarlyConfirmation(click, asked, services)) return agree(click, asked, {}, services)
+
+  // An open question holds hardly any line back, so related work may have been started since it was asked.
+  const order = { ...asked.order, answeredAt }
+  const { blockers, overtaken } = await findDependencies(order, services)
+  if (blockers.length > 0) return deferAnswer(click, { ...asked, order }, blockers, services)
+
+  await agree(click, asked, await findSecondThoughts(asked, services, overtaken), services)
+}
+
+/** Whether a requester has pressed Confirm on a request for approval before they may decide alone. */
+function isEarlyConfirmation({ action, event }: Click, { kind, solo }: PendingOrder, { now }: DispatchServices) {
+  if (kind !== 'approve' || action !== 'confirm') return false
+  return solo === undefined || solo.event === event || now() < solo.from
+}
+
+/** Stores a click on Confirm or Approve with its order, which waits for other work. `resumeAnswered` goes on from there. */
+async function deferAnswer(
+  { event, identity, target, action, values }: Click,
+  asked: PendingOrder,
+  blockers: readonly OrderOutcome[],
+  services: DispatchServices,
+): Promise<void> {
+  const to = asked.kind === 'approve' ? 'approve' : 'confirm'
+  const answer: DeferredAnswer = { to, event, identity, target, action }
+  if (values) answer.values = values
+  await deferOrder(blockers, asked.order, services, { before: asked, answer })
+
+  const title = shortTitle(describeRequest(asked.order).line)
+  const who = services.access.nameOf(identity)
+  const describeAnswer = ({ common }: Strings): Message => ({
+    title,
+    state: 'info',
+    text: interpolate(common.approvedBy, { who }),
+  })
+  await closeCopies(asked, services, describeAnswer, CardStage.waiting)
 }
 
 /**
- * An open question holds no colleague back, so by the time of the click their job may have locked the guest or rebooted
- * the node. If that keeps the order from going on, it waits for that job, and asks again.
+ * Handles the click on Confirm or Approve again when the order's wait is over, with the roles that people have now.
+ * @throws UserError, after which the order is still pending
  */
-async function agreeOrWait(click: Click, asked: PendingOrder, services: DispatchServices): Promise<void> {
-  const findEarlierWork = (): Promise<OrderOutcome[]> =>
-    bestEffort(findDependencies(asked.order, services), 'the plan names what is wrong', [])
-
-  // That job may begin or end while the cluster is being read.
-  const before = await findEarlierWork()
-  try {
-    await agree(click, asked, services)
-  } catch (error) {
-    const isExpected = error instanceof UserError || services.explain(error) !== undefined
-    const question = isExpected ? await findStillAsked(asked, services) : undefined
-    if (!question) throw error
-
-    const dependencies = before.length > 0 ? before : await findEarlierWork()
-    if (dependencies.length === 0) throw error
-    await deferOrder(dependencies, asked.order, services, question)
-  }
-}
-
-/** This click, or an earlier delivery of it, may have replaced the question or begun to queue its job. */
-async function findStillAsked(
-  { order, kind, plan }: PendingOrder,
+export async function resumeAnswered(
+  pending: PendingOrder,
+  { to, ...answer }: DeferredAnswer,
   services: DispatchServices,
-): Promise<PendingOrder | undefined> {
-  const [stored, card] = await Promise.all([services.pendingOrders.find(order.card), services.outbox.find(order.card)])
-  const isSameQuestion = stored?.kind === kind && stored.plan === plan && !stored.hasBegun
-  return isSameQuestion && card?.message.state === 'waiting' ? stored : undefined
+): Promise<void> {
+  const { order } = pending
+  const click: Click = { ...answer, card: order.card, locales: [order.language] }
+  // After a crash, the order may have moved on from its wait already.
+  const asked = pending.kind === 'wait' ? { ...pending, kind: to } : pending
+
+  await checkDecider(click, asked, order.language, services)
+  await confirmOrApprove(click, asked, order.answeredAt!, services)
 }
 
 /** Plans once more: people decide about the plan on the card, and only that one is carried out. */
-async function agree(click: Click, asked: PendingOrder, services: DispatchServices): Promise<void> {
+async function agree(
+  click: Click,
+  asked: PendingOrder,
+  thoughts: SecondThoughts,
+  services: DispatchServices,
+): Promise<void> {
   const order = await locateOrder(await checkWaitingOrder(asked.order, services), services)
-  const pending = { ...asked, order }
+  // What the order has waited for must not be judged again at a later approval.
+  const pending = { ...asked, order, waitsFor: [] }
   const plan = await planOrder(order, services)
   if (plan.kind === 'answer') {
     await services.pendingOrders.remove(pending)
     return closeCards(pending, services, () => ({ state: 'info', ...plan.answer }))
   }
 
-  if (!isAgreedPlan(plan, pending.plan, order, services)) {
-    await closeCopies(pending, services, (strings) => ({
+  const isChanged = !isAgreedPlan(plan, pending.plan, order, services)
+  if (isChanged || thoughts.remark || thoughts.question) {
+    const describeNewQuestion = (strings: Strings): Message => ({
       title: titleForReaders(plan, order, strings, services),
       state: 'warning',
-      text: strings.common.changedText,
-    }))
-    return askToConfirm(order, plan, services, { after: pending, isChanged: true })
+      text: isChanged ? strings.common.changedText : strings.common.askedAgainText,
+    })
+    // The copies of an unchanged plan keep their keys, so they must be able to ask again.
+    await closeCopies(pending, services, describeNewQuestion, isChanged ? CardStage.decided : CardStage.waiting)
+    return askToConfirm(order, plan, services, { ...thoughts, after: pending, isChanged })
   }
 
   if (click.countdown) return endCountdown(pending, plan, services)

@@ -1,23 +1,22 @@
 /**
  * Finds the work that an order must wait for, because its plan would otherwise see a cluster that is about to change.
  *
- * That is anybody's unfinished job on the same subjects (core/work/subjects.ts), the requester's own earlier orders that
- * still wait, and the lines before it in a pasted block. A question that somebody else has left open holds nobody back.
+ * That is anybody's unfinished job on the same subjects (core/work/subjects.ts), the requester's own waiting orders
+ * that are ahead in the queue (core/work/queue-place.ts), and the lines before it in a pasted block. An order whose
+ * question has been answered also waits for the waiting orders of colleagues, since one may be a precaution.
  */
 
 import type { Command } from '../core/command.ts'
-import { UserError } from '../core/errors.ts'
-import { findAnyNode, readResources } from '../core/guests/find.ts'
+import { readResources } from '../core/guests/find.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
-import type { Values } from '../core/placeholders.ts'
-import { listExistingSubjects, listUnknownNodes, resolveSubjects } from '../core/work/resolve-subjects.ts'
+import { indexByCard, isAhead } from '../core/work/queue-place.ts'
+import { resolveSubjects } from '../core/work/resolve-subjects.ts'
 import {
   changesSelection,
   everything,
   listGuestReferences,
   listLineSubjects,
-  listNames,
   matchDependencies,
   members,
   nextVmid,
@@ -25,80 +24,118 @@ import {
   withoutWildcards,
 } from '../core/work/subjects.ts'
 import type { DispatchServices } from './events.ts'
-import { type OrderOutcome, readOutcome } from './order-outcome.ts'
-import { planOrder } from './planning.ts'
+import { type OrderOutcome, readOutcomes } from './order-outcome.ts'
 import { getPlanReader } from './read-once.ts'
-import { limitToPools, locateOrder, requesterRights } from './rights.ts'
+import { limitToPools, requesterRights } from './rights.ts'
 
 type Resources = Awaited<ReturnType<typeof readResources>>
 
 /** A job, or an order that is not yet one. */
-interface EarlierWork extends Pick<Order, 'card' | 'path' | 'requester'> {
+export interface EarlierWork extends Pick<Order, 'card' | 'path' | 'requester'> {
   subjects: Subjects
-  stage: PendingOrder['kind'] | 'job'
+  /** `overtakable`: an order that is not ahead in the queue, such as one whose question is unanswered. */
+  stage: 'job' | 'ahead' | 'overtakable'
+}
+
+export interface Dependencies {
+  /** What the order waits for, oldest first. A line of its block is also listed if it has not ended well. */
+  blockers: OrderOutcome[]
+  /** Related work that the order waits for only if it is refused without it. See needed-work.ts. */
+  overtaken: EarlierWork[]
+  /** All unfinished work, whether it is related or not. */
+  earlier: EarlierWork[]
 }
 
 /** An order looks again when these have ended, so it needs only the newest. */
 const maxDependencies = 10
 
-/**
- * Lists what the order waits for, oldest first. A line of its block is also listed if it has not ended well.
- * @throws UserError for a name that neither exists nor is about to
- */
-export async function findDependencies(order: Order, services: DispatchServices): Promise<OrderOutcome[]> {
-  const readOutcomes = (cards: readonly string[] = []): Promise<OrderOutcome[]> =>
-    Promise.all(cards.map((card) => readOutcome(card, services)))
-
-  const inBlock = (await readOutcomes(order.follows)).filter(({ state }) => state !== 'done')
-  if (inBlock.some(({ state }) => state !== 'open')) return inBlock
+export async function findDependencies(order: Order, services: DispatchServices): Promise<Dependencies> {
+  const inBlock = (await readOutcomes(order.follows ?? [], services)).filter(({ state }) => state !== 'done')
+  if (inBlock.some(({ state }) => state !== 'open')) return { blockers: inBlock, overtaken: [], earlier: [] }
 
   const earlier = await listEarlierWork(order, services)
-  const related = (await selectRelated(order, earlier, services)).filter(({ card }) => !order.follows?.includes(card))
-  const outcomes = await readOutcomes(related.slice(-maxDependencies).map(({ card }) => card))
-  const open = [...outcomes.filter(({ state }) => state === 'open'), ...inBlock]
+  if (inBlock.length > 0) return { blockers: inBlock, overtaken: [], earlier }
 
-  if (open.length > 0 && earlier.length > 0) await refuseMistypedName(order, earlier, services)
+  const related = await selectRelated(order, earlier, services)
+  const overtaken = related.filter(({ stage }) => stage === 'overtakable')
+  const aheadCards = related.filter(({ stage }) => stage !== 'overtakable').map(({ card }) => card)
+  const outcomes = await readOutcomes(aheadCards.slice(-maxDependencies), services)
+  const blockers = outcomes.filter(({ state }) => state === 'open')
+
   // A job that has ended since the cluster was read has outdated that reading.
-  else if (related.length > 0) getPlanReader(services, order.cluster).memo?.forget()
-  return open
+  if (blockers.length === 0 && outcomes.length > 0) getPlanReader(services, order.cluster).memo?.forget()
+  return { blockers, overtaken, earlier }
 }
 
-const listOrderSubjects = ({ path, values }: Order, { catalogue }: DispatchServices): Subjects =>
+export const listOrderSubjects = ({ path, values }: Order, { catalogue }: DispatchServices): Subjects =>
   listLineSubjects(catalogue.commandAt(path), values)
 
-async function listEarlierWork(order: Order, services: DispatchServices): Promise<EarlierWork[]> {
+/** Whether the order can depend on other work at all. A read or an explanation cannot. */
+export function hasSubjects(order: Order, services: DispatchServices): boolean {
   const { changes, uses } = listOrderSubjects(order, services)
-  if (order.explain || changes.length + uses.length === 0) return []
+  return !order.explain && changes.length + uses.length > 0
+}
+
+async function listEarlierWork(order: Order, services: DispatchServices): Promise<EarlierWork[]> {
+  if (!hasSubjects(order, services)) return []
+
+  const { pendingOrders, work } = services
+  const waiting = order.answeredAt === undefined ? [] : await pendingOrders.listWaiting()
+  const requesters = new Set([order.requester, ...waiting.map((pending) => pending.order.requester)])
 
   // An order is queued as a job before it stops being pending, so reading in this sequence misses none.
-  const [pendingOrders, jobs] = await Promise.all([
-    services.pendingOrders.listOf(order.requester),
-    services.work.listOrders(order.cluster),
+  const [pendingLists, jobs] = await Promise.all([
+    Promise.all([...requesters].map((requester) => pendingOrders.listOf(requester))),
+    work.listOrders(order.cluster),
   ])
-  const ownOrders = pendingOrders
-    .filter((pending) => holdsBack(pending, order, services))
+  const pendingByCard = indexByCard(pendingLists.flat())
+  const orders = [...pendingByCard.values()]
+    .filter((pending) => mayHoldBack(pending, order, services))
     .sort((a, b) => a.order.askedAt - b.order.askedAt)
-    .map(({ order: own, kind }): EarlierWork => ({ ...own, subjects: listOrderSubjects(own, services), stage: kind }))
+    .map((pending): EarlierWork => {
+      const stage = isAhead(pending, order, pendingByCard) ? 'ahead' : 'overtakable'
+      return { ...pending.order, subjects: listPendingSubjects(pending, services), stage }
+    })
 
   const oldestFirst = jobs
     .toReversed()
     .map(({ card, path, requester, subjects }): EarlierWork => ({ card, path, requester, subjects, stage: 'job' }))
-  return [...oldestFirst, ...ownOrders].filter(({ card }) => card !== order.card)
+  return [...oldestFirst, ...orders].filter(({ card }) => card !== order.card)
 }
 
-function holdsBack({ kind, order: own }: PendingOrder, order: Order, { catalogue, hash }: DispatchServices): boolean {
-  const isEarlier = own.cluster === order.cluster && own.askedAt < order.askedAt
-  const changesNow = !own.explain && own.dueAtMs === undefined && catalogue.get(own.path) !== undefined
+/** An empty field of a form would count as a wildcard, so a form is only about the names that it has so far. */
+function listPendingSubjects({ kind, order }: PendingOrder, services: DispatchServices): Subjects {
+  const subjects = listOrderSubjects(order, services)
+  if (kind !== 'form') return subjects
+
+  const isNamed = (subject: string): boolean => subject.includes(':')
+  return { changes: withoutWildcards(subjects).changes.filter(isNamed), uses: [] }
+}
+
+function mayHoldBack({ kind, order: other }: PendingOrder, order: Order, services: DispatchServices): boolean {
+  const { catalogue, hash } = services
+  if (other.cluster !== order.cluster || !catalogue.get(other.path)) return false
+  if (other.explain || other.dueAtMs !== undefined) return false
+
+  // A drill waits for all work. If it also held lines back, it would chain unrelated ones together.
+  if (listOrderSubjects(other, services).uses.includes(everything)) return false
+
   // Somebody who types the same line again wants to see its question again.
-  const isRepeated = kind !== 'wait' && own.path === order.path && hash(own.values) === hash(order.values)
-  return isEarlier && changesNow && !isRepeated
+  const isRepeated = kind !== 'wait' && other.path === order.path && hash(other.values) === hash(order.values)
+  const isEarlier = order.answeredAt !== undefined || other.askedAt < order.askedAt
+  return isEarlier && !isRepeated
 }
 
-/** What still waits itself cannot be overruled yet. */
+/** Only a job can be overruled, so a forced stop still waits for a shutdown that is itself waiting. */
 const mayWaitFor = ({ waitsOnlyFor, overtakes = [] }: Command, { path, stage }: EarlierWork): boolean =>
-  waitsOnlyFor?.includes(path) ?? (stage === 'wait' || !overtakes.includes(path))
+  waitsOnlyFor?.includes(path) ?? (stage === 'ahead' || !overtakes.includes(path))
 
-async function selectRelated(order: Order, earlier: EarlierWork[], services: DispatchServices): Promise<EarlierWork[]> {
+/** Selects the work that is about the same guests, nodes, storages or other subjects as the order. */
+export async function selectRelated(
+  order: Order,
+  earlier: readonly EarlierWork[],
+  services: DispatchServices,
+): Promise<EarlierWork[]> {
   const command = services.catalogue.commandAt(order.path)
   const isOwn = ({ requester }: EarlierWork): boolean => services.access.samePerson(requester, order.requester)
   const awaitable = earlier.filter((work) => mayWaitFor(command, work))
@@ -117,15 +154,11 @@ async function selectRelated(order: Order, earlier: EarlierWork[], services: Dis
   const dependsOnOwn = matchDependencies(subjects)
   const dependsOnOthers = matchDependencies(await limitToSharedSubjects(subjects, order, resources, services))
 
-  const related = awaitable.filter((work) => {
-    if (!isOwn(work)) return dependsOnOthers(withoutWildcards(work.subjects))
-    return dependsOnOwn(work.stage === 'job' ? work.subjects : resolve(work.subjects))
+  return awaitable.filter((work) => {
+    // The subjects of a job are resolved already.
+    const workSubjects = work.stage === 'job' ? work.subjects : resolve(work.subjects)
+    return isOwn(work) ? dependsOnOwn(workSubjects) : dependsOnOthers(withoutWildcards(workSubjects))
   })
-
-  // A shutdown that a forced stop overrules ends as cancelled, which must not drop the line after both.
-  const overtakenBy = ({ path }: EarlierWork): readonly string[] =>
-    services.catalogue.get(path)?.command.overtakes ?? []
-  return related.filter(({ path }, i) => !related.slice(i + 1).some((later) => overtakenBy(later).includes(path)))
 }
 
 /** The subjects on which other people's jobs count. The card names such a job, so it must be one that the requester may see. */
@@ -144,11 +177,11 @@ async function limitToSharedSubjects(
 }
 
 /** The pools to which the requester's role is limited, if it is. */
-async function readPoolLimit(order: Order, services: DispatchServices): Promise<readonly string[] | undefined> {
+export async function readPoolLimit(order: Order, services: DispatchServices): Promise<readonly string[] | undefined> {
   return services.access.knowsPools ? (await requesterRights(order, services)).pools : undefined
 }
 
-async function readVisibleResources(order: Order, services: DispatchServices): Promise<Resources | undefined> {
+export async function readVisibleResources(order: Order, services: DispatchServices): Promise<Resources | undefined> {
   const pools = await readPoolLimit(order, services)
   const proxmox = limitToPools(getPlanReader(services, order.cluster), pools)
   const reading = proxmox.pace.within('plan', (signal) => readResources(proxmox, signal))
@@ -156,7 +189,7 @@ async function readVisibleResources(order: Order, services: DispatchServices): P
 }
 
 /** The VMIDs in the line that an unfinished job may be giving to a new guest. */
-async function listComingGuests(
+export async function listComingGuests(
   order: Order,
   earlier: readonly EarlierWork[],
   { guests }: Resources,
@@ -176,52 +209,4 @@ async function listComingGuests(
   const countFreeBelow = (vmid: number): number =>
     vmid - next.vmid - guests.filter((one) => one.vmid >= next.vmid && one.vmid < vmid).length
   return unknownVmids.filter((vmid) => countFreeBelow(vmid) < creationCount)
-}
-
-/** Only the command knows what its names may stand for, so a doubtful one is refused only if a trial plan objects to it. */
-async function refuseMistypedName(order: Order, earlier: EarlierWork[], services: DispatchServices): Promise<void> {
-  const command = services.catalogue.commandAt(order.path)
-  const subjects = listOrderSubjects(order, services)
-  const coming = earlier.flatMap((work) => work.subjects.changes)
-  const isDecidable = !coming.includes(everything) && command.waitsOnlyFor === undefined
-  const resources = isDecidable ? await readVisibleResources(order, services) : undefined
-  if (!resources) return
-
-  const [unknownNode] = coming.includes(members) ? [] : listUnknownNodes(subjects, resources)
-  if (unknownNode !== undefined && unknownNode === order.values.node?.toLowerCase()) {
-    findAnyNode(resources.nodes, order.values.node!, order.cluster)
-  }
-
-  const comingVmids = await listComingGuests(order, earlier, resources, services)
-  const known = new Set([...listExistingSubjects(resources), ...coming, ...comingVmids.map((vmid) => `guest:${vmid}`)])
-  const needed = [...listGuestReferences(command, order.values).map((name) => `guest:${name}`), ...subjects.uses]
-  const unknown = needed.filter((subject) => !known.has(subject))
-  const doubtful = listNames(unknown, 'guest', 'storage', 'group')
-  if (unknownNode !== undefined) doubtful.push(unknownNode)
-  if (doubtful.length === 0) return
-
-  try {
-    await planOrder(await locateOrder(order, services), services)
-  } catch (error) {
-    // Any other objection may be gone when the earlier work has ended.
-    const { given, group, rule } = error instanceof UserError ? error.values : ({} as Values)
-    if (doubtful.includes(String(given ?? group ?? rule).toLowerCase())) throw error
-  }
-}
-
-/** Names the unfinished job that creates what a refusal calls unknown, for a line that does not wait, such as `vm show`. */
-export async function findCreatingJob(
-  order: Order,
-  { code, values }: UserError,
-  services: DispatchServices,
-): Promise<string | undefined> {
-  if (!/^unknown-(?:guest|storage|node)/.test(code)) return undefined
-
-  const name = String(values.given).toLowerCase()
-  const pools = await readPoolLimit(order, services)
-  const jobs = await services.work.listUnfinished(order.cluster, ({ subjects, requester }) => {
-    const maySee = pools === undefined || requester === order.requester
-    return maySee && listNames(subjects.changes, 'guest', 'storage', 'member').includes(name)
-  })
-  return jobs.at(-1)?.title
 }

@@ -17,7 +17,7 @@ import { interpolate } from '../core/language.ts'
 import type { Order, OrderedJob } from '../core/order.ts'
 import { timestampMarkup } from '../core/time.ts'
 import { hasSameEssentials, isAgreedPlan, listChangedEssentials } from './agreed-plan.ts'
-import { approvalsNeeded, askToConfirm, mayDecideAlone } from './approvals.ts'
+import { approvalsNeeded, askToConfirm, type LateQuestion, mayDecideAlone } from './approvals.ts'
 import type { DispatchServices } from './events.ts'
 import { notifyOfDueQuestion } from './notify.ts'
 import { planFields, showChange } from './order-card.ts'
@@ -90,9 +90,7 @@ export async function askWhenDue(
   services: DispatchServices,
 ): Promise<void> {
   const texts = scheduleTexts[job.language]
-  const nowMs = services.now()
-  const questionOrder: Order = { ...order, card: getQuestionCardKey(job, services), run: 0, askedAt: nowMs }
-  const expiresAt = nowMs + answerTimeoutMs
+  const questionOrder: Order = { ...order, card: getQuestionCardKey(job, services), run: 0, askedAt: services.now() }
 
   let reason = interpolate(texts.obstacles[obstacle], {
     time: formatDueTime(job.dueAtMs, job),
@@ -100,14 +98,20 @@ export async function askWhenDue(
   })
   const changes = obstacle === 'changed' ? listChanges(job, plan, services) : []
   if (changes.length > 0) reason += ` ${interpolate(texts.changes, { changes: changes.join(', ') })}`
-  const offer = interpolate(texts.confirmNow, {
-    asker: describeRequest(job).by,
-    until: timestampMarkup(expiresAt, job),
-  })
 
   await auditOrder('asked', questionOrder, services, { changePlan: plan })
-  await askToConfirm(questionOrder, plan, services, { question: { text: `${reason}\n${offer}`, expiresAt } })
+  await askToConfirm(questionOrder, plan, services, { question: describeLateQuestion(reason, job, services) })
   await pointToQuestion(job, services)
+}
+
+/** Words a question that nobody is waiting for, and that therefore stays open for days. */
+export function describeLateQuestion(reason: string, order: Order, { now }: DispatchServices): LateQuestion {
+  const expiresAt = now() + answerTimeoutMs
+  const offer = interpolate(scheduleTexts[order.language].confirmNow, {
+    asker: describeRequest(order).by,
+    until: timestampMarkup(expiresAt, order),
+  })
+  return { text: `${reason}\n${offer}`, expiresAt }
 }
 
 /** What differs since the order: the essentials of the plan, or else the fields of its card. */

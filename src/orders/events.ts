@@ -100,7 +100,7 @@ export interface DispatchServices extends Services {
   nextSteps: NextSteps
   enqueue: Enqueue
   audit: WriteAudit
-  outbox: Outbox & { find(key: string): Promise<Card | undefined> }
+  outbox: Outbox & { find(key: string): Promise<(Card & { version?: number }) | undefined> }
   pendingOrders: PendingOrders
   conversations: Conversations
   /** What `thread` is in a line that is typed below this card, where the chat has its own ids for threads. */

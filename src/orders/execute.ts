@@ -11,6 +11,7 @@
 import type { AuditEntry } from '../core/audit.ts'
 import { CardStage } from '../core/cards/outbox.ts'
 import { approvalClasses, type ChangePlan, type Plan } from '../core/command.ts'
+import { UserError } from '../core/errors.ts'
 import { requireSameGuests } from '../core/guests/guest-identity.ts'
 import type { Locale } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
@@ -20,18 +21,22 @@ import { convertArguments, listMissingArguments } from '../syntax/parse.ts'
 import { isAgreedPlan } from './agreed-plan.ts'
 import { approvalsNeeded, askToApproveOffer, askToConfirm, needsTypedName } from './approvals.ts'
 import { carryOutPlan, withClaim } from './carry-out.ts'
-import { findDependencies } from './dependencies.ts'
+import { type Dependencies, findDependencies } from './dependencies.ts'
+import { dropLine } from './drop-line.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { showForm } from './form.ts'
 import { withLead } from './lead.ts'
+import { findNeededWork, refuseMistypedName } from './needed-work.ts'
 import { explainedCard, isInDirectMessage, showOnCard, toRequesterOnly } from './order-card.ts'
 import { bindToSeenGuests, readPlannedGuests } from './order-guests.ts'
+import { readOutcomes } from './order-outcome.ts'
 import { auditOrder, planForReaders, withProgress } from './planning.ts'
 import { readingOnce } from './read-once.ts'
 import { readOrder } from './read-order.ts'
 import { locateOrder, requireRequesterRole } from './rights.ts'
+import { findSecondThoughts } from './second-thoughts.ts'
 import { refuseUnseenApproval } from './unseen-approval.ts'
-import { deferOrder, judgeWaitEnd } from './wait.ts'
+import { deferOrder } from './wait.ts'
 
 interface Planned<P extends Plan = Plan> {
   order: Order
@@ -42,6 +47,8 @@ interface Planned<P extends Plan = Plan> {
 
 /** `stale`: the requester has confirmed a plan, but the cluster has changed since, and the plan with it. */
 type Confirmation = 'not-needed' | 'missing' | 'stale' | 'given'
+
+const noDependencies: Dependencies = { blockers: [], overtaken: [], earlier: [] }
 
 /** @throws UserError if the order is refused */
 export async function executeOrder(order: Order, services: DispatchServices, agreedPlan?: string): Promise<void> {
@@ -66,9 +73,10 @@ export function planOrWait(
 
     // In a pasted block, a form waits for the lines before it, which may create what the form has to list.
     const opensFormNow = missingNames.length > 0 && order.follows === undefined
-    const dependencies = opensFormNow ? [] : await findDependencies(order, shared)
-    if (dependencies.length > 0) {
-      await deferOrder(dependencies, order, services, before)
+    const dependencies = opensFormNow ? noDependencies : await findDependencies(order, shared)
+    if (dependencies.blockers.length > 0) {
+      await refuseMistypedName(order, dependencies.earlier, shared)
+      await deferOrder(dependencies.blockers, order, services, { before })
       return 'waits'
     }
     if (missingNames.length > 0) {
@@ -76,9 +84,20 @@ export function planOrWait(
       return 'waits'
     }
 
-    // Where roles are limited to pools, this refuses guests outside the requester's pools, and pins names to VMIDs.
-    const located = await locateOrder(order, shared)
-    return withProgress(located, services, () => planForReaders(located, shared))
+    try {
+      // Where roles are limited to pools, this refuses guests outside the requester's pools, and pins names to VMIDs.
+      const located = await locateOrder(order, shared)
+      return await withProgress(located, services, () => planForReaders(located, shared))
+    } catch (refusal) {
+      if (!(refusal instanceof UserError)) throw refusal
+
+      const needed = await findNeededWork(order, refusal, dependencies, shared)
+      if (needed.length === 0) throw refusal
+
+      const cards = needed.map(({ card }) => card)
+      await deferOrder(await readOutcomes(cards, services), order, services, { before, refusal })
+      return 'waits'
+    }
   })
 }
 
@@ -118,7 +137,9 @@ async function askOrCarryOut(planned: Planned<ChangePlan>, services: DispatchSer
   // Colleagues cannot see a direct message, so a change that is asked for there about an incident shows in its thread.
   if (services.catalogue.commandAt(order.path).risk !== 'reads') await services.alerts?.traceChange(order)
 
-  const confirmation = judgeConfirmation(planned, services)
+  const thoughts = before?.kind === 'wait' ? await findSecondThoughts(before, services) : {}
+  // Even a harmless change asks if it has waited for long, because nobody expects it any more.
+  const confirmation = thoughts.question ? 'missing' : judgeConfirmation(planned, services)
   if (confirmation === 'not-needed') return carryOutPlan(order, plan, services)
 
   if (confirmation === 'given') {
@@ -127,7 +148,8 @@ async function askOrCarryOut(planned: Planned<ChangePlan>, services: DispatchSer
     await askToApproveOffer(await withSeenGuests(order, plan, services), plan, services)
   } else {
     const isChanged = confirmation === 'stale'
-    await askToConfirm(await withSeenGuests(order, plan, services), plan, services, { after: before, isChanged })
+    const options = { ...thoughts, after: before, isChanged }
+    await askToConfirm(await withSeenGuests(order, plan, services), plan, services, options)
   }
 
   // If an approval is needed and no channel would show the request, a refusal replaces the question, or it would expire unseen.
@@ -165,15 +187,22 @@ async function withSeenGuests(order: Order, plan: ChangePlan, services: Dispatch
  */
 export async function resumeOrder(pending: PendingOrder, services: DispatchServices): Promise<void> {
   const { order } = pending
-  // If the earlier work has failed or taken too long, `judgeWaitEnd` drops the order and says so on its card.
-  if ((await judgeWaitEnd(pending, services)) === 'dropped') return
-
   // The requester may have lost their role during the wait.
   await requireRequesterRole(order, services, roleToRequest(services.catalogue.commandAt(order.path)))
-  const planned = await planOrWait(order, services, pending)
-  if (planned === 'waits') return
+  const planned = await planOrWait(order, services, pending).catch((error) => dropIfNeeded(error, pending, services))
+  if (planned === 'waits' || planned === 'dropped') return
 
   await withClaim(pending, services, (claimed) => followPlan(planned, services, claimed))
+}
+
+/** An order that is refused after the failure or cancel of earlier work has needed its result, and is dropped. */
+async function dropIfNeeded(error: unknown, pending: PendingOrder, services: DispatchServices): Promise<'dropped'> {
+  const awaited = error instanceof UserError ? await readOutcomes(pending.waitsFor ?? [], services) : []
+  const needed = awaited.find(({ state }) => state === 'failed' || state === 'cancelled')
+  if (!needed) throw error
+
+  await dropLine(pending, needed, services)
+  return 'dropped'
 }
 
 /**

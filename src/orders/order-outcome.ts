@@ -3,9 +3,15 @@
  *
  * An order is known by its card, because it may pass through several questions and jobs, or end without any.
  */
+import { isDirectMessage } from '../core/direct-messages.ts'
+import type { CardLink } from '../core/message.ts'
+import type { PendingOrder } from '../core/order.ts'
+import type { OwnJob } from '../core/work/own-work.ts'
+import { isQuestion } from '../core/work/queue-place.ts'
 import type { JobView } from '../core/worker.ts'
 import type { DispatchServices } from './events.ts'
 import { shortTitle } from './order-card.ts'
+import { tryReadLine } from './read-order.ts'
 
 export interface OrderOutcome {
   card: string
@@ -13,12 +19,23 @@ export interface OrderOutcome {
   state: 'open' | 'done' | 'refused' | 'failed' | 'cancelled'
   /** Its line, or else the title of its card. */
   line: string
-  job?: string | undefined
+  /** Its command, if that is known. */
+  path: string | undefined
+  pending: PendingOrder | undefined
+  /** Its newest job. */
+  job: OwnJob | undefined
+  /** Absent if its card is in somebody's direct messages. */
+  link: CardLink | undefined
   /** It waits for people. */
   isQuestion: boolean
-  /** Somebody has asked to cancel its job. */
-  isCancelRequested: boolean
+  /** A cancel would stop its job, and nobody has asked for one yet. */
+  isCancellable: boolean
 }
+
+export const hasEndedBadly = ({ state }: OrderOutcome): boolean => state !== 'open' && state !== 'done'
+
+export const readOutcomes = (cards: readonly string[], services: DispatchServices): Promise<OrderOutcome[]> =>
+  Promise.all(cards.map((card) => readOutcome(card, services)))
 
 export async function readOutcome(card: string, services: DispatchServices): Promise<OrderOutcome> {
   const outcome = await readOnce(card, services)
@@ -27,7 +44,7 @@ export async function readOutcome(card: string, services: DispatchServices): Pro
 }
 
 async function readOnce(card: string, services: DispatchServices): Promise<OrderOutcome> {
-  const { pendingOrders, jobs, work, outbox, now } = services
+  const { pendingOrders, jobs, work, outbox, catalogue, now } = services
   const pending = await pendingOrders.find(card)
   const [decision, job, shown] = await Promise.all([
     pendingOrders.decisionOf(card),
@@ -35,7 +52,8 @@ async function readOnce(card: string, services: DispatchServices): Promise<Order
     outbox.find(card),
   ])
   const message = shown?.message
-  const isCancelRequested = job !== undefined && (await work.find(job.id))?.cancelledBy !== undefined
+  const ownJob = job && (await work.find(job.id))
+  const isCancelRequested = ownJob?.cancelledBy !== undefined
 
   function judge(): OrderOutcome['state'] {
     if (pending) return pending.expiresAt < now() ? 'cancelled' : 'open'
@@ -53,13 +71,18 @@ async function readOnce(card: string, services: DispatchServices): Promise<Order
   }
 
   const line = shortTitle(message?.request?.line ?? message?.title ?? '…').replaceAll('`', "'")
+  const isStoppable = job?.state !== 'running' || !catalogue.worker(job.worker)?.unstoppable
+  const isPrivate = shown && job && isDirectMessage({ identity: job.requester, target: shown.target })
   return {
     card,
     state: judge(),
-    isCancelRequested,
     line,
-    job: job?.id,
-    isQuestion: pending !== undefined && pending.kind !== 'wait',
+    path: pending?.order.path ?? ownJob?.path ?? tryReadLine(line, catalogue)?.entry.path,
+    pending,
+    job: ownJob,
+    link: shown && !isPrivate ? { card, target: shown.target, thread: shown.thread } : undefined,
+    isQuestion: pending !== undefined && isQuestion(pending),
+    isCancellable: isStoppable && !isCancelRequested,
   }
 }
 

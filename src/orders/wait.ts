@@ -2,100 +2,114 @@
  * Lets an order wait for the work that it depends on, as `vm start a1` does for `vm create a1`.
  *
  * It waits as a pending order of the kind `wait`, so it is stored and cancelled like one that waits for a confirmation.
- * A loop finds those whose wait is over, and puts an event for each into the inbox. The order is then planned with the
- * rights that its requester has by then, or dropped if the earlier work has not ended well. The inbox stores such an
- * event once, however many bots send it, and delivers it again after a crash.
+ * A loop finds those whose wait is over, and puts an event for each into the inbox. The order then looks for earlier
+ * work again, and is planned with the rights that its requester has by then. The inbox stores such an event once,
+ * however many bots send it, and delivers it again after a crash.
  */
-import { shortJobId } from '../core/job-id.ts'
-import { defineTexts, interpolate } from '../core/language.ts'
-import type { Message } from '../core/message.ts'
-import { jobIdOf, type Order, type PendingOrder } from '../core/order.ts'
+import type { UserError } from '../core/errors.ts'
+import type { Order, PendingOrder } from '../core/order.ts'
+import {
+  getQueueTime,
+  indexByCard,
+  isAhead,
+  isQuestion,
+  listHoldingQuestions,
+  type PendingByCard,
+} from '../core/work/queue-place.ts'
+import { listGuestReferences, listLineSubjects, listNames, nextVmid } from '../core/work/subjects.ts'
 import { dropLine } from './drop-line.ts'
 import type { Click, DispatchServices } from './events.ts'
-import { askOnCard, createPendingOrder, shortTitle } from './order-card.ts'
-import { type OrderOutcome, readOutcome } from './order-outcome.ts'
-import { describeRequest } from './request.ts'
-
-const texts = defineTexts({
-  en: {
-    title: 'Waiting: {line}',
-    forLine: 'Waits for `{line}`.',
-    forJob: 'Waits for `{line}` (job {job}).',
-    forQuestion: 'Waits for `{line}`. If its card still asks a question, that comes first.',
-  },
-  es: {
-    title: 'En espera: {line}',
-    forLine: 'Espera a `{line}`.',
-    forJob: 'Espera a `{line}` (trabajo {job}).',
-    forQuestion: 'Espera a `{line}`. Si su tarjeta aún tiene una pregunta, hay que responderla primero.',
-  },
-})
+import { askOnCard, createPendingOrder } from './order-card.ts'
+import { hasEndedBadly, type OrderOutcome, readOutcomes } from './order-outcome.ts'
+import { describeWait, showHeldLines } from './wait-card.ts'
 
 /** As long as a job may wait in the queue, because a backup or a migration can take hours. */
 const maxWaitMs = 24 * 3600_000
-const maxNamedDependencies = 3
 export const waitLoop = { name: 'waiting-lines', intervalMs: 200 } as const
 
-/** A line that is refused changes nothing, so it stops only its own block. */
-function findObstacle(
-  { order, outlives = [] }: PendingOrder,
-  outcomes: readonly OrderOutcome[],
-): OrderOutcome | undefined {
-  const stopsBlock = ({ state, card }: OrderOutcome): boolean => state === 'refused' && !!order.follows?.includes(card)
-  return outcomes
-    .filter(({ card }) => !outlives.includes(card))
-    .find((one) => one.state === 'failed' || one.state === 'cancelled' || stopsBlock(one))
+interface DeferOptions {
+  /** The form, question or wait that this wait replaces. */
+  before?: PendingOrder | undefined
+  /** What the order would get without the awaited work. It then waits even for an unanswered question. */
+  refusal?: UserError
+  /** The click that has answered `before`. It is handled again when the wait is over. */
+  answer?: PendingOrder['answer']
 }
 
-/** Programs follow and cancel a change by the id of its job, which is known before it is planned. */
-export function findComingJobId(order: Order, { catalogue }: DispatchServices): string | undefined {
-  const command = catalogue.get(order.path)?.command
-  const isChange = command !== undefined && command.risk !== 'reads' && command.cluster !== false && !order.explain
-  return isChange ? jobIdOf(order) : undefined
-}
-
-/** @param before the form or the wait that this one replaces */
+/** Stores the order as waiting and says so on its card. A line whose block has stopped is dropped instead. */
 export async function deferOrder(
   dependencies: readonly OrderOutcome[],
   typed: Order,
   services: DispatchServices,
-  before?: PendingOrder,
+  { before, refusal, answer }: DeferOptions = {},
 ): Promise<void> {
   const order = { ...typed, requesterName: services.access.nameOf(typed.requester) }
-  const cancelled = dependencies.filter(
-    ({ card, isCancelRequested }) => isCancelRequested && !order.follows?.includes(card),
-  )
+  const cards = dependencies.map(({ card }) => card)
+  // The order must still know of work that failed during an earlier part of its wait.
+  const setbacks = (await readOutcomes(before?.waitsFor ?? [], services)).filter(hasEndedBadly)
+  const fresh = createPendingOrder('wait', order, services, before)
   const pending: PendingOrder = {
-    ...createPendingOrder('wait', order, services, before),
-    waitsFor: dependencies.map(({ card }) => card),
-    outlives: cancelled.map(({ card }) => card),
-    expiresAt: order.askedAt + maxWaitMs,
+    // An answered question keeps its plan and its approvals.
+    ...(answer && before ? { ...before, kind: 'wait', order, answer, version: fresh.version } : fresh),
+    waitsFor: [...new Set([...setbacks.map(({ card }) => card), ...cards])],
+    needs: refusal ? cards : [],
+    expiresAt: getQueueTime(order) + maxWaitMs,
   }
 
-  const obstacle = findObstacle(pending, dependencies)
+  const obstacle = findObstacle(pending, dependencies, services)
   if (obstacle) {
     if (await services.pendingOrders.save(pending)) await dropLine(pending, obstacle, services)
     return
   }
 
-  const message: Message = {
-    title: interpolate(texts[order.language].title, { line: shortTitle(describeRequest(order).line) }),
-    state: 'queued',
-    text: dependencies
-      .slice(-maxNamedDependencies)
-      .map((dependency) => describeDependency(dependency, order))
-      .join('\n'),
-    actions: [{ id: 'cancel', label: services.strings[order.language].actions.cancel }],
-  }
-  const job = findComingJobId(order, services)
-  if (job !== undefined) message.job = job
-  await askOnCard(pending, message, services)
+  const mayBeHeld = refusal !== undefined || order.follows !== undefined
+  const ownOrders = mayBeHeld ? await services.pendingOrders.listOf(order.requester) : []
+  pending.heldBy = listHoldingQuestions(pending, indexByCard(ownOrders))
+
+  const questions = await readOutcomes(pending.heldBy, services)
+  const others = dependencies.filter(({ card }) => !pending.heldBy?.includes(card))
+  await askOnCard(pending, describeWait(pending, [...others, ...questions], refusal, services), services)
 }
 
-function describeDependency({ line, job, isQuestion }: OrderOutcome, { language }: Order): string {
-  const { forQuestion, forJob, forLine } = texts[language]
-  if (isQuestion) return interpolate(forQuestion, { line })
-  return job === undefined ? interpolate(forLine, { line }) : interpolate(forJob, { line, job: shortJobId(job) })
+/**
+ * Finds ended work without which the order must not run: an earlier line of its block, or the creation of its guest,
+ * which may have left that guest half made. After any other failure, the order's own plan decides (execute.ts).
+ */
+function findObstacle(
+  { order }: PendingOrder,
+  outcomes: readonly OrderOutcome[],
+  { catalogue }: DispatchServices,
+): OrderOutcome | undefined {
+  function createsNamedGuest({ job }: OrderOutcome): boolean {
+    const [creator, command] = [catalogue.get(job?.path ?? '')?.command, catalogue.get(order.path)?.command]
+    if (!job || !creator || !command) return false
+
+    const { changes, uses } = listLineSubjects(creator, job.values)
+    const created = uses.includes(nextVmid) ? listNames(changes, 'guest') : []
+    return listGuestReferences(command, order.values).some((name) => created.includes(name))
+  }
+  return outcomes.filter(hasEndedBadly).find((one) => order.follows?.includes(one.card) || createsNamedGuest(one))
+}
+
+/** Whether the order should look for earlier work again. That may end its wait, or only change its card. */
+function isWaitOver(
+  pending: PendingOrder,
+  awaited: readonly OrderOutcome[],
+  all: PendingByCard,
+  services: DispatchServices,
+): boolean {
+  const { order, waitsFor = [], needs = [], heldBy = [], expiresAt } = pending
+  const ended = awaited.filter(({ state }) => state !== 'open')
+  if (ended.length === new Set(waitsFor).size || expiresAt < services.now()) return true
+  if (findObstacle(pending, ended, services)) return true
+  // One of several needed lines may be enough.
+  if (ended.some(({ card }) => needs.includes(card))) return true
+  if (listHoldingQuestions(pending, all).join() !== heldBy.join()) return true
+
+  // A line that was ahead may have come to ask a question, and so has lost its place.
+  return waitsFor
+    .filter((card) => !needs.includes(card) && !order.follows?.includes(card))
+    .some((card) => all.has(card) && !isAhead(all.get(card)!, order, all))
 }
 
 /**
@@ -105,43 +119,55 @@ function describeDependency({ line, job, isQuestion }: OrderOutcome, { language 
 const isPlannedFirst = ({ order, waitsFor = [] }: PendingOrder, later: PendingOrder): boolean =>
   order.requester === later.order.requester && waitsFor.some((card) => later.waitsFor?.includes(card))
 
-/** One round of the loop. */
-export async function sendWaitEnds(services: DispatchServices, send: (end: Click) => Promise<void>): Promise<void> {
-  const waiting = await services.pendingOrders.listWaiting()
-  const awaitedCards = new Set(waiting.flatMap(({ waitsFor = [] }) => waitsFor))
-  for (const { order } of waiting) awaitedCards.delete(order.card)
-  const outcomes = await Promise.all([...awaitedCards].map((card) => readOutcome(card, services)))
+/** Returns the function for one round of the loop. It sends the events, and updates the lists on the questions' cards. */
+export function watchWaitingOrders(
+  services: DispatchServices,
+  send: (end: Click) => Promise<void>,
+): () => Promise<void> {
+  // A question whose last waiting line has gone is read once more, to clear its list.
+  let listedQuestions: string[] = []
 
-  const released: PendingOrder[] = []
-  for (const pending of waiting) {
-    const { order, waitsFor = [], version, expiresAt, hasBegun } = pending
-    const ended = outcomes.filter(({ card, state }) => waitsFor.includes(card) && state !== 'open')
-    const isOver = ended.length === new Set(waitsFor).size || findObstacle(pending, ended) || expiresAt < services.now()
-    if (!isOver || released.some((earlier) => isPlannedFirst(earlier, pending))) continue
+  return async () => {
+    const waiting = await services.pendingOrders.listWaiting()
+    const holdingQuestions = waiting.flatMap(({ heldBy = [] }) => heldBy)
+    const awaitedCards = waiting.flatMap(({ waitsFor = [] }) => waitsFor)
+    const cards = new Set([...awaitedCards, ...holdingQuestions, ...listedQuestions])
+    for (const { order } of waiting) cards.delete(order.card)
 
-    released.push(pending)
-    if (hasBegun) continue
+    const outcomes = await readOutcomes([...cards], services)
+    const otherOrders = outcomes.flatMap(({ state, pending }) => (state === 'open' && pending ? [pending] : []))
+    const all = indexByCard([...waiting, ...otherOrders])
 
-    const { card, requester: identity, target, language } = order
-    // A bot of an earlier release takes this event for a click, so its action must decide nothing.
-    await send({
-      event: `wait:${card}:${version}`,
-      identity,
-      target,
-      card,
-      action: 'log',
-      locales: [language],
-      endsWait: true,
-    })
+    const released: PendingOrder[] = []
+    for (const pending of waiting) {
+      const awaited = outcomes.filter(({ card }) => pending.waitsFor?.includes(card))
+      if (!isWaitOver(pending, awaited, all, services)) continue
+      if (released.some((earlier) => isPlannedFirst(earlier, pending))) continue
+
+      released.push(pending)
+      if (!pending.hasBegun) await send(toWaitEnd(pending))
+    }
+
+    for (const question of otherOrders.filter(isQuestion)) {
+      const held = waiting.filter(({ heldBy }) => heldBy?.includes(question.order.card))
+      await showHeldLines(question, held, services)
+    }
+    listedQuestions = holdingQuestions
   }
 }
 
-/** Drops an order whose earlier work has not ended well, or not in time. */
+function toWaitEnd({ order, version }: PendingOrder): Click {
+  const { card, requester: identity, target, language } = order
+  // A bot of an earlier release takes this event for a click, so its action must decide nothing.
+  const action = 'log'
+  return { event: `wait:${card}:${version}`, identity, target, card, action, locales: [language], endsWait: true }
+}
+
+/** Drops an order that has waited for too long, or that needed work which has not ended well. */
 export async function judgeWaitEnd(pending: PendingOrder, services: DispatchServices): Promise<'dropped' | 'goes-on'> {
-  const { waitsFor = [], expiresAt } = pending
-  const outcomes = await Promise.all(waitsFor.map((card) => readOutcome(card, services)))
-  const overdue = expiresAt < services.now() ? outcomes.at(-1) : undefined
-  const obstacle = findObstacle(pending, outcomes) ?? overdue
+  const outcomes = await readOutcomes(pending.waitsFor ?? [], services)
+  const overdue = pending.expiresAt < services.now() ? outcomes.at(-1) : undefined
+  const obstacle = findObstacle(pending, outcomes, services) ?? overdue
   if (!obstacle) return 'goes-on'
 
   await dropLine(pending, obstacle, services)

@@ -9,7 +9,7 @@ import { dropOrder } from './decisions.ts'
 import type { DispatchServices } from './events.ts'
 import { shortTitle } from './order-card.ts'
 import { describeRequest } from './request.ts'
-import { findComingJobId } from './wait.ts'
+import { findComingJobId } from './wait-card.ts'
 
 function toJobView({ order }: PendingOrder): JobView {
   const { cluster, requester, askedAt } = order

@@ -6,7 +6,7 @@
  */
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import type { Language } from '../core/language.ts'
-import type { Field, Message } from '../core/message.ts'
+import { changeFields, type Field, type Message } from '../core/message.ts'
 import type { DispatchServices } from './events.ts'
 
 /** Later than `withProgress`, whose card says more. */
@@ -81,12 +81,4 @@ async function removeNote({ key, language }: NotePlace, { outbox, strings }: Dis
       message: changeFields(message, (fields) => fields.filter(({ value }) => value !== waitingForProxmox)),
     })
   }
-}
-
-/** People may see an abridged question, which has fields of its own. */
-function changeFields(message: Message, change: (fields: Field[]) => Field[]): Message {
-  const { fields = [], abridged } = message
-  const changed: Message = { ...message, fields: change(fields) }
-  if (abridged) changed.abridged = { ...abridged, fields: change(abridged.fields ?? []) }
-  return changed
 }

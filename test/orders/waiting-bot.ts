@@ -1,7 +1,8 @@
 /** A real bot with the VMs web1 and db1. Its jobs stay unfinished until a test calls `withWorker`. */
-import { afterAll, afterEach, beforeAll } from 'vitest'
+import { afterAll, afterEach, beforeAll, onTestFinished } from 'vitest'
 import { answerCardKey } from '../../src/core/cards/card-keys.ts'
 import type { Message } from '../../src/core/message.ts'
+import { fail } from '../../src/simulator/base/fault.ts'
 import { type LocalBot, TestInstallation, until } from '../fixtures/test-installation.ts'
 import { isAnswer } from '../fixtures/web-chat.ts'
 
@@ -31,6 +32,25 @@ export async function withWorker(work: () => Promise<unknown>) {
   await work().finally(() => worker.close())
 }
 
+/** Makes Proxmox reject every change until the test ends. */
+export function failWrites(): void {
+  const { cluster } = installation.sim
+  cluster.intercept = (call, carryOut) => (call.method !== 'GET' ? Promise.reject(fail('no space')) : carryOut())
+  onTestFinished(() => void delete cluster.intercept)
+}
+
+/** Returns a list that collects the path of each change in Proxmox until the test ends. */
+export function listWrites(): string[] {
+  const { cluster } = installation.sim
+  const paths: string[] = []
+  cluster.intercept = ({ method, path }, carryOut) => {
+    if (method !== 'GET') paths.push(path)
+    return carryOut()
+  }
+  onTestFinished(() => void delete cluster.intercept)
+  return paths
+}
+
 export async function restartBot(settings: object): Promise<void> {
   await bot.close()
   bot = await installation.bot(prefix, settings)
@@ -51,7 +71,9 @@ export function useWaitingBot(): void {
   afterEach(async () => {
     const listOpen = async () =>
       (await listAnswers()).filter(({ message }) => ['queued', 'waiting'].includes(message.state))
-    for (const { id } of (await listOpen()).reverse()) await bot.click('admin', id, 'cancel')
+    for (const { id, message } of (await listOpen()).reverse()) {
+      await bot.click('admin', id, message.form ? 'form.cancel' : 'cancel')
+    }
     await until(async () => (await listOpen()).length === 0, 'the end of all work')
   })
 

@@ -1,11 +1,9 @@
 /** Further cases of lines that wait for each other. waiting-lines.test.ts has the basic rules. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import type { Message } from '../../src/core/message.ts'
 import { RedisPendingOrders } from '../../src/engine/jobs/pending-orders.ts'
-import { Runs } from '../../src/engine/jobs/runs.ts'
 import { visibleText } from '../card-text.ts'
-import { until } from '../fixtures/test-installation.ts'
-import { gate } from '../fixtures/test-redis.ts'
 import {
   bot,
   cardIn,
@@ -22,36 +20,89 @@ import {
 useWaitingBot()
 
 describe('a line waits', () => {
-  test("for its own person's open question, but not for a colleague's", async () => {
-    await type('vm stop web1')
-    expect((await type('vm set web1 cores:3')).text).toContain('still asks a question')
-    expect((await type('vm set web1 cores:4', 'admin')).title).not.toContain('Waiting')
+  test("for its own person's question if it is refused without it, but not for a colleague's", async () => {
+    const stop = await type('vm stop web1')
+    const start = await type('vm start web1')
+    expect(visibleText(start)).toContain('Without that, it would be refused')
+    expect((await type('vm start web1', 'admin')).error!.code).toBe('already-running')
+
+    const refusal = await bot.waitForAnswer(() => bot.click('operator', start.id, 'run.wait.now'), 'a reply', 'general')
+    expect((await cardIn(refusal, 'refused')).error!.code).toBe('already-running')
+
+    const listsStart = ({ fields }: Message) => fields?.at(-1)?.value === '`vm start web1`'
+    await bot.card((message, { id }) => id === stop.id && listsStart(message), 'the list')
+    await bot.click('operator', start.id, 'cancel')
+    await bot.card((message, { id }) => id === stop.id && !listsStart(message), 'no list')
   })
 
-  test("for a colleague's job that ends while its Confirm is planned, and then asks again", async () => {
+  test('for the form of the line that creates its guest', async () => {
+    expect((await type('vm clone name:copy')).form).toBeDefined()
+    expect((await type('vm start copy')).title).toBe('Waiting: vm start copy')
+    expect((await type('vm start other')).state).toBe('refused')
+  })
+
+  test('only until the line before it asks a question', async () => {
+    await type('vm set db1 cores:2')
+    const deletion = await type('vm delete db1', 'admin')
+    const snapshot = await type('vm snapshot db1 first', 'admin')
+    expect(snapshot.text).toContain('vm delete db1')
+
+    await withWorker(() => cardIn(snapshot.id, 'ok'))
+    await cardIn(deletion.id, 'waiting')
+  })
+
+  test("after its Confirm, for a colleague's precaution that is itself waiting", async () => {
     const stop = await type('vm stop web1')
-    const other = await type('vm set web1 memory:4G', 'admin')
-    const { cluster } = installation.sim
-    const read = gate()
-    onTestFinished(() => void delete cluster.intercept)
-    cluster.intercept = async ({ path }, carryOut) => {
-      if (!path.endsWith('/100/config')) return carryOut()
-
-      delete cluster.intercept
-      const reply = await carryOut()
-      await read.pass()
-      return { ...reply, data: { ...(reply.data as object), lock: 'snapshot' } }
-    }
-    const findRevision = async () => (await listAnswers()).find(({ id }) => id === stop.id)!.revision
-    const asked = await findRevision()
-
+    await type('vm set web1 cores:2', 'admin')
+    await type('vm snapshot web1 theirs', 'admin')
     await bot.click('operator', stop.id, 'confirm')
-    await read.arrived
-    await withWorker(() => cardIn(other.id, 'ok', 'warning'))
-    read.open()
+    expect((await cardIn(stop.id, 'queued')).text).toContain('vm snapshot web1 theirs')
+  })
 
-    await until(async () => (await findRevision()) > asked, 'the wait')
+  test('after its Confirm, for a precaution that is still being planned', async () => {
+    const stop = await type('vm stop web1')
+    const { cluster } = installation.sim
+    cluster.intercept = ({ path }, carryOut) => (path.endsWith('/snapshot') ? delay(500).then(carryOut) : carryOut())
+    onTestFinished(() => void delete cluster.intercept)
+
+    await bot.say('operator', '/pve vm snapshot web1 slow')
+    await bot.click('operator', stop.id, 'confirm')
+    expect((await cardIn(stop.id, 'queued')).text).toContain('vm snapshot web1 slow')
+  })
+
+  test('behind the question of its block, until Run now is pressed', async () => {
+    const [stop, change] = await paste(['vm stop web1', 'vm set db1 cores:4'])
+    await cardIn(change!, 'queued')
+    await bot.click('operator', change!, 'run.wait.now')
+    await withWorker(() => cardIn(change!, 'ok'))
+    await cardIn(stop!, 'waiting')
+  })
+
+  test('for a backup that it offers to cancel, and then goes on', async () => {
+    const backup = await type('backup run web1', 'admin')
+    const stop = await type('vm stop web1')
+    const button = stop.actions!.find(({ label }) => label === 'Cancel backup run and go on')!
+
+    const refusal = await bot.waitForAnswer(() => bot.click('viewer', stop.id, button.id), 'a reply', 'general')
+    expect((await cardIn(refusal, 'refused')).error!.code).toBe('not-allowed')
+
+    await bot.click('operator', stop.id, button.id)
+    await cardIn(backup.id, 'warning')
     expect((await cardIn(stop.id, 'waiting')).title).toBe('Stop VM 100 (web1)')
+  })
+
+  test('and asks before it runs if that has taken over 30 minutes', async () => {
+    const change = await type('vm set db1 cores:3')
+    const { id } = await type('vm start db1')
+    const store = new RedisPendingOrders(installation.openKeyspace(prefix).redis, prefix, installation.recordCrypto)
+    const pending = (await store.find(id))!
+    const order = { ...pending.order, askedAt: Date.now() - 31 * 60_000 }
+    await store.save({ ...pending, order, version: pending.version + 1 })
+
+    await bot.click('operator', change.id, 'cancel')
+    expect((await cardIn(id, 'waiting')).text).toContain('has waited for more than 30 minutes')
+    await bot.click('operator', id, 'confirm')
+    expect((await cardIn(id, 'queued')).title).toBe('Starting VM 101 (db1)')
   })
 
   test('for a line that is still being planned, if both select guests', async () => {
@@ -59,9 +110,9 @@ describe('a line waits', () => {
     cluster.intercept = (_call, carryOut) => delay(100).then(carryOut)
     onTestFinished(() => void delete cluster.intercept)
 
-    await bot.say('operator', '/pve vm reboot tag:web')
-    const [card] = await paste(['vm shutdown node:pve1'])
-    expect((await cardIn(card!, 'queued', 'waiting')).text).toContain('Waits for `vm reboot tag:web`')
+    await bot.say('operator', '/pve vm start node:pve1')
+    const [card] = await paste(['vm shutdown tag:web'])
+    expect((await cardIn(card!, 'queued', 'waiting')).text).toContain('Waits for `vm start node:pve1`')
   })
 
   test('without keeping a typed yes from the question before it', async () => {
@@ -105,6 +156,18 @@ describe('a line does not wait', () => {
     expect([card.state, card.error?.code, card.title.startsWith('Waiting')]).toEqual([state, code, false])
   })
 
+  test('behind a drill that awaits its answer', async () => {
+    await type('vm set web1 cores:3', 'admin')
+    expect((await type('drill run pve2')).title).toContain('Waiting')
+    expect((await type('vm start db1')).title).toBe('Starting VM 101 (db1)')
+  })
+
+  test('behind the rest of a block that awaits an answer', async () => {
+    const [, change] = await paste(['vm stop web1', 'vm set db1 cores:3'])
+    await cardIn(change!, 'queued')
+    expect((await type('vm start db1')).title).toBe('Starting VM 101 (db1)')
+  })
+
   test('a read of a guest that is being created names that job', async () => {
     const { title } = await type(create('db2'))
     expect((await type('vm show db2')).error!.says).toContain(title)
@@ -113,29 +176,24 @@ describe('a line does not wait', () => {
 
 describe('a line is dropped', () => {
   test('with those behind it if its job is cancelled, and a button runs it anyway', async () => {
-    const [change, start, reboot] = [
-      await type('vm set db1 cores:3'),
-      await type('vm start db1'),
-      await type('vm reboot db1'),
-    ]
+    const [change, start, reboot] = [await type(create('a3')), await type('vm start a3'), await type('vm reboot a3')]
     await bot.click('operator', change.id, 'cancel')
 
     const dropped = await cardIn(start.id, 'refused')
-    expect(dropped.error!.says).toBe('It was to follow `vm set db1 cores:3`, which was cancelled or not run.')
+    expect(dropped.error!.says).toBe(`It was to follow \`${create('a3')}\`, which was cancelled or not run.`)
     await cardIn(reboot.id, 'refused')
 
+    await withWorker(async () => cardIn((await type(`${create('a3')} vmid:150`)).id, 'ok'))
     const run = await bot.waitForAnswer(
       () => bot.click('operator', start.id, dropped.actions![0]!.id),
       'the button',
       'general',
     )
-    expect((await cardIn(run, 'queued')).title).toBe('Starting VM 101 (db1)')
+    expect((await cardIn(run, 'queued')).title).toBe('Starting VM 150 (a3)')
   })
 
-  test('but not if it was typed after the cancel', async () => {
+  test('but not if it only had to keep out of the way of the cancelled job', async () => {
     const change = await type('vm set db1 cores:3')
-    const { redis, recordCrypto } = installation.openKeyspace(prefix)
-    await new Runs(redis, prefix, recordCrypto).askToCancel(change.job!, 'web:operator')
     const { id, title } = await type('vm set db1 cores:2')
     expect(title).toContain('Waiting')
 

@@ -1,8 +1,18 @@
 /** Lines beside each other, in a real bot. Its worker is started late, so that a job stays unfinished for as long as a test needs. */
 
-import { describe, expect, onTestFinished, test } from 'vitest'
-import { fail } from '../../src/simulator/base/fault.ts'
-import { bot, cardIn, create, installation, paste, restartBot, type, useWaitingBot, withWorker } from './waiting-bot.ts'
+import { describe, expect, test } from 'vitest'
+import {
+  bot,
+  cardIn,
+  create,
+  failWrites,
+  listWrites,
+  paste,
+  restartBot,
+  type,
+  useWaitingBot,
+  withWorker,
+} from './waiting-bot.ts'
 
 useWaitingBot()
 
@@ -16,23 +26,69 @@ describe('a line waits', () => {
     ['vm set web1 cores:3', 'node shutdown pve1'],
     ['ha add web1', 'drill run pve2'],
   ])('for the job of `%s`, if anybody types `%s`', async (first, second) => {
-    const { job } = await type(first)
+    const { id, job } = await type(first)
     const card = await type(second, 'admin')
 
-    expect(card).toMatchObject({ state: 'queued', title: `Waiting: ${second}`, actions: [{ id: 'cancel' }] })
+    expect(card).toMatchObject({ state: 'queued', title: `Waiting: ${second}` })
+    expect(card.actions![0]!.id).toBe('cancel')
     expect(card.text).toBe(`Waits for \`${first}\` (job ${job!.slice(0, 8)}).`)
+    expect(card.fields).toEqual([{ name: 'Waits for', value: first, link: { card: id, target: 'web:general' } }])
   })
 
-  test("for a colleague's job that has locked the guest before its Confirm, and then asks again", async () => {
-    const stop = await type('vm stop web1')
-    await type('vm set web1 memory:3G', 'admin')
-    const guest = installation.sim.cluster.nodes[0]!.config.guests.get(100)!
-    guest.lock = 'snapshot'
-    await bot.click('operator', stop.id, 'confirm')
-    const { title } = await cardIn(stop.id, 'queued').finally(() => delete guest.lock)
-    expect(title).toBe('Waiting: vm stop web1')
+  test('for the question of the line that creates its guest, whose card lists it', async () => {
+    const [creation] = await paste(['vm stop web1', create('a2')])
+    await cardIn(creation!, 'waiting')
+    const start = await type('vm start a2')
 
-    await withWorker(async () => expect((await cardIn(stop.id, 'waiting')).title).toBe('Stop VM 100 (web1)'))
+    expect(start.text).toContain('Waits for `vm stop web1`, whose card asks a question.')
+    expect(start.actions!.map(({ label }) => label)).toEqual(['Cancel', 'Run now'])
+    await bot.card(
+      ({ fields }, { id }) => id === creation && fields?.at(-1)?.value === `\`${create('a2')}\`\n\`vm start a2\``,
+      'the list of waiting lines',
+    )
+  })
+})
+
+describe('a precaution that is typed under a question', () => {
+  test('runs first, and the confirmed order goes on after it without another question', async () => {
+    const stop = await type('vm stop web1')
+    const snapshot = await type('vm snapshot web1 before')
+    expect(snapshot.title).not.toContain('Waiting')
+
+    await bot.click('operator', stop.id, 'confirm')
+    expect((await cardIn(stop.id, 'queued')).text).toContain('Waits for `vm snapshot web1 before`')
+    const writes = listWrites()
+    await withWorker(async () => {
+      await cardIn(stop.id, 'ok')
+      await cardIn((await type('vm start web1')).id, 'ok')
+    })
+    expect(writes.map((path) => path.split('/').at(-1))).toEqual(['snapshot', 'stop', 'start'])
+  })
+
+  test.each(['before', 'after'])('makes the order ask again if it fails %s the approval', async (moment) => {
+    const deletion = await type('vm delete db1', 'admin')
+    await bot.click('admin', deletion.id, 'confirm')
+    await bot.card(({ actions }, { id }) => id === deletion.id && actions?.[0]?.id === 'approve', 'the approval')
+
+    const snapshot = await type('vm snapshot db1 before', 'admin')
+    failWrites()
+    if (moment === 'before') await withWorker(() => cardIn(snapshot.id, 'failed'))
+    await bot.click('operator', deletion.id, 'approve')
+    if (moment === 'after') {
+      await cardIn(deletion.id, 'queued')
+      await withWorker(() => cardIn(snapshot.id, 'failed'))
+    }
+
+    const asked = await bot.card(
+      ({ actions }, { id }) => id === deletion.id && actions?.[0]?.id === 'confirm',
+      'Confirm',
+    )
+    expect(asked.message.text).toContain('`vm snapshot db1 before` has failed.')
+  })
+
+  test('is refused at once if it cannot be taken, instead of waiting for the danger', async () => {
+    await type('vm delete db1', 'admin')
+    expect((await type('vm clone db1 web1', 'admin')).state).toBe('refused')
   })
 })
 
@@ -45,15 +101,15 @@ describe('a line does not wait', () => {
   })
 })
 
-describe('a line is dropped', () => {
-  test('if its job fails', async () => {
-    await type('vm set db1 cores:3')
-    const { id } = await type('vm delete db1', 'admin')
-    const { cluster } = installation.sim
-    cluster.intercept = (call, carryOut) => (call.method !== 'GET' ? Promise.reject(fail('no space')) : carryOut())
-    onTestFinished(() => void delete cluster.intercept)
+describe('after a failed job', () => {
+  test('a line that needed its result is dropped, and one that only kept out of its way goes on', async () => {
+    await type('vm start db1')
+    const reboot = await type('vm reboot db1')
+    const deletion = await type('vm delete db1', 'admin')
+    failWrites()
 
-    await withWorker(async () => expect((await cardIn(id, 'refused')).error!.says).toContain('which failed'))
+    await withWorker(async () => expect((await cardIn(reboot.id, 'refused')).error!.says).toContain('which failed'))
+    expect((await cardIn(deletion.id, 'waiting')).text).toContain('`vm start db1` has failed.')
   })
 })
 

@@ -9,6 +9,7 @@
  */
 
 import { join } from 'node:path'
+import { withCardUrls } from '../../chat/card-links.ts'
 import { withFormerLabels } from '../../chat/web/former-labels.ts'
 import { HostMeasurer } from '../../cluster/nodes/host-measurements.ts'
 import { answerMembership } from '../../cluster/nodes/membership/membership-facts.ts'
@@ -20,6 +21,7 @@ import type { Membership } from '../../core/roles.ts'
 import { warmUpResolver } from '../../dialog/conversation/warm-up.ts'
 import { Forms } from '../../dialog/forms.ts'
 import { LineOrder } from '../../dialog/line-order.ts'
+import { clickInTurn } from '../../dialog/turns.ts'
 import { openArrivals } from '../../engine/messaging/arrivals.ts'
 import { type ChatSender, startDelivery } from '../../engine/messaging/delivery.ts'
 import { HeldMessages } from '../../engine/messaging/held-messages.ts'
@@ -28,7 +30,7 @@ import type { StoredCard } from '../../engine/messaging/outbox.ts'
 import { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { notifyOfWaitEnd } from '../../orders/solo-wait.ts'
-import { sendWaitEnds, waitLoop } from '../../orders/wait.ts'
+import { waitLoop, watchWaitingOrders } from '../../orders/wait.ts'
 import { withWordedButtons } from '../../syntax/labels/buttons.ts'
 import { spellMessage } from '../../syntax/spell-message.ts'
 import { openAuditedJobEnds, startAuditUpkeep } from '../audit.ts'
@@ -178,14 +180,18 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
 
   const queues = { redis: queueRedis, prefix, takeoverMs: environment.takeoverMs }
   const people = runtime.labLanguage?.observe(router, services) ?? router
-  const lines = new LineOrder(openArrivals(queueRedis, prefix, recordCrypto), services, (line) =>
-    people.handleLine(line),
+  const arrivals = openArrivals(queueRedis, prefix, recordCrypto)
+  const lines = new LineOrder(arrivals, services, (line) => people.handleLine(line))
+  runtime.loops.start(
+    waitLoop,
+    watchWaitingOrders(services, (end) => inbox.clicked(end)),
   )
-  runtime.loops.start(waitLoop, () => sendWaitEnds(services, (end) => inbox.clicked(end)))
   const dispatch = {
     handleLine: (typed: TypedLine) => lines.handleMessage(typed),
     click: (clicked: Click) =>
-      clicked.soloFrom === undefined ? people.click(clicked) : notifyOfWaitEnd(clicked, services),
+      clicked.soloFrom === undefined
+        ? clickInTurn(clicked, arrivals, services, () => people.click(clicked))
+        : notifyOfWaitEnd(clicked, services),
   }
   const inboxWorker = startInbox({ ...queues, recordCrypto, audit: runtime.audit.log.append, dispatch, log })
   const membershipWorker = answerMembership({ ...runtime, redis: queueRedis, membership, now: Date.now })
@@ -200,7 +206,14 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
     const present = async (card: StoredCard): Promise<Message> => {
       const message = presentCard(card, sender.platform, services)
       // The web chat stores what it is sent, so it inserts a private picture when that is read.
-      return sender.platform === 'web' ? message : runtime.pictures.insertInto(message)
+      if (sender.platform === 'web') return message
+
+      const linked = await withCardUrls(message, {
+        platform: sender.platform,
+        findPosted: async (key) => (await cards.get(key))?.posted,
+        linkTo: async (posted) => sender.linkTo?.(posted),
+      })
+      return runtime.pictures.insertInto(linked)
     }
     const wrapped = extensions.wrapSender(registry?.chats.follow(sender) ?? sender)
     const worker = startDelivery({ ...queues, cards, outbox, loops, sender: wrapped, present, tempo, log })

@@ -24,7 +24,7 @@ import type { StudentRecord } from '../../features/course/classroom/student-file
 import type { Lesson } from '../../features/course/lesson.ts'
 import type { DrillServices } from '../../features/drills/drills.ts'
 import type { DispatchServices } from '../../orders/events.ts'
-import { sendWaitEnds, waitLoop } from '../../orders/wait.ts'
+import { waitLoop, watchWaitingOrders } from '../../orders/wait.ts'
 import { KnownNodes } from '../../proxmox/http/known-nodes.ts'
 import type { RunningSim } from '../../simulator/sim.ts'
 import { openWriters } from '../clusters.ts'
@@ -88,7 +88,10 @@ export async function startInstallation(options: Options): Promise<StudentInstal
 
   // The chats find the card that answers an event by the host's hash. The worker plans with this same object.
   const services = Object.assign(worker.services, options.services, { hash: host.services.hash })
-  runtime.loops.start(waitLoop, () => sendWaitEnds(services, async (end) => host.services.clickLater?.(end, 0)))
+  runtime.loops.start(
+    waitLoop,
+    watchWaitingOrders(services, async (end) => host.services.clickLater?.(end, 0)),
+  )
   return {
     services,
     language,

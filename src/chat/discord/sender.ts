@@ -8,7 +8,9 @@
  * (`onlyTo`). Discord shows an ephemeral message only through the token of that person's interaction (their command or
  * click), which lasts 15 minutes and is lost in a restart. So each such card needs a second way to reach them.
  */
+
 import { createHash } from 'node:crypto'
+import { messageLink, Routes } from 'discord.js'
 import { isAnswer } from '../../core/cards/card-keys.ts'
 import { pushTitleOf } from '../../core/cards/push.ts'
 import { isTransientState } from '../../core/cards/sending.ts'
@@ -66,6 +68,14 @@ export class DiscordSender {
 
   edit(card: ShownCard, posted: string, rootPosted: string | undefined): Promise<string> {
     return this.#edit(card, posted, { isRetry: false, rootPosted, replacedPosted: posted }).catch(throwDeliveryError)
+  }
+
+  async linkTo(posted: string): Promise<string | undefined> {
+    const { channel, message } = parsePlace(posted)
+    if (channel === ephemeral) return undefined
+
+    const { guild_id: guild } = (await this.#options.rest.get(Routes.channel(channel))) as { guild_id?: string }
+    return guild === undefined ? messageLink(channel, message) : messageLink(channel, message, guild)
   }
 
   async #post(card: ShownCard, attempt: Attempt): Promise<string> {

@@ -21,7 +21,7 @@ import { translate } from '../texts.ts'
 import { mrkdwn, section, smallText, TextBudget } from './budget.ts'
 import type { SlackClients } from './clients.ts'
 import { detailBlocks, fieldBlocks } from './fields.ts'
-import { identityOf, parsePlace } from './place.ts'
+import { fetchPermalink, identityOf } from './place.ts'
 import { cutEscaped, plainText } from './texts.ts'
 
 /** Something to look at or to decide. It is done on its card, where the whole plan or incident is shown. */
@@ -161,11 +161,6 @@ export function listenToHome(app: App, readHome: ReadHome, { main, health, membe
   const onError = ({ message }: Error) => log.warn({ error: message }, 'Slack gives no link to a card')
   const linkCache = new AnswerCache<string | undefined>({ freshMs: linkFreshMs, now: steadyNow, onError })
 
-  async function fetchPermalink(posted: string): Promise<string | undefined> {
-    const { channel, ts, isPrivate } = parsePlace(posted)
-    return isPrivate ? undefined : (await main.chat.getPermalink({ channel, message_ts: ts })).permalink
-  }
-
   async function findLinks({ content }: HomePage): Promise<Map<string, string>> {
     const links = new Map<string, string>()
     if (typeof content === 'string') return links
@@ -174,7 +169,7 @@ export function listenToHome(app: App, readHome: ReadHome, { main, health, membe
       entries.slice(0, limits.entries),
     )
     const lookups = shownEntries.map(async ({ posted }) => {
-      const url = posted && (await linkCache.get(posted, () => fetchPermalink(posted)))
+      const url = posted && (await linkCache.get(posted, () => fetchPermalink(posted, main)))
       if (url) links.set(posted, url)
     })
     await Promise.all(lookups)

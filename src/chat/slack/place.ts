@@ -3,6 +3,8 @@
  * timestamp, `ts`, and a thread by the `ts` of its first message.
  */
 
+import type { SlackClients } from './clients.ts'
+
 export const identityOf = (user: string): string => `slack:${user}`
 export const targetOf = (channel: string): string => `slack:${channel}`
 
@@ -41,4 +43,10 @@ export function threadOf(thread: string | undefined, rootPosted: string | undefi
   if (rootPosted === undefined) return undefined
   const { ts, root } = parsePlace(rootPosted)
   return root ?? (ts || undefined)
+}
+
+/** Asks Slack for the address of a posted card. An ephemeral message has none. */
+export async function fetchPermalink(posted: string, client: SlackClients['main']): Promise<string | undefined> {
+  const { channel, ts, isPrivate } = parsePlace(posted)
+  return isPrivate ? undefined : (await client.chat.getPermalink({ channel, message_ts: ts })).permalink
 }

@@ -28,7 +28,15 @@ import {
 import { describeRefusedAnswer, describeUnsentAnswer, translate } from '../texts.ts'
 import { type CallResult, classifyFailure, throwDeliveryError, tryCall } from './failure.ts'
 import { filesAsText, listUploads } from './files.ts'
-import { formatPlace, type MessageLocation, parsePlace, targetOf, threadKey, threadOf } from './place.ts'
+import {
+  fetchPermalink,
+  formatPlace,
+  type MessageLocation,
+  parsePlace,
+  targetOf,
+  threadKey,
+  threadOf,
+} from './place.ts'
 import { type PosterOptions, SlackPoster } from './poster.ts'
 import type { ResponseUrls } from './response-urls.ts'
 
@@ -65,6 +73,10 @@ export class SlackSender {
   async edit(card: ShownCard, posted: string, rootPosted: string | undefined): Promise<string> {
     const editing = this.#edit(card, parsePlace(posted), { isRetry: false, rootPosted })
     return formatPlace(await editing.catch(throwDeliveryError))
+  }
+
+  linkTo(posted: string): Promise<string | undefined> {
+    return fetchPermalink(posted, this.#options.clients.main)
   }
 
   /** Uploads the files of a card into its thread. If Slack rejects them, their content is posted as text. */

@@ -80,5 +80,10 @@ export const stageOf = ({ run = 0 }: Pick<Order, 'run'>, stage: number): number 
  */
 export interface Outbox {
   /** Stores the card unless a later state is stored already, and returns whether it did. It does not wait until the card is sent. */
-  put(card: Card): Promise<boolean>
+  put(card: Card, condition?: PutCondition): Promise<boolean>
+}
+
+export interface PutCondition {
+  /** Stores the card only if the stored one still has this version, so that an edit of it undoes no newer state. */
+  ifVersion?: number | undefined
 }

@@ -168,7 +168,7 @@ export const withoutWildcards = ({ changes, uses }: Subjects): Subjects => ({
 })
 
 /** Returns a test for whether a subject is one of these. A wildcard on either side counts. */
-function matchAny(subjects: readonly string[]): (subject: string) => boolean {
+export function matchAny(subjects: readonly string[]): (subject: string) => boolean {
   const exact = new Set(subjects)
   const prefixes = subjects.filter((subject) => subject.endsWith('*')).map((wildcard) => wildcard.slice(0, -1))
   for (const subject of subjects) exact.add(everything).add(subject.replace(/:.*/, ':*'))

@@ -14,6 +14,7 @@ import type { Locale } from '../../core/language.ts'
 import type { Order } from '../../core/order.ts'
 import { findDependencies } from '../../orders/dependencies.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
+import { refuseMistypedName } from '../../orders/needed-work.ts'
 import { planOrder } from '../../orders/planning.ts'
 import { readOrder } from '../../orders/read-order.ts'
 import { limitToPools, locateOrder, requesterRights } from '../../orders/rights.ts'
@@ -78,9 +79,12 @@ export async function preview(asked: Candidate, inexactLine: InexactLine): Promi
     convertArguments(order, command)
     if (!isSafeToPlan(candidate)) return { candidate, kind: 'ready', order, title: summary }
 
-    // Its plan would be outdated by the work that it will wait for.
-    const mustWait = candidate.isChange && (await findDependencies(order, services)).length > 0
-    if (mustWait) return { candidate, kind: 'ready', order, title: summary }
+    // Its plan would be outdated by the work that it may wait for.
+    const dependencies = candidate.isChange ? await findDependencies(order, services) : undefined
+    if (dependencies && dependencies.blockers.length + dependencies.overtaken.length > 0) {
+      await refuseMistypedName(order, dependencies.earlier, services)
+      return { candidate, kind: 'ready', order, title: summary }
+    }
 
     const located = await locateOrder(order, services)
     const plan = await planOrder(located, services)

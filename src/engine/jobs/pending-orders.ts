@@ -25,7 +25,7 @@ const saveScript = `
 local version = redis.call('HGET', KEYS[1], 'version') or '0'
 if version ~= ARGV[1] then return 0 end
 redis.call('HSET', KEYS[1], 'version', ARGV[2], 'sealed', ARGV[3], 'kind', ARGV[5], 'requester', ARGV[6])
-if ARGV[5] ~= 'form' then redis.call('ZADD', KEYS[3], ARGV[8], ARGV[7]) end
+redis.call('ZADD', KEYS[3], ARGV[8], ARGV[7])
 redis.call('EXPIRE', KEYS[1], ARGV[4])
 redis.call('DEL', KEYS[2])
 return 1`
@@ -45,7 +45,7 @@ const listScript = `
 local found, index = {}, redis.call('ZRANGE', KEYS[1], 0, -1, 'WITHSCORES')
 for i = 1, #index, 2 do
   local kind, value, sealed = unpack(redis.pcall('HMGET', ARGV[1] .. index[i], 'kind', ARGV[2], 'sealed'))
-  local isOpen = kind == 'wait' or (kind and kind ~= 'form' and tonumber(index[i + 1]) >= tonumber(ARGV[4]))
+  local isOpen = kind == 'wait' or (kind and tonumber(index[i + 1]) >= tonumber(ARGV[4]))
   if not isOpen then redis.call('ZREM', KEYS[1], index[i])
   elseif value == ARGV[3] then found[#found + 1] = {index[i], sealed} end
 end

@@ -30,6 +30,8 @@ export interface ChatSender {
   edit(card: StoredCard, posted: string, threadRoot: string | undefined): Promise<void> | Promise<string>
   /** Shows the files of a posted card, on platforms where they do not travel with its text. */
   attach?(card: StoredCard, posted: string, isRetry: boolean): Promise<void>
+  /** Returns the address of a posted card, unless only one person can see it. */
+  linkTo?(posted: string): Promise<string | undefined>
   /** Called when the platform has refused a post for good. The bot reports that elsewhere, or an alert could go unseen. */
   onRefused?(card: StoredCard, reason: string): Promise<void>
 }

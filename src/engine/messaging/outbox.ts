@@ -10,7 +10,7 @@
  * Each check and its write are one Lua script, so that a state that is stored during a delivery is not lost.
  */
 import { firstCardOfBlock } from '../../core/cards/card-keys.ts'
-import type { Card, Outbox } from '../../core/cards/outbox.ts'
+import type { Card, Outbox, PutCondition } from '../../core/cards/outbox.ts'
 import { isTransientState } from '../../core/cards/sending.ts'
 import { openQueue, type Queue } from '../store/queues.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
@@ -61,8 +61,8 @@ export class BullOutbox implements Outbox {
   }
 
   /** Returns false if a later state of the card is stored already. */
-  async put(card: Card): Promise<boolean> {
-    const result = await this.#cards.put(card)
+  async put(card: Card, condition?: PutCondition): Promise<boolean> {
+    const result = await this.#cards.put(card, condition)
     if (result === 'stored') {
       const jobId = await this.queueLane(laneOf(card))
       // Queued, running and stale cards are transient. Any other, such as a result or a question, is urgent.
@@ -71,7 +71,7 @@ export class BullOutbox implements Outbox {
     return result !== 'outdated'
   }
 
-  find = (key: string): Promise<Card | undefined> => this.#cards.get(key)
+  find = (key: string): Promise<StoredCard | undefined> => this.#cards.get(key)
 
   /** At most one delivery of a lane runs, which keeps the order. One more waits, for states that the first has missed. */
   async queueLane(lane: string): Promise<string> {
@@ -106,12 +106,13 @@ export class BullOutbox implements Outbox {
 }
 
 /**
- * KEYS card lane lanes counter; ARGV key sealed order laneName seconds. A lower `order` is a late write, such as "running"
- * after "done", and is dropped. A card that waits already keeps its position in the lane (NX).
+ * KEYS card lane lanes counter; ARGV key sealed order laneName seconds ifVersion. A lower `order` is a late write, such as
+ * "running" after "done", and is dropped. A card that waits already keeps its position in the lane (NX).
  */
 const putScript = `
 local order = redis.call('HGET', KEYS[1], 'order')
 if order and tonumber(order) > tonumber(ARGV[3]) then return {'outdated'} end
+if ARGV[6] ~= '' and redis.call('HGET', KEYS[1], 'version') ~= ARGV[6] then return {'outdated'} end
 if redis.call('HGET', KEYS[1], 'sealed') == ARGV[2] then
   redis.call('HSET', KEYS[1], 'order', ARGV[3])
   return {'unchanged'}
@@ -164,7 +165,7 @@ export class CardStore {
   #heldLanesKey = () => `${this.#prefix}:lanes-held`
   #lanesKey = (platform: string) => `${this.#prefix}:lanes:${platform}`
 
-  async put(card: Card): Promise<PutResult> {
+  async put(card: Card, { ifVersion }: PutCondition = {}): Promise<PutResult> {
     const { key, order, neededAtMs = 0, ...content } = card
     const lane = laneOf(card)
 
@@ -177,7 +178,7 @@ export class CardStore {
 
     const counterKey = `${this.#prefix}:lane-counter`
     const keys = [this.#cardKey(key), this.#laneKey(lane), this.#lanesKey(platformOf(card.target)), counterKey]
-    const args = [key, this.#recordCrypto.wrap('card', key, content), order, lane, keepSeconds]
+    const args = [key, this.#recordCrypto.wrap('card', key, content), order, lane, keepSeconds, ifVersion ?? '']
     const [result, version] = (await this.#redis.eval(putScript, keys.length, ...keys, ...args)) as [PutResult, number]
     if (result === 'stored') this.#track(key, { revision: version })
     return result

@@ -3,6 +3,7 @@ import type { Field } from '../../../core/message.ts'
 import { html } from './html.ts'
 import { MarkedValue } from './marked-value.ts'
 import { RichText } from './rich-text.ts'
+import { hrefOf } from './route.ts'
 
 const longestInRow = 50
 
@@ -19,12 +20,18 @@ export function FieldsPart({
 }
 
 function FieldRow({ field }: { field: Field }): VNode {
-  const { name, value, url, short = value } = field
+  const { name, value, short = value } = field
   const isLong = short.length > longestInRow || short.includes('\n')
-  const body = url?.startsWith('https://')
-    ? html`<a href=${url} target="_blank">${value}</a>`
-    : RichText({ text: value })
+  const body = FieldValue(field)
   return html`<div class=${isLong ? 'long' : ''}>
     <dt>${name}</dt><dd><${MarkedValue} mark=${field} name=${name} text=${value}>${body}<//></dd>
   </div>`
+}
+
+function FieldValue({ value, url, link }: Field): ReturnType<typeof RichText> {
+  if (url?.startsWith('https://')) return html`<a href=${url} target="_blank">${value}</a>`
+  if (!link?.target.startsWith('web:')) return RichText({ text: value })
+
+  const channel = link.target.slice('web:'.length)
+  return html`<a href=${hrefOf(channel, link.thread ?? link.card)}>${value}</a>`
 }
