@@ -29,7 +29,7 @@ describe('a line waits', () => {
     const refusal = await bot.waitForAnswer(() => bot.click('operator', start.id, 'run.wait.now'), 'a reply', 'general')
     expect((await cardIn(refusal, 'refused')).error!.code).toBe('already-running')
 
-    const listsStart = ({ fields }: Message) => fields?.at(-1)?.value === '`vm start web1`'
+    const listsStart = ({ fields }: Message) => fields?.some(({ value }) => value === '`vm start web1`') === true
     await bot.card((message, { id }) => id === stop.id && listsStart(message), 'the list')
     await bot.click('operator', start.id, 'cancel')
     await bot.card((message, { id }) => id === stop.id && !listsStart(message), 'no list')
@@ -44,7 +44,7 @@ describe('a line waits', () => {
   test('only until the line before it asks a question', async () => {
     await type('vm set db1 cores:2')
     const deletion = await type('vm delete db1', 'admin')
-    const snapshot = await type('vm snapshot db1 first', 'admin')
+    const snapshot = await type('backup run db1', 'admin')
     expect(snapshot.text).toContain('vm delete db1')
 
     await withWorker(() => cardIn(snapshot.id, 'ok'))
@@ -54,20 +54,20 @@ describe('a line waits', () => {
   test("after its Confirm, for a colleague's precaution that is itself waiting", async () => {
     const stop = await type('vm stop web1')
     await type('vm set web1 cores:2', 'admin')
-    await type('vm snapshot web1 theirs', 'admin')
+    await type('backup run web1', 'admin')
     await bot.click('operator', stop.id, 'confirm')
-    expect((await cardIn(stop.id, 'queued')).text).toContain('vm snapshot web1 theirs')
+    expect((await cardIn(stop.id, 'queued')).text).toContain('backup run web1')
   })
 
   test('after its Confirm, for a precaution that is still being planned', async () => {
     const stop = await type('vm stop web1')
     const { cluster } = installation.sim
-    cluster.intercept = ({ path }, carryOut) => (path.endsWith('/snapshot') ? delay(500).then(carryOut) : carryOut())
+    cluster.intercept = ({ path }, carryOut) => (path.endsWith('/storage') ? delay(500).then(carryOut) : carryOut())
     onTestFinished(() => void delete cluster.intercept)
 
-    await bot.say('operator', '/pve vm snapshot web1 slow')
+    await bot.say('operator', '/pve backup run web1')
     await bot.click('operator', stop.id, 'confirm')
-    expect((await cardIn(stop.id, 'queued')).text).toContain('vm snapshot web1 slow')
+    expect((await cardIn(stop.id, 'queued')).text).toContain('backup run web1')
   })
 
   test('behind the question of its block, until Run now is pressed', async () => {
@@ -175,7 +175,7 @@ describe('a line does not wait', () => {
 })
 
 describe('a line is dropped', () => {
-  test('with those behind it if its job is cancelled, and a button runs it anyway', async () => {
+  test('with those behind it if its job is cancelled, and a button sends it again', async () => {
     const [change, start, reboot] = [await type(create('a3')), await type('vm start a3'), await type('vm reboot a3')]
     await bot.click('operator', change.id, 'cancel')
 
@@ -183,13 +183,12 @@ describe('a line is dropped', () => {
     expect(dropped.error!.says).toBe(`It was to follow \`${create('a3')}\`, which was cancelled or not run.`)
     await cardIn(reboot.id, 'refused')
 
-    await withWorker(async () => cardIn((await type(`${create('a3')} vmid:150`)).id, 'ok'))
     const run = await bot.waitForAnswer(
       () => bot.click('operator', start.id, dropped.actions![0]!.id),
       'the button',
       'general',
     )
-    expect((await cardIn(run, 'queued')).title).toBe('Starting VM 150 (a3)')
+    expect((await cardIn(run, 'refused')).error!.code).toMatch(/^unknown-guest/)
   })
 
   test('but not if it only had to keep out of the way of the cancelled job', async () => {

@@ -43,7 +43,8 @@ describe('a line waits', () => {
     expect(start.text).toContain('Waits for `vm stop web1`, whose card asks a question.')
     expect(start.actions!.map(({ label }) => label)).toEqual(['Cancel', 'Run now'])
     await bot.card(
-      ({ fields }, { id }) => id === creation && fields?.at(-1)?.value === `\`${create('a2')}\`\n\`vm start a2\``,
+      ({ fields }, { id }) =>
+        id === creation && fields?.some(({ value }) => value === `\`${create('a2')}\`\n\`vm start a2\``) === true,
       'the list of waiting lines',
     )
   })
@@ -52,17 +53,17 @@ describe('a line waits', () => {
 describe('a precaution that is typed under a question', () => {
   test('runs first, and the confirmed order goes on after it without another question', async () => {
     const stop = await type('vm stop web1')
-    const snapshot = await type('vm snapshot web1 before')
+    const snapshot = await type('backup run web1')
     expect(snapshot.title).not.toContain('Waiting')
 
     await bot.click('operator', stop.id, 'confirm')
-    expect((await cardIn(stop.id, 'queued')).text).toContain('Waits for `vm snapshot web1 before`')
+    expect((await cardIn(stop.id, 'queued')).text).toContain('Waits for `backup run web1`')
     const writes = listWrites()
     await withWorker(async () => {
       await cardIn(stop.id, 'ok')
       await cardIn((await type('vm start web1')).id, 'ok')
     })
-    expect(writes.map((path) => path.split('/').at(-1))).toEqual(['snapshot', 'stop', 'start'])
+    expect(writes.map((path) => path.split('/').at(-1))).toEqual(['vzdump', 'stop', 'start'])
   })
 
   test.each(['before', 'after'])('makes the order ask again if it fails %s the approval', async (moment) => {
@@ -70,7 +71,7 @@ describe('a precaution that is typed under a question', () => {
     await bot.click('admin', deletion.id, 'confirm')
     await bot.card(({ actions }, { id }) => id === deletion.id && actions?.[0]?.id === 'approve', 'the approval')
 
-    const snapshot = await type('vm snapshot db1 before', 'admin')
+    const snapshot = await type('backup run db1', 'admin')
     failWrites()
     if (moment === 'before') await withWorker(() => cardIn(snapshot.id, 'failed'))
     await bot.click('operator', deletion.id, 'approve')
@@ -83,12 +84,12 @@ describe('a precaution that is typed under a question', () => {
       ({ actions }, { id }) => id === deletion.id && actions?.[0]?.id === 'confirm',
       'Confirm',
     )
-    expect(asked.message.text).toContain('`vm snapshot db1 before` has failed.')
+    expect(asked.message.text).toContain('`backup run db1` has failed.')
   })
 
   test('is refused at once if it cannot be taken, instead of waiting for the danger', async () => {
     await type('vm delete db1', 'admin')
-    expect((await type('vm clone db1 web1', 'admin')).state).toBe('refused')
+    expect((await type('vm snapshot db1 before', 'admin')).state).toBe('refused')
   })
 })
 
