@@ -27,6 +27,10 @@ const precautionCommands = ['vm snapshot', 'vm clone', 'backup run']
 export const isPrecaution = (path: string, { catalogue }: DispatchServices): boolean =>
   precautionCommands.includes(catalogue.get(path)?.file ?? path)
 
+/** Whether the command can destroy a guest's data. A restore does so only if its plan overwrites a guest. */
+const mayDestroy = (path: string, { catalogue }: DispatchServices): boolean =>
+  catalogue.commandAt(path).risk === 'destroys' || path === 'backup restore'
+
 /** The name that a refusal is about, in lower case. */
 const readRefusedName = ({ values }: UserError): string =>
   String(values.given ?? values.group ?? values.rule).toLowerCase()
@@ -46,9 +50,11 @@ export async function findNeededWork(
 
   const name = readRefusedName(refusal)
   if ((await listDoubtfulNames(order, earlier, services)).includes(name)) return []
-  if (!isPrecaution(order.path, services)) return ownWork
 
-  // A precaution must not end up behind the change that it guards against, so it only waits for what it names to be made.
+  const guardsAgainstLoss = isPrecaution(order.path, services) && ownWork.some(({ path }) => mayDestroy(path, services))
+  if (!guardsAgainstLoss) return ownWork
+
+  // A precaution must not end up behind the loss that it guards against, so it only waits for what it names to be made.
   const isMissing = /^unknown-(?:guest|storage|node)/.test(refusal.code)
   return isMissing ? ownWork.filter((work) => mayCreate(work, name)) : []
 }
