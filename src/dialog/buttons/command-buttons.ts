@@ -19,7 +19,8 @@ import type { CardClicks, Click, DispatchServices, TypedLine } from '../../order
 import { executeOrder } from '../../orders/execute.ts'
 import { needsForm, showForm } from '../../orders/form.ts'
 import { bindToSeenGuests, readNamedVmids } from '../../orders/order-guests.ts'
-import { readOrder } from '../../orders/read-order.ts'
+import { readOrder, tryReadLine } from '../../orders/read-order.ts'
+import { readArguments } from '../../syntax/parse.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
 
 export const commandClicks: CardClicks = async (clicked, locale, services) => {
@@ -39,8 +40,13 @@ export const commandClicks: CardClicks = async (clicked, locale, services) => {
 }
 
 /** The line names the card's cluster, because the same VMID is another guest in the default cluster of the channel. */
-export const withClusterOf = ({ cluster }: Card, line: string, { clusterNames }: DispatchServices): string =>
-  cluster && clusterNames.length > 1 ? `${line} cluster:${cluster}` : line
+export function withClusterOf({ cluster }: Card, line: string, { catalogue, clusterNames }: DispatchServices): string {
+  if (!cluster || clusterNames.length <= 1) return line
+
+  const read = tryReadLine(line, catalogue)
+  const namedCluster = read && readArguments(read.rest, read.entry.command).given.cluster
+  return namedCluster === undefined ? `${line} cluster:${cluster}` : line
+}
 
 /** The thread in which a click on this card is answered. A message that only one person sees cannot have a thread. */
 export const threadOfAnswer = ({ key, thread, onlyTo }: Card): string | undefined =>
