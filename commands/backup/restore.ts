@@ -155,7 +155,7 @@ export default defineCommand({
   async plan(context) {
     const { args, services, caller } = context
     const strings = services.strings[caller.language]
-    const plan = await planRestore(context, ChosenDay.read(context, Args))
+    const plan = await planRestore(context, ChosenDay.read(context))
     const method = args.root ? restoreCompletely(plan, strings) : restoreByToken(plan, strings)
     return args.overwrite ? planOverwrite(context, plan, method) : planCopy(context, plan, method)
   },

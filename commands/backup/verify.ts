@@ -96,7 +96,7 @@ export default defineCommand({
   async plan(context) {
     const { args, translate, services, caller } = context
     const strings = services.strings[caller.language]
-    const plan = await planRestore(context, ChosenDay.read(context, Args))
+    const plan = await planRestore(context, ChosenDay.read(context))
     const { title, fields, rootOnlyKeys } = plan
 
     // A restore by token drops the lxc.* lines. The copy is then safe to start, so these lines alone do not need root.

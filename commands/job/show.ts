@@ -10,7 +10,8 @@ import type { JobView } from '../../src/core/worker.ts'
 import { findJob } from '../../src/orders/job.ts'
 import { formatDueTime } from '../../src/orders/schedule.ts'
 import { shownTaskId } from '../../src/proxmox/tasks/task-history.ts'
-import { toMessageError, withCommands } from '../../src/syntax/error-message.ts'
+import { toMessageError } from '../../src/syntax/error-message.ts'
+import { repairHint, toRefusedLine } from '../../src/syntax/repair-hint.ts'
 
 const states: Record<JobView['state'], State> = {
   queued: 'queued',
@@ -120,17 +121,19 @@ export default defineCommand({
     if (job.dueAtMs !== undefined && job.endedAt === undefined) {
       card.actions = [commandButton(`job cancel ${job.id}`, strings.actions.cancel)]
     }
-    if (job.error) card.error = describeError(job.error)
+    if (job.error) card.error = await describeError(job.error)
     return answer(card)
 
-    function describeError({ code, values, raw }: NonNullable<JobView['error']>) {
+    async function describeError({ code, values, raw }: NonNullable<JobView['error']>) {
+      const order = await services.work.find(job.id)
+      const refused = order && toRefusedLine({ ...order, line: order.path }, services.catalogue)
       const workerErrors = services.catalogue.worker(job.worker)?.text[caller.language].errors
       const error = toMessageError(strings, workerErrors, UserError.unchecked(code, values, { raw }), {
         job: job.id,
         command: '',
-        line: '',
+        line: order?.path ?? '',
       })
-      return withCommands(error, services.catalogue)
+      return repairHint(error, refused, services.catalogue).error
     }
   },
 })

@@ -222,7 +222,7 @@ export default defineCommand({
     }
 
     if (missingKeys.length > 0) {
-      const line = suggestLine(args, missingKeys)
+      const line = suggestLine(host, missingKeys)
       throw userError('install-missing', { host, missing: missingKeys.join(', '), line })
     }
 
@@ -261,7 +261,7 @@ function mergeSettings(typed: Settings & { host: string }, configured: Settings,
     if (value === undefined) continue
 
     if (!schemas[key].safeParse(value).success) {
-      const line = suggestLine(typed, [key])
+      const line = suggestLine(typed.host, [key])
       throw userError('install-setting', { given: value, arg: key, example: examples[key], line })
     }
     settings[key] = value
@@ -276,11 +276,6 @@ function findMissingKeys(settings: Settings): SettingKey[] {
   return requiredKeys.filter((key) => settings[key] === undefined)
 }
 
-/** Writes the typed command again, with an example for each of these settings. */
-function suggestLine({ host, ...typed }: Settings & { host: string }, keysToFill: readonly SettingKey[]): string {
-  const options: Settings = { ...typed }
-  for (const key of keysToFill) options[key] = examples[key]
-
-  const givenOptions = Object.entries(options).filter(([, value]) => value !== undefined)
-  return [`node prepare ${host}`, ...givenOptions.map(([key, value]) => `${key}:${value}`)].join(' ')
-}
+/** Writes the command with an example for each of these settings. Whoever shows the hint adds the typed ones. */
+const suggestLine = (host: string, keysToFill: readonly SettingKey[]): string =>
+  [`node prepare ${host}`, ...keysToFill.map((key) => `${key}:${examples[key]}`)].join(' ')

@@ -99,7 +99,7 @@ export default defineCommand({
     const { guest, config, state, tool } = facts
 
     const snapshots = await proxmox.snapshots(guest, { signal })
-    const day = ChosenDay.read(context, Args)
+    const day = ChosenDay.read(context)
     const chosen = day
       ? findSnapshotOfDay(snapshots, args.name, guest.vmid, day)
       : findSnapshot(snapshots, args.name, guest.vmid)

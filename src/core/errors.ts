@@ -133,6 +133,7 @@ export class LostJob extends Error {
 
 /**
  * `hint` is the next step: a line to paste, `LINE   # remark`, or a sentence with its lines in backticks.
- * `button` is the label of a button that runs its first line.
+ * `button` is the label of a button that runs its first line. A line of the refused command names only its correction,
+ * because syntax/repair-hint.ts adds the typed arguments.
  */
 export type ErrorText = { says: string; hint: string; button?: string }

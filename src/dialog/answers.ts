@@ -7,14 +7,18 @@ import { Unavailable, UserError } from '../core/errors.ts'
 import type { Locale } from '../core/language.ts'
 import { type Action, type ActionId, opensForm, type Target } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
+import type { PendingOrder } from '../core/order.ts'
 import { redact } from '../core/redact.ts'
 import type { Identity } from '../core/roles.ts'
 import { withAskButton } from '../orders/ask-for-role.ts'
-import type { DispatchServices, TypedLine } from '../orders/events.ts'
+import type { Click, DispatchServices, TypedLine } from '../orders/events.ts'
+import { fillForm } from '../orders/form.ts'
 import { withLeadsOnError } from '../orders/lead.ts'
 import { shortTitle } from '../orders/order-card.ts'
 import { tryReadLine } from '../orders/read-order.ts'
+import { formatFormLine } from '../orders/request.ts'
 import { errorMessage } from '../syntax/error-message.ts'
+import { toBareLine } from '../syntax/pasted.ts'
 import { withHintButtons } from './buttons/hint-buttons.ts'
 import type { Unresolved } from './resolver/resolve-line.ts'
 
@@ -44,6 +48,20 @@ export async function putAnswer(answer: Answer, attempt: UserRequest, { outbox }
   await outbox.put(card)
 }
 
+/** Returns the line that the refusal of a pending order is about. It includes the values of the order's form. */
+export function writePendingLine(
+  { kind, order }: PendingOrder,
+  submitted: Click['values'],
+  services: DispatchServices,
+): string {
+  if (kind !== 'form' && order.formLine === undefined) return order.line
+
+  const words = [formatFormLine(kind === 'form' ? fillForm(order, submitted, services) : order)]
+  if (order.cluster !== '' && services.clusterNames.length > 1) words.push(`cluster:${order.cluster}`)
+  if (order.explain) words.push('--explain')
+  return words.join(' ')
+}
+
 /** The last argument amends the card: `says` replaces the error's sentence, and `remark` becomes the card's text. */
 export async function answerError(
   thrown: unknown,
@@ -66,7 +84,9 @@ export async function answerError(
   const own = { ...errors, ...(await services.explainOutage(error, locale)) }
   const buttonLabel = line === action ? (strings.actions as Record<string, string>)[action] : undefined
   const title = buttonLabel ?? redact(shortTitle(line))
-  const message = errorMessage(strings, own, error, { title, command: path ?? '', line: shortTitle(line), identity })
+  // A hint may repeat the line with a correction, so it is not shortened.
+  const wholeLine = toBareLine(line).replace(/\s+/g, ' ')
+  const message = errorMessage(strings, own, error, { title, command: path ?? '', line: wholeLine, identity })
   if (error.code === 'internal') message.state = 'failed'
   if (says && message.error) message.error.says = says
   if (remark) message.text = remark
@@ -74,7 +94,7 @@ export async function answerError(
   const hinted = await withHintButtons(message, { conversation: attempt, read, strings, own }, services)
   // Somebody who lacks a role gets a button that asks its holders to run the line.
   const answer: Answer = await withAskButton(hinted, error, attempt, services)
-  if (buttons.length > 0) answer.message.actions = [...buttons, ...(answer.message.actions ?? [])].sort(formsLast)
+  if (buttons.length > 0) answer.message.actions = joinButtons(buttons, answer.message.actions ?? [])
   // A person's own mistake is shown to them alone. An outage or a bug concerns the whole channel.
   if (error instanceof UserError && error.code !== 'internal' && !attempt.isPublic) answer.onlyTo = identity
 
@@ -89,7 +109,12 @@ export async function answerError(
   await putAnswer(answer, attempt, services)
 }
 
-const formsLast = (a: Action, b: Action): number => Number(opensForm(a.id)) - Number(opensForm(b.id))
+/** Both lists may have an Edit button for the same form. Only the first is kept, and it comes last. */
+function joinButtons(first: readonly Action[], second: readonly Action[]): Action[] {
+  const all = [...first, ...second]
+  const edit = all.find(({ id }) => opensForm(id))
+  return all.filter(({ id }) => !opensForm(id)).concat(edit ?? [])
+}
 
 /** An error that has a text for people. Any other is a bug: it is logged, and the card has the id to find it in the log. */
 function toExpectedError(thrown: unknown, { card, line }: UserRequest, services: DispatchServices) {

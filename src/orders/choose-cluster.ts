@@ -89,7 +89,7 @@ function findClusterInAnyCase(named: string, known: readonly string[]): string {
 }
 
 /** The answer to a line that needs a cluster where `chooseCluster` has found none. */
-export async function askForCluster(line: string, speaker: Speaker, services: Addressing): Promise<UserError> {
+export async function askForCluster(speaker: Speaker, services: Addressing): Promise<UserError> {
   const known = await knownClusters(speaker, services)
-  return new UserError('which-cluster', { clusters: known.join(', '), first: known[0] ?? '', line })
+  return new UserError('which-cluster', { clusters: known.join(', '), first: known[0] ?? '' })
 }

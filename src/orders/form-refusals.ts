@@ -12,7 +12,8 @@ import { defineTexts } from '../core/language.ts'
 import { formButton, type Message, type MessageError } from '../core/message.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
 import { redact } from '../core/redact.ts'
-import { fixButtons, withCommands } from '../syntax/error-message.ts'
+import { fixButtons } from '../syntax/labels/fix-buttons.ts'
+import { repairHint, toRefusedLine } from '../syntax/repair-hint.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { describeFaults, fillForm, formCard, formTitle } from './form.ts'
 import { showOnCard } from './order-card.ts'
@@ -106,12 +107,14 @@ async function answerProgramsOnly(
   order: Order,
   services: DispatchServices,
 ): Promise<void> {
-  const error = withCommands(fault, services.catalogue)
-  const actions = fixButtons(services.strings[order.language], undefined, error)
+  const { catalogue, strings } = services
+  const refused = toRefusedLine(order, catalogue)
+  const repaired = repairHint(fault, refused, catalogue)
+  const actions = fixButtons(repaired, { refused, strings: strings[order.language], own: undefined, catalogue })
   const answer: Message = {
     title: formTitle(order, services),
     state: 'refused',
-    error,
+    error: repaired.error,
     actions,
     replacedBy: order.card,
   }

@@ -25,6 +25,7 @@ import { hintField, maxHintLength } from '../syntax/labels/field-hints.ts'
 import { labelField } from '../syntax/labels/field-labels.ts'
 import { labelOption } from '../syntax/labels/option-labels.ts'
 import { argumentFaults, listMissingArguments } from '../syntax/parse.ts'
+import { repairHint, toRefusedLine } from '../syntax/repair-hint.ts'
 import { readSpanishValue } from '../syntax/spanish-arguments.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { withListOptions } from './list-fields.ts'
@@ -142,9 +143,10 @@ export async function formCard(
 /** Words the faults of a form. They name a field by its label, since a form does not show the names of arguments. */
 export function describeFaults(
   faults: readonly UserError[],
-  { path, language, line }: Order,
+  order: Order,
   { catalogue, strings }: DispatchServices,
 ): MessageError | undefined {
+  const { path, language } = order
   const entry = catalogue.get(path)!
   const [first, ...others] = faults.map(({ code, values }) => {
     const name = String(values.arg)
@@ -154,7 +156,9 @@ export function describeFaults(
   if (!first) return undefined
 
   const refusal = UserError.unchecked(first.code, first.values, { others })
-  return toMessageError(strings[language], entry.command.text[language].errors, refusal, { command: path, line })
+  const { errors } = entry.command.text[language]
+  const error = toMessageError(strings[language], errors, refusal, { command: path, line: path })
+  return { ...error, hint: repairHint(error, toRefusedLine(order, catalogue), catalogue).error.hint }
 }
 
 /** Slack refuses a longer option in a selection list. */

@@ -15,12 +15,11 @@ import type { Order } from '../core/order.ts'
 import { type Identity, roleToRequest } from '../core/roles.ts'
 import type { Catalogue, Entry } from '../syntax/catalogue.ts'
 import { assignArguments, type Token, tokenize } from '../syntax/parse.ts'
-import { unwrapLine } from '../syntax/pasted.ts'
+import { toBareLine } from '../syntax/pasted.ts'
 import { refuseLongLine } from '../syntax/tokenize.ts'
 import { askForCluster, chooseCluster, requireOpenChannel } from './choose-cluster.ts'
 import { readDueAtMs } from './due-order.ts'
 import type { DispatchServices, TypedLine } from './events.ts'
-import { shortTitle } from './order-card.ts'
 import { requireRole, rightsFor, toRoleScope } from './rights.ts'
 
 /** An error quotes at most this much of an unknown command. */
@@ -48,7 +47,7 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
 
   // This comes after the role check, so that a person without any role is refused instead of being asked to choose.
   const needsCluster = command.cluster !== false
-  if (needsCluster && chosenCluster === undefined) throw await askForCluster(shortTitle(text), typed, services)
+  if (needsCluster && chosenCluster === undefined) throw await askForCluster(typed, services)
 
   // Without arguments in an incident's thread, such a command means that incident. The order stores its id, because
   // a worker process plans the order again and cannot look up threads.
@@ -103,8 +102,7 @@ export interface ReadLine {
  */
 export function readLine(text: string, catalogue: Catalogue): ReadLine {
   refuseLongLine(text)
-  // Discord's form `/vm start` means the same as `/pve vm start` and `vm start`.
-  const tokens = tokenize(unwrapLine(text).replace(/^\/(?=\S)/, ''))
+  const tokens = tokenize(toBareLine(text))
   const [first, second] = tokens
   if (!first) throw new UserError('empty')
 

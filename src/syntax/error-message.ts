@@ -1,21 +1,18 @@
-/** Turns a refusal, which is a code and its values, into what a person reads: what happened, the next step, and its buttons. */
+/** Turns a refusal, which is a code and its values, into what a person reads: what happened, and the next step. */
 
 import { type ErrorText, type Unavailable, UserError } from '../core/errors.ts'
 import { getLanguage, interpolate, interpolateUnchecked } from '../core/language.ts'
-import { type Action, commandButton, type Message, type MessageError } from '../core/message.ts'
+import type { Message, MessageError } from '../core/message.ts'
 import type { Values } from '../core/placeholders.ts'
 import type { Strings } from '../core/ports.ts'
 import { interpolateHint } from '../core/shell.ts'
 import { formatSize, maxNameLength } from '../core/values/args.ts'
-import type { Catalogue } from './catalogue.ts'
-import { findLinesInProse } from './lines-in-prose.ts'
-import { assignArguments, convertArguments, listMissingArguments, tokenize } from './parse.ts'
 import { spellKey, spellOption } from './spanish-arguments.ts'
 
 /** Words by code of the command or worker at hand; they come before the shared ones. */
 export type OwnErrors = Readonly<Record<string, ErrorText>> | undefined
 
-const findErrorText = (strings: Strings, ownErrors: OwnErrors, code: string): ErrorText =>
+export const findErrorText = (strings: Strings, ownErrors: OwnErrors, code: string): ErrorText =>
   ownErrors?.[code] ?? (strings.errors as Record<string, ErrorText>)[code] ?? strings.errors['proxmox-refused']
 
 /** What a kind of argument wants, with its bounds. */
@@ -117,59 +114,4 @@ export function errorMessage(
 export function readHint(written: string): string {
   const [, line, remark] = /^(.*?)(?<!\s)\s{2,}# (.*)$/s.exec(written) ?? []
   return line === undefined ? written : `\`${line}\` (${remark})`
-}
-
-/** Adds the lines of the next step that do something when they are sent as they are: only these may be offered as buttons. */
-export function withCommands(error: MessageError, catalogue: Catalogue): MessageError {
-  const { hint } = error
-  const quoted = [...hint.matchAll(/`([^`\n]+)`/g)].map(([, code]) => code!)
-  const inProse = findLinesInProse(hint, 'hint', catalogue).filter(({ isSetOff }) => isSetOff)
-  const lines = quoted.length > 0 ? quoted : [hint, ...inProse.map(({ line }) => line)]
-  const commands = [...new Set(lines)].filter((line) => isComplete(line, catalogue))
-  return { ...error, commands }
-}
-
-const maxButtons = 3
-
-/**
- * A button for each command of the next step. The first has the label of the error's text if there is one, the others their line,
- * which labels/buttons.ts puts into words.
- * @param error with its `commands`
- */
-export function fixButtons(
-  strings: Strings,
-  ownErrors: OwnErrors,
-  { code, hint, commands = [] }: MessageError,
-): Action[] {
-  const { button } = findErrorText(strings, ownErrors, code)
-  const firstInHint = /`([^`\n]+)`/.exec(hint)?.[1]
-
-  return commands.slice(0, maxButtons).map((command, i) => {
-    const line = command.replace(/^\/?pve /, '')
-    // The label belongs to the hint's first line, which is missing here if the reader may not run it.
-    const hasLabel = button !== undefined && i === 0 && (firstInHint ?? command) === command
-    return commandButton(line, hasLabel ? button : line)
-  })
-}
-
-/** A place that the reader must fill: `ADDRESS`, `to:NODE`, `{name}`, `…`. */
-const hasPlaceholder = (line: string): boolean => /…|\{\w+\}|(?:^|[\s:=/])[A-ZÁÉÍÓÚÑ]{2,}\d?(?=$|[\s:=/,])/u.test(line)
-
-/** Whether a line is a command with arguments that it takes. One without any argument opens its form. */
-export function isComplete(line: string, catalogue: Catalogue): boolean {
-  if (hasPlaceholder(line)) return false
-  try {
-    const found = catalogue.findExact(tokenize(line.replace(/^\/?pve /, '')))
-    if (!found) return false
-
-    const { command } = found.entry
-    const given = assignArguments(found.rest, command)
-    const opensForm = found.rest.length === 0 || listMissingArguments(given, command).length > 0
-    // `convertArguments` refuses a value that its argument does not take.
-    if (!opensForm) convertArguments(given, command)
-    return true
-  } catch (error) {
-    if (error instanceof UserError) return false
-    throw error
-  }
 }

@@ -22,6 +22,9 @@ export function unwrapLine(line: string): string {
   }
 }
 
+/** `unwrapLine` for a line that may also be a slash command of Discord, such as `/vm start`. */
+export const toBareLine = (line: string): string => unwrapLine(line).replace(/^\/(?=\S)/, '')
+
 function withoutWrapper(text: string): string {
   const inside = wrappers.map((wrapper) => wrapper.exec(text)?.[1]).find(Boolean)
   if (inside === undefined) return text

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { UserError } from '../../src/core/errors.ts'
 import { Dispatch } from '../../src/dialog/dispatch.ts'
 import { maxConversationEntries } from '../../src/engine/messaging/conversations.ts'
 import { gate, TestRedis } from '../fixtures/test-redis.ts'
@@ -102,6 +103,20 @@ describe.concurrent('a typed line', () => {
     expect((await title('toy read'))?.error).toMatchObject({ code: 'which-cluster', hint: 'toy read cluster:north' })
     expect((await title('toy read cluster:east'))?.error).toMatchObject({ code: 'unknown-cluster' })
     expect(await title('toy act')).toMatchObject({ title: 'acted 1' })
+  })
+
+  test('that is refused gets a correction for the cluster that it names', async () => {
+    const { say, click, message, toys, services } = toyDispatch(testRedis, { clusters: ['north', 'south'] })
+    toys.before = () => {
+      throw new UserError('which-pool', { arg: 'node', pools: 'pve2', first: 'pve2' })
+    }
+    const card = await say('web:ana', 'toy change 100 node:pve1 cluster:south')
+    const { error, actions } = (await message(card))!
+    expect(error?.commands).toEqual(['toy change 100 node:pve2 cluster:south'])
+
+    toys.before = () => {}
+    await click('web:ana', card, actions![0]!.id)
+    expect(await services.work.listOrders('south')).toMatchObject([{ values: { vmid: '100', node: 'pve2' } }])
   })
 
   test('is answered in the language that the person chose, else that of the configuration, the platform or the channel', async () => {

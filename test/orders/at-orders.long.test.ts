@@ -107,7 +107,7 @@ test('the button that corrects a refused line keeps its time', async () => {
   const refusal = { conversation, read, strings: strings.en, own: undefined }
 
   const { message } = await withHintButtons({ title: '', state: 'refused', error }, refusal, harness.services)
-  expect(message.actions?.map(({ line }) => line)).toEqual(['ha add 100 anyway:true at:"sat 22:00"', 'vm show 100'])
+  expect(message.actions?.map(({ line }) => line)).toEqual(['ha add 100 at:"sat 22:00" anyway:true', 'vm show 100'])
 })
 
 test('a sentence with a time is offered for that time, and its button schedules it', async () => {

@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { loadCatalogue, strings } from '../../src/app/runtime.ts'
 import { UserError } from '../../src/core/errors.ts'
 import type { Message } from '../../src/core/message.ts'
-import { toMessageError, withCommands } from '../../src/syntax/error-message.ts'
+import { toMessageError } from '../../src/syntax/error-message.ts'
+import { repairHint } from '../../src/syntax/repair-hint.ts'
 import { spellLine } from '../../src/syntax/spell-line.ts'
 import { spellMessage } from '../../src/syntax/spell-message.ts'
 
@@ -53,7 +54,8 @@ describe('a card for a Spanish reader', () => {
 
     for (const errors of [strings.es.errors, ...new Set(ownRefusals)]) {
       for (const code of Object.keys(errors)) {
-        const english = withCommands(toMessageError(strings.es, errors, UserError.unchecked(code, values)), catalogue)
+        const error = toMessageError(strings.es, errors, UserError.unchecked(code, values))
+        const english = repairHint(error, undefined, catalogue).error
         const { hint, commands = [] } = spell({ error: english }).error!
         for (const line of commands) {
           expect(hint, code).toContain(line)

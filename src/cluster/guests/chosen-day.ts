@@ -4,10 +4,8 @@
  * Days are those of the person's time zone. Another day is never taken instead: the refusal names the nearest snapshots or
  * backups, each with the person's own command for it.
  */
-import type { z } from 'zod'
 import type { CommonPlanContext } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
-import { describeArg } from '../../core/values/args.ts'
 import { findDay, writeDay } from '../../core/values/day.ts'
 import { writeDueMoment } from '../../core/values/due-moment.ts'
 
@@ -23,26 +21,23 @@ interface Dated {
 export class ChosenDay {
   readonly #date: string
   readonly #context: Context
-  readonly #schema: z.ZodObject
 
-  private constructor(date: string, context: Context, schema: z.ZodObject) {
+  private constructor(date: string, context: Context) {
     this.#date = date
     this.#context = context
-    this.#schema = schema
   }
 
   /**
    * Undefined if no day is given.
-   * @param schema the arguments of the command
    * @throws UserError `bad-argument` for a date such as `3/4` in English
    */
-  static read(context: Context, schema: z.ZodObject): ChosenDay | undefined {
+  static read(context: Context): ChosenDay | undefined {
     const given = context.args.day
     if (given === undefined) return undefined
 
     const date = findDay(given, Date.now(), context.caller)
     if (date === undefined) throw new UserError('bad-argument', { arg: 'day', kind: 'day', given })
-    return new ChosenDay(date, context, schema)
+    return new ChosenDay(date, context)
   }
 
   includes(atSeconds: number): boolean {
@@ -86,16 +81,8 @@ export class ChosenDay {
     return writeDueMoment(atSeconds * 1000, this.#context.caller.tz)
   }
 
-  /** The person's command with another choice of snapshot or backup. Its other arguments stay, unless they are defaults. */
+  /** Writes the command with another choice of snapshot or backup. Whoever shows the hint adds the other arguments. */
   #writeLine(vmid: number, choice: string): string {
-    const { path, args, isForLater } = this.#context
-    const others = Object.entries(args).flatMap(([name, value]) => {
-      const { kind, default: usual } = describeArg(this.#schema.shape[name])
-      const isReplaced = name === 'backup' || ['guest', 'snapshot', 'day'].includes(kind)
-      return isReplaced || value === undefined || String(value) === usual ? [] : [`${name}:${value}`]
-    })
-
-    // A plan does not know its time. The gap keeps the line from becoming a button that runs it at once.
-    return [path, vmid, choice, ...others, ...(isForLater ? ['at:…'] : [])].join(' ')
+    return `${this.#context.path} ${vmid} ${choice}`
   }
 }

@@ -20,7 +20,9 @@ import {
 import type { Strings } from '../../core/ports.ts'
 import { mustRestore, type WorkerStrings } from '../../core/worker.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
-import { fixButtons, toMessageError, withCommands } from '../../syntax/error-message.ts'
+import { toMessageError } from '../../syntax/error-message.ts'
+import { fixButtons } from '../../syntax/labels/fix-buttons.ts'
+import { type RefusedLine, type RepairedHint, repairHint, toRefusedLine } from '../../syntax/repair-hint.ts'
 import { type JobState, maxJobAttempts } from './job-state.ts'
 import type { RunCard } from './run-card.ts'
 import { type JobRecord, jobCard, type View } from './runs.ts'
@@ -91,11 +93,12 @@ export function buildJobCard(state: ShownState, context: CardContext): Card {
       return show(CardStage.final, state.name, result)
     }
     case 'failed': {
-      const error = explainError(state.error, context)
+      const repaired = explainWithSuggestions(state.error, context)
+      const { error } = repaired
+      const { catalogue } = context
+      const about = { refused: lineOfJob(record, catalogue), strings, own: collectErrorTexts(context), catalogue }
       // Retry and Log have buttons of their own.
-      const fix = fixButtons(strings, collectErrorTexts(context), error).filter(
-        ({ line = '' }) => !/^job (?:retry|log) /.test(line),
-      )
+      const fix = fixButtons(repaired, about).filter(({ line = '' }) => !/^job (?:retry|log) /.test(line))
       return show(CardStage.final, 'failed', {
         fields: [...card.fields(), ...taskWarnings, left],
         error,
@@ -126,7 +129,10 @@ function offerNextSteps(error: MessageError, { record, catalogue, strings, left 
   const hadToRestore = payload.success && mustRestore({ worker, payload: payload.data })
   if (!hadToRestore) return [{ id: 'retry', label: strings.actions.retry, style: 'primary' }]
 
-  const lines = left.split('\n').flatMap((hint) => withCommands({ ...error, hint }, catalogue).commands ?? [])
+  const refused = lineOfJob(record, catalogue)
+  const lines = left
+    .split('\n')
+    .flatMap((hint) => repairHint({ ...error, hint }, refused, catalogue).error.commands ?? [])
   const newLines = [...new Set(lines)].filter((line) => !error.commands?.includes(line))
   return newLines.slice(0, maxRestoreButtons).map((line) => commandButton(line, line))
 }
@@ -143,12 +149,21 @@ export const buildWaitingForVersionCard = (record: JobRecord, { common, actions 
 
 type ErrorContext = Pick<CardContext, 'record' | 'card' | 'catalogue' | 'strings'>
 
-export function explainError(error: UserError | Unavailable, context: ErrorContext): MessageError {
+export const explainError = (error: UserError | Unavailable, context: ErrorContext): MessageError =>
+  explainWithSuggestions(error, context).error
+
+function explainWithSuggestions(error: UserError | Unavailable, context: ErrorContext): RepairedHint {
   const { record, catalogue, strings } = context
   const origin: Record<string, string> = { job: record.id, command: record.path, line: record.path }
   if (record.shellLines?.length)
     origin.shellLines = record.shellLines.map((line) => `\`${line.replace(/(?<! ) {2,}# /, ' # ')}\``).join('\n')
-  return withCommands(toMessageError(strings, collectErrorTexts(context), error, origin), catalogue)
+  const described = toMessageError(strings, collectErrorTexts(context), error, origin)
+  return repairHint(described, lineOfJob(record, catalogue), catalogue)
+}
+
+function lineOfJob(record: JobRecord, catalogue: Catalogue): RefusedLine | undefined {
+  const refused = toRefusedLine(record, catalogue)
+  return refused && { ...refused, isPastDue: true }
 }
 
 /** Includes the texts of the command, because it may refuse the job when it plans it again. */

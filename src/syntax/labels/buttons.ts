@@ -68,4 +68,5 @@ function wordValue(entry: Entry, name: string, value: string, language: Language
 }
 
 /** An abbreviation such as "VLAN" keeps its capitals. */
-const toLowerInitial = (text: string): string => text.replace(/^\p{Lu}(?=\p{Ll})/u, (letter) => letter.toLowerCase())
+export const toLowerInitial = (text: string): string =>
+  text.replace(/^\p{Lu}(?=\p{Ll})/u, (letter) => letter.toLowerCase())

@@ -85,9 +85,9 @@ test('a day without a snapshot is refused with commands for the nearest ones', a
   })
 })
 
-test('the nearest ones are not offered for now if the command has a time', async () => {
+test('the nearest ones keep the time of the command', async () => {
   const { error } = await harness.say('vm rollback ledger day:2026-01-01 at:in 2h')
-  expect(error).toMatchObject({ hint: expect.stringContaining('vm rollback 325 old at:…'), commands: [] })
+  expect(error?.commands).toEqual(['vm rollback 325 old at:"in 2h"'])
 })
 
 test('a name is taken only if it is of that day', async () => {

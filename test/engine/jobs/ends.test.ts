@@ -77,6 +77,24 @@ describe.concurrent('a job that meets', () => {
     })
   })
 
+  test('a refusal with a correction offers it with the arguments of the order, but not with its time', async () => {
+    const { worker, order, ended, card } = installationWith({
+      look: () => {
+        throw new UserError('which-pool', { arg: 'node', pools: 'pve2', first: 'pve2' })
+      },
+    })
+    worker()
+    const typed = { line: 'toy change 100 node:pve1 at:22:00', values: { vmid: '100', node: 'pve1' } }
+    const id = await order({ worker: 'start', payload: { vmid: 100 }, ...typed })
+    await ended(id)
+
+    const line = 'toy change 100 node:pve2'
+    expect(await card(id)).toMatchObject({
+      error: { hint: line, commands: [line] },
+      actions: [{ line, label: expect.stringMatching(/^Without time: /) }, { id: 'retry' }, { id: 'log' }],
+    })
+  })
+
   test('a fault of ours ends with the id under which the log has it, and nothing of its inside', async () => {
     const { worker, order, ended, card, faults } = installationWith({
       look: () => {

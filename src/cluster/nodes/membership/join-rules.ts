@@ -139,7 +139,7 @@ export function refuseUnfitLinks(
     const clusterLink = cluster.links[linkNumbers.indexOf(number)]
     if (!clusterLink) {
       const links = linkNumbers.map((linkNumber) => `link${linkNumber}`).join(', ')
-      throw new UserError('join-no-such-link', { host, cluster: cluster.name, link, links })
+      throw new UserError('join-no-such-link', { arg: link, host, cluster: cluster.name, link, links })
     }
 
     const { cidr } = clusterLink

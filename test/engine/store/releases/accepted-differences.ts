@@ -34,6 +34,12 @@ export const wrongAnswers: (AcceptedDifference & { wrongBecause: string })[] = [
     difference: /^field Next: Redis: "export REDIS_URL/,
     wrongBecause: 'Quorum starts a Redis of its own, and none need listen at that address.',
   },
+  {
+    until: 'v0.5.0',
+    commands: ['ha prefer', 'node prepare', 'storage download'],
+    difference: /^button run\.(?:ha\.prefer|node\.prepare|storage\.download)\.\w+ is missing/,
+    wrongBecause: 'The button runs a line with a placeholder or with guessed values, without showing it first.',
+  },
 ]
 
 const asksFirst = /^state: "(?:ok|queued)" is now "waiting"|^key (?:job|incident) is missing/
