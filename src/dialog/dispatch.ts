@@ -28,7 +28,7 @@ import { explainPresentRefusal } from '../orders/schedule.ts'
 import { expandShortcut } from '../orders/shortcuts.ts'
 import { judgeWaitEnd } from '../orders/wait.ts'
 import { type NotePlace, startWaitingNote } from '../orders/waiting-note.ts'
-import { answerError, auditRefusal, putAnswer, type UserRequest } from './answers.ts'
+import { answerError, auditRefusal, putAnswer, type UserRequest, writePendingLine } from './answers.ts'
 import { commandClicks, threadOfAnswer } from './buttons/command-buttons.ts'
 import { converse } from './conversation/converse.ts'
 import { beginTurn, remember, rememberClick, rememberOrder } from './conversation/history.ts'
@@ -209,13 +209,14 @@ async function resumeQueuedOrder(card: string, services: DispatchServices): Prom
   // After a crash, an answered order may have left its wait without having reached its next card.
   if (!pending || (pending.kind !== 'wait' && !pending.answer)) return
 
-  const { requester: identity, target, thread, line, formLine, language, tz } = pending.order
+  const { requester: identity, target, thread, language, tz } = pending.order
   try {
     const isDropped = pending.kind === 'wait' && (await judgeWaitEnd(pending, services)) === 'dropped'
     if (!isDropped)
       await (pending.answer ? resumeAnswered(pending, pending.answer, services) : resumeOrder(pending, services))
   } catch (thrown) {
-    const attempt = { identity, target, thread, card, line: formLine ?? line, locale: { language, tz } }
+    const line = writePendingLine(pending, undefined, services)
+    const attempt = { identity, target, thread, card, line, locale: { language, tz } }
     await answerError(thrown, { ...attempt, isPublic: true }, services)
     // The order is removed last, so that a crash repeats the refusal. It is read again, since resuming may have changed it.
     await services.pendingOrders.remove((await services.pendingOrders.find(card)) ?? pending)
@@ -280,7 +281,7 @@ async function findClickHandler(click: Click, locale: Locale, services: Dispatch
   if (jobHandler) return jobHandler
 
   const take = () => decide(onOriginal, pending, locale.language, services)
-  return { line: pending.order.line, isRepeatable: true, take }
+  return { line: writePendingLine(pending, click.values, services), isRepeatable: true, take }
 }
 
 async function refuseLateClick(click: Click, locale: Locale, services: DispatchServices): Promise<never> {
