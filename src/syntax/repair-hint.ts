@@ -214,7 +214,12 @@ function listRemoved(merged: Arguments, { typed }: Refusal): string[] {
 }
 
 function chooseOpens(
-  { entry, values, isComplete, isCorrection }: Pick<Suggestion, 'entry' | 'values' | 'isComplete'> & { isCorrection: boolean },
+  {
+    entry,
+    values,
+    isComplete,
+    isCorrection,
+  }: Pick<Suggestion, 'entry' | 'values' | 'isComplete'> & { isCorrection: boolean },
   refusal: Refusal | undefined,
 ): Suggestion['opens'] {
   if (!isComplete) return isCorrection ? 'form' : 'nothing'

@@ -1,4 +1,4 @@
-import { forPeople, type Message, opensForm } from '../../src/core/message.ts'
+import { type Action, forPeople, type Message, opensForm } from '../../src/core/message.ts'
 import { linesIn } from '../syntax/suggested-lines.ts'
 import { type CommandHarness, catalogue } from './fixtures/harness.ts'
 
@@ -107,8 +107,10 @@ export const textsOf = ({ title, text = '', fields = [], table, error }: Message
 
 function suggestionsOf(card: Message, placeholders: Record<string, string>): string[] {
   const inTexts = textsOf(card).flatMap((text) => linesIn({ text, isHint: text === card.error?.hint }, catalogue))
+  // Edit on a refusal opens a form, in which the person adds the value that its line lacks.
+  const isEdit = ({ id, label }: Action) => card.error !== undefined && opensForm(id) && label.startsWith('Edit')
   const lines = [
-    ...(card.actions ?? []).flatMap(({ line }) => line ?? []),
+    ...(card.actions ?? []).filter((action) => !isEdit(action)).flatMap(({ line }) => line ?? []),
     ...(card.error?.commands ?? []),
     ...inTexts.filter(({ whole }) => whole).map(({ line }) => line),
   ]

@@ -2,7 +2,7 @@
  * Takes each command's refused examples, adds further valid arguments, and presses each button of the refusal. No
  * typed argument may be lost unless the button's label says so.
  */
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { z } from 'zod'
 import type { Language } from '../../src/core/language.ts'
 import { type Action, isProposal, type Message, opensForm } from '../../src/core/message.ts'
@@ -17,6 +17,7 @@ import { readArguments } from '../../src/syntax/parse.ts'
 import { spellLine } from '../../src/syntax/spell-line.ts'
 import { quoteArg } from '../../src/syntax/write-line.ts'
 import { openExampleHarness } from '../commands/fixtures/example-harness.ts'
+import { openHaHarness } from '../commands/fixtures/ha-harness.ts'
 import { type CommandHarness, catalogue, strings } from '../commands/fixtures/harness.ts'
 
 let harness: CommandHarness
@@ -229,4 +230,21 @@ test('each rule for a hint names an error that exists', () => {
     Object.keys(errors),
   )
   expect(Object.keys(hintRules).filter((key) => !codes.includes(key.split(':').at(-1)!))).toEqual([])
+})
+
+test('a guest whose bridge one node lacks is added to the typed group', async () => {
+  const site = await openHaHarness()
+  onTestFinished(() => site.close())
+  site.sim.cluster.nodes[0]!.interfaces.push({ iface: 'vmbr1', type: 'bridge', active: 1, autostart: 1 })
+  await site.machine(105, 'dmz', { config: { scsi0: 'Storage:1', net0: 'virtio,bridge=vmbr1' } })
+  await site.say('ha group create shop nodes:pve1,pve2')
+
+  const card = await site.say('ha add dmz group:shop')
+  expect(card.error?.commands).toEqual(['ha add 105 group:shop anyway:true'])
+  await site.click(card.key, card.actions![0]!.id)
+  expect(site.enqueued.at(-1)?.values).toEqual({ guest: '105', group: 'shop', anyway: 'true' })
+
+  // This command has no `anyway:`, so its button can only add the guest without the group.
+  const { actions } = await site.say('ha group set shop guests:dmz')
+  expect(actions?.map(({ id }) => isProposal(id))).toEqual([true])
 })
