@@ -9,7 +9,13 @@ afterAll(() => site.installation.close())
 
 function play(manner: Sequence['manner'], lines: string, afterTicks = 0): Promise<string[] | 'unfit'> {
   const candidates = lines.split('; ')
-  return playSequence(site, { manner, candidates, length: candidates.length, click: { index: 1, afterTicks } })
+  return playSequence(site, {
+    manner,
+    candidates,
+    length: candidates.length,
+    isDangerFirst: false,
+    click: { index: 1, afterTicks },
+  })
 }
 
 const addStorage = 'storage add isos type:nfs server:172.16.1.20 export:/volume1/NASAccess content:iso'

@@ -25,8 +25,12 @@ export function describeState(cluster: SimCluster): string[] {
     snapshots.flatMap(({ name, keys }) => Object.entries(keys).map((entry) => `${vmid}@${name}.${entry.join(': ')}`)),
   )
 
-  return [...clusterState(cluster), ...snapshots.map(withoutRandom)]
-    .filter((line) => !/\.rules\.[^.]+\.order:/.test(line))
+  const permissions = cluster.nodes[0]!.config.access.acl.map(
+    ({ path, ugid, roleid, propagate }) => `acl: ${path} ${ugid} ${roleid} ${propagate}`,
+  )
+
+  return [...clusterState(cluster), ...snapshots.map(withoutRandom), ...permissions]
+    .filter((line) => !/\.rules\.[^.]+\.order:|^configs\.0\.acl\./.test(line))
     .map((line) =>
       line
         .replace(/^((?:shared|nodes\.\w+\.volumes)\..*?)\.\d+: /, '$1: ')
@@ -60,9 +64,12 @@ function judgeStatus(card: Message, cluster: SimCluster): string[] {
   const faults = readField(card, 'Guests').startsWith(counts) ? [] : [`does not say ${counts}`]
   if (readField(card, 'Stopped, but') !== '') faults.push('warns of a guest that was stopped on request')
 
+  const members = cluster.nodes[0]!.config.corosync!.nodes.map(({ name }) => name)
   for (const { name, power } of cluster.nodes) {
-    const isShownOffline = /\boff/.test(card.table?.rows.find(([node]) => node === name)?.[1] ?? '')
-    if (isShownOffline === (power === 'on')) faults.push(`is wrong about ${name}, which is ${power}`)
+    const row = card.table?.rows.find(([node]) => node === name)
+    const isShownOffline = /\boff/.test(row?.[1] ?? '')
+    if (!members.includes(name)) faults.push(...(row ? [`lists ${name}, which was removed`] : []))
+    else if (isShownOffline === (power === 'on')) faults.push(`is wrong about ${name}, which is ${power}`)
   }
   return faults
 }
@@ -121,6 +128,10 @@ function judgeHaStatus(card: Message, cluster: SimCluster): string[] {
   return listDifferences(expected, shown)
 }
 
+/** After `cluster shutdown`, no node can be asked, and every answer must say why. */
+const judgeShutDown = (card: Message): string[] =>
+  /shut down/.test(JSON.stringify(card)) ? [] : ['does not say that the cluster was shut down']
+
 const judges = { status: judgeStatus, down: judgeDown, health: judgeHealth, 'ha status': judgeHaStatus }
 
 /** What is wrong with the incidents, the four answers and their buttons, in a cluster that has come to rest. */
@@ -130,10 +141,12 @@ export async function judgeAnswers(trial: Trial): Promise<string[]> {
   const incidents = await trial.listOpenIncidents()
   const faults = incidents.map(({ timeline }) => `an incident is open: ${JSON.stringify(timeline)}`)
 
+  const isOff = trial.cluster.nodes.every(({ power }) => power === 'off')
   const buttonLines = new Set<string>()
   for (const [line, judge] of Object.entries(judges)) {
     const card = await trial.ask(line)
-    const found = card.state === 'refused' ? ['is refused'] : judge(card, trial.cluster)
+    const judgeCard = isOff ? judgeShutDown : judge
+    const found = card.state === 'refused' ? ['is refused'] : judgeCard(card, trial.cluster)
     if (found.length > 0) faults.push(`${line} ${found.join(', ')}: ${JSON.stringify(card.fields)}`)
 
     for (const action of [...(card.actions ?? []), ...(card.abridged?.actions ?? [])])

@@ -1,112 +1,58 @@
 /**
- * Checks that commands know of each other. The model is Quorum itself, given the same lines one by one with a rest after each.
+ * Checks that commands know of each other. It plays a sequence in its manner, and compares the cluster with model.ts.
  *
- * Typed ahead, the lines must leave the cluster as the model does. Typed by two people at once, they must leave it as some order
- * of them does. In both cases, and after a cancel, Quorum's answers must be true.
+ * Pasted as one block, the lines must leave the cluster as they do one by one. Typed separately by one person, they must leave
+ * it as the one order does that the rules for questions prescribe. Typed by two people at once, they must leave it as some order
+ * does. In all cases, and after a cancel, Quorum's answers must be true.
  */
 import fc from 'fast-check'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
-import type { Message } from '../../../src/core/message.ts'
 import { drawSequences, type Sequence } from './draw.ts'
-import { describeState, hasFault, judgeAnswers, listDifferences } from './judge.ts'
-import { describeSent, type Sent, type Site, Trial } from './trial.ts'
+import { describeState, judgeAnswers, listDifferences } from './judge.ts'
+import { type Played, playInManner } from './manners.ts'
+import { compareWithRules, type Model, matchesSomeOrder, playOneByOne } from './model.ts'
+import { judgePrecautions, putDangerFirst } from './precautions.ts'
+import { describeSent, type Site, Trial } from './trial.ts'
 
-/** The lines that have succeeded, and the state that they have left. */
-interface Model {
-  lines: string[]
-  state: string[]
+/** If no line follows a question, typing past questions would only repeat the model. Such lines are typed ahead instead. */
+function chooseManner({ manner }: Sequence, lines: readonly string[], { askingLines }: Model): Sequence['manner'] {
+  const followsQuestion = lines.slice(0, -1).some((line) => askingLines.includes(line))
+  const needsQuestion = manner === 'answered late' || manner === 'declined late'
+  return needsQuestion && !followsQuestion ? 'typed ahead' : manner
 }
 
-const rename = /^(?:vm|ct) set (\w+) name:(\w+)/
-
-const hasSucceeded = ({ state, form }: Message): boolean => !form && ['ok', 'warning', 'info'].includes(state)
-
-/** Like the `check` of a command in fast-check's model-based tests, a refusal leaves the line out. */
-function playOneByOne(
+async function judgeState(
   site: Site,
-  candidates: readonly string[],
-  length: number,
-): Promise<Model & { hasFailedJob: boolean }> {
-  return Trial.run(site, 'unwatched', async (trial) => {
-    const lines: string[] = []
-    let hasFailedJob = false
-    for (const line of candidates) {
-      if (lines.length === length) break
+  manner: Sequence['manner'],
+  { played, state }: { played: Played; state: string[] },
+  model: Model,
+): Promise<string[]> {
+  if (manner === 'cancelled') return []
+  if (manner !== 'pasted' && manner !== 'at once') return compareWithRules(site, played, state, model)
 
-      const card = await trial.ask(line)
-      if (hasSucceeded(card)) lines.push(line)
-      if (card.state === 'failed') hasFailedJob = true
-      if (card.job) await trial.rest()
-      // HA drops every request for a guest that it keeps failing to move, so further jobs would only run out of time.
-      if (hasFault(trial.cluster)) return { lines, hasFailedJob: true, state: describeState(trial.cluster) }
-    }
-    return { lines, hasFailedJob, state: describeState(trial.cluster) }
-  })
-}
-
-async function typeTogether(trial: Trial, lines: readonly string[], { manner, click }: Sequence): Promise<Sent[]> {
-  const sent: Sent[] = []
-  for (const [index, line] of lines.entries())
-    sent.push(await trial.type(line, manner === 'at once' && index % 2 === 1 ? 'web:luis' : 'web:ana'))
-
-  const chosen = sent[click.index % sent.length]!
-  if (manner === 'at once') chosen.ticksToConfirm = click.afterTicks
-
-  let tickCount = 0
-  await trial.finish(sent, async () => {
-    const button = chosen.message?.actions?.find(({ id }) => id === 'cancel')
-    if (manner === 'cancelled' && button && tickCount++ === click.afterTicks) await trial.press(chosen, button)
-  })
-  await trial.rest()
-  return sent
-}
-
-function listOrders(lines: readonly string[]): string[][] {
-  if (lines.length === 0) return [[]]
-  return lines.flatMap((line, index) => listOrders(lines.toSpliced(index, 1)).map((rest) => [line, ...rest]))
-}
-
-/** A question is about a guest, not its name. So a line that was asked before a rename may be carried out after it. */
-function followRename(lines: readonly string[]): string[][] {
-  const renameIndex = lines.findIndex((line) => rename.test(line))
-  if (renameIndex < 0) return []
-
-  const [, oldName, newName] = rename.exec(lines[renameIndex]!)!
-  return [lines.map((line, index) => (index > renameIndex ? line.replace(oldName!, newName!) : line))]
-}
-
-/** The order in which the cards have ended is the likeliest, so it is tried first. */
-async function matchesSomeOrder(site: Site, sent: readonly Sent[], state: readonly string[]): Promise<boolean> {
-  // A colleague can overrule a job or make it impossible, and what was to follow it is rightly dropped. That job's own line
-  // is still compared, so it must end alike in some order.
-  const hasObstacle = sent.some(({ message }) => message?.state === 'failed' || message?.text?.startsWith('Stopped by'))
-  const kept = sent.filter(({ message }) => !hasObstacle || message?.error?.code !== 'line-dropped')
-  const ended = kept.toSorted((a, b) => a.endedAtMs! - b.endedAtMs!).map(({ line }) => line)
-  for (const order of listOrders(ended).flatMap((lines) => [lines, ...followRename(lines)])) {
-    const model = await playOneByOne(site, order, order.length)
-    if (listDifferences(model.state, state).length === 0) return true
-  }
-  return false
+  const differences = listDifferences(model.state, state)
+  if (manner === 'pasted' || differences.length === 0) return differences
+  return (await matchesSomeOrder(site, played.sent, state)) ? [] : differences
 }
 
 /** Returns what did not hold. A sequence is `unfit` unless two of its lines succeed one by one. */
 export async function playSequence(site: Site, sequence: Sequence): Promise<string[] | 'unfit'> {
-  const { manner, candidates, length } = sequence
-  const model = await playOneByOne(site, candidates, length)
+  const model = await playOneByOne(site, sequence.candidates, sequence.length)
   if (model.lines.length < 2 || model.hasFailedJob) return 'unfit'
 
-  const { sent, state, faults } = await Trial.run(site, 'watched', async (trial) => ({
-    sent: await typeTogether(trial, model.lines, sequence),
+  const lines = sequence.isDangerFirst ? putDangerFirst(model.lines) : model.lines
+  const manner = chooseManner(sequence, lines, model)
+  const result = await Trial.run(site, 'watched', async (trial) => ({
+    played: await playInManner(trial, lines, { ...sequence, manner }),
     state: describeState(trial.cluster),
-    faults: await judgeAnswers(trial),
+    wrongAnswers: await judgeAnswers(trial),
   }))
 
-  const differences = manner === 'cancelled' ? [] : listDifferences(model.state, state)
-  const isOtherOrder = manner === 'at once' && differences.length > 0 && (await matchesSomeOrder(site, sent, state))
-  if (!isOtherOrder) faults.push(...differences.slice(0, 12))
-  if (faults.length === 0) return []
-
-  return [manner, ...sent.map(describeSent), ...faults]
+  const { sent } = result.played
+  const faults = [...new Set(result.played.faults), ...result.wrongAnswers]
+  if (manner !== 'pasted') faults.push(...judgePrecautions(sent))
+  faults.push(...(await judgeState(site, manner, result, model)).slice(0, 12))
+  return faults.length === 0 ? [] : [manner, ...sent.map(describeSent), ...faults]
 }
 
 /** Plays the first fit sequence of a seed. Returns what did not hold, with the command that repeats it. */

@@ -14,6 +14,7 @@ import { startBot } from '../../../src/app/bot/bot.ts'
 import { createWatcher } from '../../../src/app/features/watch/watch.ts'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { startWorker } from '../../../src/app/worker/worker.ts'
+import { answerCardKey } from '../../../src/core/cards/card-keys.ts'
 import type { Action, Message } from '../../../src/core/message.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
 import { StoredWork } from '../../../src/engine/jobs/own-work.ts'
@@ -27,6 +28,7 @@ import { EventLog } from '../../../src/features/watch/event-log.ts'
 import type { WatchState } from '../../../src/features/watch/state.ts'
 import type { Watcher } from '../../../src/features/watch/watcher.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
+import { installCeph } from '../../../src/simulator/ceph/install.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
 import { isIdle, rewindCluster, saveCluster, settle } from '../../../src/simulator/saved-cluster.ts'
 import { prepareExamples } from '../../commands/fixtures/example-cluster.ts'
@@ -68,15 +70,23 @@ export async function openSite(): Promise<Site> {
   sim.cluster.nodes[0]!.config.replication!.clear()
   // Its finding would cost each trial a plan for the same button.
   delete sim.cluster.nodes[1]!.proxyCertificate
+  // The installation of the packages runs in a terminal, and would take longer than all the rest of `ceph setup`.
+  for (const node of sim.cluster.nodes) installCeph(node)
+  for (const server of ['dc1.lab.test', '10.0.0.5'])
+    sim.cluster.directories.set(server, { binds: new Map(), users: [], groups: [] })
   await settle(sim.cluster)
 
+  const tokens = { read: sim.readToken, act: sim.token, access: sim.accessToken }
+  const tls = { ca: join(installation.folder, 'ca.pem') }
   const settings = {
+    clusters: [{ name: 'main', endpoints: sim.endpoints, tokens, tls, root: { password: sim.root.password } }],
     roles: [{ role: 'admin', who: ['web:ana', 'web:luis'] }],
-    approvals: { drill: 0, destroys: 0 },
+    // Drills and changes of access keep their approval, which the colleague gives.
+    approvals: { destroys: 0 },
     watch: { agents: 'off', probes: 'off' },
   }
   const bot = await installation.settingsOf('bot', prefix, settings)
-  const worker = await installation.settingsOf('worker', prefix, settings)
+  const worker = await installation.settingsOf('root-worker', prefix, settings)
   return { installation, bot: { ...bot, config: { ...bot.config, chat: {} } }, worker, savedCluster: saveCluster(sim) }
 }
 
@@ -88,15 +98,34 @@ export interface Sent {
   person: Person
   card: string
   message?: Message | undefined
+  version?: number | undefined
   endedAtMs?: number | undefined
+  /** Where the last answer to its question comes among all answers, from 1. A line that has asked nothing has none. */
+  answerNumber?: number
+  /** The version of the card that was answered. */
+  answeredVersion?: number | undefined
+  isCancelled?: boolean
   /** How long its person still hesitates. */
   ticksToConfirm?: number
   /** The private card that would refuse its last click. */
   refusalCard?: string
 }
 
-const hasEnded = ({ message }: Sent): boolean =>
+export const hasEnded = ({ message }: Sent): boolean =>
   message !== undefined && (message.form !== undefined || !['queued', 'running', 'waiting'].includes(message.state))
+
+export const hasSucceeded = ({ state, form }: Message): boolean => !form && ['ok', 'warning', 'info'].includes(state)
+
+const findAgreeButton = ({ message }: Sent): Action | undefined =>
+  message?.actions?.find(({ id }) => id === 'confirm' || id === 'approve')
+
+/** Whether its question was answered, and the card does not show that yet. */
+const awaitsReaction = (sent: Sent): boolean =>
+  !hasEnded(sent) && sent.answerNumber !== undefined && sent.answeredVersion === sent.version
+
+/** Whether its card shows a question that nobody has answered. */
+export const isAsking = (sent: Sent): boolean =>
+  !hasEnded(sent) && findAgreeButton(sent) !== undefined && !awaitsReaction(sent)
 
 export const describeSent = ({ line, message }: Sent): string =>
   `${line} → ${message?.state}: ${message?.error?.says ?? message?.text ?? message?.progress?.label ?? message?.title}`
@@ -110,11 +139,11 @@ export class Trial {
   readonly #inbox: Inbox
   readonly #cards: CardStore
   readonly #events: EventLog<WatchState>
-  readonly #confirmed = new Set<string>()
   readonly #closers: (() => Promise<unknown>)[] = []
   #watcher: Watcher | undefined
   #watchedAtSeconds = 0
   #requestCount = 0
+  #answerCount = 0
 
   private constructor(site: Site) {
     const { sim, recordCrypto } = site.installation
@@ -175,7 +204,10 @@ export class Trial {
     const environment = { ...bot.environment, dataDir, takeoverMs: longTakeoverMs }
     const options = { environment, labTime: this.#labTime, tempo: 40 }
 
-    const processes = await Promise.all([startBot({ ...bot, ...options }), startWorker({ ...worker, ...options })])
+    const processes = await Promise.all([
+      startBot({ ...bot, ...options }),
+      startWorker({ ...worker, ...options, root: true }),
+    ])
     this.#closers.push(...processes.map(({ close }) => close))
   }
 
@@ -189,29 +221,82 @@ export class Trial {
   }
 
   async type(line: string, person: Person = 'web:ana'): Promise<Sent> {
-    const event = `event${++idCount}`
-    await this.#inbox.said({ event, identity: person, target: 'web:general', text: `/pve ${line}`, locales: ['en'] })
-    return { line, person, card: `c-${this.#site.installation.recordCrypto.name(event)}` }
+    const [sent] = await this.paste([line], person)
+    return sent!
   }
 
-  async press(sent: Sent, { id, plan }: Action): Promise<void> {
+  /** Sends the lines as one message. */
+  async paste(lines: readonly string[], person: Person = 'web:ana'): Promise<Sent[]> {
+    const event = `event${++idCount}`
+    const text = lines.map((line) => `/pve ${line}`).join('\n')
+    await this.#inbox.said({ event, identity: person, target: 'web:general', text, locales: ['en'] })
+
+    const hash = (name: string): string => this.#site.installation.recordCrypto.name(name)
+    return lines.map((line, index) => {
+      const lineEvent = index === 0 ? event : `${event}#${index + 1}`
+      return { line, person, card: answerCardKey({ event: lineEvent }, { hash }) }
+    })
+  }
+
+  async #press(sent: Sent, { id, plan }: Pick<Action, 'id' | 'plan'>): Promise<void> {
     const { card, person } = sent
-    const click = { event: `event${++idCount}`, identity: person, target: 'web:general', card, locales: ['en'] }
+    const colleague = person === 'web:ana' ? 'web:luis' : 'web:ana'
+    const identity = id === 'approve' ? colleague : person
+    const click = { event: `event${++idCount}`, identity, target: 'web:general', card, locales: ['en'] }
     sent.refusalCard = `r-${this.#site.installation.recordCrypto.name(click.event)}`
     await this.#inbox.clicked(plan === undefined ? { ...click, action: id } : { ...click, action: id, plan })
   }
 
-  /** Confirms every question, until all of these cards have ended. */
-  async finish(lines: readonly Sent[], onTick?: () => Promise<void>): Promise<void> {
+  #recordAnswer(sent: Sent): void {
+    sent.answerNumber = ++this.#answerCount
+    sent.answeredVersion = sent.version
+  }
+
+  /** Presses Confirm, or has the colleague press Approve. */
+  async agree(sent: Sent): Promise<void> {
+    this.#recordAnswer(sent)
+    await this.#press(sent, findAgreeButton(sent)!)
+  }
+
+  async cancel(sent: Sent): Promise<void> {
+    if (isAsking(sent)) this.#recordAnswer(sent)
+    sent.isCancelled = true
+    await this.#press(sent, { id: 'cancel' })
+  }
+
+  /** Keeps reading these cards, and lets time pass while a job runs, until `isDone`. */
+  async follow(lines: readonly Sent[], isDone: () => boolean | Promise<boolean>): Promise<void> {
     const deadlineMs = Date.now() + endTimeoutMs
-    while (!lines.every(hasEnded)) {
+    for (;;) {
       if (Date.now() > deadlineMs) throw new Error(`no end of ${lines.map(describeSent).join('; ')}`)
 
       await delay(tickMs)
       await this.#waitUntilQuiet()
-      await Promise.all(lines.filter((sent) => !hasEnded(sent)).map((sent) => this.#follow(sent)))
-      await onTick?.()
+      const nowMs = Date.now()
+      await Promise.all(lines.filter((sent) => !hasEnded(sent)).map((sent) => this.#readCard(sent)))
+      for (const sent of lines.filter(hasEnded)) sent.endedAtMs ??= nowMs
+      if (await isDone()) return
       if (lines.some(({ message }) => message?.state === 'running' && message.job)) await this.#pass(tickSeconds)
+    }
+  }
+
+  /** Agrees to every question, until all of these cards have ended. */
+  finish(lines: readonly Sent[], onTick?: () => Promise<void>): Promise<void> {
+    return this.follow(lines, async () => {
+      await this.#answerQuestions(lines)
+      await onTick?.()
+      return lines.every(hasEnded)
+    })
+  }
+
+  /** Each person sees the reaction to one answer before giving the next, so that their answers have a definite order. */
+  async #answerQuestions(lines: readonly Sent[]): Promise<void> {
+    // A card that was only edited looks like a new question. Answering it first keeps the order of the answers true.
+    const lastAnsweredFirst = lines.toSorted((a, b) => (b.answerNumber ?? 0) - (a.answerNumber ?? 0))
+    for (const sent of lastAnsweredFirst.filter(isAsking)) {
+      const isBusy = lines.some((other) => other.person === sent.person && awaitsReaction(other))
+      if (sent.ticksToConfirm) sent.ticksToConfirm--
+      else if (!isBusy) await this.agree(sent)
     }
   }
 
@@ -224,32 +309,21 @@ export class Trial {
     }
   }
 
-  async #follow(sent: Sent): Promise<void> {
+  async #readCard(sent: Sent): Promise<void> {
     const card = await this.#cards.get(sent.card)
     sent.message = card?.message
-    if (hasEnded(sent)) sent.endedAtMs = Date.now()
-
-    const confirm = card?.message.actions?.find(({ id }) => id === 'confirm')
-    const question = `${sent.card} ${card?.version}`
-    if (!confirm || hasEnded(sent)) return
-    if (this.#confirmed.has(question)) return this.#giveUpIfRefused(sent)
-
-    if (sent.ticksToConfirm) {
-      sent.ticksToConfirm--
-      return
-    }
-    this.#confirmed.add(question)
-    await this.press(sent, confirm)
+    sent.version = card?.version
+    if (awaitsReaction(sent)) await this.#giveUpIfRefused(sent)
   }
 
   /** A colleague may have deleted the guest. The question then stays open, and the refusal counts as the line's answer. */
   async #giveUpIfRefused(sent: Sent): Promise<void> {
     const refusal = await this.#cards.get(sent.refusalCard!)
-    if (!refusal?.message.error) return
+    // A card that was answered twice refuses the second click, and its order goes on.
+    if (!refusal?.message.error || ['nothing-waits', 'just-begun'].includes(refusal.message.error.code)) return
 
-    await this.press(sent, { id: 'cancel', label: '' })
+    await this.#press(sent, { id: 'cancel' })
     sent.message = refusal.message
-    sent.endedAtMs = Date.now()
   }
 
   async ask(line: string): Promise<Message> {
