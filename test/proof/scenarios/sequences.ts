@@ -9,7 +9,7 @@ const seedsPerCase = 25
 
 export const sequences: Scenario = {
   name: 'sequences',
-  what: 'Two to four related commands are typed ahead, typed by two people at once, or cancelled',
+  what: 'Two to four related commands are typed ahead or past a question, pasted, typed by two people, or cancelled',
   async cases({ short }) {
     if (short) return []
 

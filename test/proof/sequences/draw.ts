@@ -40,7 +40,7 @@ const passingRefusals = [
 ]
 
 const knownGuest = /(?<= |guests:)(?:web1|db1|app1|dns1|ha1)\b/
-const createdGuest = /(?<=^(?:vm|ct) (?:create|clone \S+) (?:name:)?)\w+/
+const createdGuest = /(?<=^(?:vm|ct) (?:create|clone \S+) (?:name:)?)\w+\b(?!:)/
 
 function listExamples({ entries }: Catalogue): string[][] {
   return entries
@@ -96,12 +96,17 @@ export function drawSequences(catalogue: Catalogue): fc.Arbitrary<Sequence> {
     fc.tuple(inserted, others, fc.nat(1)).map(([some, lines, index]) => lines.toSpliced(index, 0, ...some))
   const drawInOrder = (...patterns: RegExp[]): fc.Arbitrary<string[]> => fc.tuple(...patterns.map(drawLine))
 
-  const aboutPve1 = rename(drawLines(knownGuest, startsOrMoves, /^ha /, /^node /), knownGuest, 'web1', 'db1', 'ha1')
+  const aboutPve1 = rename(
+    drawLines(knownGuest, startsOrMoves, /^ha /, /^(?:node|drill) /),
+    knownGuest,
+    'web1',
+    'db1',
+    'ha1',
+  )
   const onCeph = rename(drawLines(/^vm .*\bStorage\b/, /^storage /, /^node /), /\bStorage\b/, 'ceph')
   const accessLines = drawLines(/^access (?:grant|revoke)/, /^access /, /^vm (?:delete|set|clone) (?:web1|db1)/)
   const clusterLines = fc.oneof(
     insert(drawInOrder(/^drill run/), aboutPve1),
-    insert(drawInOrder(/^drill /), aboutPve1),
     insert(drawInOrder(/^cluster shutdown/, /^cluster start/), guestLines),
     insert(drawInOrder(/^node shutdown pve3/, /^cluster remove/), drawLines(/^node /, /^ha /, /pve\d/)),
     insert(drawInOrder(/^ceph /), onCeph),
@@ -114,7 +119,9 @@ export function drawSequences(catalogue: Catalogue): fc.Arbitrary<Sequence> {
     .tuple(fc.array(drawLine(knownGuest), { maxLength: 1 }), precautions, drawLine(danger))
     .map(([before, saving, destroying]) => {
       const guest = danger.exec(destroying)![1]!
-      const renamed = saving.map((line) => line.replace(/\bclean\b/, 'safe').replace('debian-12-template', guest))
+      // Of the guests that are destroyed, only db1 has the tag.
+      const source = guest === 'db1' ? /debian-12-template/ : /debian-12-template|tag:lab/
+      const renamed = saving.map((line) => line.replace(/\bclean\b/, 'safe').replace(source, guest))
       return [...before, ...renamed, destroying].map((line) => line.replace(knownGuest, guest))
     })
 

@@ -34,7 +34,7 @@ test.for([
   'vm create new1 node:pve3; node network pve3 vmbr1 type:bridge ports:eno2; ha migrate ha1 pve3',
   'node drain pve1 local:true; node shutdown pve2',
   'vm set app1 cores:2; vm disk detach app1 scsi0',
-])('typed ahead, these end as they do one by one: %s', async (lines) => {
+])('typed ahead, these end as the rules prescribe: %s', async (lines) => {
   expect(await play('typed ahead', lines)).toEqual([])
 })
 
@@ -53,4 +53,24 @@ test.for([
   ['vm cdrom web1 debian-12.iso; vm migrate web1 pve2 local:true; ha add web1 anyway:true', 0],
 ] as const)('the second question is confirmed late, and all end as in some order: %s', async ([lines, afterTicks]) => {
   expect(await play('at once', lines, afterTicks)).toEqual([])
+})
+
+test.for([
+  ['answered late', 'vm snapshot app1 safe; vm rollback app1 clean'],
+  ['typed ahead', 'backup run db1; vm delete db1'],
+  ['at once', 'vm clone db1 new1; vm disk delete db1 unused0'],
+] as const)('%s, a precaution goes first although it is typed second: %s', async ([manner, lines]) => {
+  const click = { index: 0, afterTicks: 0 }
+  const sequence = { manner, candidates: lines.split('; '), length: 2, isDangerFirst: true, click }
+  expect(await playSequence(site, sequence)).toEqual([])
+})
+
+test.for([
+  ['answered late', 'drill run pve1 kind:shutdown accept:web1; vm start app1'],
+  ['answered late', 'node shutdown pve3; cluster remove pve3 unplugged:yes'],
+  ['declined late', 'access realm add school type:ad server:dc1.lab.test domain:lab.test; access realm test school'],
+  ['pasted', 'ceph setup; vm create new1 storage:ceph'],
+  ['pasted', 'cluster shutdown; cluster start'],
+] as const)('%s, the line after a question about the whole cluster ends as it should: %s', async ([manner, lines]) => {
+  expect(await play(manner, lines)).toEqual([])
 })

@@ -119,7 +119,9 @@ function judgeHaStatus(card: Message, cluster: SimCluster): string[] {
   const expected = listGuests(cluster)
     .filter((guest) => resources.has(formatSid(guest)))
     .map((guest) => {
-      const state = findProcess(cluster, guest)?.qmpstatus ?? 'stopped'
+      // A `cluster shutdown` that is cancelled can leave guests ignored.
+      const isIgnored = resources.get(formatSid(guest))!.keys.state === 'ignored'
+      const state = isIgnored ? 'ignored by HA' : (findProcess(cluster, guest)?.qmpstatus ?? 'stopped')
       return describe(`${currentName(guest)} (${formatSid(guest)})`, guest.node, state)
     })
   const shown = (card.table?.rows ?? []).map(([title, node, state]) =>
