@@ -2,7 +2,8 @@ import type { ClusterConfig, SimCluster, SimNode } from '../../src/simulator/mod
 
 /** What differs between two clusters that were changed in the same way. */
 const random = [
-  /\bj-[\w-]{20}(?:\.\d{3})?\b/g,
+  // The job of a later line in a block has the line's number in its id.
+  /\bj-\d{0,2}[\w-]{20}(?:\.\d{3})?\b/g,
   /\b(?:[0-9A-F]{2}:){5,}[0-9A-F]{2}\b/gi,
   /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b/g,
   /\d{4}[-_]\d\d[-_]\d\d[-T][\d_:]{8}/g,

@@ -34,6 +34,8 @@ test.for([
   'vm create new1 node:pve3; node network pve3 vmbr1 type:bridge ports:eno2; ha migrate ha1 pve3',
   'node drain pve1 local:true; node shutdown pve2',
   'vm set app1 cores:2; vm disk detach app1 scsi0',
+  'vm start db1; vm stop db1; vm start db1',
+  'vm delsnapshot app1 clean; vm snapshot app1 clean',
 ])('typed ahead, these end as the rules prescribe: %s', async (lines) => {
   expect(await play('typed ahead', lines)).toEqual([])
 })

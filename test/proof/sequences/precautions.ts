@@ -21,10 +21,14 @@ export function judgePrecautions(sent: readonly Sent[]): string[] {
     return danger.test(line) && hasSucceeded(message!) && !isCancelled
   })
 
-  return destroyers.flatMap(({ line, endedAtMs }) => {
+  return destroyers.flatMap(({ line, endedAtMs, answerNumber = 0 }) => {
     const guest = danger.exec(line)![1]
-    return sent
-      .filter((other) => precaution.exec(other.line)?.[1] === guest && other.endedAtMs! > endedAtMs!)
-      .map((other) => `"${line}" ran before "${other.line}"`)
+    return (
+      sent
+        .filter((other) => precaution.exec(other.line)?.[1] === guest && other.endedAtMs! > endedAtMs!)
+        // A precaution that asks a question of its own is ordered only by its Confirm.
+        .filter((other) => (other.answerNumber ?? 0) <= answerNumber)
+        .map((other) => `"${line}" ran before "${other.line}"`)
+    )
   })
 }

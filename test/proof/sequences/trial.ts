@@ -98,12 +98,11 @@ export interface Sent {
   person: Person
   card: string
   message?: Message | undefined
-  version?: number | undefined
   endedAtMs?: number | undefined
   /** Where the last answer to its question comes among all answers, from 1. A line that has asked nothing has none. */
   answerNumber?: number
-  /** The version of the card that was answered. */
-  answeredVersion?: number | undefined
+  /** The question that was answered, for as long as the card still shows it. */
+  answeredQuestion?: string
   isCancelled?: boolean
   /** How long its person still hesitates. */
   ticksToConfirm?: number
@@ -119,9 +118,11 @@ export const hasSucceeded = ({ state, form }: Message): boolean => !form && ['ok
 const findAgreeButton = ({ message }: Sent): Action | undefined =>
   message?.actions?.find(({ id }) => id === 'confirm' || id === 'approve')
 
+/** Tells one question from the next. The card's version cannot, since it also changes with the list of lines that wait. */
+const identifyQuestion = (sent: Sent): string => JSON.stringify([sent.message?.text, findAgreeButton(sent)])
+
 /** Whether its question was answered, and the card does not show that yet. */
-const awaitsReaction = (sent: Sent): boolean =>
-  !hasEnded(sent) && sent.answerNumber !== undefined && sent.answeredVersion === sent.version
+const awaitsReaction = (sent: Sent): boolean => !hasEnded(sent) && sent.answeredQuestion !== undefined
 
 /** Whether its card shows a question that nobody has answered. */
 export const isAsking = (sent: Sent): boolean =>
@@ -249,7 +250,7 @@ export class Trial {
 
   #recordAnswer(sent: Sent): void {
     sent.answerNumber = ++this.#answerCount
-    sent.answeredVersion = sent.version
+    sent.answeredQuestion = identifyQuestion(sent)
   }
 
   /** Presses Confirm, or has the colleague press Approve. */
@@ -291,9 +292,7 @@ export class Trial {
 
   /** Each person sees the reaction to one answer before giving the next, so that their answers have a definite order. */
   async #answerQuestions(lines: readonly Sent[]): Promise<void> {
-    // A card that was only edited looks like a new question. Answering it first keeps the order of the answers true.
-    const lastAnsweredFirst = lines.toSorted((a, b) => (b.answerNumber ?? 0) - (a.answerNumber ?? 0))
-    for (const sent of lastAnsweredFirst.filter(isAsking)) {
+    for (const sent of lines.filter(isAsking)) {
       const isBusy = lines.some((other) => other.person === sent.person && awaitsReaction(other))
       if (sent.ticksToConfirm) sent.ticksToConfirm--
       else if (!isBusy) await this.agree(sent)
@@ -312,15 +311,14 @@ export class Trial {
   async #readCard(sent: Sent): Promise<void> {
     const card = await this.#cards.get(sent.card)
     sent.message = card?.message
-    sent.version = card?.version
+    if (sent.answeredQuestion !== identifyQuestion(sent)) delete sent.answeredQuestion
     if (awaitsReaction(sent)) await this.#giveUpIfRefused(sent)
   }
 
   /** A colleague may have deleted the guest. The question then stays open, and the refusal counts as the line's answer. */
   async #giveUpIfRefused(sent: Sent): Promise<void> {
     const refusal = await this.#cards.get(sent.refusalCard!)
-    // A card that was answered twice refuses the second click, and its order goes on.
-    if (!refusal?.message.error || ['nothing-waits', 'just-begun'].includes(refusal.message.error.code)) return
+    if (!refusal?.message.error) return
 
     await this.#press(sent, { id: 'cancel' })
     sent.message = refusal.message
