@@ -76,7 +76,9 @@ function playByRules(site: Site, sent: readonly Sent[]): Promise<{ state: string
       if (hasSucceeded(message!) || message!.job) return
 
       const questions = sent.slice(0, index).filter((earlier) => openQuestions.has(earlier))
-      if (questions.every((question) => precaution.test(line) && danger.test(question.line))) return
+      const guardsAgainstLoss = precaution.test(line) && questions.some((question) => danger.test(question.line))
+      if (questions.length === 0 || guardsAgainstLoss) return
+
       heldBack.add(one)
       waiting.push(one)
     }
