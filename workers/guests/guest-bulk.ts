@@ -1,8 +1,11 @@
 /**
  * Runs the same job on many guests, a few at a time, as in `vm stop tag:lab`.
  *
- * The worker for a single guest runs as a child job for each of them, under the locks of this job. A child that fails
- * does not stop the others: the card lists its guest with the reason. The job fails only if every child does.
+ * The worker for a single guest runs as a child job for each of them. A child that fails does not stop the others:
+ * the card lists its guest with the reason. The job fails only if every child does.
+ *
+ * A guest is locked only during its turn, so another job may have stopped or moved it since the plan. Each child finds
+ * its guest again.
  *
  * The result of each child is stored, including a failure. After a crash only the unfinished children run, each from
  * its own stored steps.

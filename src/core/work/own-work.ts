@@ -17,6 +17,15 @@ export interface OwnOrder
   subjects: Subjects
 }
 
+/** How far a job on many guests has come. Each guest is a subject, such as `guest:100`. Those that are done are left out. */
+export interface GuestProgress {
+  /** When the job turned to its first guest, in milliseconds. */
+  beganAt: number
+  current: readonly string[]
+  waiting: readonly string[]
+  failed: readonly string[]
+}
+
 /** A job with its newest plan and state. */
 export interface OwnJob
   extends OwnOrder,
@@ -24,6 +33,8 @@ export interface OwnJob
     Pick<JobView, 'state' | 'progress' | 'error' | 'endedAt'> {
   /** Who has asked to cancel it. It may still run, or have reached its result all the same. */
   cancelledBy?: Identity | undefined
+  /** Only a job on many guests has this, once it has begun. */
+  guestProgress?: GuestProgress | undefined
 }
 
 export interface TaskJob extends OwnJob {

@@ -10,20 +10,21 @@ import type { Locks } from './locks.ts'
 import { judgeHolder } from './overrule.ts'
 import { type JobRecord, lockRankOf, type Runs } from './runs.ts'
 
-interface Dependencies {
+export interface LockDependencies {
   catalogue: Catalogue
   jobs: JobService
   locks: Locks
   runs: Runs
 }
 
-/** Acquires all locks that a job needs. Returns the first one that it does not get, with the job that is in front. */
+/** Acquires these locks for a job. Returns the first one that it does not get, with the job that is in front. */
 export async function acquireLocks(
+  sortedLocks: Iterable<string>,
   record: JobRecord,
-  dependencies: Dependencies,
+  dependencies: LockDependencies,
 ): Promise<{ lock: string; holder: string } | undefined> {
   // All jobs acquire their locks in alphabetical order, so that no two jobs can wait for each other.
-  for (const lock of dependencies.jobs.lockNames(record)) {
+  for (const lock of sortedLocks) {
     const holder = await acquireLock(lock, record, dependencies)
     if (holder === undefined || (await sharesLocks(holder, record, dependencies))) continue
 
@@ -34,14 +35,14 @@ export async function acquireLocks(
 }
 
 /** Extends a lock of a running job. False if the job neither holds it nor shares it with its holder any more. */
-export async function keepLock(lock: string, record: JobRecord, dependencies: Dependencies): Promise<boolean> {
+export async function keepLock(lock: string, record: JobRecord, dependencies: LockDependencies): Promise<boolean> {
   if (await dependencies.locks.extend(lock, record.id)) return true
   const holder = await dependencies.locks.holderOf(lock)
   return holder !== undefined && sharesLocks(holder, record, dependencies)
 }
 
 /** Whether the holder of a lock lets this job run at the same time. */
-async function sharesLocks(holder: string, record: JobRecord, { catalogue, runs }: Dependencies): Promise<boolean> {
+async function sharesLocks(holder: string, record: JobRecord, { catalogue, runs }: LockDependencies): Promise<boolean> {
   if ((await judgeHolder(record, holder, { catalogue, runs })) === 'run-beside') return true
 
   const holderRecord = await runs.record(holder)
@@ -51,7 +52,11 @@ async function sharesLocks(holder: string, record: JobRecord, { catalogue, runs 
 }
 
 /** Returns the job that holds the lock or is first in line, if that is another one. */
-async function acquireLock(lock: string, record: JobRecord, dependencies: Dependencies): Promise<string | undefined> {
+async function acquireLock(
+  lock: string,
+  record: JobRecord,
+  dependencies: LockDependencies,
+): Promise<string | undefined> {
   const { id } = record
   const { locks } = dependencies
   for (;;) {
@@ -69,6 +74,6 @@ async function acquireLock(lock: string, record: JobRecord, dependencies: Depend
 }
 
 /** A job that was removed, or whose process crashed right after its end, must not hold up others. */
-async function hasEnded(id: string, { jobs, runs }: Dependencies): Promise<boolean> {
+async function hasEnded(id: string, { jobs, runs }: LockDependencies): Promise<boolean> {
   return (await runs.view(id)).endedAt !== undefined || !(await jobs.isQueued(id))
 }

@@ -4,37 +4,80 @@
  * A line waits for such a job before it is planned, but an open question holds no colleague back. So `vm create` may have chosen
  * pve1 by the time that `node drain pve1` is confirmed, and the two share no lock. Afterwards the job is planned again as usual.
  *
+ * Anybody's job on many guests also holds a job back, for the guests that core/work/held-guests.ts names.
+ *
  * A job that is held back gives up its locks, so no jobs can wait for each other.
  */
+import type { Command } from '../../core/command.ts'
+import { coversManyGuests, type LaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
 import type { OwnJob, OwnOrder, OwnWork } from '../../core/work/own-work.ts'
 import { listJobSubjects, matchDependencies, withoutWildcards } from '../../core/work/subjects.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { listJobLocks } from './locks.ts'
-import type { JobRecord } from './runs.ts'
+import { type JobRecord, readyAtOf } from './runs.ts'
+
+interface Dependencies {
+  catalogue: Catalogue
+  work?: OwnWork
+}
+
+interface Blocker {
+  lock: string
+  holder: string
+}
 
 /** Names the job and the shared subject, as for a lock that is held. */
 export async function findEarlierJob(
   record: JobRecord,
-  { catalogue, work }: { catalogue: Catalogue; work?: OwnWork },
-): Promise<{ lock: string; holder: string } | undefined> {
+  { catalogue, work }: Dependencies,
+): Promise<Blocker | undefined> {
   const command = catalogue.get(record.path)?.command
-  // The card names the other job, which somebody with a role in a pool may not see.
-  if (!command || !work || record.within) return undefined
+  if (!command || !work) return undefined
 
-  const subjects = withoutWildcards(listJobSubjects(record, command, listJobLocks(record, catalogue)))
+  const locks = listJobLocks(record, catalogue)
+  const subjects = withoutWildcards(listJobSubjects(record, command, locks))
   const dependsOn = matchDependencies(subjects)
+  const mayWaitFor = ({ id, path }: OwnOrder): boolean =>
+    id !== record.id && (command.waitsOnlyFor?.includes(path) ?? !command.overtakes?.includes(path))
+  // The card names the other job, which somebody with a role in a pool may not see.
+  const countsBySubjects = ({ requester }: OwnOrder): boolean => !record.within && requester !== record.requester
   const isAwaited = (other: OwnOrder): boolean =>
-    other.requester !== record.requester &&
-    (command.waitsOnlyFor?.includes(other.path) ?? !command.overtakes?.includes(other.path)) &&
+    mayWaitFor(other) &&
+    (countsBySubjects(other) || coversManyGuests(other)) &&
     dependsOn(withoutWildcards(other.subjects))
 
-  const jobs = await work.listUnfinished(record.cluster, isAwaited)
-  const job = jobs.find((other) => goesFirst(other, record))
-  if (!job) return undefined
+  const later: LaterWork = {
+    askedAt: readyAtOf(record),
+    destroysData: destroysData(record, command, catalogue),
+    renamesGuest: record.worker === 'guest-config' && record.values.name !== undefined,
+  }
+  const toBlocker = (subject: string | undefined, { id }: OwnJob): Blocker => ({
+    lock: `${record.cluster}:${subject}`,
+    holder: id,
+  })
 
-  const { changes, uses } = job.subjects
-  const shared = [...subjects.changes.filter((one) => uses.includes(one)), ...changes]
-  return { lock: `${record.cluster}:${shared[0]}`, holder: job.id }
+  for (const job of await work.listUnfinished(record.cluster, isAwaited)) {
+    if (!goesFirst(job, record)) continue
+
+    const held = listHeldSubjects(job, later)
+    // A job on many guests has released most of its locks, but may still hold those guests against this job.
+    const heldLock = job.guestProgress && locks.find((lock) => held.changes.includes(lock))
+    if (heldLock !== undefined) return toBlocker(heldLock, job)
+
+    if (countsBySubjects(job) && dependsOn(withoutWildcards(held))) {
+      return toBlocker(subjects.changes.find((one) => held.uses.includes(one)) ?? held.changes[0], job)
+    }
+  }
+  return undefined
+}
+
+/** `backup restore` destroys data only if its plan overwrites a guest, which the worker knows. */
+function destroysData({ worker: name, payload }: JobRecord, { risk }: Command, catalogue: Catalogue): boolean {
+  if (risk === 'destroys') return true
+
+  const worker = catalogue.worker(name)
+  const interruptions = worker?.payload.safeParse(payload).success ? worker.interrupts?.(payload) : undefined
+  return interruptions?.some(({ effect }) => effect === 'erases') ?? false
 }
 
 function goesFirst({ id, state, createdAt }: OwnJob, record: JobRecord): boolean {

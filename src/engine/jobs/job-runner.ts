@@ -35,6 +35,7 @@ import type { Locks } from './locks.ts'
 import { cancelIfOverruled, stopOverruledTasks } from './overrule.ts'
 import { mayHaveActed, type Planning, planAgain } from './plan-again.ts'
 import { Run } from './run.ts'
+import { RunLocks } from './run-locks.ts'
 import { RunningJobs } from './running-jobs.ts'
 import { type JobRecord, readyAtOf } from './runs.ts'
 import type { RedisTaskBoard } from './task-board.ts'
@@ -183,15 +184,16 @@ export class JobRunner {
     const proxmox = () => this.#options.proxmox(record.cluster)
     const board = this.#options.board(record.cluster)
     const hasBegun = stored.hasBegun || (await mayHaveActed(id, ports))
+    const locks = new RunLocks(record, stored, { ...this.#options, runs: ports.runs })
 
-    const run = new Run({ record, stored, worker, endedInAudit, hasBegun, proxmox, board, token, ports })
+    const run = new Run({ record, stored, worker, endedInAudit, hasBegun, proxmox, board, locks, token, ports })
     if (endedInAudit === 'cancelled') run.cancellation.request()
     return { kind: 'ready', run }
   }
 
   /** Finds out whether a job can run now, and acquires its locks. */
   async #prepare(run: Run): Promise<JobEvent> {
-    const { hasBegun, record, worker } = run.scope
+    const { hasBegun, locks, record, worker } = run.scope
     const { endedJobs, jobs, ports } = this.#options
 
     // Anyone who can write to Redis can queue an ended job again, but not change this host's file.
@@ -204,7 +206,7 @@ export class JobRunner {
       return { type: 'needs-root' }
     }
 
-    const heldLock = await acquireLocks(record, { ...this.#options, runs: ports.runs })
+    const heldLock = await acquireLocks(locks.needed, record, { ...this.#options, runs: ports.runs })
     if (heldLock) return this.#handleBlocked(run, heldLock)
 
     // A colleague's earlier job on the same node or guest goes first, unless this job is already half done.

@@ -126,11 +126,13 @@ export class JobService implements Jobs {
 
   /** Gives back the locks of a job, or leaves the line for them, and starts the jobs that are next. */
   async releaseLocks(record: JobRecord): Promise<void> {
-    for (const lock of this.lockNames(record)) {
-      await this.#options.locks.release(lock, record.id)
-      const nextId = await this.#options.locks.firstInLine(lock)
-      if (nextId !== undefined) await this.wakeNext(nextId)
-    }
+    for (const lock of this.lockNames(record)) await this.releaseLock(lock, record.id)
+  }
+
+  async releaseLock(lock: string, id: string): Promise<void> {
+    await this.#options.locks.release(lock, id)
+    const nextId = await this.#options.locks.firstInLine(lock)
+    if (nextId !== undefined) await this.wakeNext(nextId)
   }
 
   /** Starts a delayed job now. If its delay ends in the same moment, `promote` fails harmlessly. */
@@ -171,12 +173,15 @@ export class JobService implements Jobs {
 
   async get(id: string): Promise<JobView | undefined> {
     const { runs } = this.#options
-    const record = await runs.record(id)
+    const { record, view, guestProgress } = await runs.summary(id)
     if (!record) return undefined
 
-    const job = this.#describe(record, await runs.view(id))
+    const job = this.#describe(record, view)
     const needsLocks = job.endedAt === undefined && !job.isScheduled
-    if (needsLocks) job.locks = await Promise.all(this.lockNames(record).map((name) => this.#describeLock(name)))
+    if (needsLocks) {
+      const names = guestProgress?.current.map((name) => `${record.cluster}:${name}`) ?? this.lockNames(record)
+      job.locks = await Promise.all(names.map((name) => this.#describeLock(name)))
+    }
     job.upids = await runs.upids(id)
     return job
   }

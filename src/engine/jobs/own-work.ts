@@ -32,7 +32,7 @@ export class StoredWork implements OwnWork {
   }
 
   async find(id: string): Promise<OwnJob | undefined> {
-    const { record, view, cancelledBy } = await this.#runs.summary(id)
+    const { record, view, cancelledBy, guestProgress } = await this.#runs.summary(id)
     if (!record) return undefined
 
     const order = this.#describe(record)
@@ -41,7 +41,7 @@ export class StoredWork implements OwnWork {
 
     // Node 20 gives each object that begins with a spread a shape of its own, which makes loops over them slow.
     const { payload, title, node, placement } = record
-    return { payload, title, node, placement, cancelledBy, ...order, ...view }
+    return { payload, title, node, placement, cancelledBy, guestProgress, ...order, ...view }
   }
 
   async listOrders(cluster: string): Promise<OwnOrder[]> {

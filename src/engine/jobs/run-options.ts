@@ -12,6 +12,7 @@ import type { Cancellation } from './cancellation.ts'
 import type { EndedJobs } from './ended-jobs.ts'
 import type { Expectations } from './expectations.ts'
 import type { RunCard } from './run-card.ts'
+import type { RunLocks } from './run-locks.ts'
 import type { JobRecord, Runs, StoredRun } from './runs.ts'
 import type { RedisTaskBoard } from './task-board.ts'
 
@@ -64,6 +65,7 @@ export interface RunOptions {
   /** @throws UserError when the cluster of the job is no longer configured */
   proxmox: () => ProxmoxWriterPort
   board: RedisTaskBoard
+  locks: RunLocks
   /** BullMQ's proof that this process owns the job. */
   token: string
   ports: RunPorts

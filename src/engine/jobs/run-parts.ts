@@ -1,8 +1,9 @@
 /**
  * Runs other workers as parts (child jobs) of one job, such as one `guest-power` for each guest of `vm stop tag:lab`.
  *
- * A part is not queued and takes no locks. It gets the parent's context, with its number before every step name: the
- * step `act` of part 2 is stored as `2/act`. So the same worker can run many times in one job.
+ * A part is not queued. It gets the parent's context, with its number before every step name: the step `act` of part 2
+ * is stored as `2/act`. So the same worker can run many times in one job. Sequential parts run under the locks of the
+ * whole job. The locks of a parallel part are held only while that part runs (guest-turns.ts).
  *
  * After a crash, a sequential part runs again from the top and gets its stored steps. A parallel part is itself a step,
  * so one that has ended, even with an error, is not entered again.
@@ -12,6 +13,7 @@ import { createTranslate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { Unobserved } from '../../core/observed.ts'
 import { mapParallel } from '../../core/parallel.ts'
+import { toStepId } from '../../core/steps.ts'
 import {
   type JobRequest,
   type Outcome,
@@ -23,9 +25,10 @@ import {
 import { withSharedResources } from '../../proxmox/cache.ts'
 import { concernsOneCall } from '../../proxmox/errors/errors.ts'
 import { toMessageError } from '../../syntax/error-message.ts'
+import { GuestTurns } from './guest-turns.ts'
 import { markUnverified } from './read-back.ts'
 import type { RunCard } from './run-card.ts'
-import type { RunPorts } from './run-options.ts'
+import type { RunPorts, RunScope } from './run-options.ts'
 import type { JobRecord } from './runs.ts'
 
 type Context = RunContext<unknown, WorkerStrings>
@@ -34,6 +37,7 @@ type Context = RunContext<unknown, WorkerStrings>
 interface Parent {
   record: JobRecord
   request: JobRequest
+  scope: RunScope
   card: RunCard
   ports: RunPorts
   /** Collects the read-backs of parts that are unknown. */
@@ -73,10 +77,21 @@ export async function runParallelParts(
   let endedCount = 0
   parent.card.showCount(stepName, endedCount, requests.length)
 
+  const findStoredResult = (part: number): PartResult | undefined =>
+    parent.scope.stored.read<{ result: PartResult }>(`step:${toStepId(stepName, part)}`)?.result
+  const turns = new GuestTurns(parent.scope, { requests, atOnce }, findStoredResult)
+  await turns.begin()
+
   const results = await mapParallel(requests, atOnce, async (request, i) => {
     const context = { ...createPartContext(parent, i + 1, request), proxmox: sharedProxmox }
+    const takeTurn = async (): Promise<PartResult> => {
+      await turns.waitForTurn(i + 1)
+      return tryPart(parent, request, context, i + 1)
+    }
+
     try {
-      const result = await runStep(stepName, () => tryPart(parent, request, context, i + 1), i + 1)
+      const result = await runStep(stepName, takeTurn, i + 1)
+      await turns.endTurn(i + 1, result)
       parent.card.showCount(stepName, ++endedCount, requests.length)
       return result
     } catch (error) {

@@ -198,6 +198,7 @@ export class Run {
     const parent = {
       record,
       request,
+      scope: this.scope,
       card: this.card,
       ports,
       unverifiedParts: this.#unverifiedParts,

@@ -52,14 +52,16 @@ export class RunningJobs {
 
   #extendLocks(): void {
     for (const run of this.#runs.values()) {
-      for (const lock of this.#options.jobs.lockNames(run.record)) this.#extendLock(lock, run).catch(() => {})
+      for (const lock of run.scope.locks.needed) this.#extendLock(lock, run).catch(() => {})
     }
   }
 
   async #extendLock(lock: string, run: Run): Promise<void> {
     const isExtended = await keepLock(lock, run.record, { ...this.#options, runs: this.#options.ports.runs })
+    // A job on many guests may have finished with this guest in the meantime.
+    if (isExtended || !run.scope.locks.needed.has(lock)) return
     // Two kinds of job go on without locks: a cancelled one follows what it has sent, and a drill restores its node.
-    if (isExtended || run.cancellation.isRequested || (await run.mustRestore())) return
+    if (run.cancellation.isRequested || (await run.mustRestore())) return
 
     // The process was frozen, or Redis was away. Another job may have the lock by now.
     run.abort(new LostJob(`lock ${lock} has expired`))

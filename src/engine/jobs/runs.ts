@@ -3,8 +3,8 @@
  *
  * A job has one hash in Redis. `record` is the job as it was ordered, `plan` a newer plan, `view` what lists show, and
  * `cancel` who wants to stop it. For each step there can be `step:NAME` (its result), `intent:NAME` (a request is about
- * to be sent) and `upid:NAME` (the id of its Proxmox task). These values are signed, and one with a wrong signature
- * counts as absent.
+ * to be sent) and `upid:NAME` (the id of its Proxmox task). `guests` says how far a job on many guests has come. These
+ * values are signed, and one with a wrong signature counts as absent.
  *
  * A process that was frozen may continue after another one has taken its job. So results are written by Lua scripts
  * that first compare the caller's `token` with BullMQ's lock of the job.
@@ -16,6 +16,7 @@ import type { Message } from '../../core/message.ts'
 import type { OrderedJob } from '../../core/order.ts'
 import { type Identity, upsRule } from '../../core/roles.ts'
 import { type StoredResults, StoredSteps } from '../../core/steps.ts'
+import type { GuestProgress } from '../../core/work/own-work.ts'
 import type { JobView } from '../../core/worker.ts'
 import type { PlannedJob } from '../../orders/replan.ts'
 import { describeRequest } from '../../orders/request.ts'
@@ -74,6 +75,13 @@ export type TaskStop = 'sent' | 'refused'
 /** What lists of jobs show besides the record. */
 export type View = Pick<JobView, 'state' | 'progress' | 'error' | 'endedAt'>
 
+interface JobSummary {
+  record: JobRecord | undefined
+  view: View
+  cancelledBy: Identity | undefined
+  guestProgress: GuestProgress | undefined
+}
+
 /** Longer than any task. A VMID that was claimed and not used is free again afterwards. */
 const claimForSeconds = 12 * 3600
 const keepForSeconds = 30 * 24 * 3600
@@ -121,7 +129,7 @@ const countersByState: Partial<Record<View['state'], string>> = {
   failed: 'failed',
 }
 
-type RunField = 'plan' | `${'step' | 'intent' | 'noted' | 'upid' | 'stop' | 'log'}:${string}`
+type RunField = 'plan' | 'guests' | `${'step' | 'intent' | 'noted' | 'upid' | 'stop' | 'log'}:${string}`
 
 /** Once one of these is stored, a job goes on as it was planned. */
 export const isProgress = (field: string): boolean => /^(step|intent|upid):/.test(field)
@@ -280,12 +288,17 @@ export class Runs {
   }
 
   /** A job without its steps, in one round trip. */
-  async summary(id: string): Promise<{ record: JobRecord | undefined; view: View; cancelledBy: Identity | undefined }> {
-    const [record, plan, view, cancel] = await this.redis.hmget(this.#runKey(id), 'record', 'plan', 'view', 'cancel')
+  async summary(id: string): Promise<JobSummary> {
+    const fields = ['record', 'plan', 'view', 'cancel', 'guests']
+    const [record, plan, storedView, cancel, guests] = await this.redis.hmget(this.#runKey(id), ...fields)
+    const view = this.#unwrapView(id, storedView)
+    // A job that has crashed before its first step is planned again, and may wait for all of its locks once more.
+    const isAtWork = view.state !== 'waiting-for-lock'
     return {
       record: this.#readRecord(id, record, plan),
-      view: this.#unwrapView(id, view),
+      view,
       cancelledBy: this.#unwrap<Identity>(id, 'cancel', cancel),
+      guestProgress: isAtWork ? this.#unwrap<GuestProgress>(id, 'guests', guests) : undefined,
     }
   }
 

@@ -1,0 +1,99 @@
+/**
+ * Lets a job on many guests hold only the guests that it is working on. run-parts.ts calls it around each part.
+ *
+ * The job stores how far it has come, which core/work/held-guests.ts reads for the lines and jobs that come after it.
+ * A guest counts as current from the moment that the guest before it has ended, so that no line slips in between.
+ */
+import { interpolate } from '../../core/language.ts'
+import { pause } from '../../core/pause.ts'
+import type { GuestProgress } from '../../core/work/own-work.ts'
+import type { JobRequest, PartResult } from '../../core/worker.ts'
+import type { RunScope } from './run-options.ts'
+
+const lockCheckIntervalMs = 250
+
+export class GuestTurns {
+  readonly #scope: RunScope
+  readonly #atOnce: number
+  readonly #beganAt: number
+  /** The locks of each part that has not ended, by its number and in the order in which the parts run. */
+  readonly #unfinished = new Map<number, string[]>()
+  readonly #failed: string[] = []
+  readonly #locksByPart: string[][]
+
+  /** @param findStoredResult returns the result of a part that an earlier run of the job has finished */
+  constructor(
+    scope: RunScope,
+    { requests, atOnce }: { requests: readonly JobRequest[]; atOnce: number },
+    findStoredResult: (part: number) => PartResult | undefined,
+  ) {
+    this.#scope = scope
+    this.#atOnce = atOnce
+    this.#beganAt = scope.stored.read<GuestProgress>('guests')?.beganAt ?? scope.ports.now()
+    this.#locksByPart = requests.map(({ worker, payload }) => worker.locks(payload))
+
+    for (const [i, locks] of this.#locksByPart.entries()) {
+      const result = findStoredResult(i + 1)
+      if (result === undefined) this.#unfinished.set(i + 1, locks)
+      else if (result.error) this.#failed.push(...locks)
+    }
+  }
+
+  /** Releases all guests but those that the job begins with. */
+  async begin(): Promise<void> {
+    const current = new Set((await this.#storeProgress()).current)
+    await this.#scope.locks.release(this.#locksByPart.flat().filter((lock) => !current.has(lock)))
+  }
+
+  /**
+   * Waits until the job holds the guest of this part.
+   * @throws Cancelled, LostJob
+   */
+  async waitForTurn(part: number): Promise<void> {
+    const { card, cancellation, locks, ports, record, signal } = this.#scope
+    const { waitingFor } = ports.strings[record.language].common
+    let note: string | undefined
+
+    try {
+      for (;;) {
+        signal.throwIfAborted()
+        if (!cancellation.hasSent(part)) cancellation.throwIfRequested()
+
+        const blocker = await locks.acquire(this.#locksByPart[part - 1]!)
+        // A cancelled part only follows the task that it has started before a crash, and needs no lock for that.
+        const onlyFollowsTask = cancellation.isRequested && cancellation.hasSent(part)
+        if (blocker === undefined || onlyFollowsTask) return
+
+        note = interpolate(waitingFor, { owner: blocker.holder, lock: blocker.lock.slice(record.cluster.length + 1) })
+        if (card.note === undefined) card.note = note
+        await pause(lockCheckIntervalMs, AbortSignal.any([signal, cancellation.signal]))
+      }
+    } finally {
+      if (note !== undefined && card.note === note) card.note = undefined
+    }
+  }
+
+  /** Releases the guest of a part whose result is stored. A part that was interrupted keeps its guest. */
+  async endTurn(part: number, { error }: PartResult): Promise<void> {
+    const locks = this.#unfinished.get(part)
+    if (locks === undefined) return
+
+    this.#unfinished.delete(part)
+    if (error) this.#failed.push(...locks)
+    await this.#storeProgress()
+    await this.#scope.locks.release(locks)
+  }
+
+  async #storeProgress(): Promise<GuestProgress> {
+    const { ports, record, token } = this.#scope
+    const unfinished = [...this.#unfinished.values()]
+    const progress: GuestProgress = {
+      beganAt: this.#beganAt,
+      current: unfinished.slice(0, this.#atOnce).flat(),
+      waiting: unfinished.slice(this.#atOnce).flat(),
+      failed: this.#failed,
+    }
+    await ports.runs.write(record.id, token, 'guests', progress)
+    return progress
+  }
+}
