@@ -7,9 +7,11 @@
  *
  * Pending orders and jobs are stored in Redis, so renaming a key needs a migration.
  */
+
 import type { Language } from './language.ts'
 import type { ActionId, Field, Target } from './message.ts'
 import type { Identity, PoolScope, Role } from './roles.ts'
+import type { DrillTargets } from './work/subjects.ts'
 
 /**
  * What a person asked for: one line of text once its command is found, unchanged from the parser to the worker. Plain JSON,
@@ -177,6 +179,8 @@ export interface OrderedJob extends Order, Approved {
   /** These two are copied from its `RunPlan`. */
   isCumulative?: boolean | undefined
   usesHa?: boolean | undefined
+  /** Copied from the `RunPlan` of a drill. */
+  drilled?: DrillTargets | undefined
   /** The latest time at which it may begin, in milliseconds. Without one, it must begin within a day. */
   startBy?: number
   /** The role that the plan asks of the requester, where that is more than the command's. */
